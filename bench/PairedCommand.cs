@@ -65,7 +65,7 @@ internal static class PairedCommand
         using EnsembleProcesses before = EnsembleProcesses.Launch("before", file => new ProcessStartInfo(programs[0], [file]));
         using EnsembleProcesses after = EnsembleProcesses.Launch("after", file => new ProcessStartInfo(programs[1], [file]));
         EnsembleProcesses[] ensembles = [before.AwaitAll(), after.AwaitAll()];
-        foreach (EnsembleWork work in EnsembleCatalogue.Works)
+        foreach (EnsembleWorkload work in EnsembleWorkloads.Workloads)
             measure($"ensemble {work.Name}", side => work.Drive(ensembles[side], duration));
     }
 
@@ -80,8 +80,8 @@ internal static class PairedCommand
             pairs.Add(first == 0 ? (a, b) : (b, a));
         }
 
-        string Ratio(Func<Sample, double> figure) =>
-            Table.Ratio(Trials.MedianOf(pairs.Select(pair => figure(pair.After) / figure(pair.Before))));
+        string Ratio(Func<Sample, double> metricOf) =>
+            Table.Ratio(Trials.MedianOf(pairs.Select(pair => metricOf(pair.After) / metricOf(pair.Before))));
         return
         [
             Table.Number(Trials.MedianOf(pairs.Select(static pair => pair.Before.PerSecond))),

@@ -24,7 +24,7 @@ stubServer.SetAction(arguments =>
 
 var root = new RootCommand("Benchmarks for Coordination. The manual's Benchmarks page explains the method.")
 {
-    BarsCommand.Create(),
+    StandaloneCommand.Create(),
     EnsembleCommand.Create(),
     EtcdCommand.Create(),
     CapacityCommand.Create(),

@@ -29,7 +29,7 @@ internal static class ToolCommand
     {
         string directory = Directory.CreateTempSubdirectory("coordination-bench-tool-").FullName;
         using ServerProcess server = ServerProcess.Start(
-            KnownServers.OurName, directory, port => new(programs[0], ["serve", "--port", $"{port}"]) { WorkingDirectory = directory });
+            KnownServers.CoordinationName, directory, port => new(programs[0], ["serve", "--port", $"{port}"]) { WorkingDirectory = directory });
         using var etcd = new EtcdCluster(1);
         string[] ours = ["--server", server.EndPoint.ToString()], theirs = ["--endpoints", etcd.Leader().EndPoint.ToString()];
         Time([programs[0], "create", "/greeting", "hello", .. ours], "/greeting");

@@ -45,7 +45,7 @@ internal static class BackupCommand
     {
         // Periodic snapshots are off, so that the baseline contains no snapshot.
         int port = ServerProcess.FreePort();
-        using ServerProcess server = KnownServers.Ours(KnownServers.OurName,
+        using ServerProcess server = KnownServers.Ours(KnownServers.CoordinationName,
         [
             "admin.enableServer=true", "admin.serverAddress=127.0.0.1", $"admin.serverPort={port}",
             "admin.rateLimiterIntervalInMS=0", $"zookeeper.snapCount={int.MaxValue}",

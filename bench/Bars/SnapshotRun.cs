@@ -17,25 +17,25 @@ internal static class SnapshotRun
     private const int Pipeline = 10;
 
     /// <summary>Measures one snapshot per run, each on a new server.</summary>
-    public static IReadOnlyList<BarRow> Measure(int runs)
+    public static IReadOnlyList<ResultRow> Measure(int runs)
     {
         Trials during = new(), without = new();
         for (int run = 0; run < runs; run++)
         {
-            using ServerProcess server = KnownServers.Ours(KnownServers.OurName, ["zookeeper.snapCount=200000"]);
+            using ServerProcess server = KnownServers.Ours(KnownServers.CoordinationName, ["zookeeper.snapCount=200000"]);
             Fill(server);
             Measure(server, during, without);
         }
 
         return
         [
-            new BarRow
+            new ResultRow
             {
-                Work = string.Create(CultureInfo.InvariantCulture, $"set {Sessions}x{Pipeline} during a snapshot of {Znodes:#,0} znodes"),
-                Figure = "p99 slowdown factor",
+                WorkloadName = string.Create(CultureInfo.InvariantCulture, $"set {Sessions}x{Pipeline} during a snapshot of {Znodes:#,0} znodes"),
+                MetricName = "p99 slowdown factor",
                 Ours = during.Median / without.Median,
-                Kind = BarKind.AtMost,
-                Bar = 3,
+                Kind = TargetKind.AtMost,
+                Threshold = 3,
                 Note = string.Create(CultureInfo.InvariantCulture, $"p99 {during.Median:#,0} µs during, {without.Median:#,0} µs otherwise"),
             },
         ];
@@ -54,8 +54,8 @@ internal static class SnapshotRun
     {
         server.Driver.Prepare(Sessions, 100);
         LoadSession[] sessions = Open(server, Pipeline);
-        using SnapshotSight sight = new(server.DataFiles);
-        sight.AwaitQuiet();
+        using SnapshotMonitor monitor = new(server.DataFiles);
+        monitor.AwaitQuiet();
         LatencyHistogram during = new();
         LatencyHistogram without = new();
         using var epoll = new Epoll();
@@ -71,11 +71,11 @@ internal static class SnapshotRun
         while (inFlight > 0)
         {
             int answers = epoll.Wait(ready, 20_000);
-            bool stop = sight.Finished > 0 || Stopwatch.GetElapsedTime(start) > TimeSpan.FromMinutes(4);
+            bool stop = monitor.Finished > 0 || Stopwatch.GetElapsedTime(start) > TimeSpan.FromMinutes(4);
             for (int i = 0; i < answers; i++)
             {
                 LoadSession session = sessions[ready[i]];
-                int answered = session.Receive(sight.IsWriting ? during : without);
+                int answered = session.Receive(monitor.IsWriting ? during : without);
                 inFlight -= answered;
                 if (stop || answered == 0)
                     continue;
@@ -102,15 +102,15 @@ internal static class SnapshotRun
 }
 
 /// <summary>Polls for the temporary file of a snapshot every 2 ms.</summary>
-internal sealed class SnapshotSight : IDisposable
+internal sealed class SnapshotMonitor : IDisposable
 {
     private readonly string _directory;
     private readonly Thread _thread;
     private volatile bool _isWriting;
-    private volatile bool _isOver;
+    private volatile bool _isStopped;
     private volatile int _finished;
 
-    public SnapshotSight(string directory)
+    public SnapshotMonitor(string directory)
     {
         _directory = directory;
         _thread = new Thread(Look) { IsBackground = true };
@@ -133,13 +133,13 @@ internal sealed class SnapshotSight : IDisposable
 
     public void Dispose()
     {
-        _isOver = true;
+        _isStopped = true;
         _thread.Join();
     }
 
     private void Look()
     {
-        while (!_isOver)
+        while (!_isStopped)
         {
             bool isWriting = Directory.EnumerateFiles(_directory, "tmp-snapshot.*").Any();
             if (_isWriting && !isWriting)

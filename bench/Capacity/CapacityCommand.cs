@@ -51,7 +51,7 @@ internal static class CapacityCommand
 
     private static bool AddTree(Table table, int znodes)
     {
-        using ServerProcess server = KnownServers.Ours(KnownServers.OurName, []);
+        using ServerProcess server = KnownServers.Ours(KnownServers.CoordinationName, []);
         string Resident() => Table.Number(ProcessUsage.Of(server.Id).ResidentBytes / Mega);
         Filling.OneParent(server.EndPoint, znodes);
         string filled = Resident();
@@ -62,7 +62,7 @@ internal static class CapacityCommand
 
     private static bool AddFleet(Table table, int sessions)
     {
-        using EnsembleProcesses ensemble = KnownServers.OurEnsemble();
+        using EnsembleProcesses ensemble = KnownServers.CoordinationEnsemble();
         ServerProcess leader = ensemble.AwaitAll().Leader();
         ServerProcess survivor = ensemble.Servers.First(server => server != leader);
         using (ControlConnection setup = ControlConnection.Open(leader.EndPoint))

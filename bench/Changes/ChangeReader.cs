@@ -13,29 +13,29 @@ namespace Coordination.Bench.Changes;
 /// <param name="Name">The name in the table.</param>
 /// <param name="Kind">The znodes and how they change.</param>
 /// <param name="Observe">Starts the reader. It emits the number of changes that it has seen.</param>
-internal sealed record ChangeReader(string Name, ChangeKind Kind, Func<ChangeScene, IObservable<int>> Observe)
+internal sealed record ChangeReader(string Name, ChangeKind Kind, Func<ChangeFixture, IObservable<int>> Observe)
 {
     public static readonly ChangeReader[] All =
     [
-        new("`ObserveTree`", ChangeKind.Replace, static scene => scene.Reader.ObserveTree(scene.Members)
-            .Where(change => change.After is not null && change.Path != scene.Members)
-            .Select(change => scene.ChangesUpTo(change.Path.Name))),
-        new("`Observe`, one stream per znode", ChangeKind.Set, static scene => scene.Keys.Select(scene.Reader.Observe).Merge()
-            .Scan(scene.Written - scene.Size, static (count, _) => count + 1)),
-        new("`ObserveChildren`", ChangeKind.Replace, static scene => scene.Reader.ObserveChildren(scene.Members)
-            .Select(view => scene.ChangesUpTo(Last(view.Current!.Names)))) { ReadsEverything = true },
+        new("`ObserveTree`", ChangeKind.Replace, static fixture => fixture.Reader.ObserveTree(fixture.Members)
+            .Where(change => change.After is not null && change.Path != fixture.Members)
+            .Select(change => fixture.ChangesUpTo(change.Path.Name))),
+        new("`Observe`, one stream per znode", ChangeKind.Set, static fixture => fixture.Keys.Select(fixture.Reader.Observe).Merge()
+            .Scan(fixture.Written - fixture.Size, static (count, _) => count + 1)),
+        new("`ObserveChildren`", ChangeKind.Replace, static fixture => fixture.Reader.ObserveChildren(fixture.Members)
+            .Select(view => fixture.ChangesUpTo(Last(view.Current!.Names)))) { ReadsEverything = true },
         new("cache and `ChildrenOf`", ChangeKind.Replace, Cache),
         new("group", ChangeKind.Replace, Group),
         new("group and partitioner, 64 partitions", ChangeKind.Replace, Partitioner),
-        new("service directory", ChangeKind.Replace, static scene => Directory(scene, picker: null)),
-        new("service directory and picker", ChangeKind.Replace, static scene => Observable.Using(
-            () => scene.Reader.CreateServiceDirectory(scene.Root).CreatePicker(scene.Members.Name), picker => Directory(scene, picker))),
-        new("live options, one key bound", ChangeKind.Set, static scene => Options<Prices>(scene, "Shop:Prices").Select(static p => p.Vat))
+        new("service directory", ChangeKind.Replace, static fixture => Directory(fixture, picker: null)),
+        new("service directory and picker", ChangeKind.Replace, static fixture => Observable.Using(
+            () => fixture.Reader.CreateServiceDirectory(fixture.Root).CreatePicker(fixture.Members.Name), picker => Directory(fixture, picker))),
+        new("live options, one key bound", ChangeKind.Set, static fixture => Options<Prices>(fixture, "Shop:Prices").Select(static p => p.Vat))
         {
             Size = 200,
             LatencyTarget = TimeSpan.FromMilliseconds(50),
         },
-        new("live options, all keys bound", ChangeKind.Set, static scene => Options<Shop>(scene, "Shop").Select(static s => s.Prices.Vat))
+        new("live options, all keys bound", ChangeKind.Set, static fixture => Options<Shop>(fixture, "Shop").Select(static s => s.Prices.Vat))
         {
             Size = 200,
             LatencyTarget = TimeSpan.FromMilliseconds(50),
@@ -56,37 +56,37 @@ internal sealed record ChangeReader(string Name, ChangeKind Kind, Func<ChangeSce
     private static T? Last<T>(IReadOnlyList<T> items)
         where T : class => items.Count == 0 ? null : items[^1];
 
-    private static IObservable<int> Cache(ChangeScene scene) => Observable.Create<int>(async (observer, cancellationToken) =>
+    private static IObservable<int> Cache(ChangeFixture fixture) => Observable.Create<int>(async (observer, cancellationToken) =>
     {
-        await using IZnodeCache cache = scene.Reader.CreateCache(scene.Members);
+        await using IZnodeCache cache = fixture.Reader.CreateCache(fixture.Members);
         await foreach (ZnodeCacheView view in cache.WatchAsync(cancellationToken))
-            observer.OnNext(scene.ChangesUpTo(view.ChildrenOf(scene.Members).LastOrDefault()?.Path.Name));
+            observer.OnNext(fixture.ChangesUpTo(view.ChildrenOf(fixture.Members).LastOrDefault()?.Path.Name));
     });
 
-    private static IObservable<int> Group(ChangeScene scene) =>
-        scene.Reader.CreateGroup(scene.Members).Select(view => scene.ChangesUpTo(Last(view.Members)?.Id));
+    private static IObservable<int> Group(ChangeFixture fixture) =>
+        fixture.Reader.CreateGroup(fixture.Members).Select(view => fixture.ChangesUpTo(Last(view.Members)?.Id));
 
     // A partitioner and a picker raise no event for a change, so a subscriber to the same znodes reports the progress.
-    private static IObservable<int> Partitioner(ChangeScene scene) => Observable.Using(
+    private static IObservable<int> Partitioner(ChangeFixture fixture) => Observable.Using(
         static () => new CancellationDisposable(),
         stop =>
         {
             IEnumerable<string> partitions = Enumerable.Range(0, 64).Select(static i => i.ToString(CultureInfo.InvariantCulture));
-            _ = scene.Reader.CreatePartitioner(scene.Root, partitions)
+            _ = fixture.Reader.CreatePartitioner(fixture.Root, partitions)
                 .RunAsync(static (_, token) => Task.Delay(Timeout.InfiniteTimeSpan, token), stop.Token);
-            return Group(scene);
+            return Group(fixture);
         });
 
-    private static IObservable<int> Directory(ChangeScene scene, IServicePicker? picker) => scene.Reader.CreateServiceDirectory(scene.Root)
-        .Observe(scene.Members.Name).Do(_ => picker?.Pick()).Select(list => scene.ChangesUpTo(Last(list.Instances)?.Id));
+    private static IObservable<int> Directory(ChangeFixture fixture, IServicePicker? picker) => fixture.Reader.CreateServiceDirectory(fixture.Root)
+        .Observe(fixture.Members.Name).Do(_ => picker?.Pick()).Select(list => fixture.ChangesUpTo(Last(list.Instances)?.Id));
 
-    private static IObservable<T> Options<T>(ChangeScene scene, string section)
+    private static IObservable<T> Options<T>(ChangeFixture fixture, string section)
         where T : class, new() => Observable.Using(
         () =>
         {
             HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(new());
-            builder.Configuration.AddInMemoryCollection([new("ConnectionStrings:Coordination", scene.Server)]);
-            builder.AddCoordination().AddConfiguration(scene.Root.Value, static source => source.ReloadDelay = TimeSpan.Zero).AddLiveOptions<T>(section);
+            builder.Configuration.AddInMemoryCollection([new("ConnectionStrings:Coordination", fixture.Server)]);
+            builder.AddCoordination().AddConfiguration(fixture.Root.Value, static source => source.ReloadDelay = TimeSpan.Zero).AddLiveOptions<T>(section);
             return builder.Build();
         },
         static host => host.Services.GetRequiredService<IObservable<T>>());

@@ -33,7 +33,7 @@ internal static class ChangesCommand
 
     private static async Task<int> RunAsync(int runs, string[] only, bool writesPage)
     {
-        using ServerProcess server = KnownServers.Ours(KnownServers.OurName, []);
+        using ServerProcess server = KnownServers.Ours(KnownServers.CoordinationName, []);
         var table = new Table(
             "Cost of a change (medians)",
             "Reader", "Change", "Size", "KiB", "KiB at 10x", "Ratio", "ms", "ms at 10x", "Ratio", Table.TargetColumn, Table.MetColumn);
@@ -51,7 +51,7 @@ internal static class ChangesCommand
 
         table.Show();
         int missed = met.Count(static isMet => !isMet);
-        Console.WriteLine(BarTable.Outcome(missed, met.Count));
+        Console.WriteLine(ResultTable.Outcome(missed, met.Count));
         if (writesPage)
             BenchmarkPage.Replace("changes", $"Medians of {runs * SinglesPerRun} single changes and {runs} full changes.", table);
         return missed == 0 ? 0 : 1;
@@ -59,8 +59,8 @@ internal static class ChangesCommand
 
     private static async Task<(SizePair Single, SizePair Full)> MeasureAsync(string server, ChangeReader reader, int runs)
     {
-        await using var small = new ChangeScene(server, reader.Kind, reader.Size);
-        await using var large = new ChangeScene(server, reader.Kind, reader.Size * Growth);
+        await using var small = new ChangeFixture(server, reader.Kind, reader.Size);
+        await using var large = new ChangeFixture(server, reader.Kind, reader.Size * Growth);
         await small.CreateZnodesAsync();
         await large.CreateZnodesAsync();
         await SampleAsync(small, large, runs: 1);
@@ -74,7 +74,7 @@ internal static class ChangesCommand
     }
 
     // The sizes alternate, so that JIT compilation and other load affect both alike.
-    private static async Task<(SizePair Single, SizePair Full)> SampleAsync(ChangeScene small, ChangeScene large, int runs)
+    private static async Task<(SizePair Single, SizePair Full)> SampleAsync(ChangeFixture small, ChangeFixture large, int runs)
     {
         (SizePair single, SizePair full) = (new(), new());
         for (int run = 0; run < runs; run++)

@@ -38,21 +38,21 @@ internal static class ClientCommand
         return command;
     }
 
-    /// <summary>Creates the hidden command that runs <see cref="OurPeer"/>.</summary>
+    /// <summary>Creates the hidden command that runs <see cref="SdkClientProgram"/>.</summary>
     public static Command Peer()
     {
         var command = new Command("client-peer", "Run the .NET client process. Used by the client command.") { Hidden = true };
-        command.SetAction((_, _) => OurPeer.RunAsync());
+        command.SetAction((_, _) => SdkClientProgram.RunAsync());
         return command;
     }
 
     private static int Run(ClientSettings settings, bool writesPage)
     {
-        IReadOnlyList<BarRow> rows = new ClientRun(settings).Measure();
-        Table table = BarTable.Beside("Java", rows, "Clients (medians)");
+        IReadOnlyList<ResultRow> rows = new ClientRun(settings).Measure();
+        Table table = ResultTable.Beside("Java", rows, "Clients (medians)");
         table.Show();
         int missed = rows.Count(static row => !row.IsMet);
-        Console.WriteLine(BarTable.Outcome(missed, rows.Count));
+        Console.WriteLine(ResultTable.Outcome(missed, rows.Count));
         if (writesPage)
             BenchmarkPage.Replace("client", $"Medians of {settings.Runs} runs of {settings.Duration.TotalSeconds:0.##} s.", table);
         return missed;

@@ -14,7 +14,7 @@ namespace Coordination.Bench.Clients;
 internal readonly record struct ClientSample(double PerSecond, double P99, double Cpu, double Allocated);
 
 /// <summary>
-/// A client process that accepts the commands of <see cref="OurPeer"/>. Each client has its own process, so that its CPU time can be
+/// A client process that accepts the commands of <see cref="SdkClientProgram"/>. Each client has its own process, so that its CPU time can be
 /// measured separately.
 /// </summary>
 internal sealed class ClientProcess : IDisposable
@@ -39,7 +39,7 @@ internal sealed class ClientProcess : IDisposable
 
     /// <summary>Starts the Coordination client.</summary>
     public static ClientProcess Ours() =>
-        new(KnownServers.OurName,
+        new(KnownServers.CoordinationName,
             new ProcessStartInfo("dotnet") { ArgumentList = { typeof(ClientProcess).Assembly.Location, "client-peer" } });
 
     /// <summary>Compiles and starts the Java client, which uses Curator and Apache ZooKeeper.</summary>
@@ -62,13 +62,13 @@ internal sealed class ClientProcess : IDisposable
     /// <param name="duration">The duration of the sample.</param>
     public ClientSample Drive(string work, IPEndPoint server, int count, TimeSpan duration)
     {
-        Tell(string.Create(CultureInfo.InvariantCulture, $"{work} {server} {count} {duration.TotalSeconds}"));
+        NotifyAll(string.Create(CultureInfo.InvariantCulture, $"{work} {server} {count} {duration.TotalSeconds}"));
         Expect("ready");
         double before = ProcessUsage.CpuSecondsOf(_process.Id);
-        Tell("");
-        long[] figures = [.. Hear().Split(' ').Select(static figure => long.Parse(figure, CultureInfo.InvariantCulture))];
+        NotifyAll("");
+        long[] figures = [.. Hear().Split(' ').Select(static metricOf => long.Parse(metricOf, CultureInfo.InvariantCulture))];
         double cpu = ProcessUsage.CpuSecondsOf(_process.Id) - before;
-        Tell("");
+        NotifyAll("");
         Expect("closed");
         double operations = figures[0];
         return new(operations * 1e9 / figures[1], figures[2] / 1e3, cpu * 1e6 / operations, figures[3] / operations);
@@ -82,7 +82,7 @@ internal sealed class ClientProcess : IDisposable
         _process.Dispose();
     }
 
-    private void Tell(string line)
+    private void NotifyAll(string line)
     {
         _process.StandardInput.WriteLine(line);
         _process.StandardInput.Flush();

@@ -15,18 +15,18 @@ internal sealed class ClientRun(ClientSettings settings)
 {
     private const int WarmUpDrives = 10;
 
-    private readonly Dictionary<(string Client, ClientWork Work, ClientDemand Demand), Trials> _trials = [];
+    private readonly Dictionary<(string Client, ClientWorkload WorkloadName, ClientMetric Demand), Trials> _trials = [];
 
-    public IReadOnlyList<BarRow> Measure()
+    public IReadOnlyList<ResultRow> Measure()
     {
         string classes = Directory.CreateTempSubdirectory("coordination-bench-java-").FullName;
         try
         {
-            using ServerProcess our = KnownServers.Ours(KnownServers.OurName, []);
+            using ServerProcess our = KnownServers.Ours(KnownServers.CoordinationName, []);
             using ServerProcess apache = KnownServers.Apache();
             using ClientProcess ours = ClientProcess.Ours();
             using ClientProcess java = ClientProcess.Java(classes);
-            foreach (ClientWork work in ClientWork.All)
+            foreach (ClientWorkload work in ClientWorkload.All)
             {
                 foreach (ClientProcess client in (ClientProcess[])[ours, java])
                     WarmUp(client, work, work.OnApache ? apache : our);
@@ -35,7 +35,7 @@ internal sealed class ClientRun(ClientSettings settings)
             for (int run = 1; run <= settings.Runs; run++)
             {
                 Console.Error.WriteLine(string.Create(CultureInfo.InvariantCulture, $"run {run} of {settings.Runs}"));
-                foreach (ClientWork work in ClientWork.All)
+                foreach (ClientWorkload work in ClientWorkload.All)
                     Each(run % 2 == 0 ? [java, ours] : [ours, java], work, work.OnApache ? apache : our);
             }
         }
@@ -44,26 +44,26 @@ internal sealed class ClientRun(ClientSettings settings)
             Directory.Delete(classes, recursive: true);
         }
 
-        return [.. ClientWork.All.SelectMany(Rows)];
+        return [.. ClientWorkload.All.SelectMany(Rows)];
     }
 
     /// <summary>
     /// Warms up in several short samples, because both runtimes optimize code only after many calls. Otherwise the code that opens and
     /// closes sessions would be compiled during a measured run, and occupy one of the two cores.
     /// </summary>
-    private void WarmUp(ClientProcess client, ClientWork work, ServerProcess server)
+    private void WarmUp(ClientProcess client, ClientWorkload work, ServerProcess server)
     {
         int drives = settings.WarmUp > TimeSpan.Zero ? WarmUpDrives : 1;
         for (int i = 0; i < drives; i++)
             client.Drive(work.Order, server.EndPoint, work.Count, settings.WarmUp / drives);
     }
 
-    private void Each(ClientProcess[] clients, ClientWork work, ServerProcess server)
+    private void Each(ClientProcess[] clients, ClientWorkload work, ServerProcess server)
     {
         foreach (ClientProcess client in clients)
         {
             ClientSample sample = client.Drive(work.Order, server.EndPoint, work.Count, settings.Duration);
-            foreach (ClientDemand demand in work.Demands)
+            foreach (ClientMetric demand in work.Metrics)
                 Of(client.Name, work, demand).Add(demand.Of(sample));
             Console.Error.WriteLine(string.Create(
                 CultureInfo.InvariantCulture,
@@ -71,16 +71,16 @@ internal sealed class ClientRun(ClientSettings settings)
         }
     }
 
-    private Trials Of(string client, ClientWork work, ClientDemand demand) =>
+    private Trials Of(string client, ClientWorkload work, ClientMetric demand) =>
         _trials.TryGetValue((client, work, demand), out Trials? trials) ? trials : _trials[(client, work, demand)] = new Trials();
 
-    private IEnumerable<BarRow> Rows(ClientWork work) => work.Demands.Select(demand => new BarRow
+    private IEnumerable<ResultRow> Rows(ClientWorkload work) => work.Metrics.Select(demand => new ResultRow
     {
-        Work = work.Name,
-        Figure = demand.Figure,
-        Ours = Of(KnownServers.OurName, work, demand).Median,
+        WorkloadName = work.Name,
+        MetricName = demand.MetricName,
+        Ours = Of(KnownServers.CoordinationName, work, demand).Median,
         Apache = Of("Java", work, demand).Median,
         Kind = demand.Kind,
-        Bar = demand.Bar,
+        Threshold = demand.Threshold,
     });
 }

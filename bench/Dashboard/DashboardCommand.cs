@@ -45,7 +45,7 @@ internal static class DashboardCommand
         foreach (TreeShape shape in shapes)
         {
             Console.WriteLine($"Measuring {shape}");
-            using ServerProcess server = usesApache ? KnownServers.Apache() : KnownServers.Ours(KnownServers.OurName, []);
+            using ServerProcess server = usesApache ? KnownServers.Apache() : KnownServers.Ours(KnownServers.CoordinationName, []);
             await using DashboardTree tree = await DashboardTree.CreateAsync($"{server.EndPoint}", shape, znodes);
             List<Timing> timings = [];
             foreach (string page in (string[])
@@ -68,7 +68,7 @@ internal static class DashboardCommand
         if (writesPage)
             BenchmarkPage.Replace("dashboard", $"One run, with {znodes:#,0} znodes in each tree.", summary);
         int missed = met.Count(static isMet => !isMet);
-        Console.WriteLine(BarTable.Outcome(missed, met.Count));
+        Console.WriteLine(ResultTable.Outcome(missed, met.Count));
         return missed == 0 ? 0 : 1;
     }
 

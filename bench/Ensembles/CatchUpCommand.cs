@@ -40,7 +40,7 @@ internal static class CatchUpCommand
 
     private static int Run(int runs, bool withApache, bool writesPage)
     {
-        Outcome[] ours = Measure(KnownServers.OurEnsemble(), runs);
+        Outcome[] ours = Measure(KnownServers.CoordinationEnsemble(), runs);
         Outcome[]? apache = withApache ? Measure(KnownServers.ApacheEnsemble(), runs) : null;
         var table = new Table(
             "Follower restart under load", "Value (B)", "Writes/s", "Server", "Time to serve (s)", "Read by the leader (MB)",
@@ -50,19 +50,19 @@ internal static class CatchUpCommand
         {
             if (apache is null)
             {
-                AddRow(table, i, KnownServers.OurName, ours[i]);
+                AddRow(table, i, KnownServers.CoordinationName, ours[i]);
                 continue;
             }
 
             bool isMet = ours[i].Seconds.Median <= apache[i].Seconds.Median;
             missed += isMet ? 0 : 1;
-            AddRow(table, i, KnownServers.OurName, ours[i], "≤ Apache", isMet ? "yes" : "NO");
+            AddRow(table, i, KnownServers.CoordinationName, ours[i], "≤ Apache", isMet ? "yes" : "NO");
             AddRow(table, i, KnownServers.ApacheName, apache[i]);
         }
 
         table.Show();
         if (withApache)
-            Console.WriteLine(BarTable.Outcome(missed, Loads.Length));
+            Console.WriteLine(ResultTable.Outcome(missed, Loads.Length));
         if (writesPage)
             BenchmarkPage.Replace("catchup", $"Runs: {runs}. The slowest write is a maximum; other values are medians.", table);
         return missed == 0 ? 0 : 1;

@@ -8,7 +8,7 @@ namespace Coordination.Bench.Ensembles;
 internal static class EnsembleCommand
 {
     private const int NotMet = 1;
-    private const int MostAttempts = 3;
+    private const int MaxAttempts = 3;
 
     public static Command Create()
     {
@@ -52,12 +52,12 @@ internal static class EnsembleCommand
 
     private static bool Run(EnsembleSettings settings, bool writesPage)
     {
-        (EnsembleRun run, IReadOnlyList<BarRow> measured) = Measure(settings);
-        IReadOnlyList<BarRow> rows = [.. measured.Where(static row => !double.IsNaN(row.Ours))];
-        Table table = BarTable.Of(rows, "Ensemble of three (medians)", "Lower bound");
+        (EnsembleRun run, IReadOnlyList<ResultRow> measured) = Measure(settings);
+        IReadOnlyList<ResultRow> rows = [.. measured.Where(static row => !double.IsNaN(row.Ours))];
+        Table table = ResultTable.Of(rows, "Ensemble of three (medians)", "Lower bound");
         table.Show();
         int missed = rows.Count(static row => !row.IsMet);
-        Console.WriteLine(BarTable.Outcome(missed, rows.Count));
+        Console.WriteLine(ResultTable.Outcome(missed, rows.Count));
         if (writesPage)
         {
             BenchmarkPage.Replace(
@@ -72,7 +72,7 @@ internal static class EnsembleCommand
         return missed == 0;
     }
 
-    private static (EnsembleRun Run, IReadOnlyList<BarRow> Rows) Measure(EnsembleSettings settings)
+    private static (EnsembleRun Run, IReadOnlyList<ResultRow> Rows) Measure(EnsembleSettings settings)
     {
         for (int attempt = 1; ; attempt++)
         {
@@ -81,7 +81,7 @@ internal static class EnsembleCommand
                 var run = new EnsembleRun(settings);
                 return (run, run.Measure());
             }
-            catch (RivalStalledException stalled) when (attempt < MostAttempts)
+            catch (ApacheStalledException stalled) when (attempt < MaxAttempts)
             {
                 Console.WriteLine($"{stalled.Message} Restarting the benchmark.");
             }

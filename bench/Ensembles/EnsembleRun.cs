@@ -17,19 +17,19 @@ internal sealed class EnsembleRun(EnsembleSettings settings)
     public const string RestartWork = "rolling restart, longest gap between a client's writes";
     public const string StartWork = "cold start of three servers, to the first write";
     public const string MemoryWork = "resident memory of the three servers";
-    private const string Ours = KnownServers.OurName;
+    private const string Ours = KnownServers.CoordinationName;
     private const double Mega = 1024 * 1024;
-    private readonly Dictionary<(string Ensemble, string Work), Samples> _samples = [];
-    private readonly Dictionary<(string Ensemble, string Work), Trials> _trials = [];
+    private readonly Dictionary<(string Ensemble, string WorkloadName), Samples> _samples = [];
+    private readonly Dictionary<(string Ensemble, string WorkloadName), Trials> _trials = [];
     private readonly Trials _syncs = new();
     private readonly Trials _roundTrips = new();
 
     /// <summary>The median times of an fsync and of a round trip in this run, in microseconds.</summary>
     public (double Sync, double RoundTrip) Floor => (_syncs.Median, _roundTrips.Median);
 
-    public IReadOnlyList<BarRow> Measure()
+    public IReadOnlyList<ResultRow> Measure()
     {
-        EnsembleWork[] works = [.. EnsembleCatalogue.Works.Where(work => settings.Wants(work.Name))];
+        EnsembleWorkload[] works = [.. EnsembleWorkloads.Workloads.Where(work => settings.Wants(work.Name))];
         if (works.Length > 0 || settings.Wants(KillWork) || settings.Wants(StopWork) || settings.Wants(RestartWork))
             WithEnsembles(works);
         if (settings.Wants(MemoryWork))
@@ -39,7 +39,7 @@ internal sealed class EnsembleRun(EnsembleSettings settings)
         return [.. works.SelectMany(Rows), .. MemoryRows(), .. LossRows(), .. RestartRows(), .. StartRows()];
     }
 
-    private void WithEnsembles(EnsembleWork[] works)
+    private void WithEnsembles(EnsembleWorkload[] works)
     {
         List<EnsembleProcesses> ensembles = [];
         try
@@ -48,7 +48,7 @@ internal sealed class EnsembleRun(EnsembleSettings settings)
                 ensembles.Add(launch().AwaitAll());
             foreach (EnsembleProcesses ensemble in ensembles)
             {
-                foreach (EnsembleWork work in works)
+                foreach (EnsembleWorkload work in works)
                     Drive(ensemble, work, settings.WarmUp);
             }
 
@@ -65,10 +65,10 @@ internal sealed class EnsembleRun(EnsembleSettings settings)
         }
     }
 
-    private void Run(int run, EnsembleWork[] works, List<EnsembleProcesses> ensembles)
+    private void Run(int run, EnsembleWorkload[] works, List<EnsembleProcesses> ensembles)
     {
         Say($"run {run} of {settings.Runs}");
-        foreach (EnsembleWork work in works)
+        foreach (EnsembleWorkload work in works)
         {
             if (work.IsSingle)
             {
@@ -80,7 +80,7 @@ internal sealed class EnsembleRun(EnsembleSettings settings)
         }
     }
 
-    private void Drive(EnsembleProcesses ensemble, EnsembleWork work)
+    private void Drive(EnsembleProcesses ensemble, EnsembleWorkload work)
     {
         Sample sample = Drive(ensemble, work, settings.Duration);
         Of(_samples, ensemble.Name, work.Name).Add(sample);
@@ -89,7 +89,7 @@ internal sealed class EnsembleRun(EnsembleSettings settings)
             $"  {work.Name}, {ensemble.Name}: {sample.PerSecond:#,0}/s, p50 {sample.P50:#,0} µs, p99 {sample.P99:#,0} µs, CPU {sample.ServerCpu:0.0} µs/op, generator CPU {sample.GeneratorLoad:0%}"));
     }
 
-    private static Sample Drive(EnsembleProcesses ensemble, EnsembleWork work, TimeSpan duration)
+    private static Sample Drive(EnsembleProcesses ensemble, EnsembleWorkload work, TimeSpan duration)
     {
         try
         {
@@ -97,7 +97,7 @@ internal sealed class EnsembleRun(EnsembleSettings settings)
         }
         catch (TimeoutException stalled) when (ensemble.Name != Ours)
         {
-            throw new RivalStalledException($"{ensemble.Name}, {work.Name}: {stalled.Message}", stalled);
+            throw new ApacheStalledException($"{ensemble.Name}, {work.Name}: {stalled.Message}", stalled);
         }
     }
 
@@ -148,8 +148,8 @@ internal sealed class EnsembleRun(EnsembleSettings settings)
 
     private IEnumerable<Func<EnsembleProcesses>> Launches() =>
         KnownServers.ApacheIsInstalled && !settings.OnlyOurs
-            ? [static () => KnownServers.OurEnsemble(), static () => KnownServers.ApacheEnsemble()]
-            : [static () => KnownServers.OurEnsemble()];
+            ? [static () => KnownServers.CoordinationEnsemble(), static () => KnownServers.ApacheEnsemble()]
+            : [static () => KnownServers.CoordinationEnsemble()];
 
     // The order alternates between runs, so that no ensemble always follows the same one.
     private static void Each(int run, List<EnsembleProcesses> ensembles, Action<EnsembleProcesses> action)
@@ -168,71 +168,71 @@ internal sealed class EnsembleRun(EnsembleSettings settings)
         where T : new() =>
         all.TryGetValue((ensemble, work), out T? found) ? found : all[(ensemble, work)] = new T();
 
-    private IEnumerable<BarRow> Rows(EnsembleWork work)
+    private IEnumerable<ResultRow> Rows(EnsembleWorkload work)
     {
         Samples ours = Of(_samples, Ours, work.Name);
         Samples apache = Of(_samples, KnownServers.ApacheName, work.Name);
         (double sync, double roundTrip) = Floor;
-        foreach (BarDemand demand in work.Demands)
+        foreach (MetricTarget demand in work.Metrics)
         {
-            yield return new BarRow
+            yield return new ResultRow
             {
-                Work = work.Name,
-                Figure = demand.Figure,
+                WorkloadName = work.Name,
+                MetricName = demand.MetricName,
                 Ours = demand.Of(ours),
                 Apache = demand.Of(apache),
-                Stub = work.IsSingle && demand.Figure.StartsWith("p50", StringComparison.Ordinal) ? sync + (2 * roundTrip) : double.NaN,
+                Stub = work.IsSingle && demand.MetricName.StartsWith("p50", StringComparison.Ordinal) ? sync + (2 * roundTrip) : double.NaN,
                 Kind = demand.Kind,
-                Bar = demand.Bar,
+                Threshold = demand.Threshold,
                 Note = string.Create(CultureInfo.InvariantCulture, $"generator CPU {ours.GeneratorLoad:0%}"),
             };
         }
     }
 
-    private IEnumerable<BarRow> MemoryRows() =>
+    private IEnumerable<ResultRow> MemoryRows() =>
         settings.Wants(MemoryWork)
-            ? [Row(MemoryWork, "MB", static trials => trials.Median, BarKind.AtMostTimesApache, 0.3, $"after {2 * settings.Znodes:#,0} mixed 10x10, {settings.Znodes:#,0} creates 10x100")]
+            ? [Row(MemoryWork, "MB", static trials => trials.Median, TargetKind.AtMostTimesApache, 0.3, $"after {2 * settings.Znodes:#,0} mixed 10x10, {settings.Znodes:#,0} creates 10x100")]
             : [];
 
-    private IEnumerable<BarRow> LossRows()
+    private IEnumerable<ResultRow> LossRows()
     {
         if (settings.Wants(KillWork))
         {
             string times = $"{settings.Kills} trials";
-            yield return Row(KillWork, "median ms", static trials => trials.Median, BarKind.AtMostTimesApache, 0.4, times);
-            yield return Row(KillWork, "maximum ms", static trials => trials.Maximum, BarKind.AtMost, 1000, times);
+            yield return Row(KillWork, "median ms", static trials => trials.Median, TargetKind.AtMostTimesApache, 0.4, times);
+            yield return Row(KillWork, "maximum ms", static trials => trials.Maximum, TargetKind.AtMost, 1000, times);
         }
 
         if (settings.Wants(StopWork))
         {
             string times = $"{settings.Stops} trials";
-            yield return Row(StopWork, "median ms", static trials => trials.Median, BarKind.AtMostTimesApache, 0.25, times);
-            yield return Row(StopWork, "maximum ms", static trials => trials.Maximum, BarKind.AtMostTimesApache, 1, times);
+            yield return Row(StopWork, "median ms", static trials => trials.Median, TargetKind.AtMostTimesApache, 0.25, times);
+            yield return Row(StopWork, "maximum ms", static trials => trials.Maximum, TargetKind.AtMostTimesApache, 1, times);
         }
     }
 
-    private IEnumerable<BarRow> RestartRows()
+    private IEnumerable<ResultRow> RestartRows()
     {
         if (!settings.Wants(RestartWork))
             yield break;
         string times = $"{EnsembleProcesses.Size * settings.Restarts} trials";
-        yield return Row(RestartWork, "median ms", static trials => trials.Median, BarKind.AtMost, 100, times);
-        yield return Row(RestartWork, "maximum ms", static trials => trials.Maximum, BarKind.AtMost, 100, times);
+        yield return Row(RestartWork, "median ms", static trials => trials.Median, TargetKind.AtMost, 100, times);
+        yield return Row(RestartWork, "maximum ms", static trials => trials.Maximum, TargetKind.AtMost, 100, times);
     }
 
-    private IEnumerable<BarRow> StartRows() =>
+    private IEnumerable<ResultRow> StartRows() =>
         settings.Wants(StartWork)
-            ? [Row(StartWork, "median ms", static trials => trials.Median, BarKind.AtMostTimesApache, 0.35, $"{settings.Runs} trials")]
+            ? [Row(StartWork, "median ms", static trials => trials.Median, TargetKind.AtMostTimesApache, 0.35, $"{settings.Runs} trials")]
             : [];
 
-    private BarRow Row(string work, string figure, Func<Trials, double> of, BarKind kind, double bar, string note) => new()
+    private ResultRow Row(string work, string metricOf, Func<Trials, double> of, TargetKind kind, double threshold, string note) => new()
     {
-        Work = work,
-        Figure = figure,
+        WorkloadName = work,
+        MetricName = metricOf,
         Ours = of(Of(_trials, Ours, work)),
         Apache = of(Of(_trials, KnownServers.ApacheName, work)),
         Kind = kind,
-        Bar = bar,
+        Threshold = threshold,
         Note = note,
     };
 

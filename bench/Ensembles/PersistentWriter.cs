@@ -14,17 +14,17 @@ internal sealed class PersistentWriter : IDisposable
 {
     private const int PauseAfterSuccess = 1;
     private const int PauseAfterFailure = 4;
-    private const int FirstPatience = 200;
-    private const int LastPatience = 10_000;
+    private const int InitialTimeout = 200;
+    private const int MaxTimeout = 10_000;
     private readonly IPEndPoint _server;
     private readonly WriteRecord _record;
     private readonly Thread _thread;
     private readonly byte[] _set = RequestFrames.Frame(OpCode.SetData, new SetDataRequest("/", new byte[100], -1), 1);
     private volatile Socket? _socket;
-    private volatile bool _isOver;
+    private volatile bool _isStopped;
     private long _session;
     private byte[] _password = new byte[16];
-    private int _patience = FirstPatience;
+    private int _timeout = InitialTimeout;
 
     public PersistentWriter(IPEndPoint server, WriteRecord record)
     {
@@ -36,19 +36,19 @@ internal sealed class PersistentWriter : IDisposable
 
     public void Dispose()
     {
-        _isOver = true;
+        _isStopped = true;
         _socket?.Dispose();
         _thread.Join();
     }
 
     private void Write()
     {
-        while (!_isOver)
+        while (!_isStopped)
         {
             try
             {
                 using NetworkStream stream = Connect();
-                while (!_isOver)
+                while (!_isStopped)
                 {
                     long sentAt = Stopwatch.GetTimestamp();
                     stream.Write(_set);
@@ -70,7 +70,7 @@ internal sealed class PersistentWriter : IDisposable
     // A server that is about to stop serving may accept a connection and never respond, so the timeout starts short.
     private NetworkStream Connect()
     {
-        var socket = new Socket(_server.AddressFamily, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true, ReceiveTimeout = _patience };
+        var socket = new Socket(_server.AddressFamily, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true, ReceiveTimeout = _timeout };
         _socket = socket;
         try
         {
@@ -81,14 +81,14 @@ internal sealed class PersistentWriter : IDisposable
             bool isGranted = response.TimeoutMilliseconds > 0;
             _session = isGranted ? response.SessionId : 0;
             _password = isGranted ? response.Password! : new byte[16];
-            _patience = FirstPatience;
+            _timeout = InitialTimeout;
             socket.ReceiveTimeout = 0;
             return isGranted ? stream : throw new IOException("The session has ended.");
         }
         catch (Exception error)
         {
             if (error.GetBaseException() is SocketException { SocketErrorCode: SocketError.WouldBlock or SocketError.TimedOut })
-                _patience = Math.Min(2 * _patience, LastPatience);
+                _timeout = Math.Min(2 * _timeout, MaxTimeout);
             socket.Dispose();
             throw;
         }

@@ -38,8 +38,8 @@ internal sealed class TlsRun : IDisposable
     public bool BetweenMembers()
     {
         string[] tls = ["sslQuorum=true", .. Stores("ssl.quorum")];
-        using EnsembleProcesses secure = KnownServers.OurEnsemble(tls);
-        using EnsembleProcesses plain = KnownServers.OurEnsemble();
+        using EnsembleProcesses secure = KnownServers.CoordinationEnsemble(tls);
+        using EnsembleProcesses plain = KnownServers.CoordinationEnsemble();
         using EnsembleProcesses apache = KnownServers.ApacheEnsemble(tls);
         return Compare(
             "quorum-tls",
@@ -70,7 +70,7 @@ internal sealed class TlsRun : IDisposable
         LoadTarget Secure(ServerProcess server, int port) => new(server.EndPoint, server.Id) { Tls = (new(IPAddress.Loopback, port), options) };
 
         (int ownPort, int apachePort) = (ServerProcess.FreePort(), ServerProcess.FreePort());
-        using ServerProcess own = KnownServers.Ours(KnownServers.OurName, Settings(ownPort));
+        using ServerProcess own = KnownServers.Ours(KnownServers.CoordinationName, Settings(ownPort));
         using ServerProcess apache = KnownServers.Apache(Settings(apachePort));
         return Compare(
             "client-tls",
@@ -95,7 +95,7 @@ internal sealed class TlsRun : IDisposable
     private bool Compare(string section, Cell[] cells, LoadTarget[] targets, bool hasTargets)
     {
         var table = new Table(
-            "Operations per second (medians)", "Workload", $"{KnownServers.OurName} with TLS, operations/s", "Without TLS", "Ratio",
+            "Operations per second (medians)", "Workload", $"{KnownServers.CoordinationName} with TLS, operations/s", "Without TLS", "Ratio",
             $"{KnownServers.ApacheName} with TLS", "Ratio", "Generator CPU", Table.MetColumn);
         bool areMet = true;
         foreach (Cell cell in cells)

@@ -21,10 +21,10 @@ internal static class EtcdCommand
         {
             if (!arguments.GetValue(jit))
                 KnownServers.UsePublished();
-            using EnsembleProcesses ensemble = KnownServers.OurEnsemble();
+            using EnsembleProcesses ensemble = KnownServers.CoordinationEnsemble();
             using var cluster = new EtcdCluster(EnsembleProcesses.Size);
             var table = new Table(
-                "Three members (medians)", "Workload", "Metric", KnownServers.OurName, $"etcd {cluster.Version}", "Ratio", "Generator CPU");
+                "Three members (medians)", "Workload", "Metric", KnownServers.CoordinationName, $"etcd {cluster.Version}", "Ratio", "Generator CPU");
             AddLoadRows(table, ensemble.AwaitAll(), cluster, arguments.GetValue(runs), TimeSpan.FromSeconds(arguments.GetValue(seconds)));
             AddFailoverRows(table, ensemble, new EtcdLoad(cluster), arguments.GetValue(runs));
             table.Show();

@@ -27,11 +27,11 @@ internal sealed class MeasuredServer : IDisposable
     public static MeasuredServer Ours(bool withLive)
     {
         if (!withLive)
-            return new MeasuredServer(KnownServers.Ours(KnownServers.OurName, []), null);
+            return new MeasuredServer(KnownServers.Ours(KnownServers.CoordinationName, []), null);
 
         string socket = Path.Combine(Path.GetTempPath(), $"coordination-heap-{Guid.NewGuid():n}");
         return new MeasuredServer(
-            KnownServers.Ours(KnownServers.OurName, [], environment: new Dictionary<string, string>
+            KnownServers.Ours(KnownServers.CoordinationName, [], environment: new Dictionary<string, string>
             {
                 ["DOTNET_STARTUP_HOOKS"] = typeof(MeasuredServer).Assembly.Location,
                 [HeapReporter.Variable] = socket,

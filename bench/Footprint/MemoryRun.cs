@@ -14,29 +14,29 @@ internal static class MemoryRun
     private const int WatchingSessions = 100;
     private const int IdleSessions = 5_000;
 
-    public static IReadOnlyList<BarRow> Measure() =>
+    public static IReadOnlyList<ResultRow> Measure() =>
     [
         .. Rows(
             "1,000,000 znodes of 100 B",
             Znodes,
-            new Demand("resident MB", BarKind.AtMostTimesApache, 0.25),
-            new Demand("live bytes each", BarKind.AtMost, 260, IsLive: true)),
+            new Demand("resident MB", TargetKind.AtMostTimesApache, 0.25),
+            new Demand("live bytes each", TargetKind.AtMost, 260, IsLive: true)),
         .. Rows(
             "1,000,000 watches, 100 sessions, shared paths",
             static server => Watches(server, Count / WatchingSessions, static (_, i) => i),
-            new Demand("live bytes each", BarKind.AtMost, 60, IsLive: true)),
+            new Demand("live bytes each", TargetKind.AtMost, 60, IsLive: true)),
         .. Rows(
             "1,000,000 watches, 100 sessions, one znode per watch",
             static server => Watches(server, Count, static (session, i) => (i * WatchingSessions) + session),
-            new Demand("live bytes each", BarKind.AtMost, 120, IsLive: true)),
+            new Demand("live bytes each", TargetKind.AtMost, 120, IsLive: true)),
         .. Rows(
             "idle, then 5,000 connections",
             Connections,
-            new Demand("resident MB, idle", BarKind.AtMostTimesApache, 1),
-            new Demand("resident kB each", BarKind.AtMostTimesApache, 0.8)),
+            new Demand("resident MB, idle", TargetKind.AtMostTimesApache, 1),
+            new Demand("resident kB each", TargetKind.AtMostTimesApache, 0.8)),
     ];
 
-    private static IEnumerable<BarRow> Rows(string work, Func<MeasuredServer, double[]> measure, params Demand[] demands)
+    private static IEnumerable<ResultRow> Rows(string work, Func<MeasuredServer, double[]> measure, params Demand[] demands)
     {
         Console.Error.WriteLine(work);
         double[] resident = [], live = [], apache = [];
@@ -50,14 +50,14 @@ internal static class MemoryRun
             () => resident = MeasureIf(demands.Any(static demand => !demand.IsLive), static () => MeasuredServer.Ours(withLive: false)),
             () => live = MeasureIf(demands.Any(static demand => demand.IsLive), static () => MeasuredServer.Ours(withLive: true)),
             () => apache = MeasureIf(KnownServers.ApacheIsInstalled, MeasuredServer.Apache));
-        return demands.Select((demand, i) => new BarRow
+        return demands.Select((demand, i) => new ResultRow
         {
-            Work = work,
-            Figure = demand.Figure,
+            WorkloadName = work,
+            MetricName = demand.MetricName,
             Ours = demand.IsLive ? live[i] : resident[i],
             Apache = apache[i],
             Kind = demand.Kind,
-            Bar = demand.Bar,
+            Threshold = demand.Threshold,
         });
     }
 
@@ -107,5 +107,5 @@ internal static class MemoryRun
     private static List<BulkSession> Open(MeasuredServer server, int count) =>
         [.. Enumerable.Range(0, count).Select(_ => new BulkSession(server.Process.EndPoint))];
 
-    private readonly record struct Demand(string Figure, BarKind Kind, double Bar, bool IsLive = false);
+    private readonly record struct Demand(string MetricName, TargetKind Kind, double Threshold, bool IsLive = false);
 }

@@ -8,7 +8,7 @@ internal static class StartRun
 {
     private const int Znodes = 1_000_000;
 
-    public static IReadOnlyList<BarRow> Measure(int runs) =>
+    public static IReadOnlyList<ResultRow> Measure(int runs) =>
     [
         Row("cold start to the first response", 1, start => ColdStarts(start, runs)),
         Row("restart with 1,000,000 znodes", 0.35, start => Restarts(start, runs)),
@@ -17,7 +17,7 @@ internal static class StartRun
     private static double ColdStarts(Func<ServerProcess> start, int runs) => Trials.MedianOf(Enumerable.Range(0, runs).Select(_ =>
     {
         using ServerProcess server = start();
-        return server.TimeToAnswer.TotalMilliseconds;
+        return server.TimeToServe.TotalMilliseconds;
     }));
 
     private static double Restarts(Func<ServerProcess> start, int runs)
@@ -27,13 +27,13 @@ internal static class StartRun
         return Trials.MedianOf(Enumerable.Range(0, runs).Select(_ => server.Restart().TotalMilliseconds));
     }
 
-    private static BarRow Row(string work, double bar, Func<Func<ServerProcess>, double> measure) => new()
+    private static ResultRow Row(string work, double threshold, Func<Func<ServerProcess>, double> measure) => new()
     {
-        Work = work,
-        Figure = "ms",
-        Ours = measure(static () => KnownServers.Ours(KnownServers.OurName, [])),
+        WorkloadName = work,
+        MetricName = "ms",
+        Ours = measure(static () => KnownServers.Ours(KnownServers.CoordinationName, [])),
         Apache = KnownServers.ApacheIsInstalled ? measure(static () => KnownServers.Apache()) : double.NaN,
-        Kind = BarKind.AtMostTimesApache,
-        Bar = bar,
+        Kind = TargetKind.AtMostTimesApache,
+        Threshold = threshold,
     };
 }

@@ -79,7 +79,7 @@ internal sealed class LockContender(WireSession session, string parent) : IDispo
                 Ask(Step.Listing, _list);
                 return false;
             case Step.Listing:
-                Judge(ref reader, latency);
+                CheckPosition(ref reader, latency);
                 return false;
             case Step.Watching:
                 if (error == ErrorCode.NoNode)
@@ -95,7 +95,7 @@ internal sealed class LockContender(WireSession session, string parent) : IDispo
     }
 
     /// <summary>If this contender is first in the queue, releases the lock immediately. Otherwise, watches its predecessor.</summary>
-    private void Judge(ref JuteReader reader, LatencyHistogram latency)
+    private void CheckPosition(ref JuteReader reader, LatencyHistogram latency)
     {
         ReadOnlySpan<char> own = _name.AsSpan(parent.Length + 1);
         string? before = null;

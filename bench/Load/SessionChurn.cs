@@ -11,7 +11,7 @@ namespace Coordination.Bench.Load;
 /// </summary>
 internal sealed class SessionChurn(LoadTarget target)
 {
-    private const int LeastGrant = 40;
+    private const int MinHandshakeResponse = 40;
     private static readonly byte[] Handshake = RequestFrames.Handshake(30_000);
     private static readonly byte[] CloseRequest = RequestFrames.Frame(OpCode.CloseSession, default(EmptyRecord), 1);
     private int _begun;
@@ -27,7 +27,7 @@ internal sealed class SessionChurn(LoadTarget target)
     {
         var latency = new LatencyHistogram();
         using var epoll = new Epoll();
-        var visits = new Visit[concurrency];
+        var visits = new SessionCycle[concurrency];
         var meter = new SampleMeter(target);
         for (int i = 0; i < concurrency; i++)
             visits[i] = Begin(epoll, i);
@@ -57,16 +57,16 @@ internal sealed class SessionChurn(LoadTarget target)
         return meter.Finish(latency);
     }
 
-    private Visit Begin(Epoll epoll, int slot)
+    private SessionCycle Begin(Epoll epoll, int slot)
     {
         long startedAt = Stopwatch.GetTimestamp();
         int descriptor = TcpDescriptor.Connect(target.Of(_begun++));
         TcpDescriptor.Send(descriptor, Handshake);
         epoll.Watch(descriptor, slot);
-        return new Visit { Descriptor = descriptor, StartedAt = startedAt };
+        return new SessionCycle { Descriptor = descriptor, StartedAt = startedAt };
     }
 
-    private static bool Ended(ref Visit visit)
+    private static bool Ended(ref SessionCycle visit)
     {
         Span<byte> buffer = stackalloc byte[256];
         int count = TcpDescriptor.Receive(visit.Descriptor, buffer);
@@ -74,14 +74,14 @@ internal sealed class SessionChurn(LoadTarget target)
             return false;
         if (visit.IsClosing)
             return true;
-        if (count < LeastGrant)
+        if (count < MinHandshakeResponse)
             throw new IOException("The server did not grant a session.");
         visit.IsClosing = true;
         TcpDescriptor.Send(visit.Descriptor, CloseRequest);
         return false;
     }
 
-    private struct Visit
+    private struct SessionCycle
     {
         public int Descriptor { get; init; }
 

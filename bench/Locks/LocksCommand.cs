@@ -50,7 +50,7 @@ internal static class LocksCommand
 
     private static async Task<(Table Table, bool IsMet)> MeasureAsync(int[] rows, int runs, TimeSpan duration)
     {
-        using LockSystem ours = LockSystem.Sdk(KnownServers.Ours(KnownServers.OurName, []));
+        using LockSystem ours = LockSystem.Sdk(KnownServers.Ours(KnownServers.CoordinationName, []));
         using LockSystem redis = LockSystem.Redis(isDurable: false);
         using LockSystem durableRedis = LockSystem.Redis(isDurable: true);
         using LockSystem postgreSql = LockSystem.PostgreSql();

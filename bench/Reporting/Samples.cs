@@ -33,5 +33,5 @@ internal sealed class Samples
 
     public double GeneratorLoad => Median(sample => sample.GeneratorLoad);
 
-    private double Median(Func<Sample, double> figure) => Trials.MedianOf(_all.Select(figure));
+    private double Median(Func<Sample, double> metricOf) => Trials.MedianOf(_all.Select(metricOf));
 }

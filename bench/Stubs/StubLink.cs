@@ -6,7 +6,7 @@ namespace Coordination.Bench.Stubs;
 /// <summary>One connection of the stub server.</summary>
 internal abstract class StubLink
 {
-    private bool _greeted;
+    private bool _hasSession;
 
     public FrameBuffer Output { get; } = new();
 
@@ -24,7 +24,7 @@ internal abstract class StubLink
             if (bytes.Length - position - sizeof(int) < length)
                 break;
             ReadOnlySpan<byte> frame = bytes.Slice(position + sizeof(int), length);
-            if (replies.Answer(frame, !_greeted, Output))
+            if (replies.Answer(frame, !_hasSession, Output))
             {
                 log.Append(frame);
                 AwaitsLog = true;
@@ -33,9 +33,9 @@ internal abstract class StubLink
             if (replies.LeftWatch)
                 watchers.Add(this);
             else if (replies.Changed)
-                watchers.Tell(replies);
+                watchers.NotifyAll(replies);
 
-            _greeted = true;
+            _hasSession = true;
             position += sizeof(int) + length;
         }
 

@@ -40,13 +40,13 @@ internal sealed class StubReplies
         Changed = false;
         int mark = output.BeginFrame();
         var writer = new JuteWriter(output);
-        bool isWrite = isHandshake ? Greet(ref writer) : Reply(frame, ref writer);
+        bool isWrite = isHandshake ? AcceptHandshake(ref writer) : Reply(frame, ref writer);
         writer.Flush();
         output.EndFrame(mark);
         return isWrite;
     }
 
-    private bool Greet(ref JuteWriter writer)
+    private bool AcceptHandshake(ref JuteWriter writer)
     {
         writer.Write(new ConnectResponse(0, 30_000, ++_zxid, new byte[16], ReadOnly: false));
         return true;

@@ -7,7 +7,7 @@ internal sealed class StubWatchers(Action<StubLink> markDirty)
 
     public void Add(StubLink link) => _waiting.Add(link);
 
-    public void Tell(StubReplies replies)
+    public void NotifyAll(StubReplies replies)
     {
         foreach (StubLink link in _waiting)
         {

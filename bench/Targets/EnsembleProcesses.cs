@@ -12,7 +12,7 @@ internal sealed class EnsembleProcesses : IDisposable
     /// <summary>The ensemble size that the performance targets assume.</summary>
     public const int Size = 3;
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan WaitLimit = TimeSpan.FromSeconds(60);
 
     private EnsembleProcesses(string name, IReadOnlyList<ServerProcess> servers)
     {
@@ -63,7 +63,7 @@ internal sealed class EnsembleProcesses : IDisposable
     public ServerProcess Leader()
     {
         long startedAt = Stopwatch.GetTimestamp();
-        while (Stopwatch.GetElapsedTime(startedAt) < Patience)
+        while (Stopwatch.GetElapsedTime(startedAt) < WaitLimit)
         {
             if (Servers.FirstOrDefault(static server => ModeOf(server.EndPoint) == "leader") is { } leader)
                 return leader;
@@ -79,7 +79,7 @@ internal sealed class EnsembleProcesses : IDisposable
         long startedAt = Stopwatch.GetTimestamp();
         while (ModeOf(server.EndPoint) != "follower")
         {
-            if (Stopwatch.GetElapsedTime(startedAt) > Patience)
+            if (Stopwatch.GetElapsedTime(startedAt) > WaitLimit)
                 throw new TimeoutException($"{server.Name} did not rejoin as a follower.");
             Thread.Sleep(20);
         }

@@ -15,7 +15,7 @@ internal static class KnownServers
         Environment.GetEnvironmentVariable("COORDINATION_SERVER_PROGRAM") is { Length: > 0 } program ? Path.GetFullPath(program) : null;
 
     /// <summary>The name of this project's server and client in the results.</summary>
-    public const string OurName = "Coordination";
+    public const string CoordinationName = "Coordination";
 
     /// <summary>The name of Apache ZooKeeper in the results.</summary>
     public const string ApacheName = "Apache 3.8.0";
@@ -36,8 +36,8 @@ internal static class KnownServers
     public static EnsembleProcesses ApacheEnsemble(params string[] settings) => EnsembleProcesses.Launch(ApacheName, ApacheCommand, settings);
 
     /// <summary>Starts an ensemble of three Coordination servers, without waiting for them.</summary>
-    public static EnsembleProcesses OurEnsemble(params string[] settings) =>
-        EnsembleProcesses.Launch(OurName, static configuration => Command([.. OurProgram(), configuration]), settings);
+    public static EnsembleProcesses CoordinationEnsemble(params string[] settings) =>
+        EnsembleProcesses.Launch(CoordinationName, static configuration => Command([.. ServerProgram(), configuration]), settings);
 
     /// <summary>Starts a Coordination server: the Native AOT build after <see cref="UsePublished"/>, and otherwise the JIT build.</summary>
     /// <param name="name">The name in the results.</param>
@@ -49,7 +49,7 @@ internal static class KnownServers
         return ServerProcess.Start(name, directory, port =>
         {
             string configuration = WriteConfiguration(directory, port, settings);
-            string[] program = environment is null ? OurProgram() : OurBuild();
+            string[] program = environment is null ? ServerProgram() : JitProgram();
             return WithEnvironment(Command([.. program, configuration]), environment);
         });
     }
@@ -103,9 +103,9 @@ internal static class KnownServers
 
     private static ProcessStartInfo Command(string[] command) => new(command[0], command[1..]);
 
-    private static string[] OurProgram() => _published is null ? OurBuild() : [_published];
+    private static string[] ServerProgram() => _published is null ? JitProgram() : [_published];
 
-    private static string[] OurBuild()
+    private static string[] JitProgram()
     {
         string configuration = new DirectoryInfo(AppContext.BaseDirectory).Parent!.Name;
         string path = Path.Combine(RepositoryRoot(), "src", "Server", "bin", configuration, "net10.0", "Coordination.Server.dll");

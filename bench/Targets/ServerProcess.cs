@@ -40,7 +40,7 @@ internal sealed class ServerProcess : IDisposable
     public string DataFiles => Path.Combine(_directory, "data", "version-2");
 
     /// <summary>The time from the latest start of the process until it granted a session.</summary>
-    public TimeSpan TimeToAnswer { get; private set; }
+    public TimeSpan TimeToServe { get; private set; }
 
     public LoadDriver Driver => new(EndPoint, Id);
 
@@ -109,7 +109,7 @@ internal sealed class ServerProcess : IDisposable
         long startedAt = Stopwatch.GetTimestamp();
         _process = Run();
         AwaitSession(startedAt);
-        return TimeToAnswer;
+        return TimeToServe;
     }
 
     public void Dispose()
@@ -156,7 +156,7 @@ internal sealed class ServerProcess : IDisposable
             try
             {
                 using ControlConnection session = ControlConnection.Open(EndPoint, patience);
-                TimeToAnswer = Stopwatch.GetElapsedTime(startedAt);
+                TimeToServe = Stopwatch.GetElapsedTime(startedAt);
                 return;
             }
             catch (Exception error) when (error is SocketException or IOException)

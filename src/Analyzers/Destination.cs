@@ -3,13 +3,13 @@ using Microsoft.CodeAnalysis;
 namespace Coordination.Analyzers;
 
 /// <summary>How a value is used.</summary>
-internal enum Fate
+internal enum ValueUsage
 {
     /// <summary>The value is discarded.</summary>
     Dropped,
 
     /// <summary>The value is only inspected.</summary>
-    Asked,
+    Inspected,
 
     /// <summary>The value is disposed.</summary>
     Released,
@@ -18,13 +18,13 @@ internal enum Fate
     Local,
 
     /// <summary>The value escapes: it is returned, passed on, stored, or used in a way that the analyzer does not recognize.</summary>
-    Kept,
+    Escaped,
 }
 
 /// <summary>The final use of a value.</summary>
-internal readonly struct Destination(Fate fate, IOperation at, ILocalSymbol? local = null)
+internal readonly struct Destination(ValueUsage usage, IOperation at, ILocalSymbol? local = null)
 {
-    public Fate Fate { get; } = fate;
+    public ValueUsage ValueUsage { get; } = usage;
 
     public IOperation At { get; } = at;
 

@@ -39,9 +39,9 @@ public sealed class HoldAnalyzer : DiagnosticAnalyzer
         Destination destination = call.Follow();
         DiagnosticDescriptor? rule = destination switch
         {
-            { Fate: Fate.Dropped or Fate.Asked } => Givers.WillEnd(call, context.ContainingSymbol) ? null : Rules.ReleaseHolds,
-            { Fate: Fate.Released, At: IUsingOperation statement } when Vigil.AwaitsWithin(statement.Body) => Rules.WatchHolds,
-            { Fate: Fate.Local, Local: { } local } => Judge(call, destination.At, local, context.ContainingSymbol),
+            { ValueUsage: ValueUsage.Dropped or ValueUsage.Inspected } => HandleOwners.ReleasesHandle(call, context.ContainingSymbol) ? null : Rules.ReleaseHolds,
+            { ValueUsage: ValueUsage.Released, At: IUsingOperation statement } when LostTokenCheck.AwaitsWithin(statement.Body) => Rules.WatchHolds,
+            { ValueUsage: ValueUsage.Local, Local: { } local } => Analyze(call, destination.At, local, context.ContainingSymbol),
             _ => null,
         };
         if (rule is not null)
@@ -57,19 +57,19 @@ public sealed class HoldAnalyzer : DiagnosticAnalyzer
         }
     }
 
-    private static DiagnosticDescriptor? Judge(IInvocationOperation call, IOperation declaration, ILocalSymbol local, ISymbol member)
+    private static DiagnosticDescriptor? Analyze(IInvocationOperation call, IOperation declaration, ILocalSymbol local, ISymbol member)
     {
         Destination[] uses = [.. call.References(local).Select(Operations.Follow)];
         bool endsBySelf = declaration.IsUsing();
-        if (!endsBySelf && uses.All(static use => use.Fate is Fate.Dropped or Fate.Asked))
+        if (!endsBySelf && uses.All(static use => use.ValueUsage is ValueUsage.Dropped or ValueUsage.Inspected))
         {
-            if (!Givers.WillEnd(call, member))
+            if (!HandleOwners.ReleasesHandle(call, member))
                 return Rules.ReleaseHolds;
             endsBySelf = true;
         }
 
         // A task in a variable is not the handle. Awaiting the task produces the handle, in another variable.
-        return !Library.IsTask(local.Type) && new Vigil(call, local, uses, endsBySelf).IsMissing() ? Rules.WatchHolds : null;
+        return !Library.IsTask(local.Type) && new LostTokenCheck(call, local, uses, endsBySelf).IsMissing() ? Rules.WatchHolds : null;
     }
 
     /// <summary>A call on the result of NSubstitute's <c>Received()</c> is an assertion and acquires nothing.</summary>

@@ -73,7 +73,7 @@ internal static class Operations
             }
         }
 
-        return new(Fate.Kept, value);
+        return new(ValueUsage.Escaped, value);
     }
 
     private static bool IsStillTheSame(IMethodSymbol method) =>
@@ -83,27 +83,27 @@ internal static class Operations
     {
         // Exclude a lambda's expression body. Roslyn also represents it as a statement, but the code that receives the lambda may expect it
         // to throw.
-        IExpressionStatementOperation { Syntax: ExpressionStatementSyntax } => new(Fate.Dropped, parent),
-        IVariableInitializerOperation { Parent: IVariableDeclaratorOperation declarator } => new(Fate.Local, declarator, declarator.Symbol),
+        IExpressionStatementOperation { Syntax: ExpressionStatementSyntax } => new(ValueUsage.Dropped, parent),
+        IVariableInitializerOperation { Parent: IVariableDeclaratorOperation declarator } => new(ValueUsage.Local, declarator, declarator.Symbol),
         ISimpleAssignmentOperation assignment when assignment.Value == value => assignment.Target switch
         {
-            IDiscardOperation => new(Fate.Dropped, parent),
-            ILocalReferenceOperation target => new(Fate.Local, parent, target.Local),
-            _ => new(Fate.Kept, parent),
+            IDiscardOperation => new(ValueUsage.Dropped, parent),
+            ILocalReferenceOperation target => new(ValueUsage.Local, parent, target.Local),
+            _ => new(ValueUsage.Escaped, parent),
         },
-        ISimpleAssignmentOperation => new(Fate.Asked, parent),
+        ISimpleAssignmentOperation => new(ValueUsage.Inspected, parent),
         IIsPatternOperation match => Matched(match),
-        IBinaryOperation or IIsTypeOperation or IPropertyReferenceOperation => new(Fate.Asked, parent),
-        IUsingOperation => new(Fate.Released, parent),
+        IBinaryOperation or IIsTypeOperation or IPropertyReferenceOperation => new(ValueUsage.Inspected, parent),
+        IUsingOperation => new(ValueUsage.Released, parent),
         IInvocationOperation call when call.Instance == value => Called(call),
-        IArgumentOperation { Parent: IInvocationOperation { TargetMethod.Name: "GuardedBy" } guarded } => new(Fate.Asked, guarded),
-        _ => new(Fate.Kept, parent),
+        IArgumentOperation { Parent: IInvocationOperation { TargetMethod.Name: "GuardedBy" } guarded } => new(ValueUsage.Inspected, guarded),
+        _ => new(ValueUsage.Escaped, parent),
     };
 
     private static Destination Called(IInvocationOperation call) => call.TargetMethod.Name switch
     {
-        "Dispose" or "DisposeAsync" or "DowngradeToReadLockAsync" => new(Fate.Released, call),
-        _ => new(Library.Declares(call.TargetMethod) ? Fate.Asked : Fate.Kept, call),
+        "Dispose" or "DisposeAsync" or "DowngradeToReadLockAsync" => new(ValueUsage.Released, call),
+        _ => new(Library.Declares(call.TargetMethod) ? ValueUsage.Inspected : ValueUsage.Escaped, call),
     };
 
     private static Destination Matched(IIsPatternOperation match)
@@ -111,11 +111,11 @@ internal static class Operations
         IPatternOperation pattern = match.Pattern is INegatedPatternOperation negated ? negated.Pattern : match.Pattern;
         return pattern switch
         {
-            IDeclarationPatternOperation { DeclaredSymbol: ILocalSymbol local } => new(Fate.Local, match, local),
-            IRecursivePatternOperation { DeclaredSymbol: ILocalSymbol local } => new(Fate.Local, match, local),
-            IConstantPatternOperation or ITypePatternOperation => new(Fate.Asked, match),
-            IRecursivePatternOperation { PropertySubpatterns.IsEmpty: true } => new(Fate.Asked, match),
-            _ => new(Fate.Kept, match),
+            IDeclarationPatternOperation { DeclaredSymbol: ILocalSymbol local } => new(ValueUsage.Local, match, local),
+            IRecursivePatternOperation { DeclaredSymbol: ILocalSymbol local } => new(ValueUsage.Local, match, local),
+            IConstantPatternOperation or ITypePatternOperation => new(ValueUsage.Inspected, match),
+            IRecursivePatternOperation { PropertySubpatterns.IsEmpty: true } => new(ValueUsage.Inspected, match),
+            _ => new(ValueUsage.Escaped, match),
         };
     }
 }

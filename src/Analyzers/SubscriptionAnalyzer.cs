@@ -28,7 +28,7 @@ public sealed class SubscriptionAnalyzer : DiagnosticAnalyzer
     private static void OnCall(OperationAnalysisContext context)
     {
         var call = (IInvocationOperation)context.Operation;
-        if (call.TargetMethod is { Name: "Subscribe", ReturnType.Name: "IDisposable" } && IsStatement(call) && IsOurs(call.Receiver()))
+        if (call.TargetMethod is { Name: "Subscribe", ReturnType.Name: "IDisposable" } && IsStatement(call) && IsFromLibrary(call.Receiver()))
             context.ReportDiagnostic(Diagnostic.Create(Rules.KeepSubscriptions, call.Syntax.GetLocation()));
     }
 
@@ -40,7 +40,7 @@ public sealed class SubscriptionAnalyzer : DiagnosticAnalyzer
     }
 
     /// <summary>Whether an observable comes from the library, directly or through Rx operators.</summary>
-    private static bool IsOurs(IOperation? observable)
+    private static bool IsFromLibrary(IOperation? observable)
     {
         while (observable is not null)
         {

@@ -9,7 +9,7 @@ public sealed partial class CoordinationClient : ICoordinationClient
 {
     private readonly CoordinationOptions _options;
     private readonly ICoordinationEndpoint? _endpoint;
-    private readonly AsideLogger _log;
+    private readonly BackgroundLogger _log;
     private readonly ClientMetrics _metrics;
     private readonly AccessLists _access;
     private readonly SessionLoop _loop;
@@ -33,7 +33,7 @@ public sealed partial class CoordinationClient : ICoordinationClient
         if (CoordinationOptionsRules.FirstViolation(_options) is { } violation)
             throw new ArgumentException(violation, nameof(options));
         if (_options.FollowEnsemble && services?.ConfigureTls is not null)
-            throw new ArgumentException(CoordinationOptionsRules.FollowsInTheClear, nameof(options));
+            throw new ArgumentException(CoordinationOptionsRules.FollowEnsembleWithTls, nameof(options));
 
         _endpoint = _options.ConnectionString.Length == 0 ? services?.Endpoint : null;
         if (_options.ConnectionString.Length == 0 && _endpoint is null)
@@ -68,7 +68,7 @@ public sealed partial class CoordinationClient : ICoordinationClient
     internal TimeSpan SessionAge => _loop.Publisher.Age;
 
     /// <summary>Checks for a quorum, for the health check and session reservations.</summary>
-    internal QuorumInquiry Quorum { get; }
+    internal QuorumChecker Quorum { get; }
 
     /// <summary>The results of the latest connection attempts, for the health check.</summary>
     internal string Attempts => _loop.Failures.Describe();

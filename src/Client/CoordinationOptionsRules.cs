@@ -6,13 +6,13 @@ internal static class CoordinationOptionsRules
     /// <summary>
     /// The error for combining FollowEnsemble with TLS. It also applies if a callback enables TLS, which the options do not show.
     /// </summary>
-    public const string FollowsInTheClear =
+    public const string FollowEnsembleWithTls =
         $"{nameof(CoordinationOptions.FollowEnsemble)} cannot be used with TLS: the ensemble configuration does not list the secure ports.";
 
-    private const int MostSendAttempts = 100;
+    private const int SendAttemptsLimit = 100;
     private const string AsDuration = " (in configuration, write 20 seconds as 00:00:20)";
 
-    private static readonly TimeSpan LeastSessionTimeout = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan MinSessionTimeout = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan LongestSpan = TimeSpan.FromDays(1);
 
     /// <summary>Returns one sentence for each invalid option.</summary>
@@ -20,7 +20,7 @@ internal static class CoordinationOptionsRules
     {
         if (options.ConnectionString.Length > 0 && ParseError(options) is { } error)
             yield return $"{nameof(options.ConnectionString)}: {error}";
-        if (options.SessionTimeout < LeastSessionTimeout || options.SessionTimeout > LongestSpan)
+        if (options.SessionTimeout < MinSessionTimeout || options.SessionTimeout > LongestSpan)
             yield return $"{nameof(options.SessionTimeout)} must be between 100 ms and 1 day{AsDuration}, but is "
                 + $"{DurationText.Of(options.SessionTimeout)}.";
         if (options.ConnectTimeout <= TimeSpan.Zero || options.ConnectTimeout > LongestSpan)
@@ -29,8 +29,8 @@ internal static class CoordinationOptionsRules
         if (options.OperationTimeout <= TimeSpan.Zero || options.OperationTimeout > LongestSpan)
             yield return $"{nameof(options.OperationTimeout)} must be positive and at most 1 day{AsDuration}, but is "
                 + $"{DurationText.Of(options.OperationTimeout)}.";
-        if (options.MaxSendAttempts is < 1 or > MostSendAttempts)
-            yield return $"{nameof(options.MaxSendAttempts)} must be between 1 and {MostSendAttempts}, but is {options.MaxSendAttempts}.";
+        if (options.MaxSendAttempts is < 1 or > SendAttemptsLimit)
+            yield return $"{nameof(options.MaxSendAttempts)} must be between 1 and {SendAttemptsLimit}, but is {options.MaxSendAttempts}.";
         if (options.LostSafetyMargin < TimeSpan.Zero)
             yield return $"{nameof(options.LostSafetyMargin)} must not be negative.";
         else if (options.LostSafetyMargin > TimeSpan.FromSeconds(1) && options.LostSafetyMargin > options.SessionTimeout / 3)
@@ -50,7 +50,7 @@ internal static class CoordinationOptionsRules
         if (!Enum.IsDefined(options.DefaultAccess))
             yield return $"{nameof(options.DefaultAccess)} must be Everyone, Creator or CreatorAndReaders, but is {options.DefaultAccess}.";
         if (options is { Tls.Enabled: true, FollowEnsemble: true })
-            yield return FollowsInTheClear;
+            yield return FollowEnsembleWithTls;
         foreach (string violation in options.Sasl.Violations())
             yield return violation;
         foreach (CoordinationCredential credential in options.Credentials)

@@ -113,11 +113,11 @@ public sealed class ZnodeChangeTracker : IZnodeChangeTracker, IWatchListener
             {
                 _reads.Add(WatchKind.Recursive, root, this);
                 var call = new AddRecursiveWatchCall(operations.Paths.ToServer(root), root);
-                Reply<EmptyRecord> reply = await operations.SendAsync("watch", root, call, cancellationToken, Answers.Unknown);
+                Reply<EmptyRecord> reply = await operations.SendAsync("watch", root, call, cancellationToken, ExpectedErrors.Unknown);
                 if (reply.Error == ErrorCode.Unimplemented)
                     return null;
                 if (reply.Error != ErrorCode.Ok)
-                    throw Refusal.Of(reply.Error, "watch", root);
+                    throw ServerErrors.Of(reply.Error, "watch", root);
             }
 
             isWatching = true;

@@ -14,7 +14,7 @@ public static class ZnodeData
     public const int MostUnpacked = 64 * 1024 * 1024;
 
     // The size of the smallest gzip stream: the header, an empty block, the checksum and the length.
-    private const int LeastPacked = 20;
+    private const int MinGzipLength = 20;
 
     /// <summary>Serializes a value as JSON.</summary>
     /// <typeparam name="T">The type of the value.</typeparam>
@@ -60,7 +60,7 @@ public static class ZnodeData
         }
 
         // GZipStream does not report truncation, so check the length that the last four bytes record.
-        if (data.Length < LeastPacked || BinaryPrimitives.ReadUInt32LittleEndian(data.Span[^sizeof(uint)..]) != plain.Length)
+        if (data.Length < MinGzipLength || BinaryPrimitives.ReadUInt32LittleEndian(data.Span[^sizeof(uint)..]) != plain.Length)
             throw new InvalidDataException("The gzip data is truncated.");
 
         return plain.ToArray();

@@ -6,7 +6,7 @@ namespace Coordination.Client;
 internal sealed class ZnodeTransaction(CoordinationClient client) : IZnodeTransaction
 {
     // Limits the retries after creating the chroot: a transaction that deletes the root and then uses it would fail every time.
-    private const int MostRounds = 3;
+    private const int MaxRounds = 3;
 
     private readonly List<(MultiOperation Operation, ZnodePath Path, bool IsCreate)> _operations = [];
     private readonly List<IFenced> _guards = [];
@@ -81,7 +81,7 @@ internal sealed class ZnodeTransaction(CoordinationClient client) : IZnodeTransa
         for (int round = 1; ; round++)
         {
             TransactionOutcome outcome = await SendAsync(operations, cancellationToken);
-            if (outcome.Error != ErrorCode.NoNode || round == MostRounds)
+            if (outcome.Error != ErrorCode.NoNode || round == MaxRounds)
                 return outcome;
 
             (_, ZnodePath path, bool isCreate) = _operations[outcome.FailedIndex];

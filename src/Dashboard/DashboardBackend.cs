@@ -67,7 +67,7 @@ internal sealed class DashboardBackend
     public Task<ReadResult?> ReadAsync(ViewRequest request)
     {
         if (!_views.TryGetValue(request.View, out var view))
-            throw new RefusalException(StatusCodes.Status404NotFound, "The dashboard has no such view.");
+            throw new RequestRejectedException(StatusCodes.Status404NotFound, "The dashboard has no such view.");
 
         // Each status probe opens a connection to every server, the history reads the whole configuration to find a gap, and the list of
         // jobs reads every job.
@@ -89,11 +89,11 @@ internal sealed class DashboardBackend
         }
         catch (Exception e) when (e is InvalidDataException or TimeoutException)
         {
-            throw new RefusalException(StatusCodes.Status422UnprocessableEntity, e.Message, e);
+            throw new RequestRejectedException(StatusCodes.Status422UnprocessableEntity, e.Message, e);
         }
         catch (OperationCanceledException e) when (!aborted.IsCancellationRequested)
         {
-            throw new RefusalException(
+            throw new RequestRejectedException(
                 StatusCodes.Status503ServiceUnavailable, "The application is stopping. Check the current value before you try again.", e);
         }
     }

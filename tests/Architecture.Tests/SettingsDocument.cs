@@ -38,7 +38,7 @@ internal static class SettingsDocument
             string range = setting.Range.Replace("a whole number from ", "", StringComparison.Ordinal)
                 .Replace("a number from ", "", StringComparison.Ordinal)
                 .Replace(" to 2147483647", " or more", StringComparison.Ordinal);
-            text.Append('\n').Append($"| {names} | {setting.Unit} | {setting.Default ?? DefaultOf(setting)} | {range} | {setting.Meaning} |");
+            text.Append('\n').Append($"| {names} | {setting.Unit} | {setting.Default ?? DefaultOf(setting)} | {range} | {setting.Description} |");
         }
 
         return text.ToString();

@@ -6,7 +6,7 @@ using Coordination.Testing;
 namespace Coordination.Client.Tests;
 
 /// <summary>Writing a value in one call, and parents that the server never deletes.</summary>
-public sealed partial class CreateOrSetTests(OurFixture server) : IClassFixture<OurFixture>
+public sealed partial class CreateOrSetTests(EmbeddedServerFixture server) : IClassFixture<EmbeddedServerFixture>
 {
     private readonly ZnodePath _root = $"/{Guid.NewGuid():N}";
 

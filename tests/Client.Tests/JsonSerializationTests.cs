@@ -6,7 +6,7 @@ using Coordination.Recipes;
 namespace Coordination.Client.Tests;
 
 /// <summary>Results can be returned from a web endpoint, with reflection and with a source-generated context.</summary>
-public sealed partial class JsonSerializationTests(OurFixture server) : IClassFixture<OurFixture>
+public sealed partial class JsonSerializationTests(EmbeddedServerFixture server) : IClassFixture<EmbeddedServerFixture>
 {
     [Theory]
     [InlineData(false)]

@@ -88,7 +88,7 @@ public sealed class HostingTests
     {
         await using Site site = await Site.StartAsync(static options => options.IdleTimeout = TimeSpan.FromMilliseconds(300));
         async Task<bool> HasAsync(string metric) =>
-            (await FourLetterWord.AskAsync(site.Server.Port, "mntr")).Contains($"{metric}\n", StringComparison.Ordinal);
+            (await FourLetterWord.SendCommandAsync(site.Server.Port, "mntr")).Contains($"{metric}\n", StringComparison.Ordinal);
 
         Assert.Equal(0, site.App.Services.GetRequiredService<ICoordinationClient>().Session.Id);
         await Eventually.HoldsAsync(

@@ -8,7 +8,7 @@ namespace Coordination.Protocol.Tests;
 internal static class Generators
 {
     /// <summary>The seed of every property.</summary>
-    public static readonly Rnd Seed = new((ulong)ProofSeed.Value);
+    public static readonly Rnd Seed = new((ulong)TestSeed.Value);
 
     /// <summary>Settings that check a property with this many values from <see cref="Seed"/>.</summary>
     public static Config Runs(int count) => Config.QuickThrowOnFailure.WithMaxTest(count).WithQuietOnSuccess(true).WithReplay(Seed.Seed, Seed.Gamma);

@@ -8,15 +8,15 @@ namespace Coordination.Recipes.Tests;
 /// <summary>Recipes stay correct when real connections break at responses chosen by a seeded random source.</summary>
 public sealed class BrokenConnectionTests
 {
-    private static readonly int Rounds = ProofScale.Of(40, 200, 2000);
+    private static readonly int Rounds = TestScale.Of(40, 200, 2000);
 
     [Fact]
     public async Task A_counter_addition_is_applied_once_or_reported_as_unknown()
     {
-        await using EmbeddedServer server = await Frozen.StartServerAsync();
+        await using EmbeddedServer server = await FrozenTime.StartServerAsync();
         await using FaultProxy proxy = FaultProxy.Start(server.ConnectionString);
         await using var client = ReconnectingAtOnce(proxy);
-        await using var other = Frozen.CreateClient(server.ConnectionString);
+        await using var other = FrozenTime.CreateClient(server.ConnectionString);
         IDistributedCounter counter = client.CreateCounter("/counters/broken");
         await counter.SetAsync(0);
         var chance = new Random(4711);
@@ -45,10 +45,10 @@ public sealed class BrokenConnectionTests
     [Fact]
     public async Task A_cache_reaches_the_servers_state_after_random_disconnects()
     {
-        await using EmbeddedServer server = await Frozen.StartServerAsync();
+        await using EmbeddedServer server = await FrozenTime.StartServerAsync();
         await using FaultProxy proxy = FaultProxy.Start(server.ConnectionString);
         await using var client = ReconnectingAtOnce(proxy);
-        await using var writer = Frozen.CreateClient(server.ConnectionString);
+        await using var writer = FrozenTime.CreateClient(server.ConnectionString);
         await writer.CreateAsync("/history");
         await using IZnodeCache cache = client.CreateCache("/history");
         await cache.GetAsync();
@@ -74,7 +74,7 @@ public sealed class BrokenConnectionTests
             expected.Add((name, znode.Stat.Czxid, znode.Stat.Mzxid));
         }
 
-        await RecipeWorld.UntilAsync(
+        await RecipeFixture.UntilAsync(
             () => Task.FromResult(
                 cache.Current.ChildrenOf("/history").Select(static z => (z.Path.Name, z.Stat.Czxid, z.Stat.Mzxid)).SequenceEqual(expected)
                 && cache.Current.Find("/history")!.Data.Span.SequenceEqual("end"u8)),

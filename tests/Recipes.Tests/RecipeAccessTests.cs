@@ -14,7 +14,7 @@ public sealed class RecipeAccessTests
     [Fact]
     public async Task Every_znode_of_a_recipe_has_the_ACL_configured_for_its_path_or_the_default()
     {
-        await using EmbeddedServer server = await Frozen.StartServerAsync();
+        await using EmbeddedServer server = await FrozenTime.StartServerAsync();
         await using ServiceProvider services = new ServiceCollection()
             .AddCoordination(options =>
             {
@@ -47,7 +47,7 @@ public sealed class RecipeAccessTests
         ZnodeAcl found = await client.GetAclAsync(path);
         Assert.Equal($"{path} {string.Join(' ', schemes)}", $"{path} {string.Join(' ', found.Entries.Select(static one => one.Scheme).Order(StringComparer.Ordinal))}");
         int count = 1;
-        foreach (string name in await RecipeWorld.ChildrenAsync(client, path.Value))
+        foreach (string name in await RecipeFixture.ChildrenAsync(client, path.Value))
             count += await CountAsync(client, path / name, schemes);
         return count;
     }

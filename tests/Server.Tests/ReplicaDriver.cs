@@ -19,7 +19,7 @@ internal sealed class ReplicaDriver : IClientHost
         Options = options ?? new ReplicaOptions { TickMilliseconds = 2000, SessionIdSeedMilliseconds = 1_000_000 };
         Replica = new Replica(Options, state ?? new RecoveredState());
         _logged = Replica.LastProcessed;
-        Turn(() => { });
+        RunIteration(() => { });
     }
 
     public ReplicaOptions Options { get; }
@@ -46,11 +46,11 @@ internal sealed class ReplicaDriver : IClientHost
     public IEnumerable<Transaction> Transactions => Log.Select(static entry => TransactionCodec.Read(entry));
 
     /// <summary>Runs one loop iteration and carries out its output, as the real host does.</summary>
-    public void Turn(Action inputs)
+    public void RunIteration(Action inputs)
     {
         Replica.BeginTurn(new ReplicaTime(Now, Wall));
         inputs();
-        CarryOut();
+        ProcessOutput();
         if (AutoPersist)
             Persist();
     }
@@ -60,20 +60,20 @@ internal sealed class ReplicaDriver : IClientHost
     {
         Replica.BeginTurn(new ReplicaTime(Now, Wall));
         Replica.LogPersisted(upTo ?? _logged);
-        CarryOut();
+        ProcessOutput();
     }
 
     public void Advance(long milliseconds)
     {
         Now += milliseconds;
-        Turn(Replica.Tick);
+        RunIteration(Replica.Tick);
     }
 
     /// <summary>A new connection without a handshake.</summary>
     public TestClient Accept(string address = "127.0.0.1", string? certificateSubject = null)
     {
         var link = new ClientLink(++_lastLink, new IPEndPoint(IPAddress.Parse(address), 40_000));
-        Turn(() => Replica.Accept(link, certificateSubject));
+        RunIteration(() => Replica.Accept(link, certificateSubject));
         return new TestClient(this, link);
     }
 
@@ -86,9 +86,9 @@ internal sealed class ReplicaDriver : IClientHost
         return client;
     }
 
-    void IClientHost.Hand(ClientLink link, byte[] frame) => Turn(() => Replica.Receive(link, frame));
+    void IClientHost.Deliver(ClientLink link, byte[] frame) => RunIteration(() => Replica.Receive(link, frame));
 
-    void IClientHost.Drop(ClientLink link) => Turn(() => Replica.Disconnected(link));
+    void IClientHost.Drop(ClientLink link) => RunIteration(() => Replica.Disconnected(link));
 
     /// <summary>Returns immediately, because this driver has no background activity.</summary>
     void IClientHost.WaitFor(Func<bool> condition)
@@ -104,7 +104,7 @@ internal sealed class ReplicaDriver : IClientHost
         return state;
     }
 
-    private void CarryOut()
+    private void ProcessOutput()
     {
         ReplicaOutbox outbox = Replica.Outbox;
         foreach (LogEntrySpan span in outbox.Log.Entries)

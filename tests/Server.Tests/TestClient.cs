@@ -35,7 +35,7 @@ internal sealed record Reply(ReplyHeader Header, byte[] Body)
 /// <summary>The server side of a <see cref="TestClient"/> link.</summary>
 internal interface IClientHost
 {
-    void Hand(ClientLink link, byte[] frame);
+    void Deliver(ClientLink link, byte[] frame);
 
     /// <summary>Reports that the client has disconnected.</summary>
     void Drop(ClientLink link);
@@ -70,7 +70,7 @@ internal sealed class TestClient(IClientHost host, ClientLink link)
 
     public void SendFrame(ReadOnlySpan<byte> frame)
     {
-        host.Hand(Link, frame.ToArray());
+        host.Deliver(Link, frame.ToArray());
     }
 
     public void SendConnect(ConnectRequest request) => SendFrame(Bytes(request));
@@ -147,7 +147,7 @@ internal sealed class TestClient(IClientHost host, ClientLink link)
         Call(OpCode.Create2, new CreateRequest(path, data ?? [], acl ?? Acl.Open, mode));
 
     /// <summary>Creates a znode, asserts success and returns its final path.</summary>
-    public string Made(string path, CreateMode mode = CreateMode.Persistent, byte[]? data = null) =>
+    public string CreateOrFail(string path, CreateMode mode = CreateMode.Persistent, byte[]? data = null) =>
         Create(path, data, mode).Read<CreateResponse>().Path;
 
     public Reply Delete(string path, int version = -1) => Call(OpCode.Delete, new DeleteRequest(path, version));

@@ -23,10 +23,10 @@ public sealed class SampleTests
     public void Coverage_thresholds_are_parsed_and_enforced()
     {
         Tally tally = Tally.Run(1, 1, limit: null);
-        Assert.True(Demand.Parse("").IsMetBy(tally));
-        Assert.True(Demand.Parse("commits=1,leaders=1").IsMetBy(tally));
-        Assert.False(Demand.Parse("commits=1,hours=1").IsMetBy(tally));
-        Assert.False(Demand.Parse("marks=2").IsMetBy(tally));
-        Assert.Throws<FormatException>(static () => Demand.Parse("hour=1"));
+        Assert.True(CoverageThreshold.Parse("").IsMetBy(tally));
+        Assert.True(CoverageThreshold.Parse("commits=1,leaders=1").IsMetBy(tally));
+        Assert.False(CoverageThreshold.Parse("commits=1,hours=1").IsMetBy(tally));
+        Assert.False(CoverageThreshold.Parse("marks=2").IsMetBy(tally));
+        Assert.Throws<FormatException>(static () => CoverageThreshold.Parse("hour=1"));
     }
 }

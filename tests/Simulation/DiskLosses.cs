@@ -9,10 +9,10 @@ namespace Coordination.Simulation;
 /// server is affected at a time, and only if the others do not need it. They must follow one leader, form a quorum, and have every
 /// committed entry, every entry of that server and every epoch that it has promised.
 /// </summary>
-internal sealed class DiskLosses(SimulatedWorld world)
+internal sealed class DiskLosses(SimulatedCluster world)
 {
     private readonly Dictionary<long, DiskCopy> _copies = [];
-    private bool _hasMadeStranger;
+    private bool _hasUsedForeignDisk;
 
     public bool HasCopyOf(SimulatedServer server) => _copies.ContainsKey(server.Sid);
 
@@ -49,17 +49,17 @@ internal sealed class DiskLosses(SimulatedWorld world)
     /// <returns>
     /// Whether the fault was injected. The undamaged voters must remain a quorum, and older servers would refuse to start.
     /// </returns>
-    public bool TryDamage(SimulatedServer server, Chance chance)
+    public bool TryDamage(SimulatedServer server, RandomSource random)
     {
         // Before the first leader is established, the other servers are empty and would wait for the damaged member.
-        if (world.Rules.Leaders == 0 || !world.Plan.Kinds.IsCurrent(server.Sid) || server.HasLostData || server.Condition.IsStranger
+        if (world.Rules.Leaders == 0 || !world.Plan.Kinds.IsCurrent(server.Sid) || server.HasLostData || server.Condition.IsForeign
             || !AreReliableQuorum(except: [server.Sid]) || !server.HasQuarantineRoom)
         {
             return false;
         }
 
         Stop(server);
-        BitRot.FlipAny(server, chance);
+        BitRot.FlipAny(server, random);
         return true;
     }
 
@@ -68,18 +68,18 @@ internal sealed class DiskLosses(SimulatedWorld world)
     /// simulated too.
     /// </summary>
     /// <returns>Whether the fault was injected. Every other voter must know the identity of its ensemble.</returns>
-    public bool TryMakeStranger(SimulatedServer server, Chance chance)
+    public bool TryUseForeignDisk(SimulatedServer server, RandomSource random)
     {
-        if (_hasMadeStranger || !world.Plan.Kinds.AreAllCurrent || !IsSpare(server)
+        if (_hasUsedForeignDisk || !world.Plan.Kinds.AreAllCurrent || !IsSpare(server)
             || world.Rules.Members.Present.Voters.Any(sid => sid != server.Sid && !world.Server(sid).KnowsIdentity))
         {
             return false;
         }
 
-        _hasMadeStranger = true;
-        DiskCopy foreign = ForeignDisk.Create(chance, world.Leader!.Record.LedEpoch);
+        _hasUsedForeignDisk = true;
+        DiskCopy foreign = ForeignDisk.Create(random, world.Leader!.Record.LedEpoch);
         Stop(server);
-        server.BecomeStranger(foreign);
+        server.UseForeignDisk(foreign);
         return true;
     }
 

@@ -4,13 +4,13 @@ using Coordination.Simulation.Ensemble;
 namespace Coordination.Simulation;
 
 /// <summary>Injects random faults until the run heals.</summary>
-internal sealed class Faults(SimulatedWorld world, Chance chance)
+internal sealed class Faults(SimulatedCluster world, RandomSource random)
 {
     private readonly HashSet<long> _failing = [];
 
     // The random source of the current fault, so that its draws do not affect other faults.
-    private Chance _own = chance.Fork();
-    private Chance _round = new(0);
+    private RandomSource _own = random.Fork();
+    private RandomSource _round = new(0);
     private int _rounds;
     private bool _isOver;
 
@@ -36,11 +36,11 @@ internal sealed class Faults(SimulatedWorld world, Chance chance)
     {
         _isOver = true;
         world.Network.Heal();
-        if (mayLose && chance.Happens(300) && world.Plan is { Voters: > 1, Reconfigures: false })
+        if (mayLose && random.NextBool(300) && world.Plan is { Voters: > 1, Reconfigures: false })
         {
-            int lost = chance.Between(1, (world.Plan.Voters - 1) / 2);
+            int lost = random.Between(1, (world.Plan.Voters - 1) / 2);
             while (Lost.Count < lost)
-                Lost.Add(1 + chance.Below(world.Plan.Voters));
+                Lost.Add(1 + random.Below(world.Plan.Voters));
 
             // With weighted votes, losing a minority of the servers can lose the quorum.
             if (Disks.AreReliableQuorum(except: Lost))
@@ -52,11 +52,11 @@ internal sealed class Faults(SimulatedWorld world, Chance chance)
         foreach (SimulatedServer server in world.Servers)
         {
             // A member with foreign data may also keep that data and keep running.
-            if (server.Condition.IsStranger && !(mayLose && chance.Happens(500)))
+            if (server.Condition.IsForeign && !(mayLose && random.NextBool(500)))
                 Disks.Wipe(server);
             server.Disk.FailSyncAt = server.Disk.FailWriteAt = 0;
             server.SetDiskFull(false);
-            server.Undoom();
+            server.CancelPowerLoss();
             if (Lost.Contains(server.Sid))
             {
                 if (server.IsUp)
@@ -97,7 +97,7 @@ internal sealed class Faults(SimulatedWorld world, Chance chance)
             server.LosePower(loss);
         else
             server.Kill();
-        world.Network.Stopped(server, isSilent: isPower && _own.Happens(500));
+        world.Network.Stopped(server, isSilent: isPower && _own.NextBool(500));
         foreach (Clients.SimulatedClient client in world.Clients)
             client.ServerGone(server);
         if (wasLeading)
@@ -105,7 +105,7 @@ internal sealed class Faults(SimulatedWorld world, Chance chance)
     }
 
     /// <summary>Executes a scheduled power loss, unless fault injection has ended.</summary>
-    public void StopDoomed(SimulatedServer server)
+    public void ExecutePowerLoss(SimulatedServer server)
     {
         if (!_isOver)
             Stop(server, isPower: true);
@@ -117,7 +117,7 @@ internal sealed class Faults(SimulatedWorld world, Chance chance)
         if (_isOver)
             return;
 
-        _round = chance.Fork();
+        _round = random.Fork();
         _rounds++;
         FaultRates rates = world.Plan.Faults;
         Try(rates.Kill, nameof(rates.Kill), static (faults, victim) => faults.Stop(victim, isPower: false), isUp: true);
@@ -129,15 +129,15 @@ internal sealed class Faults(SimulatedWorld world, Chance chance)
         Try(rates.FailSync, nameof(rates.FailSync), static (faults, victim) => faults.FailSync(victim), isUp: true);
         Try(rates.WallJump, nameof(rates.WallJump), static (faults, victim) => faults.SetWallClock(victim), isUp: true);
         Try(rates.HandOver, nameof(rates.HandOver), static (faults, victim) => faults.HandOver(victim), isUp: true);
-        if (Happens(rates.Blackout, nameof(rates.Blackout)))
+        if (NextBool(rates.Blackout, nameof(rates.Blackout)))
             Blackout();
-        if (Happens(rates.Cut, nameof(rates.Cut)))
+        if (NextBool(rates.Cut, nameof(rates.Cut)))
             Cut();
-        if (Happens(rates.Heal, nameof(rates.Heal)))
+        if (NextBool(rates.Heal, nameof(rates.Heal)))
             world.Network.Heal();
-        if (Happens(rates.Break, nameof(rates.Break)) && world.Network.Wires.Count > 0)
+        if (NextBool(rates.Break, nameof(rates.Break)) && world.Network.Wires.Count > 0)
             world.Network.Break(world.Network.Wires[_own.Below(world.Network.Wires.Count)]);
-        if (Happens(rates.BreakClient, nameof(rates.BreakClient)))
+        if (NextBool(rates.BreakClient, nameof(rates.BreakClient)))
             world.Clients[_own.Below(world.Clients.Length)].LoseConnection();
         Try(rates.FillDisk, nameof(rates.FillDisk), static (faults, victim) => faults.FillDisk(victim), isUp: true);
         Try(rates.LackRoom, nameof(rates.LackRoom), static (faults, victim) => faults.FailWrite(victim), isUp: true);
@@ -145,27 +145,27 @@ internal sealed class Faults(SimulatedWorld world, Chance chance)
         Try(rates.SetBackDisk, nameof(rates.SetBackDisk), static (faults, victim) => faults.SetBackDisk(victim), isUp: true);
         Try(rates.BlockPort, nameof(rates.BlockPort), static (faults, victim) => faults.BlockPort(victim), isUp: true);
         Try(rates.DamageFile, nameof(rates.DamageFile), static (faults, victim) => faults.Disks.TryDamage(victim, faults._own), isUp: true);
-        Try(rates.ForeignDisk, nameof(rates.ForeignDisk), static (faults, victim) => faults.Disks.TryMakeStranger(victim, faults._own), isUp: true);
+        Try(rates.ForeignDisk, nameof(rates.ForeignDisk), static (faults, victim) => faults.Disks.TryUseForeignDisk(victim, faults._own), isUp: true);
         Next();
     }
 
     private void Next() =>
-        world.Events.Add(world.Now + chance.Exponential(world.Plan.FaultInterval), new SimulatedEvent(EventKind.Fault, null));
+        world.Events.Add(world.Now + random.Exponential(world.Plan.FaultInterval), new SimulatedEvent(EventKind.Fault, null));
 
-    private bool Happens(int rate, string name)
+    private bool NextBool(int rate, string name)
     {
         _own = _round.Fork();
-        return _own.Happens(rate) && Allow(name);
+        return _own.NextBool(rate) && Allow(name);
     }
 
     private void Try(int rate, string name, Action<Faults, SimulatedServer> fault, bool isUp)
     {
         _own = _round.Fork();
-        if (!_own.Happens(rate))
+        if (!_own.NextBool(rate))
             return;
 
         // Prefer the leader as the victim.
-        SimulatedServer victim = _own.Happens(500) && world.Leader is { } leader ? leader : world.Servers[_own.Below(world.Servers.Length)];
+        SimulatedServer victim = _own.NextBool(500) && world.Leader is { } leader ? leader : world.Servers[_own.Below(world.Servers.Length)];
         if (victim.IsUp != isUp || !world.Decisions.Allow(new Decision(0, _rounds, name)))
             return;
         Count(name, victim.Sid);
@@ -180,20 +180,20 @@ internal sealed class Faults(SimulatedWorld world, Chance chance)
 
     private long Duration() => _own.Exponential(world.Plan.Tick * 1000L * _own.Of(1, 3, 10));
 
-    private void Pause(SimulatedServer victim) => victim.Pause(world.Now + Duration(), readsClientsFirst: _own.Happens(500));
+    private void Pause(SimulatedServer victim) => victim.Pause(world.Now + Duration(), readsClientsFirst: _own.NextBool(500));
 
     private void BlockPort(SimulatedServer victim)
     {
-        if (_own.Happens(500))
+        if (_own.NextBool(500))
             world.Network.BlockQuorumPort(victim.Sid);
         else
-            world.Network.BlockElectionPort(victim.Sid, alsoOutgoing: _own.Happens(500));
+            world.Network.BlockElectionPort(victim.Sid, alsoOutgoing: _own.NextBool(500));
     }
 
     private void CutPower(SimulatedServer victim)
     {
-        if (_own.Happens(500))
-            victim.Doom();
+        if (_own.NextBool(500))
+            victim.SchedulePowerLoss();
         else
             Stop(victim, isPower: true);
     }
@@ -220,7 +220,7 @@ internal sealed class Faults(SimulatedWorld world, Chance chance)
         bool isFull = !victim.IsDiskFull;
 
         // Sometimes fill or free the disks of all machines at once.
-        bool isEverywhere = _own.Happens(200);
+        bool isEverywhere = _own.NextBool(200);
         foreach (SimulatedServer server in world.Servers)
         {
             if (isEverywhere || server == victim)
@@ -234,7 +234,7 @@ internal sealed class Faults(SimulatedWorld world, Chance chance)
             return;
         long to = 1 + _own.Below(world.Servers.Length);
         world.Probes.Hit("hand-over");
-        victim.Turn((Replica replica) => replica.Ensemble!.HandOverTo(to));
+        victim.RunIteration((Replica replica) => replica.Ensemble!.HandOverTo(to));
     }
 
     private void Blackout()
@@ -247,7 +247,7 @@ internal sealed class Faults(SimulatedWorld world, Chance chance)
 
         foreach (SimulatedServer server in world.Servers)
         {
-            if (_own.Happens(700))
+            if (_own.NextBool(700))
                 server.Start();
         }
     }
@@ -285,7 +285,7 @@ internal sealed class Faults(SimulatedWorld world, Chance chance)
 
     private void CutUnless(int from, int to, int bridge)
     {
-        if (from != bridge && to != bridge && _own.Happens(700))
+        if (from != bridge && to != bridge && _own.NextBool(700))
             world.Network.Cut(from, to);
     }
 

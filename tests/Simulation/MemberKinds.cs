@@ -34,23 +34,23 @@ internal sealed record MemberKinds
         Groups.Length == 0 ? members : QuorumConfiguration.Parse($"{members}\n{Groups}");
 
     /// <summary>Draws the kinds of members. In most runs, all members are the same.</summary>
-    public static MemberKinds Draw(Chance chance, int voters, int servers, bool mayWeigh) => new()
+    public static MemberKinds Draw(RandomSource random, int voters, int servers, bool mayWeigh) => new()
     {
-        Groups = chance.Happens(250) && mayWeigh ? DrawGroups(chance, voters) : "",
-        Apache = chance.Happens(250) ? chance.Below(2 << servers) : 0,
+        Groups = random.NextBool(250) && mayWeigh ? DrawGroups(random, voters) : "",
+        Apache = random.NextBool(250) ? random.Below(2 << servers) : 0,
     };
 
-    private static string DrawGroups(Chance chance, int voters)
+    private static string DrawGroups(RandomSource random, int voters)
     {
-        int groups = chance.Of(1, 1, Math.Min(3, voters));
+        int groups = random.Of(1, 1, Math.Min(3, voters));
 
         // At least one voter needs a positive weight, or no leader could be elected.
-        int heavy = chance.Below(voters);
+        int heavy = random.Below(voters);
         List<string> lines = [];
         for (int group = 0; group < groups; group++)
             lines.Add(string.Create(CultureInfo.InvariantCulture, $"group.{group + 1}={string.Join(':', Enumerable.Range(1, voters).Where(sid => sid % groups == group))}"));
         for (int voter = 0; voter < voters; voter++)
-            lines.Add(string.Create(CultureInfo.InvariantCulture, $"weight.{voter + 1}={Math.Max(chance.Of(0, 1, 1, 1, 2, 3), voter == heavy ? 1 : 0)}"));
+            lines.Add(string.Create(CultureInfo.InvariantCulture, $"weight.{voter + 1}={Math.Max(random.Of(0, 1, 1, 1, 2, 3), voter == heavy ? 1 : 0)}"));
         return string.Join('\n', lines);
     }
 }

@@ -1,3 +1,3 @@
 using Coordination.Simulation;
 
-return Hunt.Begin(args);
+return SeedRunner.Begin(args);

@@ -10,7 +10,7 @@ internal static class Report
     /// <summary>Writes the last steps, the violated invariant and the command that reproduces the run.</summary>
     public static void Failure(RunResult result, TextWriter output)
     {
-        SimulatedWorld world = result.World;
+        SimulatedCluster world = result.World;
         string dump = Path.Combine(Path.GetTempPath(), $"simulation-{result.Seed}.txt");
         File.WriteAllText(dump, world.Trace.Dump());
         output.WriteLine($"The last {ShownSteps} steps (the last {StepTrace.Kept} are in {dump}):");

@@ -89,7 +89,7 @@ internal sealed record RunPlan
     /// <summary>Whether some ACLs deny reads.</summary>
     public bool HidesZnodes { get; init; }
 
-    public Oddities Besides { get; init; } = Oddities.None;
+    public RareFeatures Features { get; init; } = RareFeatures.None;
 
     public required FaultRates Faults { get; init; }
 
@@ -134,13 +134,13 @@ internal sealed record RunPlan
         Spares = 0,
         Reconfigures = false,
         Kinds = MemberKinds.Alike,
-        Besides = Oddities.None,
+        Features = RareFeatures.None,
         Episodes = [],
         Memory = null,
         HasHeartbeats = true,
         ThinkTime = 20_000,
         Faults = new FaultRates(),
-        Workload = WorkloadRates.Draw(new Chance(seed)),
+        Workload = WorkloadRates.Draw(new RandomSource(seed)),
     };
 
     /// <summary>A memory budget for the small requests of simulated clients.</summary>
@@ -149,81 +149,81 @@ internal sealed record RunPlan
     /// <summary>Draws the plan of a run.</summary>
     public static RunPlan Draw(ulong seed)
     {
-        var chance = new Chance(seed);
-        int voters = chance.Below(20) switch { < 12 => 3, < 18 => 5, 18 => 1, _ => 7 };
-        int tick = chance.Of(200, 200, 500, 1000, 2000);
+        var random = new RandomSource(seed);
+        int voters = random.Below(20) switch { < 12 => 3, < 18 => 5, 18 => 1, _ => 7 };
+        int tick = random.Of(200, 200, 500, 1000, 2000);
         RunPlan plan = new()
         {
             Seed = seed,
             Voters = voters,
-            Observers = chance.Happens(250) ? chance.Between(1, 2) : 0,
-            Clients = chance.Between(1, chance.Of(3, 6, 16)),
-            SafetyMilliseconds = chance.Between(40_000, 160_000) + (tick * 20),
+            Observers = random.NextBool(250) ? random.Between(1, 2) : 0,
+            Clients = random.Between(1, random.Of(3, 6, 16)),
+            SafetyMilliseconds = random.Between(40_000, 160_000) + (tick * 20),
             Tick = tick,
-            SyncLimit = chance.Of(3, 5, 5),
-            HistoryBytes = chance.Of(1, 600, 4000, 1 << 20),
-            ForceSnapshot = chance.Happens(80),
-            CounterLimit = chance.Happens(120) ? (uint)chance.Between(60, 300) : 0xFFF0_0000,
-            SnapCount = chance.Of(5, 30, 100, 100, 1000, 1000, 100_000, 100_000),
-            SnapRetain = chance.Of(1, 3, 3),
-            PreAllocKiB = chance.Of(0, 0, 0, 64),
-            SnapshotSizeFactor = chance.Of(-1, 0.33, 0.33, 1000),
-            SyncInPlace = chance.Happens(400),
-            LinkLatency = chance.Of(50, 200, 1000, 10_000),
-            SyncLatency = chance.Of(50, 200, 2000, 20_000),
-            CutsPieces = chance.Happens(300),
-            Drift = chance.Of(0, 0, 10, 50),
-            ThinkTime = chance.Of(50_000, 200_000, 500_000, 2_000_000),
-            LocalSessions = chance.Happens(250),
-            Faults = FaultRates.Draw(chance),
-            Workload = WorkloadRates.Draw(chance),
-            FaultInterval = chance.Of(30_000, 100_000, 300_000),
-            Besides = Oddities.Draw(seed),
+            SyncLimit = random.Of(3, 5, 5),
+            HistoryBytes = random.Of(1, 600, 4000, 1 << 20),
+            ForceSnapshot = random.NextBool(80),
+            CounterLimit = random.NextBool(120) ? (uint)random.Between(60, 300) : 0xFFF0_0000,
+            SnapCount = random.Of(5, 30, 100, 100, 1000, 1000, 100_000, 100_000),
+            SnapRetain = random.Of(1, 3, 3),
+            PreAllocKiB = random.Of(0, 0, 0, 64),
+            SnapshotSizeFactor = random.Of(-1, 0.33, 0.33, 1000),
+            SyncInPlace = random.NextBool(400),
+            LinkLatency = random.Of(50, 200, 1000, 10_000),
+            SyncLatency = random.Of(50, 200, 2000, 20_000),
+            CutsPieces = random.NextBool(300),
+            Drift = random.Of(0, 0, 10, 50),
+            ThinkTime = random.Of(50_000, 200_000, 500_000, 2_000_000),
+            LocalSessions = random.NextBool(250),
+            Faults = FaultRates.Draw(random),
+            Workload = WorkloadRates.Draw(random),
+            FaultInterval = random.Of(30_000, 100_000, 300_000),
+            Features = RareFeatures.Draw(seed),
         };
-        return AddFeatures(plan, chance);
+        return AddFeatures(plan, random);
     }
 
-    private static RunPlan AddFeatures(RunPlan plan, Chance chance)
+    private static RunPlan AddFeatures(RunPlan plan, RandomSource random)
     {
-        if (plan.Besides.HasQuotas)
-            plan.Workload.Weights[(int)Deed.ChangeQuota] = 5;
+        if (plan.Features.HasQuotas)
+            plan.Workload.Weights[(int)OperationKind.ChangeQuota] = 5;
 
         // These features are drawn last, so that they do not change the earlier draws.
-        if (chance.Happens(250))
-            plan = plan with { Faults = plan.Faults with { FillDisk = chance.Between(1, 40), LackRoom = chance.Between(0, 5) } };
-        plan = plan with { ObserverMasters = plan.Observers > 0 && chance.Happens(500) };
-        if (chance.Happens(700))
+        if (random.NextBool(250))
+            plan = plan with { Faults = plan.Faults with { FillDisk = random.Between(1, 40), LackRoom = random.Between(0, 5) } };
+        plan = plan with { ObserverMasters = plan.Observers > 0 && random.NextBool(500) };
+        if (random.NextBool(700))
         {
-            plan = plan with { HidesZnodes = chance.Happens(350) };
+            plan = plan with { HidesZnodes = random.NextBool(350) };
         }
         else
         {
             // These runs hide no znodes, because the super user who reconfigures can read everything.
-            plan.Workload.Weights[(int)Deed.ChangeMembers] = chance.Of(1, 3, 10);
-            plan.Workload.Weights[(int)Deed.ReadMembers] = 3;
-            plan = plan with { Reconfigures = true, Spares = chance.Below(3) };
+            plan.Workload.Weights[(int)OperationKind.ChangeMembers] = random.Of(1, 3, 10);
+            plan.Workload.Weights[(int)OperationKind.ReadMembers] = 3;
+            plan = plan with { Reconfigures = true, Spares = random.Below(3) };
         }
 
         int servers = plan.Voters + plan.Observers + plan.Spares;
-        plan = plan with { Kinds = MemberKinds.Draw(chance, plan.Voters, servers, mayWeigh: !plan.Reconfigures) };
+        plan = plan with { Kinds = MemberKinds.Draw(random, plan.Voters, servers, mayWeigh: !plan.Reconfigures) };
 
         // Runs with reconfiguration lose no disks, because an older disk has an older member list, and removed members may still need the
         // lost data.
-        if (chance.Happens(300) && !plan.Reconfigures)
-            plan = plan with { Faults = plan.Faults with { LoseDisk = chance.Between(1, 30), SetBackDisk = chance.Between(0, 30) } };
-        if (chance.Happens(250))
-            plan = plan with { Faults = plan.Faults with { BlockPort = chance.Between(1, 60) } };
-        if (chance.Happens(150))
-            plan = plan with { Kinds = plan.Kinds with { Released = chance.Below(2 << servers) } };
-        plan = plan with { HasHeartbeats = chance.Happens(850) };
+        if (random.NextBool(300) && !plan.Reconfigures)
+            plan = plan with { Faults = plan.Faults with { LoseDisk = random.Between(1, 30), SetBackDisk = random.Between(0, 30) } };
+        if (random.NextBool(250))
+            plan = plan with { Faults = plan.Faults with { BlockPort = random.Between(1, 60) } };
+        if (random.NextBool(150))
+            plan = plan with { Kinds = plan.Kinds with { Released = random.Below(2 << servers) } };
+        plan = plan with { HasHeartbeats = random.NextBool(850) };
 
         // The budget does not cover what the server writes itself: quota usage and the member list.
-        if (chance.Happens(300) && !plan.Reconfigures && !plan.Besides.HasQuotas)
-            plan = plan with { Memory = BudgetOf(chance.Of(24_000, 48_000, 160_000, 400_000)) };
-        if (chance.Happens(300) && !plan.Reconfigures)
-            plan = plan with { Faults = plan.Faults with { DamageFile = chance.Between(1, 30) } };
-        if (chance.Happens(200) && !plan.Reconfigures)
-            plan = plan with { Faults = plan.Faults with { ForeignDisk = chance.Between(1, 30) } };
+        if (random.NextBool(300) && !plan.Reconfigures && !plan.Features.HasQuotas)
+            plan = plan with { Memory = BudgetOf(random.Of(24_000, 48_000, 160_000, 400_000)) };
+        if (random.NextBool(300) && !plan.Reconfigures)
+            plan = plan with { Faults = plan.Faults with { DamageFile = random.Between(1, 30) } };
+        if (random.NextBool(200) && !plan.Reconfigures)
+            plan = plan with { Faults = plan.Faults with { ForeignDisk = random.Between(1, 30) } };
         return plan with { Episodes = Episode.Draw(plan) };
     }
 }
@@ -295,20 +295,20 @@ internal sealed record FaultRates
     public int ForeignDisk { get; init; }
 
     /// <summary>Draws which faults a run has, and their rates.</summary>
-    public static FaultRates Draw(Chance chance)
+    public static FaultRates Draw(RandomSource random)
     {
         // Many runs have only one or two kinds of faults.
-        int presence = chance.Of(150, 300, 500);
-        int Rate(int most) => chance.Happens(presence) ? chance.Between(1, most) : 0;
+        int presence = random.Of(150, 300, 500);
+        int Rate(int most) => random.NextBool(presence) ? random.Between(1, most) : 0;
         return new FaultRates
         {
             Kill = Rate(60),
             PowerLoss = Rate(60),
             Snapshot = Rate(60),
             Blackout = Rate(10),
-            Restart = chance.Between(40, 300),
+            Restart = random.Between(40, 300),
             Cut = Rate(60),
-            Heal = chance.Between(20, 200),
+            Heal = random.Between(20, 200),
             Break = Rate(60),
             Pause = Rate(60),
             FailSync = Rate(10),

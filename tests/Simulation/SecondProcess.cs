@@ -10,13 +10,13 @@ internal static class SecondProcess
     public const string Option = "--again";
 
     // The limit keeps the command line short enough. There are more seeds only if almost every run fails.
-    private const int MostSeeds = 2000;
+    private const int MaxSeeds = 2000;
 
     /// <summary>Reruns the sampled and the failed seeds in a second process.</summary>
     /// <returns>This process's outcomes for the seeds whose outcomes differ.</returns>
     public static string[] FindDifferences(Tally tally)
     {
-        KeyValuePair<ulong, string>[] kept = [.. tally.Kept.Take(MostSeeds)];
+        KeyValuePair<ulong, string>[] kept = [.. tally.Kept.Take(MaxSeeds)];
         if (kept.Length == 0)
             return [];
 

@@ -5,7 +5,7 @@ using Coordination.Simulation.Scenarios;
 namespace Coordination.Simulation;
 
 /// <summary>The seed, final state and violation (null if none) of a run.</summary>
-internal sealed record RunResult(ulong Seed, SimulatedWorld World, ViolationException? Failure)
+internal sealed record RunResult(ulong Seed, SimulatedCluster World, ViolationException? Failure)
 {
     /// <summary>A summary with the hash of all events, for comparing the run with a rerun.</summary>
     public string Outcome => $"seed {Seed}: hash {World.Hash:x16}, {World.Steps} steps";
@@ -20,9 +20,9 @@ internal sealed class SimulationRun(RunPlan plan, Scenario? scenario = null)
     /// The run heals early after this many steps. Steps get slower as the tree grows, so the few runs with many busy clients would
     /// otherwise use most of the time.
     /// </summary>
-    private const long MostSteps = 30_000;
+    private const long MaxSteps = 30_000;
 
-    private readonly SimulatedWorld _world = new(plan);
+    private readonly SimulatedCluster _world = new(plan);
 
     /// <summary>Creates a run whose plan is drawn from the seed.</summary>
     public SimulationRun(ulong seed)
@@ -41,8 +41,8 @@ internal sealed class SimulationRun(RunPlan plan, Scenario? scenario = null)
             if (scenario is null)
                 Begin();
             else
-                scenario.Play(new Stage(_world));
-            Aftermath aftermath = new(_world);
+                scenario.Play(new ScenarioContext(_world));
+            FinalChecks aftermath = new(_world);
             aftermath.Heal(mayLose: scenario is null);
             aftermath.Compare();
             return new RunResult(plan.Seed, _world, null);
@@ -70,22 +70,22 @@ internal sealed class SimulationRun(RunPlan plan, Scenario? scenario = null)
             client.Start();
         PlayEpisodes();
         _world.Faults.Begin();
-        for (int i = 1; i <= Comparisons && _world.Steps < MostSteps; i++)
+        for (int i = 1; i <= Comparisons && _world.Steps < MaxSteps; i++)
         {
-            _world.RunUntil(plan.SafetyMilliseconds * 1000L * i / Comparisons, MostSteps);
+            _world.RunUntil(plan.SafetyMilliseconds * 1000L * i / Comparisons, MaxSteps);
             CompareTrees();
         }
     }
 
     private void PlayEpisodes()
     {
-        Chance chance = new(plan.Seed);
+        RandomSource random = new(plan.Seed);
         foreach (Episode episode in plan.Episodes)
         {
-            Chance own = chance.Fork();
+            RandomSource own = random.Fork();
             if (!_world.Faults.Allow(episode.Name))
                 continue;
-            Stage stage = new(_world);
+            ScenarioContext stage = new(_world);
             stage.Pass(own.Between(1, 10));
             stage.RequireAllToServe();
             episode.Play(stage, own);

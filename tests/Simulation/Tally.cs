@@ -84,14 +84,14 @@ internal sealed class Tally
     }
 
     /// <summary>The probes that too few runs have hit, among those expected for this number of runs.</summary>
-    public IEnumerable<string> MarkedByFewerThan(int runs) =>
-        (Runs < 1000 ? Marks.Common : Marks.Common.Concat(Marks.Seldom)).Where(name => Probes.RunsWith(name) < runs);
+    public IEnumerable<string> ProbesHitByFewerThan(int runs) =>
+        (Runs < 1000 ? CoverageProbes.Common : CoverageProbes.Common.Concat(CoverageProbes.Seldom)).Where(name => Probes.RunsWith(name) < runs);
 
     public void Print(TextWriter output)
     {
         foreach ((string name, long count) in Probes.Hits.OrderBy(static hit => hit.Key, StringComparer.Ordinal))
             output.WriteLine($"  probe {name}: {count} in {Probes.RunsWith(name)} runs");
-        foreach (string name in Marks.Common.Concat(Marks.Seldom).Concat(Marks.Rare).Except(Probes.Hits.Keys))
+        foreach (string name in CoverageProbes.Common.Concat(CoverageProbes.Seldom).Concat(CoverageProbes.Rare).Except(Probes.Hits.Keys))
             output.WriteLine($"  probe {name}: never");
         foreach ((string name, int count) in _faults)
             output.WriteLine($"  fault {name}: {count}");

@@ -5,7 +5,7 @@ namespace Coordination.Simulation;
 /// <summary>The clients' workload.</summary>
 internal sealed record WorkloadRates
 {
-    /// <summary>Weights in the order of <see cref="Deed"/>.</summary>
+    /// <summary>Weights in the order of <see cref="OperationKind"/>.</summary>
     public required int[] Weights { get; init; }
 
     /// <summary>The number of distinct znode names at each level.</summary>
@@ -21,33 +21,33 @@ internal sealed record WorkloadRates
     public required int Readers { get; init; }
 
     /// <summary>Equal weights for the given operations, and zero for all others.</summary>
-    public static int[] Only(params ReadOnlySpan<Deed> deeds)
+    public static int[] Only(params ReadOnlySpan<OperationKind> deeds)
     {
-        int[] weights = new int[Deeds.Count];
-        foreach (Deed deed in deeds)
-            weights[(int)deed] = 1;
+        int[] weights = new int[OperationKinds.Count];
+        foreach (OperationKind operation in deeds)
+            weights[(int)operation] = 1;
         return weights;
     }
 
-    public static WorkloadRates Draw(Chance chance)
+    public static WorkloadRates Draw(RandomSource random)
     {
-        int[] weights = new int[Deeds.Count];
+        int[] weights = new int[OperationKinds.Count];
 
         // The weights of the operations after Move are drawn elsewhere.
-        for (int i = 0; i <= (int)Deed.Move; i++)
-            weights[i] = chance.Happens(700) ? chance.Between(1, 20) : 0;
-        weights[(int)Deed.Create] = chance.Between(5, 30);
-        weights[(int)Deed.SetData] = chance.Between(5, 30);
-        weights[(int)Deed.ChangeMembers] = weights[(int)Deed.ReadMembers] = 0;
-        weights[(int)Deed.CloseSession] = Math.Min(weights[(int)Deed.CloseSession], 1);
-        weights[(int)Deed.Move] = Math.Min(weights[(int)Deed.Move], 2);
+        for (int i = 0; i <= (int)OperationKind.Move; i++)
+            weights[i] = random.NextBool(700) ? random.Between(1, 20) : 0;
+        weights[(int)OperationKind.Create] = random.Between(5, 30);
+        weights[(int)OperationKind.SetData] = random.Between(5, 30);
+        weights[(int)OperationKind.ChangeMembers] = weights[(int)OperationKind.ReadMembers] = 0;
+        weights[(int)OperationKind.CloseSession] = Math.Min(weights[(int)OperationKind.CloseSession], 1);
+        weights[(int)OperationKind.Move] = Math.Min(weights[(int)OperationKind.Move], 2);
         return new WorkloadRates
         {
             Weights = weights,
-            Names = chance.Of(2, 3, 5),
-            Depth = chance.Of(1, 1, 1, 3, 10),
-            LargeValues = chance.Of(20, 20, 50, 400),
-            Readers = chance.Of(0, 100, 300),
+            Names = random.Of(2, 3, 5),
+            Depth = random.Of(1, 1, 1, 3, 10),
+            LargeValues = random.Of(20, 20, 50, 400),
+            Readers = random.Of(0, 100, 300),
         };
     }
 }

@@ -14,7 +14,7 @@ public sealed class DividedNetwork : IAsyncDisposable
     private const string Bridge = Peers.BridgeTool;
 
     /// <summary>A MAC address that no host has, so frames sent to it are flooded and then ignored.</summary>
-    private const string NobodysCard = "02:00:00:00:00:01";
+    private const string UnusedMacAddress = "02:00:00:00:00:01";
 
     /// <summary>
     /// The first of the loopback ports that reserve address prefixes. Listening on a prefix's port claims it for the whole machine, because
@@ -56,7 +56,7 @@ public sealed class DividedNetwork : IAsyncDisposable
     public string AddressOf(long host) => string.Create(CultureInfo.InvariantCulture, $"{_prefix}.{host}");
 
     /// <summary>Returns the command prefix that runs a program on a host.</summary>
-    public IReadOnlyList<string> FrontOf(long host) => [Ip, "netns", "exec", Namespace(host)];
+    public IReadOnlyList<string> CommandPrefixOf(long host) => [Ip, "netns", "exec", Namespace(host)];
 
     /// <summary>Disconnects a host from all other hosts and from this machine.</summary>
     public Task CutOffAsync(long host) => RunAsync(Ip, "link", "set", Port(host), "nomaster");
@@ -82,11 +82,11 @@ public sealed class DividedNetwork : IAsyncDisposable
 
     /// <summary>Drops all packets from <paramref name="host"/> to <paramref name="by"/>. The opposite direction still works.</summary>
     public Task SilenceAsync(long host, long by) =>
-        RunAsync(Ip, "-n", Namespace(host), "neigh", "replace", AddressOf(by), "lladdr", NobodysCard, "dev", "eth0", "nud", "permanent");
+        RunAsync(Ip, "-n", Namespace(host), "neigh", "replace", AddressOf(by), "lladdr", UnusedMacAddress, "dev", "eth0", "nud", "permanent");
 
     /// <summary>Closes the other hosts' connections to a separated host. They notice at once, and the separated host does not.</summary>
     /// <remarks>Needs a kernel with <c>CONFIG_INET_DIAG_DESTROY</c>, as Debian's are.</remarks>
-    public async Task BreakWithAsync(long host)
+    public async Task CloseConnectionsToAsync(long host)
     {
         for (int other = 1; other <= _size; other++)
         {

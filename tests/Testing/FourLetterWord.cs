@@ -7,11 +7,11 @@ namespace Coordination.Testing;
 public static class FourLetterWord
 {
     /// <summary>Sends a command to a port of 127.0.0.1, and returns everything received until the server closes the connection.</summary>
-    public static Task<string> AskAsync(int port, string word, CancellationToken cancellationToken = default) =>
-        AskAsync("127.0.0.1", port, word, cancellationToken);
+    public static Task<string> SendCommandAsync(int port, string word, CancellationToken cancellationToken = default) =>
+        SendCommandAsync("127.0.0.1", port, word, cancellationToken);
 
     /// <summary>Sends a command, and returns everything received until the server closes the connection.</summary>
-    public static async Task<string> AskAsync(string host, int port, string word, CancellationToken cancellationToken = default)
+    public static async Task<string> SendCommandAsync(string host, int port, string word, CancellationToken cancellationToken = default)
     {
         using var client = new TcpClient();
         await client.ConnectAsync(host, port, cancellationToken);

@@ -34,9 +34,9 @@ public static class JavaProgram
             UseShellExecute = false,
         };
         using Process compiler = Process.Start(info) ?? throw new InvalidOperationException("Java did not start.");
-        string said = compiler.StandardError.ReadToEnd();
+        string output = compiler.StandardError.ReadToEnd();
         compiler.WaitForExit();
-        return compiler.ExitCode == 0 ? classes : throw new InvalidOperationException($"{source} does not compile:\n{said}");
+        return compiler.ExitCode == 0 ? classes : throw new InvalidOperationException($"{source} does not compile:\n{output}");
     }
 
     private static void Delete(string classes)

@@ -50,11 +50,11 @@ public sealed class KerberosRealm : IAsyncDisposable
     /// </summary>
     public async Task<string> AddAsync(string principal, string? password = null, CancellationToken cancellationToken = default)
     {
-        string keyTable = _home.Combine($"{Path.GetRandomFileName()}.keytab");
+        string keytab = _home.Combine($"{Path.GetRandomFileName()}.keytab");
         string[] key = password is null ? ["-randkey"] : ["-pw", password];
         await RunAsync(Peers.KerberosAdminTool, ["addprinc", .. key, principal], cancellationToken);
-        await RunAsync(Peers.KerberosAdminTool, ["ktadd", "-k", keyTable, "-norandkey", principal], cancellationToken);
-        return keyTable;
+        await RunAsync(Peers.KerberosAdminTool, ["ktadd", "-k", keytab, "-norandkey", principal], cancellationToken);
+        return keytab;
     }
 
     /// <summary>Gives a principal a new random key, so that its keytab no longer works.</summary>
@@ -62,11 +62,11 @@ public sealed class KerberosRealm : IAsyncDisposable
         RunAsync(Peers.KerberosAdminTool, ["cpw", "-randkey", principal], cancellationToken);
 
     /// <summary>Formats a JAAS section, such as <c>Server</c> or <c>Client</c>, that logs a principal in with its keytab.</summary>
-    public static string JaasSection(string section, string principal, string keyTable) => $$"""
+    public static string JaasSection(string section, string principal, string keytab) => $$"""
         {{section}} {
             com.sun.security.auth.module.Krb5LoginModule required
             useKeyTab=true storeKey=true useTicketCache=false doNotPrompt=true
-            keyTab="{{keyTable}}" principal="{{principal}}@{{Name}}";
+            keyTab="{{keytab}}" principal="{{principal}}@{{Name}}";
         };
 
         """;

@@ -7,7 +7,7 @@ public static class LeadershipTransfer
 {
     /// <summary>Makes a member the leader. It retries, because one slow fsync can make the ensemble reject a transfer.</summary>
     /// <exception cref="TimeoutException">The member did not become the leader within <paramref name="timeout"/>.</exception>
-    public static async Task GiveLeadershipAsync(
+    public static async Task MakeLeaderAsync(
         this EmbeddedEnsemble ensemble, long successor, TimeSpan timeout, CancellationToken cancellationToken)
     {
         string refusal = "somebody else leads";

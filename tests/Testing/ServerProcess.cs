@@ -66,9 +66,9 @@ public abstract class ServerProcess : IAsyncDisposable
         if (Interlocked.Exchange(ref _process, null) is not { } process)
             return true;
 
-        bool orderly = await process.StopAsync(TimeSpan.FromSeconds(10));
+        bool isGraceful = await process.StopAsync(TimeSpan.FromSeconds(10));
         await process.DisposeAsync();
-        return orderly;
+        return isGraceful;
     }
 
     /// <summary>Restarts the server with the same port and data directory, and waits until it serves.</summary>
@@ -81,8 +81,8 @@ public abstract class ServerProcess : IAsyncDisposable
     }
 
     /// <summary>Sends a four-letter command such as <c>mntr</c>, and returns the response.</summary>
-    public Task<string> AskAsync(string word, CancellationToken cancellationToken = default) =>
-        FourLetterWord.AskAsync(Port, word, cancellationToken);
+    public Task<string> SendCommandAsync(string word, CancellationToken cancellationToken = default) =>
+        FourLetterWord.SendCommandAsync(Port, word, cancellationToken);
 
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
@@ -157,7 +157,7 @@ public abstract class ServerProcess : IAsyncDisposable
                 // timeout, because a socket that connects to a free loopback port can connect to itself and never get a response.
                 using var attempt = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token);
                 attempt.CancelAfter(TimeSpan.FromSeconds(5));
-                if ((await FourLetterWord.AskAsync(Port, "conf", attempt.Token)).Contains(DataDirectory, StringComparison.Ordinal))
+                if ((await FourLetterWord.SendCommandAsync(Port, "conf", attempt.Token)).Contains(DataDirectory, StringComparison.Ordinal))
                     return true;
             }
             catch (Exception exception) when (exception is SocketException or IOException

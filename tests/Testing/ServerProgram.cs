@@ -45,7 +45,7 @@ public static class ServerProgram
             all[name] = value;
         IEnumerable<string> defines = all.Select(static pair => $"-D{pair.Key}={pair.Value}");
 
-        if (kind == MemberKind.Own)
+        if (kind == MemberKind.Current)
             return [.. Command, file, .. defines];
         if (kind != MemberKind.Apache)
             return [.. ReleasedCommand(kind == MemberKind.Released ? "0.1.0" : "0.1.1"), file, .. defines];

@@ -4,21 +4,21 @@ namespace Coordination.Testing;
 public static class ServerVitals
 {
     /// <summary>Starts a server with the given tick time, session timeouts from one tick to 60 s, and no connection limit.</summary>
-    public static Task<OwnServer> StartAsync(int tickTime, CancellationToken cancellationToken) =>
-        OwnServer.StartAsync(new ServerProcessOptions { TickTime = tickTime }, cancellationToken);
+    public static Task<CoordinationProcess> StartAsync(int tickTime, CancellationToken cancellationToken) =>
+        CoordinationProcess.StartAsync(new ServerProcessOptions { TickTime = tickTime }, cancellationToken);
 
     /// <summary>The resident memory in bytes.</summary>
-    public static long ResidentBytes(this OwnServer server) =>
+    public static long ResidentBytes(this CoordinationProcess server) =>
         long.Parse(File.ReadAllText($"/proc/{server.Process.Id}/statm").Split(' ')[1]) * Environment.SystemPageSize;
 
     /// <summary>The number of open file descriptors.</summary>
-    public static int Descriptors(this OwnServer server) => Directory.EnumerateFileSystemEntries($"/proc/{server.Process.Id}/fd").Count();
+    public static int Descriptors(this CoordinationProcess server) => Directory.EnumerateFileSystemEntries($"/proc/{server.Process.Id}/fd").Count();
 
     /// <summary>The number of threads.</summary>
-    public static int Threads(this OwnServer server) => Directory.EnumerateFileSystemEntries($"/proc/{server.Process.Id}/task").Count();
+    public static int Threads(this CoordinationProcess server) => Directory.EnumerateFileSystemEntries($"/proc/{server.Process.Id}/task").Count();
 
     /// <summary>Processor time used so far.</summary>
-    public static TimeSpan CpuTime(this OwnServer server)
+    public static TimeSpan CpuTime(this CoordinationProcess server)
     {
         string stat = File.ReadAllText($"/proc/{server.Process.Id}/stat");
         string[] fields = stat[(stat.LastIndexOf(')') + 2)..].Split(' ');
@@ -26,11 +26,11 @@ public static class ServerVitals
     }
 
     /// <summary>The output lines of the current process.</summary>
-    public static string[] LogLines(this OwnServer server) =>
+    public static string[] LogLines(this CoordinationProcess server) =>
         $"{server.Process.Output}{server.Process.Error}".Split('\n', StringSplitOptions.RemoveEmptyEntries);
 
     /// <summary>Describes the server's state and recent log, for the failure message of a stalled test.</summary>
-    public static string Describe(this OwnServer server)
+    public static string Describe(this CoordinationProcess server)
     {
         try
         {

@@ -84,7 +84,7 @@ internal sealed class FullRestore(Invocation call, RestoreSource source, IReadOn
     private static bool IsRecent(RecoveredState state) => Now - RestoredState.TimeOf(state) < JoinMilliseconds;
 
     /// <summary>Returns a warning if a target does not seem to contain all of a member's old data, or else null.</summary>
-    private string? DoubtAbout(StorageOptions target)
+    private string? WarningFor(StorageOptions target)
     {
         if (!RestoreTarget.HasData(Disk, target))
             return Overwrite ? $"{target.DataDirectory} had no data to replace. Check that it is the member's dataDir." : null;
@@ -118,7 +118,7 @@ internal sealed class FullRestore(Invocation call, RestoreSource source, IReadOn
             foreach (StorageOptions target in targets)
                 locked.Add(new RestoreTarget(OwnedDisk.For(Disk, target) ?? (IDisk)Disk, target));
             RequireFreeTargets();
-            string[] doubts = [.. targets.Select(DoubtAbout).OfType<string>()];
+            string[] doubts = [.. targets.Select(WarningFor).OfType<string>()];
             await Blocking.RunAsync(call, "Writing", () => Prepare(locked, state, cancellationToken), CancellationToken.None);
             await Task.Delay(RestoreEpoch.WaitBefore(state.LastZxid.Epoch, Now), cancellationToken);
             string[] moved = [.. locked.Select((target, i) => target.Commit(state, isJoined: i >= firstJoined)).OfType<string>()];

@@ -66,7 +66,7 @@ internal abstract class ConfigWriteCommand : ConfigCommand
         IReadOnlyList<ConfigurationInstance> instances = rollout is null ? [] : await WaitAsync(call, rollout, timeout, cancellationToken);
         if (instances.Count == 0)
             throw new CliException(ExitCodes.Timeout, $"{silence} The configuration is stored, but no instance has confirmed it.");
-        return await JudgeAsync(call, store, commit, instances, cancellationToken);
+        return await CheckRolloutAsync(call, store, commit, instances, cancellationToken);
     }
 
     private static void Describe(Invocation call, SettingStore store, ConfigurationCommit commit, string verb)
@@ -93,7 +93,7 @@ internal abstract class ConfigWriteCommand : ConfigCommand
         }
     }
 
-    private async Task<int> JudgeAsync(
+    private async Task<int> CheckRolloutAsync(
         Invocation call, SettingStore store, ConfigurationCommit commit, IReadOnlyList<ConfigurationInstance> instances, CancellationToken cancellationToken)
     {
         foreach (ConfigurationInstance instance in instances.Where(static instance => instance.State != RolloutState.Applied))

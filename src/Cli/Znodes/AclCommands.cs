@@ -55,7 +55,7 @@ internal sealed class AclSetCommand : CliCommand
 
     public override async Task<int> RunAsync(Invocation call, CancellationToken cancellationToken)
     {
-        ZnodeOptions.RefuseTogether(call, _recursive, _version);
+        ZnodeOptions.RejectCombination(call, _recursive, _version);
         ZnodePath root = call.ResolvePath(call.Get(_path));
         Acl[] acl = AclText.Parse(call.Get(_entries));
         CoordinationClient client = await call.ConnectAsync(cancellationToken);

@@ -53,8 +53,8 @@ internal sealed class CreateCommand : CliCommand
 
     private CreateOptions ReadOptions(Invocation call)
     {
-        ZnodeOptions.RefuseTogether(call, _ephemeral, _container, _ttl);
-        ZnodeOptions.RefuseTogether(call, _sequential, _container);
+        ZnodeOptions.RejectCombination(call, _ephemeral, _container, _ttl);
+        ZnodeOptions.RejectCombination(call, _sequential, _container);
         if (call.Get(_sequential) && call.Get(_path).EndsWith('/'))
             throw CliException.Usage($"A sequential znode needs a name prefix, such as {call.Get(_path)}item-.");
         if (call.Get(_ttl) is { TotalMilliseconds: < 1 or >= 1L << 40 })

@@ -27,7 +27,7 @@ internal sealed class RemoveCommand : CliCommand
 
     public override async Task<int> RunAsync(Invocation call, CancellationToken cancellationToken)
     {
-        ZnodeOptions.RefuseTogether(call, _recursive, _version);
+        ZnodeOptions.RejectCombination(call, _recursive, _version);
         ZnodePath[] paths = [.. call.Get(_paths).Select(call.ResolvePath).Distinct()];
         ConnectionContext settings = await call.Connection.GetSettingsAsync(cancellationToken);
         foreach (ZnodePath path in paths)

@@ -21,7 +21,7 @@ internal sealed class SetCommand : CliCommand
 
     public override async Task<int> RunAsync(Invocation call, CancellationToken cancellationToken)
     {
-        ZnodeOptions.RefuseTogether(call, _version, _create);
+        ZnodeOptions.RejectCombination(call, _version, _create);
         ZnodePath path = call.ResolvePath(call.Get(_path));
         byte[] value = await _value.ReadAsync(call, cancellationToken) ?? await ReadPipedAsync(call, cancellationToken);
         CoordinationClient client = await call.ConnectAsync(cancellationToken);

@@ -34,7 +34,7 @@ internal static class ZnodeOptions
     public static Option<int?> IfVersion() => Number("--if-version", "Fail unless the znode has this version.", 0);
 
     /// <summary>Throws if more than one of the options is given.</summary>
-    public static void RefuseTogether(Invocation call, params Option[] options)
+    public static void RejectCombination(Invocation call, params Option[] options)
     {
         if (options.Where(option => call.Parsed.GetResult(option) is { Implicit: false }).ToArray() is [var first, var second, ..])
             throw CliException.Usage($"{first.Name} cannot be combined with {second.Name}.");

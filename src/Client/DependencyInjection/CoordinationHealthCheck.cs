@@ -4,13 +4,13 @@ namespace Coordination.Client;
 
 /// <summary>
 /// Reports the state of one client and whether a quorum responds, because a server that has lost its quorum keeps its connections for a
-/// while. The check connects a client that has not been used yet. <see cref="QuorumInquiry"/> limits the load that frequent or concurrent
+/// while. The check connects a client that has not been used yet. <see cref="QuorumChecker"/> limits the load that frequent or concurrent
 /// checks put on the ensemble.
 /// </summary>
 internal sealed class CoordinationHealthCheck(CoordinationClient client) : IHealthCheck
 {
     /// <summary>The maximum number of connections that one check tries.</summary>
-    private const int MostConnections = 3;
+    private const int MaxConnections = 3;
 
     private static readonly TimeSpan QuorumTimeout = TimeSpan.FromSeconds(2);
 
@@ -29,15 +29,15 @@ internal sealed class CoordinationHealthCheck(CoordinationClient client) : IHeal
             }
         }
 
-        (SessionState state, QuorumAnswer answer) = await LookAsync(cancellationToken);
+        (SessionState state, QuorumCheckResult answer) = await LookAsync(cancellationToken);
         return state switch
         {
-            SessionState.Connected when answer == QuorumAnswer.Late => HealthCheckResult.Degraded(
+            SessionState.Connected when answer == QuorumCheckResult.Late => HealthCheckResult.Degraded(
                 $"Connected to {client.Session.Server}, but no quorum responded within {QuorumTimeout.TotalSeconds} s.", null, Data()),
-            SessionState.Connected when answer == QuorumAnswer.Refused => HealthCheckResult.Degraded(
+            SessionState.Connected when answer == QuorumCheckResult.Refused => HealthCheckResult.Degraded(
                 $"Connected to {client.Session.Server}, but it rejected the quorum check: it is overloaded or its disk is full.",
                 null, Data()),
-            SessionState.Connected when answer == QuorumAnswer.Broken => HealthCheckResult.Degraded(
+            SessionState.Connected when answer == QuorumCheckResult.Broken => HealthCheckResult.Degraded(
                 $"Connected to {client.Session.Server}, but the connection keeps dropping. {client.Attempts}", null, Data()),
             SessionState.Connected when client.Session.HistoryWasReset => HealthCheckResult.Healthy(
                 $"Connected to {client.Session.Server}. The server's data was replaced, and changes that this client saw are lost.",
@@ -55,26 +55,26 @@ internal sealed class CoordinationHealthCheck(CoordinationClient client) : IHeal
     /// Checks whether a quorum responds. A lost connection says nothing about the quorum, so the check is repeated on the next connection
     /// with a new timeout.
     /// </summary>
-    /// <returns>The session state and the result, which is <see cref="QuorumAnswer.Broken"/> if there is no connection.</returns>
-    private async Task<(SessionState State, QuorumAnswer Answer)> LookAsync(CancellationToken cancellationToken)
+    /// <returns>The session state and the result, which is <see cref="QuorumCheckResult.Broken"/> if there is no connection.</returns>
+    private async Task<(SessionState State, QuorumCheckResult Answer)> LookAsync(CancellationToken cancellationToken)
     {
         if (client.State is var before and not SessionState.Connected)
-            return (before, QuorumAnswer.Broken);
+            return (before, QuorumCheckResult.Broken);
 
-        for (int i = 0; i < MostConnections; i++)
+        for (int i = 0; i < MaxConnections; i++)
         {
             // Each connection has its own SessionInfo, which is set before the state changes, so a different object means a reconnect.
             SessionInfo asked = client.Session;
-            QuorumAnswer answer = await AskAsync(cancellationToken);
+            QuorumCheckResult answer = await AskAsync(cancellationToken);
             SessionState state = client.State;
-            if (answer == QuorumAnswer.Given || (answer != QuorumAnswer.Broken && ReferenceEquals(asked, client.Session)))
+            if (answer == QuorumCheckResult.Succeeded || (answer != QuorumCheckResult.Broken && ReferenceEquals(asked, client.Session)))
                 return (state, answer);
         }
 
-        return (client.State, QuorumAnswer.Broken);
+        return (client.State, QuorumCheckResult.Broken);
     }
 
-    private async Task<QuorumAnswer> AskAsync(CancellationToken cancellationToken)
+    private async Task<QuorumCheckResult> AskAsync(CancellationToken cancellationToken)
     {
         try
         {
@@ -82,7 +82,7 @@ internal sealed class CoordinationHealthCheck(CoordinationClient client) : IHeal
         }
         catch (TimeoutException)
         {
-            return QuorumAnswer.Late;
+            return QuorumCheckResult.Late;
         }
     }
 

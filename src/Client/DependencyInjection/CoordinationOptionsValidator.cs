@@ -22,7 +22,7 @@ internal sealed class CoordinationOptionsValidator(string optionsName, IServiceP
                 + $"Set it, for example to '{ConnectionStringParser.Example}', or add an embedded server."
                 + (key is null ? " AddCoordination() without arguments reads it from ConnectionStrings:Coordination." : ""));
         if (options is { FollowEnsemble: true, Tls.Enabled: false } && IsEncryptedByCode())
-            violations.Add(CoordinationOptionsRules.FollowsInTheClear);
+            violations.Add(CoordinationOptionsRules.FollowEnsembleWithTls);
         return violations.Count == 0 ? ValidateOptionsResult.Success : ValidateOptionsResult.Fail(violations);
     }
 

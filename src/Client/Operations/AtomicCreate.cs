@@ -41,7 +41,7 @@ internal static class AtomicCreate
         if (outcome.Committed)
             return new(path, data, await StatAsync(operations, path, outcome.Results[^1].Stat, data.Length, cancellationToken));
         if (outcome.Error is not (ErrorCode.NodeExists or ErrorCode.NoNode))
-            throw Refusal.Of(outcome.Error, "create", missing[Math.Max(outcome.FailedIndex, 0)]);
+            throw ServerErrors.Of(outcome.Error, "create", missing[Math.Max(outcome.FailedIndex, 0)]);
         if (outcome.Error == ErrorCode.NoNode && operations.Paths.IsChildOfChroot(missing[0]))
             await ChrootCreator.EnsureAsync(operations, cancellationToken);
         return null;

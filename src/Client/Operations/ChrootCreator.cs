@@ -32,7 +32,7 @@ internal static class ChrootCreator
             if (error == ErrorCode.NoNode)
                 slash = 0;
             else if (error == ErrorCode.NotReadOnly)
-                throw new CoordinationException(error, $"Cannot create the chroot znode {part}: {error}. {Refusal.WriteRejectedCauses}");
+                throw new CoordinationException(error, $"Cannot create the chroot znode {part}: {error}. {ServerErrors.WriteRejectedCauses}");
             else if (error is not (ErrorCode.Ok or ErrorCode.NodeExists or ErrorCode.NoAuth))
                 throw new CoordinationException(error, $"Cannot create the chroot znode {part}: the server returned {error}.");
         }
@@ -45,7 +45,7 @@ internal static class ChrootCreator
     private static async ValueTask<bool> IsMissingAsync(ZnodeOperations operations, CancellationToken cancellationToken)
     {
         Reply<ExistsResponse> reply = await operations.SendAsync(
-            "exists", ZnodePath.Root, Requests.Exists(operations.Paths.Chroot, ZnodePath.Root), cancellationToken, Answers.Absent);
+            "exists", ZnodePath.Root, Requests.Exists(operations.Paths.Chroot, ZnodePath.Root), cancellationToken, ExpectedErrors.Absent);
         return reply.Error == ErrorCode.NoNode;
     }
 

@@ -71,7 +71,7 @@ internal sealed class ClientParts
             if (reply.Error == ErrorCode.Ok)
                 return new(Operations.Paths.FromServer(reply.Body.Path), data, reply.Body.Stat) { Siblings = siblings };
             if (reply.Error != ErrorCode.NoNode || !Operations.CreatesParentOf(path, options) || round == MaxParentRounds)
-                throw Refusal.OfCreate(reply.Error, options, path, Operations.CreatesParentOf(path, options));
+                throw ServerErrors.OfCreate(reply.Error, options, path, Operations.CreatesParentOf(path, options));
 
             // The server can reap a new container before its child is created. The next round creates it again.
             if (!AtomicCreate.Supports(options))

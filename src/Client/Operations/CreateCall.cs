@@ -9,7 +9,7 @@ namespace Coordination.Client;
 /// <param name="path">The path the application named, for exceptions.</param>
 /// <param name="siblings">The listing that follows the create, or null.</param>
 internal sealed class CreateCall<TRequest>(OpCode type, TRequest body, ZnodePath path, SiblingsCall? siblings)
-    : Call<TRequest, Create2Response>(type, BreakRule.OutcomeUnknown, body, path)
+    : Call<TRequest, Create2Response>(type, DisconnectRule.OutcomeUnknown, body, path)
     where TRequest : IJuteRecord<TRequest>
 {
     private bool _hasFailed;
@@ -44,7 +44,7 @@ internal sealed class CreateCall<TRequest>(OpCode type, TRequest body, ZnodePath
 /// <param name="serverPath">The path on the server.</param>
 /// <param name="path">The application's path.</param>
 internal sealed class SiblingsCall(string serverPath, ZnodePath path) : Call<GetChildren2Request, GetChildren2Response>(
-    OpCode.GetChildren2, BreakRule.OutcomeUnknown, new(serverPath, Watch: false), path)
+    OpCode.GetChildren2, DisconnectRule.OutcomeUnknown, new(serverPath, Watch: false), path)
 {
     private static readonly Reply<GetChildren2Response> None = new(ErrorCode.NoNode, default!, TimesSent: 0);
 

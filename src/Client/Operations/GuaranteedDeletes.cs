@@ -17,12 +17,12 @@ internal sealed class GuaranteedDeletes(ZnodeOperations operations, ClientMetric
     private readonly ConcurrentDictionary<(ZnodePath Path, int? Version), object> _refused = new();
 
     /// <summary>The prefixes that remain to be searched for, by parent, for each running search. Lock the dictionary to use it.</summary>
-    private readonly Dictionary<ZnodePath, HashSet<string>> _sought = [];
+    private readonly Dictionary<ZnodePath, HashSet<string>> _pendingPrefixes = [];
 
     private TaskCompletionSource? _finished;
 
     // Read the reset count first. If a reset occurs between the two reads, the zxid is then treated as predating it.
-    private Sight Now => new(operations.Loop.Publisher.HistoryResets, operations.Loop.LastZxidSeen);
+    private SeenState Now => new(operations.Loop.Publisher.HistoryResets, operations.Loop.LastZxidSeen);
 
     /// <summary>Starts a delete.</summary>
     /// <param name="version">The expected version; null for any.</param>
@@ -32,9 +32,9 @@ internal sealed class GuaranteedDeletes(ZnodeOperations operations, ClientMetric
     /// </returns>
     public async Task<bool> StartAsync(ZnodePath path, int? version)
     {
-        Sight seen = Now;
+        SeenState seen = Now;
         SessionPublisher publisher = operations.Loop.Publisher;
-        var owner = new Owner(publisher.Session.Id, MayHaveMadeAnother: false);
+        var owner = new Owner(publisher.Session.Id, MayHaveReusedPath: false);
         metrics.PendingDelete(1);
         try
         {
@@ -46,7 +46,7 @@ internal sealed class GuaranteedDeletes(ZnodeOperations operations, ClientMetric
             // that exists now, not one that the caller creates later. Without a quorum, the client cannot read the current state.
             if (publisher.State != SessionState.ConnectedReadOnly)
                 seen = Now;
-            GoOn(path, version, seen, owner with { MayHaveMadeAnother = true });
+            ContinueInBackground(path, version, seen, owner with { MayHaveReusedPath = true });
             throw;
         }
         catch (CoordinationException e)
@@ -67,15 +67,15 @@ internal sealed class GuaranteedDeletes(ZnodeOperations operations, ClientMetric
     /// <param name="prefix">The create's unique prefix, of length <see cref="ProtectedCreate.PrefixLength"/>.</param>
     public void Find(ZnodePath parent, string prefix)
     {
-        lock (_sought)
+        lock (_pendingPrefixes)
         {
-            if (_sought.TryGetValue(parent, out HashSet<string>? prefixes))
+            if (_pendingPrefixes.TryGetValue(parent, out HashSet<string>? prefixes))
             {
                 prefixes.Add(prefix);
                 return;
             }
 
-            _sought.Add(parent, new(StringComparer.Ordinal) { prefix });
+            _pendingPrefixes.Add(parent, new(StringComparer.Ordinal) { prefix });
         }
 
         Leave(CountedAsync(() => SearchAsync(parent), parent));
@@ -97,7 +97,7 @@ internal sealed class GuaranteedDeletes(ZnodeOperations operations, ClientMetric
         SessionInfo session = operations.Loop.Publisher.Session;
         try
         {
-            await NoneIsUnderWayAsync().WaitAsync(session.Timeout, operations.Loop.Time.Timeouts, session.Lost);
+            await WaitUntilNoneInFlightAsync().WaitAsync(session.Timeout, operations.Loop.Time.Timeouts, session.Lost);
         }
         catch (OperationCanceledException)
         {
@@ -109,7 +109,7 @@ internal sealed class GuaranteedDeletes(ZnodeOperations operations, ClientMetric
         }
     }
 
-    private async Task NoneIsUnderWayAsync()
+    private async Task WaitUntilNoneInFlightAsync()
     {
         while (metrics.PendingDeletes > 0)
         {
@@ -153,9 +153,9 @@ internal sealed class GuaranteedDeletes(ZnodeOperations operations, ClientMetric
     }
 
     // This is a separate method so that the closure is not allocated for every delete.
-    private void GoOn(ZnodePath path, int? version, Sight seen, Owner owner) => Leave(CountedAsync(() => GoOnAsync(path, version, seen, owner), path));
+    private void ContinueInBackground(ZnodePath path, int? version, SeenState seen, Owner owner) => Leave(CountedAsync(() => ContinueInBackgroundAsync(path, version, seen, owner), path));
 
-    private async Task<bool> GoOnAsync(ZnodePath path, int? version, Sight seen, Owner owner)
+    private async Task<bool> ContinueInBackgroundAsync(ZnodePath path, int? version, SeenState seen, Owner owner)
     {
         object newest = new();
         _refused[(path, version)] = newest;
@@ -189,7 +189,7 @@ internal sealed class GuaranteedDeletes(ZnodeOperations operations, ClientMetric
     /// this session owns it (the create's response was lost). After the servers' data is replaced, only the owner identifies the target: if
     /// the session survived, a released lock's znode must still be deleted.
     /// </summary>
-    private async Task<bool> DeleteAsync(ZnodePath path, int? version, Sight seen, Owner owner, bool goesOutAtOnce)
+    private async Task<bool> DeleteAsync(ZnodePath path, int? version, SeenState seen, Owner owner, bool goesOutAtOnce)
     {
         SessionInfo session = operations.Loop.Publisher.Session;
         for (bool first = true; ; first = false)
@@ -210,13 +210,13 @@ internal sealed class GuaranteedDeletes(ZnodeOperations operations, ClientMetric
                     bool isReplaced = seen.History != Now.History;
                     if (!isOwn && isReplaced)
                         break;
-                    if (!isReplaced && stat.Czxid > seen.Zxid && (!isOwn || owner.MayHaveMadeAnother))
+                    if (!isReplaced && stat.Czxid > seen.Zxid && (!isOwn || owner.MayHaveReusedPath))
                         return true;
                 }
 
                 return await operations.DeleteAsync(path, version, once: true, session.Lost) || !first;
             }
-            catch (Exception e) when (Refusal.IsTransient(e) || (e is OperationCanceledException && session.Lost.IsCancellationRequested))
+            catch (Exception e) when (ServerErrors.IsTransient(e) || (e is OperationCanceledException && session.Lost.IsCancellationRequested))
             {
                 await PauseAsync(Pause);
             }
@@ -232,27 +232,27 @@ internal sealed class GuaranteedDeletes(ZnodeOperations operations, ClientMetric
     {
         try
         {
-            while (TakeSought(parent) is { } prefixes)
+            while (TakePendingPrefixes(parent) is { } prefixes)
                 await FindAndDeleteAsync(parent, prefixes);
             return true;
         }
         catch (Exception)
         {
-            lock (_sought)
-                _sought.Remove(parent);
+            lock (_pendingPrefixes)
+                _pendingPrefixes.Remove(parent);
             throw;
         }
     }
 
     /// <returns>Null if no prefixes are left. The search has then ended, and the next prefix starts a new one.</returns>
-    private HashSet<string>? TakeSought(ZnodePath parent)
+    private HashSet<string>? TakePendingPrefixes(ZnodePath parent)
     {
-        lock (_sought)
+        lock (_pendingPrefixes)
         {
-            _sought.Remove(parent, out HashSet<string>? prefixes);
+            _pendingPrefixes.Remove(parent, out HashSet<string>? prefixes);
             if (prefixes is not { Count: > 0 })
                 return null;
-            _sought.Add(parent, new(StringComparer.Ordinal));
+            _pendingPrefixes.Add(parent, new(StringComparer.Ordinal));
             return prefixes;
         }
     }
@@ -274,7 +274,7 @@ internal sealed class GuaranteedDeletes(ZnodeOperations operations, ClientMetric
             {
                 return;
             }
-            catch (Exception e) when (Refusal.IsTransient(e) && !closing.IsCancellationRequested)
+            catch (Exception e) when (ServerErrors.IsTransient(e) && !closing.IsCancellationRequested)
             {
                 await Task.Delay(Pause, operations.Loop.Time.Pauses, closing);
             }
@@ -288,9 +288,9 @@ internal sealed class GuaranteedDeletes(ZnodeOperations operations, ClientMetric
     /// <summary>The latest server state that the client had seen.</summary>
     /// <param name="History">How often the servers' data had been replaced. Zxids are comparable only if this is equal.</param>
     /// <param name="Zxid">The latest zxid, or 0 if the client had seen none.</param>
-    private readonly record struct Sight(int History, long Zxid);
+    private readonly record struct SeenState(int History, long Zxid);
 
     /// <summary>The caller that requested a delete.</summary>
-    /// <param name="MayHaveMadeAnother">Whether the caller received an error and may have reused the path since.</param>
-    private readonly record struct Owner(long Session, bool MayHaveMadeAnother);
+    /// <param name="MayHaveReusedPath">Whether the caller received an error and may have reused the path since.</param>
+    private readonly record struct Owner(long Session, bool MayHaveReusedPath);
 }

@@ -9,7 +9,7 @@ internal sealed class ParentCreator(ZnodeOperations operations)
     private static readonly CreateOptions Persistent = new();
 
     // Expected results: the znode exists, its parent must be created first, or the server does not support containers.
-    private const Answers Expected = Answers.Exists | Answers.Absent | Answers.Unknown;
+    private const ExpectedErrors Expected = ExpectedErrors.Exists | ExpectedErrors.Absent | ExpectedErrors.Unknown;
 
     /// <summary>
     /// Creates a path and its missing ancestors. The options are those of the child's create, and select the kind of parents.
@@ -31,7 +31,7 @@ internal sealed class ParentCreator(ZnodeOperations operations)
             if (error is ErrorCode.Ok or ErrorCode.NodeExists)
                 break;
             if (error != ErrorCode.NoNode)
-                throw Refusal.Of(error, "create", at);
+                throw ServerErrors.Of(error, "create", at);
 
             missing.Push(at);
             if (at.IsRoot)
@@ -50,7 +50,7 @@ internal sealed class ParentCreator(ZnodeOperations operations)
 
             // NoNode means that the server has deleted an empty ancestor meanwhile. The caller then starts over.
             if (error is not (ErrorCode.Ok or ErrorCode.NodeExists or ErrorCode.NoNode))
-                throw Refusal.Of(error, "create", next);
+                throw ServerErrors.Of(error, "create", next);
         }
     }
 

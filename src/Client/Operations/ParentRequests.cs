@@ -8,7 +8,7 @@ namespace Coordination.Client;
 /// </summary>
 internal sealed class CreateParentRequest(
     TemporaryParents parents, ZnodePath path, ZnodePath kept, CreateRequest body, PendingRequest descendant, ClientTime time)
-    : PendingRequest(OpCode.CreateContainer, BreakRule.OutcomeUnknown)
+    : PendingRequest(OpCode.CreateContainer, DisconnectRule.OutcomeUnknown)
 {
     public override bool IsAbandoned => descendant.IsAbandoned;
 
@@ -29,7 +29,7 @@ internal sealed class CreateParentRequest(
 }
 
 /// <summary>Reads a stat without a task of its own. The result is ready when a later request has completed.</summary>
-internal sealed class StatRequest(string serverPath) : PendingRequest(OpCode.Exists, BreakRule.OutcomeUnknown)
+internal sealed class StatRequest(string serverPath) : PendingRequest(OpCode.Exists, DisconnectRule.OutcomeUnknown)
 {
     /// <summary>The server's error code, or null if there was no response.</summary>
     public ErrorCode? Error { get; private set; }

@@ -8,13 +8,13 @@ namespace Coordination.Client;
 /// </summary>
 /// <param name="parents">Creates missing parents.</param>
 /// <param name="deletes">Deletes a znode that a failed create may have left behind.</param>
-/// <param name="patience">The time after which a create is no longer retried.</param>
-internal sealed class ProtectedCreate(ZnodeOperations operations, ParentCreator parents, GuaranteedDeletes deletes, TimeSpan patience)
+/// <param name="retryLimit">The time after which a create is no longer retried.</param>
+internal sealed class ProtectedCreate(ZnodeOperations operations, ParentCreator parents, GuaranteedDeletes deletes, TimeSpan retryLimit)
 {
     /// <summary>The length of <c>_c_&lt;uuid&gt;-</c>.</summary>
     public const int PrefixLength = 3 + 36 + 1;
 
-    private const int MostAttempts = 32;
+    private const int MaxAttempts = 32;
 
     private static readonly TimeSpan AfterThrottling = TimeSpan.FromMilliseconds(100);
 
@@ -42,7 +42,7 @@ internal sealed class ProtectedCreate(ZnodeOperations operations, ParentCreator 
                         return found;
 
                     bool mayExistAlready = mayExist;
-                    CreateAnswer answer;
+                    CreateOutcome answer;
                     try
                     {
                         mayExist = true;
@@ -62,11 +62,11 @@ internal sealed class ProtectedCreate(ZnodeOperations operations, ParentCreator 
 
                     // An error response proves that this attempt created nothing, and the search above ruled out earlier attempts.
                     mayExist = false;
-                    if (reply.Error != ErrorCode.NoNode || !operations.CreatesParentOf(named, options) || attempt == MostAttempts)
-                        throw Refusal.OfCreate(reply.Error, options, named, operations.CreatesParentOf(named, options));
+                    if (reply.Error != ErrorCode.NoNode || !operations.CreatesParentOf(named, options) || attempt == MaxAttempts)
+                        throw ServerErrors.OfCreate(reply.Error, options, named, operations.CreatesParentOf(named, options));
                     await parents.EnsureAsync(parent, options, cancellationToken);
                 }
-                catch (Exception e) when (Refusal.IsTransient(e) && attempt < MostAttempts && time.Timeouts.GetElapsedTime(began) < patience)
+                catch (Exception e) when (ServerErrors.IsTransient(e) && attempt < MaxAttempts && time.Timeouts.GetElapsedTime(began) < retryLimit)
                 {
                     // The next attempt searches for the znode first. Only throttling needs a delay, because a reconnect causes its own.
                     if (e is CoordinationException { Code: ErrorCode.ThrottledOp })

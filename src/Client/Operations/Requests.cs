@@ -37,48 +37,48 @@ internal static class Requests
     /// Builds a delete. It can be resent if it has a version, unless the caller sets <c>once</c> to check the znode first.
     /// </summary>
     public static Call<DeleteRequest, EmptyRecord> Delete(string serverPath, int? version, ZnodePath path, bool once = false) =>
-        new(OpCode.Delete, version is null || once ? BreakRule.OutcomeUnknown : BreakRule.Resend, new(serverPath, version ?? -1), path);
+        new(OpCode.Delete, version is null || once ? DisconnectRule.OutcomeUnknown : DisconnectRule.Resend, new(serverPath, version ?? -1), path);
 
     /// <summary>Builds a request that sets the data. It can be resent if it has a version.</summary>
     public static Call<SetDataRequest, SetDataResponse> Set(string serverPath, byte[] data, int? version, ZnodePath path) =>
-        new(OpCode.SetData, version is null ? BreakRule.OutcomeUnknown : BreakRule.Resend, new(serverPath, data, version ?? -1), path);
+        new(OpCode.SetData, version is null ? DisconnectRule.OutcomeUnknown : DisconnectRule.Resend, new(serverPath, data, version ?? -1), path);
 
     /// <summary>Builds a request that sets the ACL. It can be resent if it has a version.</summary>
     public static Call<SetAclRequest, SetAclResponse> SetAcl(string serverPath, IReadOnlyList<Acl> acl, int? version, ZnodePath path) =>
-        new(OpCode.SetAcl, version is null ? BreakRule.OutcomeUnknown : BreakRule.Resend, new(serverPath, acl, version ?? -1), path);
+        new(OpCode.SetAcl, version is null ? DisconnectRule.OutcomeUnknown : DisconnectRule.Resend, new(serverPath, acl, version ?? -1), path);
 
     /// <summary>Builds a request that reads the stat, without a watch.</summary>
     public static Call<ExistsRequest, ExistsResponse> Exists(string serverPath, ZnodePath path) =>
-        new(OpCode.Exists, BreakRule.Resend, new(serverPath, Watch: false), path);
+        new(OpCode.Exists, DisconnectRule.Resend, new(serverPath, Watch: false), path);
 
     /// <summary>Builds a request that reads the data and stat, without a watch.</summary>
     public static Call<GetDataRequest, GetDataResponse> Get(string serverPath, ZnodePath path) =>
-        new(OpCode.GetData, BreakRule.Resend, new(serverPath, Watch: false), path);
+        new(OpCode.GetData, DisconnectRule.Resend, new(serverPath, Watch: false), path);
 
     /// <summary>Builds a request that reads the children and stat, without a watch.</summary>
     public static Call<GetChildren2Request, GetChildren2Response> Children(string serverPath, ZnodePath path) =>
-        new(OpCode.GetChildren2, BreakRule.Resend, new(serverPath, Watch: false), path);
+        new(OpCode.GetChildren2, DisconnectRule.Resend, new(serverPath, Watch: false), path);
 
     public static Call<GetAllChildrenNumberRequest, GetAllChildrenNumberResponse> CountDescendants(string serverPath, ZnodePath path) =>
-        new(OpCode.GetAllChildrenNumber, BreakRule.Resend, new(serverPath), path);
+        new(OpCode.GetAllChildrenNumber, DisconnectRule.Resend, new(serverPath), path);
 
     public static Call<GetEphemeralsRequest, GetEphemeralsResponse> Ephemerals(string serverPrefix, ZnodePath path) =>
-        new(OpCode.GetEphemerals, BreakRule.Resend, new(serverPrefix), path);
+        new(OpCode.GetEphemerals, DisconnectRule.Resend, new(serverPrefix), path);
 
-    public static Call<EmptyRecord, WhoAmIResponse> WhoAmI() => new(OpCode.WhoAmI, BreakRule.Resend, default, null);
+    public static Call<EmptyRecord, WhoAmIResponse> WhoAmI() => new(OpCode.WhoAmI, DisconnectRule.Resend, default, null);
 
     public static Call<MultiRequest, MultiResponse> MultiRead(MultiRequest request) =>
-        new(OpCode.MultiRead, BreakRule.Resend, request, null);
+        new(OpCode.MultiRead, DisconnectRule.Resend, request, null);
 
     public static Call<GetAclRequest, GetAclResponse> GetAcl(string serverPath, ZnodePath path) =>
-        new(OpCode.GetAcl, BreakRule.Resend, new(serverPath), path);
+        new(OpCode.GetAcl, DisconnectRule.Resend, new(serverPath), path);
 
     public static Call<SyncRequest, SyncResponse> Sync(string serverPath, ZnodePath path) =>
-        new(OpCode.Sync, BreakRule.Resend, new(serverPath), path);
+        new(OpCode.Sync, DisconnectRule.Resend, new(serverPath), path);
 
     /// <summary>
     /// Builds a request that changes the ensemble's members. It can be resent if it has an expected configuration version.
     /// </summary>
     public static Call<ReconfigRequest, GetDataResponse> Reconfigure(ReconfigRequest request, ZnodePath path) =>
-        new(OpCode.Reconfig, request.ExpectedConfigId == -1 ? BreakRule.OutcomeUnknown : BreakRule.Resend, request, path);
+        new(OpCode.Reconfig, request.ExpectedConfigId == -1 ? DisconnectRule.OutcomeUnknown : DisconnectRule.Resend, request, path);
 }

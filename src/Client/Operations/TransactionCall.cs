@@ -4,7 +4,7 @@ namespace Coordination.Client;
 
 /// <summary>A transaction. It is never sent twice.</summary>
 /// <param name="body">The operations, with the server's paths.</param>
-internal sealed class TransactionCall(MultiRequest body) : Call<MultiRequest, MultiResponse>(OpCode.Multi, BreakRule.OutcomeUnknown, body, null)
+internal sealed class TransactionCall(MultiRequest body) : Call<MultiRequest, MultiResponse>(OpCode.Multi, DisconnectRule.OutcomeUnknown, body, null)
 {
     /// <inheritdoc/>
     public override OpCode Requires { get; } = NewestOperation(body);

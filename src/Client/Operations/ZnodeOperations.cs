@@ -33,11 +33,11 @@ internal sealed class ZnodeOperations(SessionLoop loop, PathMap paths, AccessLis
         options.CreateParents || options.PersistentParents || options.TemporaryParentsUnder is not null || paths.IsChildOfChroot(path);
 
     /// <summary>Makes one create attempt. Depending on the options, temporary parents are sent before it and a listing after it.</summary>
-    public async ValueTask<CreateAnswer> CreateOnceAsync(
-        ZnodePath path, byte[] data, CreateOptions options, bool isRetry, CancellationToken cancellationToken, Answers answers = Answers.None)
+    public async ValueTask<CreateOutcome> CreateOnceAsync(
+        ZnodePath path, byte[] data, CreateOptions options, bool isRetry, CancellationToken cancellationToken, ExpectedErrors expected = ExpectedErrors.None)
     {
         if (CreatesParentOf(path, options))
-            answers |= Answers.Absent;
+            expected |= ExpectedErrors.Absent;
         ZnodePath? kept = options.PersistentParents || path.IsRoot ? default(ZnodePath?) : options.TemporaryParentsUnder;
         ZnodePath parent = options.ListSiblings || kept is not null ? path.Parent : default;
         SiblingsCall? list = options.ListSiblings ? new(paths.ToServer(parent), parent) : null;
@@ -48,7 +48,7 @@ internal sealed class ZnodeOperations(SessionLoop loop, PathMap paths, AccessLis
         PendingRequest[]? group = GroupOf(create, list, parent, isRetry ? default(ZnodePath?) : kept);
         create.CancelWith(cancellationToken);
         list?.CancelWith(cancellationToken);
-        ValueTask<Reply<Create2Response>> creating = MeasureAsync("create", path, create, create.Task, answers, group);
+        ValueTask<Reply<Create2Response>> creating = MeasureAsync("create", path, create, create.Task, expected, group);
 
         // The listing's response arrives last, so awaiting it first needs only one thread wake-up.
         ZnodeChildren? siblings = list is null ? null : await TryListAsync(list, parent);
@@ -73,12 +73,12 @@ internal sealed class ZnodeOperations(SessionLoop loop, PathMap paths, AccessLis
     private async ValueTask<Znode?> TryGetWithReplyAsync(ZnodePath path, CancellationToken cancellationToken)
     {
         Reply<GetDataResponse> reply =
-            await SendAsync("get", path, Requests.Get(paths.ToServer(path), path), cancellationToken, Answers.Absent);
+            await SendAsync("get", path, Requests.Get(paths.ToServer(path), path), cancellationToken, ExpectedErrors.Absent);
         return reply.Error switch
         {
             ErrorCode.Ok => new Znode(path, reply.Body.Data, reply.Body.Stat),
             ErrorCode.NoNode => paths.Missing(path),
-            _ => throw Refusal.Of(reply.Error, "get", path),
+            _ => throw ServerErrors.Of(reply.Error, "get", path),
         };
     }
 
@@ -86,12 +86,12 @@ internal sealed class ZnodeOperations(SessionLoop loop, PathMap paths, AccessLis
     public async ValueTask<ZnodeStat?> ExistsAsync(ZnodePath path, CancellationToken cancellationToken)
     {
         Reply<ExistsResponse> reply =
-            await SendAsync("exists", path, Requests.Exists(paths.ToServer(path), path), cancellationToken, Answers.Absent);
+            await SendAsync("exists", path, Requests.Exists(paths.ToServer(path), path), cancellationToken, ExpectedErrors.Absent);
         return reply.Error switch
         {
             ErrorCode.Ok => reply.Body.Stat,
             ErrorCode.NoNode => paths.Missing(path)?.Stat,
-            _ => throw Refusal.Of(reply.Error, "exists", path),
+            _ => throw ServerErrors.Of(reply.Error, "exists", path),
         };
     }
 
@@ -102,7 +102,7 @@ internal sealed class ZnodeOperations(SessionLoop loop, PathMap paths, AccessLis
         if (IsMissingChroot(reply.Error, path))
             return new(path, [], default);
         if (reply.Error != ErrorCode.Ok)
-            throw Refusal.Of(reply.Error, "children", path);
+            throw ServerErrors.Of(reply.Error, "children", path);
 
         return new(path, SortedNames(reply.Body.Children), reply.Body.Stat);
     }
@@ -114,14 +114,14 @@ internal sealed class ZnodeOperations(SessionLoop loop, PathMap paths, AccessLis
         ThrowIfAmbiguous(reply, "set", path);
         if (await CreatedChrootAsync(reply.Error, path, cancellationToken))
             return await SetAsync(path, data, expectedVersion, cancellationToken);
-        return reply.Error == ErrorCode.Ok ? reply.Body.Stat : throw Refusal.Of(reply.Error, "set", path);
+        return reply.Error == ErrorCode.Ok ? reply.Body.Stat : throw ServerErrors.Of(reply.Error, "set", path);
     }
 
     /// <summary>Replaces the data, or returns null if the version does not match.</summary>
     public async ValueTask<ZnodeStat?> TrySetAsync(ZnodePath path, byte[] data, int expectedVersion, CancellationToken cancellationToken)
     {
         Call<SetDataRequest, SetDataResponse> call = Requests.Set(paths.ToServer(path), data, expectedVersion, path);
-        Reply<SetDataResponse> reply = await SendAsync("set", path, call, cancellationToken, Answers.OtherVersion);
+        Reply<SetDataResponse> reply = await SendAsync("set", path, call, cancellationToken, ExpectedErrors.OtherVersion);
         ThrowIfAmbiguous(reply, "set", path);
         if (await CreatedChrootAsync(reply.Error, path, cancellationToken))
             return await TrySetAsync(path, data, expectedVersion, cancellationToken);
@@ -129,7 +129,7 @@ internal sealed class ZnodeOperations(SessionLoop loop, PathMap paths, AccessLis
         {
             ErrorCode.Ok => reply.Body.Stat,
             ErrorCode.BadVersion => null,
-            _ => throw Refusal.Of(reply.Error, "set", path),
+            _ => throw ServerErrors.Of(reply.Error, "set", path),
         };
     }
 
@@ -141,7 +141,7 @@ internal sealed class ZnodeOperations(SessionLoop loop, PathMap paths, AccessLis
     public async ValueTask<bool> DeleteAsync(ZnodePath path, int? expectedVersion, bool once, CancellationToken cancellationToken)
     {
         Reply<EmptyRecord> reply =
-            await SendAsync("delete", path, Requests.Delete(paths.ToServer(path), expectedVersion, path, once), cancellationToken, Answers.Absent);
+            await SendAsync("delete", path, Requests.Delete(paths.ToServer(path), expectedVersion, path, once), cancellationToken, ExpectedErrors.Absent);
         ThrowIfAmbiguous(reply, "delete", path);
         if (await CreatedChrootAsync(reply.Error, path, cancellationToken))
             return await DeleteAsync(path, expectedVersion, once, cancellationToken);
@@ -149,7 +149,7 @@ internal sealed class ZnodeOperations(SessionLoop loop, PathMap paths, AccessLis
         {
             ErrorCode.Ok => true,
             ErrorCode.NoNode => false,
-            _ => throw Refusal.Of(reply.Error, "delete", path),
+            _ => throw ServerErrors.Of(reply.Error, "delete", path),
         };
     }
 
@@ -158,7 +158,7 @@ internal sealed class ZnodeOperations(SessionLoop loop, PathMap paths, AccessLis
         Reply<GetAclResponse> reply = await SendAsync("get acl", path, Requests.GetAcl(paths.ToServer(path), path), cancellationToken);
         if (IsMissingChroot(reply.Error, path))
             return new(path, access.For(path, wanted: null), default);
-        return reply.Error == ErrorCode.Ok ? new(path, reply.Body.Acl ?? [], reply.Body.Stat) : throw Refusal.Of(reply.Error, "get acl", path);
+        return reply.Error == ErrorCode.Ok ? new(path, reply.Body.Acl ?? [], reply.Body.Stat) : throw ServerErrors.Of(reply.Error, "get acl", path);
     }
 
     public async ValueTask<ZnodeStat> SetAclAsync(ZnodePath path, IReadOnlyList<Acl> acl, int? expectedVersion, CancellationToken cancellationToken)
@@ -168,7 +168,7 @@ internal sealed class ZnodeOperations(SessionLoop loop, PathMap paths, AccessLis
         ThrowIfAmbiguous(reply, "set acl", path);
         if (await CreatedChrootAsync(reply.Error, path, cancellationToken))
             return await SetAclAsync(path, acl, expectedVersion, cancellationToken);
-        return reply.Error == ErrorCode.Ok ? reply.Body.Stat : throw Refusal.Of(reply.Error, "set acl", path);
+        return reply.Error == ErrorCode.Ok ? reply.Body.Stat : throw ServerErrors.Of(reply.Error, "set acl", path);
     }
 
     /// <summary>Waits until the connected server has caught up with the leader.</summary>
@@ -176,7 +176,7 @@ internal sealed class ZnodeOperations(SessionLoop loop, PathMap paths, AccessLis
     {
         Reply<SyncResponse> reply = await SendAsync("sync", path, Requests.Sync(paths.ToServer(path), path), cancellationToken);
         if (reply.Error != ErrorCode.Ok)
-            throw Refusal.Of(reply.Error, "sync", path);
+            throw ServerErrors.Of(reply.Error, "sync", path);
     }
 
     /// <summary>Changes the ensemble's members and returns the text of the new configuration.</summary>
@@ -184,23 +184,23 @@ internal sealed class ZnodeOperations(SessionLoop loop, PathMap paths, AccessLis
     {
         Reply<GetDataResponse> reply = await SendAsync(Operation.Reconfigure, path, Requests.Reconfigure(request, path), cancellationToken);
         ThrowIfAmbiguous(reply, "reconfigure", path);
-        return reply.Error == ErrorCode.Ok ? reply.Body.Data : throw Refusal.Of(reply.Error, Operation.Reconfigure, path);
+        return reply.Error == ErrorCode.Ok ? reply.Body.Data : throw ServerErrors.Of(reply.Error, Operation.Reconfigure, path);
     }
 
     public async ValueTask<MultiResponse> MultiAsync(MultiRequest request, CancellationToken cancellationToken)
     {
         Reply<MultiResponse> reply = await SendAsync("transaction", ZnodePath.Root, new TransactionCall(request), cancellationToken);
-        return reply.Error == ErrorCode.Ok ? reply.Body : throw Refusal.Of(reply.Error, "transaction", ZnodePath.Root);
+        return reply.Error == ErrorCode.Ok ? reply.Body : throw ServerErrors.Of(reply.Error, "transaction", ZnodePath.Root);
     }
 
     /// <summary>Sends a request and waits for its response.</summary>
     public ValueTask<Reply<TResponse>> SendAsync<TRequest, TResponse>(
-        string operation, ZnodePath path, Call<TRequest, TResponse> call, CancellationToken cancellationToken, Answers answers = Answers.None)
+        string operation, ZnodePath path, Call<TRequest, TResponse> call, CancellationToken cancellationToken, ExpectedErrors expected = ExpectedErrors.None)
         where TRequest : IJuteRecord<TRequest>
         where TResponse : IJuteRecord<TResponse>
     {
         call.CancelWith(cancellationToken);
-        return MeasureAsync(operation, path, call, call.Task, paths.IsChroot(path) ? answers | Answers.Absent : answers);
+        return MeasureAsync(operation, path, call, call.Task, paths.IsChroot(path) ? expected | ExpectedErrors.Absent : expected);
     }
 
     /// <summary>Returns the names in ordinal order.</summary>
@@ -287,11 +287,11 @@ internal sealed class ZnodeOperations(SessionLoop loop, PathMap paths, AccessLis
         {
             MultiRequest request = new([.. asked.Select(path => new MultiOperation(OpCode.GetData, paths.ToServer(path)))]);
             Reply<MultiResponse> reply =
-                await SendAsync(Operation.GetMany, asked[0], Requests.MultiRead(request), cancellationToken, Answers.Unknown);
+                await SendAsync(Operation.GetMany, asked[0], Requests.MultiRead(request), cancellationToken, ExpectedErrors.Unknown);
             if (reply.Error == ErrorCode.Ok)
                 return [.. reply.Body.Results.Select((result, i) => Read(asked[i], result))];
             if (reply.Error != ErrorCode.Unimplemented)
-                throw Refusal.Of(reply.Error, Operation.GetMany, asked[0]);
+                throw ServerErrors.Of(reply.Error, Operation.GetMany, asked[0]);
             _multiReadUnknown = true;
         }
 
@@ -304,7 +304,7 @@ internal sealed class ZnodeOperations(SessionLoop loop, PathMap paths, AccessLis
             await SendAsync(Operation.CountDescendants, path, Requests.CountDescendants(paths.ToServer(path), path), cancellationToken);
         if (IsMissingChroot(reply.Error, path))
             return 0;
-        return reply.Error == ErrorCode.Ok ? reply.Body.Total : throw Refusal.Of(reply.Error, Operation.CountDescendants, path);
+        return reply.Error == ErrorCode.Ok ? reply.Body.Total : throw ServerErrors.Of(reply.Error, Operation.CountDescendants, path);
     }
 
     public async ValueTask<IReadOnlyList<ZnodePath>> GetEphemeralsAsync(ZnodePath root, CancellationToken cancellationToken)
@@ -313,7 +313,7 @@ internal sealed class ZnodeOperations(SessionLoop loop, PathMap paths, AccessLis
         Reply<GetEphemeralsResponse> reply =
             await SendAsync(Operation.GetEphemerals, root, Requests.Ephemerals(prefix, root), cancellationToken);
         if (reply.Error != ErrorCode.Ok)
-            throw Refusal.Of(reply.Error, Operation.GetEphemerals, root);
+            throw ServerErrors.Of(reply.Error, Operation.GetEphemerals, root);
 
         // The server matches by string prefix, so a request for /app also returns paths under /apple.
         string below = prefix.Length == 1 ? prefix : prefix + "/";
@@ -329,14 +329,14 @@ internal sealed class ZnodeOperations(SessionLoop loop, PathMap paths, AccessLis
     public async ValueTask<IReadOnlyList<ClientInfo>> WhoAmIAsync(CancellationToken cancellationToken)
     {
         Reply<WhoAmIResponse> reply = await SendAsync(Operation.WhoAmI, ZnodePath.Root, Requests.WhoAmI(), cancellationToken);
-        return reply.Error == ErrorCode.Ok ? reply.Body.Identities ?? [] : throw Refusal.Of(reply.Error, Operation.WhoAmI, ZnodePath.Root);
+        return reply.Error == ErrorCode.Ok ? reply.Body.Identities ?? [] : throw ServerErrors.Of(reply.Error, Operation.WhoAmI, ZnodePath.Root);
     }
 
     private Znode? Read(ZnodePath path, in MultiResult result) => result switch
     {
         { Type: OpCode.GetData } => new(path, result.Data, result.Stat),
         { Error: ErrorCode.NoNode } => paths.Missing(path),
-        _ => throw Refusal.Of(result.Error, "get", path),
+        _ => throw ServerErrors.Of(result.Error, "get", path),
     };
 
     // Spans and metrics for calls. They cost nothing without a listener.
@@ -363,7 +363,7 @@ internal sealed class ZnodeOperations(SessionLoop loop, PathMap paths, AccessLis
     }
 
     private ValueTask<Reply<T>> MeasureAsync<T>(
-        string operation, ZnodePath path, PendingRequest request, Task<Reply<T>> answer, Answers answers, PendingRequest[]? group = null)
+        string operation, ZnodePath path, PendingRequest request, Task<Reply<T>> answer, ExpectedErrors expected, PendingRequest[]? group = null)
     {
         if (!IsObserved)
         {
@@ -371,11 +371,11 @@ internal sealed class ZnodeOperations(SessionLoop loop, PathMap paths, AccessLis
             return new(answer);
         }
 
-        return new(ObserveAsync(operation, path, request, answer, answers, group));
+        return new(ObserveAsync(operation, path, request, answer, expected, group));
     }
 
     private async Task<Reply<T>> ObserveAsync<T>(
-        string operation, ZnodePath path, PendingRequest request, Task<Reply<T>> answer, Answers answers, PendingRequest[]? group)
+        string operation, ZnodePath path, PendingRequest request, Task<Reply<T>> answer, ExpectedErrors expected, PendingRequest[]? group)
     {
         Activity? activity = StartsSpan ? Start(operation) : null;
         activity?.SetTag("coordination.path", path.Value);
@@ -389,7 +389,7 @@ internal sealed class ZnodeOperations(SessionLoop loop, PathMap paths, AccessLis
                 return reply;
 
             // A resent write may have failed because its first attempt succeeded, so its error is not an expected result.
-            if (answers.Include(reply.Error) && !(request.NeedsQuorum && reply.TimesSent > 1))
+            if (expected.Include(reply.Error) && !(request.NeedsQuorum && reply.TimesSent > 1))
                 activity?.SetTag("coordination.result", reply.Error.ToString());
             else
                 error = reply.Error.ToString();

@@ -30,7 +30,7 @@ internal sealed class ClientSession(TimeSpan requestedTimeout, TimeSpan configur
     private TimeSpan _lastProbe;
     private TimeSpan _lastReply;
     private bool _quorumDue;
-    private bool _writeWillDo;
+    private bool _writeReplacesHeartbeat;
     private bool _presumedLost;
 
     /// <summary>The state that is reported to the application.</summary>
@@ -114,13 +114,13 @@ internal sealed class ClientSession(TimeSpan requestedTimeout, TimeSpan configur
             (Id, _password) = left;
             _left = null;
             _presumedLost = true;
-            return HandshakeResult.LeftOneFirst;
+            return HandshakeResult.CloseOldSessionFirst;
         }
 
         var timeout = TimeSpan.FromMilliseconds(response.TimeoutMilliseconds);
         _password = response.Password ?? NoPassword;
         _lastSent = _lastProbe = _lastReply = now;
-        _quorumDue = _writeWillDo = false;
+        _quorumDue = _writeReplacesHeartbeat = false;
         if (Id == 0)
         {
             Id = response.SessionId;
@@ -153,7 +153,7 @@ internal sealed class ClientSession(TimeSpan requestedTimeout, TimeSpan configur
 
         // The first write after a hold begins replaces the quorum heartbeat. Later writes, and writes that waited for a new connection, do
         // not postpone the heartbeat, because a server with a full disk rejects them without consulting a quorum.
-        if (needsQuorum && _writeWillDo)
+        if (needsQuorum && _writeReplacesHeartbeat)
             ProbeSent(now);
     }
 
@@ -161,7 +161,7 @@ internal sealed class ClientSession(TimeSpan requestedTimeout, TimeSpan configur
     public void ProbeSent(TimeSpan now)
     {
         _lastProbe = now;
-        _quorumDue = _writeWillDo = false;
+        _quorumDue = _writeReplacesHeartbeat = false;
     }
 
     /// <summary>Records a ping response. It proves contact with a server, but not that the server has a quorum.</summary>
@@ -279,7 +279,7 @@ internal sealed class ClientSession(TimeSpan requestedTimeout, TimeSpan configur
         Held = held;
 
         // Skip the heartbeat after a recent confirmation. A busy lock's own writes prove the quorum, and extra ones would slow it down.
-        _quorumDue = _writeWillDo = held && !Deadline.WasConfirmedSince(now - HeartbeatInterval);
+        _quorumDue = _writeReplacesHeartbeat = held && !Deadline.WasConfirmedSince(now - HeartbeatInterval);
         Deadline.Hold(held, now);
     }
 

@@ -12,7 +12,7 @@ internal enum HandshakeResult
     AttachedToClose,
 
     /// <summary>The server has a quorum, so the client must close its old, lost session before it starts a new one.</summary>
-    LeftOneFirst,
+    CloseOldSessionFirst,
 
     /// <summary>The server no longer knows the session.</summary>
     Refused,

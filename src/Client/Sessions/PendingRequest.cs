@@ -3,7 +3,7 @@ using Coordination.Protocol;
 namespace Coordination.Client;
 
 /// <summary>How to handle a request if the connection is lost before its response arrives.</summary>
-internal enum BreakRule
+internal enum DisconnectRule
 {
     /// <summary>Resend the request. This is safe for a read, or for a write with an expected version.</summary>
     Resend,
@@ -32,7 +32,7 @@ internal enum RequestFailure
 }
 
 /// <summary>A request that is waiting to be sent or waiting for its response.</summary>
-internal abstract class PendingRequest(OpCode type, BreakRule breakRule)
+internal abstract class PendingRequest(OpCode type, DisconnectRule disconnectRule)
 {
     public OpCode Type { get; } = type;
 
@@ -40,13 +40,13 @@ internal abstract class PendingRequest(OpCode type, BreakRule breakRule)
     public virtual OpCode Requires => Type;
 
     /// <summary>How to handle the request if the connection is lost while it is in flight.</summary>
-    public BreakRule BreakRule { get; } = breakRule;
+    public DisconnectRule DisconnectRule { get; } = disconnectRule;
 
     /// <summary>The id that matches the request to its response.</summary>
     public int Xid { get; set; }
 
     /// <summary>The time at which the request fails if it has not been sent.</summary>
-    public TimeSpan GiveUpAt { get; set; }
+    public TimeSpan SendDeadline { get; set; }
 
     /// <summary>When the request was last sent. This is never later than the moment its bytes left the client.</summary>
     public TimeSpan SentAt { get; set; }

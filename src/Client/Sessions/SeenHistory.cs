@@ -4,8 +4,8 @@ namespace Coordination.Client;
 /// Tracks the latest state that the client has seen. A server with older state closes the connection, so reads never go back in time. If
 /// all servers keep closing it, their data was replaced, and the client starts again from zxid 0.
 /// </summary>
-/// <param name="patience">How long servers may reject handshakes before the client offers zxid 0.</param>
-internal sealed class SeenHistory(TimeSpan patience)
+/// <param name="rejectionLimit">How long servers may reject handshakes before the client offers zxid 0.</param>
+internal sealed class SeenHistory(TimeSpan rejectionLimit)
 {
     private TimeSpan? _refusedSince;
     private bool _isZeroDue;
@@ -37,10 +37,10 @@ internal sealed class SeenHistory(TimeSpan patience)
     /// persists, every second pass over the servers offers zxid 0. Alternating by handshake would not work: with two servers, the same one
     /// could receive every 0.
     /// </summary>
-    public void HandshakeCutOff(TimeSpan now)
+    public void HandshakeDropped(TimeSpan now)
     {
         _refusedSince ??= now;
-        _isZeroDue = LastZxid != 0 && now - _refusedSince >= patience;
+        _isZeroDue = LastZxid != 0 && now - _refusedSince >= rejectionLimit;
     }
 
     /// <summary>Records that a pass over all servers failed to connect.</summary>

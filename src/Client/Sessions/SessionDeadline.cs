@@ -8,7 +8,7 @@ namespace Coordination.Client;
 /// <param name="configuredMargin">The minimum margin. See <c>MarginFor</c> for the bounds that apply to it.</param>
 internal sealed class SessionDeadline(TimeSpan configuredMargin)
 {
-    private static readonly TimeSpan LeastMargin = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan MinMargin = TimeSpan.FromSeconds(1);
 
     private TimeSpan _quorumSentAt;
     private TimeSpan _heldSince;
@@ -58,7 +58,7 @@ internal sealed class SessionDeadline(TimeSpan configuredMargin)
     /// Returns the largest of the configured margin, one second and a quarter of the timeout. The result is capped at half the timeout,
     /// because a larger margin would leave too little time to keep the session alive.
     /// </summary>
-    public TimeSpan MarginFor(TimeSpan timeout) => Min(Max(Max(configuredMargin, LeastMargin), timeout / 4), timeout / 2);
+    public TimeSpan MarginFor(TimeSpan timeout) => Min(Max(Max(configuredMargin, MinMargin), timeout / 4), timeout / 2);
 
     /// <summary>Starts the deadlines of a new session. A quorum committed its creation after the handshake was sent.</summary>
     /// <param name="sentAt">When the handshake was sent.</param>

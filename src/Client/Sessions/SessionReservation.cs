@@ -6,12 +6,12 @@ namespace Coordination.Client;
 internal sealed class SessionReservation : ISessionReservation
 {
     private readonly SessionLoop _loop;
-    private readonly QuorumInquiry _quorum;
+    private readonly QuorumChecker _quorum;
     private readonly SessionHold _reserved;
-    private SessionHold? _heldSinceRefusal;
+    private SessionHold? _holdAfterRejection;
     private bool _wasJustConfirmed;
 
-    public SessionReservation(SessionLoop loop, QuorumInquiry quorum) =>
+    public SessionReservation(SessionLoop loop, QuorumChecker quorum) =>
         (_loop, _quorum, _reserved) = (loop, quorum, new(loop, SessionDemand.Reserved));
 
     private TimeSpan Timeout => _loop.Publisher.Session.Timeout;
@@ -37,20 +37,20 @@ internal sealed class SessionReservation : ISessionReservation
     public async ValueTask ConfirmAsync(CancellationToken cancellationToken = default)
     {
         await LeaveContext.Now();
-        QuorumAnswer answer = await _quorum.AskAsync(ClientSession.HeartbeatIntervalFor(Timeout)).WaitAsync(cancellationToken);
-        _wasJustConfirmed = answer == QuorumAnswer.Given;
-        if (answer != QuorumAnswer.Refused)
+        QuorumCheckResult answer = await _quorum.AskAsync(ClientSession.HeartbeatIntervalFor(Timeout)).WaitAsync(cancellationToken);
+        _wasJustConfirmed = answer == QuorumCheckResult.Succeeded;
+        if (answer != QuorumCheckResult.Refused)
             return;
 
         // The caller blocks all later waiters. Hold the session, so that its deadline ends it if the server keeps rejecting the request.
-        _heldSinceRefusal ??= new(_loop, SessionDemand.Held);
+        _holdAfterRejection ??= new(_loop, SessionDemand.Held);
         throw new CoordinationException(
             ErrorCode.NotReadOnly, "The server refused to confirm the session. Its disk may be full, or it may be overloaded.");
     }
 
     public void Dispose()
     {
-        _heldSinceRefusal?.Dispose();
+        _holdAfterRejection?.Dispose();
         _reserved.Dispose();
     }
 }

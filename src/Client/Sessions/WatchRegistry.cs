@@ -47,9 +47,9 @@ internal sealed class WatchRegistry
 
         table.Remove(path);
         Count--;
-        if (kind == WatchKind.Recursive && entry.Arming != Arming.None)
+        if (kind == WatchKind.Recursive && entry.WatchState != WatchState.None)
             Disarm(path);
-        return entry.Arming != Arming.None && !_recursive.ContainsKey(path);
+        return entry.WatchState != WatchState.None && !_recursive.ContainsKey(path);
     }
 
     /// <summary>
@@ -66,7 +66,7 @@ internal sealed class WatchRegistry
 
         // A recursive watch that was sent meanwhile replaces this one or coexists with it. In both cases it delivers the events.
         if (!HasRecursive(path))
-            entry.Arming = absent ? Arming.Absent : Arming.Present;
+            entry.WatchState = absent ? WatchState.Absent : WatchState.Present;
         return false;
     }
 
@@ -76,14 +76,14 @@ internal sealed class WatchRegistry
     /// <returns>False if a recursive watch is already set or in flight there. A rejection of this request must then be ignored.</returns>
     public bool RecursiveSent(string path)
     {
-        if (!_recursive.TryGetValue(path, out Entry? entry) || entry.Arming != Arming.None)
+        if (!_recursive.TryGetValue(path, out Entry? entry) || entry.WatchState != WatchState.None)
             return false;
 
-        entry.Arming = Arming.UnderWay;
+        entry.WatchState = WatchState.InFlight;
         if (_data.TryGetValue(path, out Entry? data))
-            data.Arming = Arming.None;
+            data.WatchState = WatchState.None;
         if (_children.TryGetValue(path, out Entry? children))
-            children.Arming = Arming.None;
+            children.WatchState = WatchState.None;
         return true;
     }
 
@@ -92,8 +92,8 @@ internal sealed class WatchRegistry
     public void RecursiveAccepted(string path)
     {
         // If another request was rejected in the meantime, all listeners request the watch again.
-        if (_recursive.TryGetValue(path, out Entry? entry) && entry.Arming != Arming.None)
-            entry.Arming = Arming.Present;
+        if (_recursive.TryGetValue(path, out Entry? entry) && entry.WatchState != WatchState.None)
+            entry.WatchState = WatchState.Present;
     }
 
     /// <summary>
@@ -145,8 +145,8 @@ internal sealed class WatchRegistry
         // Recursive watches in flight are resent, not restored: restoring one would make an old server close the connection.
         foreach (Entry entry in _recursive.Values)
         {
-            if (entry.Arming == Arming.UnderWay)
-                entry.Arming = Arming.None;
+            if (entry.WatchState == WatchState.InFlight)
+                entry.WatchState = WatchState.None;
         }
 
         foreach (IWatchListener listener in AllListeners())
@@ -166,19 +166,19 @@ internal sealed class WatchRegistry
         var builder = new WatchBatches(relativeZxid);
         foreach ((string path, Entry entry) in _data)
         {
-            if (entry.Arming != Arming.None)
-                builder.Add(entry.Arming == Arming.Absent ? WatchList.Exist : WatchList.Data, path);
+            if (entry.WatchState != WatchState.None)
+                builder.Add(entry.WatchState == WatchState.Absent ? WatchList.Exist : WatchList.Data, path);
         }
 
         foreach ((string path, Entry entry) in _children)
         {
-            if (entry.Arming != Arming.None)
+            if (entry.WatchState != WatchState.None)
                 builder.Add(WatchList.Child, path);
         }
 
         foreach ((string path, Entry entry) in _recursive)
         {
-            if (entry.Arming != Arming.None)
+            if (entry.WatchState != WatchState.None)
                 builder.Add(WatchList.PersistentRecursive, path);
         }
 
@@ -191,12 +191,12 @@ internal sealed class WatchRegistry
             return;
 
         if (entry.IsOneShot)
-            entry.Arming = Arming.None;
+            entry.WatchState = WatchState.None;
         foreach (IWatchListener listener in entry.Listeners.ToArray())
             listener.OnEvent(type, path);
     }
 
-    private bool HasRecursive(string path) => _recursive.TryGetValue(path, out Entry? entry) && entry.Arming != Arming.None;
+    private bool HasRecursive(string path) => _recursive.TryGetValue(path, out Entry? entry) && entry.WatchState != WatchState.None;
 
     private void Disarm(string path)
     {
@@ -205,7 +205,7 @@ internal sealed class WatchRegistry
             if (!table.TryGetValue(path, out Entry? entry))
                 continue;
 
-            entry.Arming = Arming.None;
+            entry.WatchState = WatchState.None;
             foreach (IWatchListener listener in entry.Listeners.ToArray())
                 listener.OnDisarmed();
         }
@@ -230,10 +230,10 @@ internal sealed class WatchRegistry
         _ => _recursive,
     };
 
-    private enum Arming
+    private enum WatchState
     {
         None,
-        UnderWay,
+        InFlight,
         Present,
         Absent,
     }
@@ -242,7 +242,7 @@ internal sealed class WatchRegistry
     {
         public List<IWatchListener> Listeners { get; } = [];
 
-        public Arming Arming { get; set; }
+        public WatchState WatchState { get; set; }
 
         public bool IsOneShot { get; init; }
     }

@@ -341,7 +341,7 @@ internal sealed class SessionDriver(
             case HandshakeResult.AttachedToClose:
                 connection.Enter(ConnectionStage.ClosingSession, now + connector.HandshakeTimeout);
                 break;
-            case HandshakeResult.LeftOneFirst:
+            case HandshakeResult.CloseOldSessionFirst:
                 RedialSameServer(now);
                 break;
             case HandshakeResult.Refused when session.Id != 0:
@@ -390,17 +390,17 @@ internal sealed class SessionDriver(
     }
 
     /// <summary>Abandons a connection that is not established, and tries the next address.</summary>
-    private void AttemptFailed(string reason, TimeSpan now, bool wasCutOff = false)
+    private void AttemptFailed(string reason, TimeSpan now, bool wasDropped = false)
     {
         ServerConnection connection = CloseConnection();
-        if (wasCutOff && session.Seen.LastZxid != 0)
+        if (wasDropped && session.Seen.LastZxid != 0)
             reason = $"{reason.TrimEnd('.')} during the handshake; "
                 + $"its data may be older than this client's last seen zxid (0x{session.Seen.LastZxid:x})";
         requests.FailInFlight(reason);
         if (Sasl is not null)
             AbandonAuthentication(connection.Stage, now);
-        if (wasCutOff)
-            session.Seen.HandshakeCutOff(now);
+        if (wasDropped)
+            session.Seen.HandshakeDropped(now);
         connector.Failed(connection, reason, now);
     }
 
@@ -432,7 +432,7 @@ internal sealed class SessionDriver(
     {
         if (!IsEstablished)
         {
-            AttemptFailed(reason, _clock.Now, wasCutOff: _connection!.Stage == ConnectionStage.Handshaking);
+            AttemptFailed(reason, _clock.Now, wasDropped: _connection!.Stage == ConnectionStage.Handshaking);
             return;
         }
 
@@ -497,7 +497,7 @@ internal sealed class SessionDriver(
     private void RejectCredentials()
     {
         log.AuthenticationFailed();
-        AuthenticationFailure = Refusal.CredentialsRejected;
+        AuthenticationFailure = ServerErrors.CredentialsRejected;
         session.Close();
     }
 

@@ -238,9 +238,9 @@ internal sealed class SessionLoop
     /// <summary>Sends requests together and in order, or queues them for the I/O thread.</summary>
     public void Send(params ReadOnlySpan<PendingRequest> requests)
     {
-        TimeSpan giveUpAt = _clock.Now + _operationTimeout;
+        TimeSpan sendDeadline = _clock.Now + _operationTimeout;
         foreach (PendingRequest request in requests)
-            request.GiveUpAt = giveUpAt;
+            request.SendDeadline = sendDeadline;
         if (_ioLock.IsHeldByCurrentThread)
         {
             // Internal requests keep their order: the removal of a watch must not be sent after a read that sets it again.

@@ -133,7 +133,7 @@ internal sealed class SessionPublisher
         _changes.Publish(new(SessionState.Closed, _session));
         lock (_gate)
         {
-            _connected.TrySetException(Refusal.OfClosedClient(authenticationFailure));
+            _connected.TrySetException(ServerErrors.OfClosedClient(authenticationFailure));
             _ = _connected.Task.Exception;
         }
 

@@ -72,7 +72,7 @@ internal sealed class CopyValidator(ZnodeOperations operations)
     private async ValueTask<int> FindMaxBatchedAsync(ZnodePath path, CancellationToken cancellationToken)
     {
         Reply<MultiResponse> reply =
-            await operations.SendAsync(Operation.GetMany, path, Requests.MultiRead(new([OptIn])), cancellationToken, Answers.Unknown);
+            await operations.SendAsync(Operation.GetMany, path, Requests.MultiRead(new([OptIn])), cancellationToken, ExpectedErrors.Unknown);
         if (reply.Error != ErrorCode.Ok)
             return -1;
         return reply.Body.Results is [{ Type: OpCode.GetData }] ? int.MaxValue : MaxBatchedValue;
@@ -84,10 +84,10 @@ internal sealed class CopyValidator(ZnodeOperations operations)
             return await CheckEachAsync(batch, cancellationToken);
 
         MultiRequest request = new([OptIn, .. batch.Select(znode => new MultiOperation(OpCode.GetData, operations.Paths.ToServer(znode.Path)))]);
-        var call = new Call<MultiRequest, MultiResponse>(OpCode.MultiRead, BreakRule.OutcomeUnknown, request, batch[0].Path);
+        var call = new Call<MultiRequest, MultiResponse>(OpCode.MultiRead, DisconnectRule.OutcomeUnknown, request, batch[0].Path);
         try
         {
-            Reply<MultiResponse> reply = await operations.SendAsync(Operation.GetMany, batch[0].Path, call, cancellationToken, Answers.Unknown);
+            Reply<MultiResponse> reply = await operations.SendAsync(Operation.GetMany, batch[0].Path, call, cancellationToken, ExpectedErrors.Unknown);
             if (reply.Error == ErrorCode.Ok && reply.Body.Results.Count == batch.Length + 1)
             {
                 return [.. batch.Zip(

@@ -131,9 +131,9 @@ internal sealed class TreeWatch : WatchPump
     {
         ZnodeOperations operations = _reads.Operations;
         var call = new AddRecursiveWatchCall(operations.Paths.ToServer(_root), _root);
-        Reply<EmptyRecord> reply = await operations.SendAsync("watch", _root, call, _ended.Token, Answers.Unknown);
+        Reply<EmptyRecord> reply = await operations.SendAsync("watch", _root, call, _ended.Token, ExpectedErrors.Unknown);
         if (reply.Error is not (ErrorCode.Ok or ErrorCode.Unimplemented))
-            throw Refusal.Of(reply.Error, "watch", _root);
+            throw ServerErrors.Of(reply.Error, "watch", _root);
 
         _armed = true;
         if (reply.Error == ErrorCode.Ok)

@@ -117,7 +117,7 @@ internal abstract class WatchPump(ClientTime time) : IWatchListener
             {
                 // There are no listeners left, or the client is closed. Its streams are completed elsewhere.
             }
-            catch (Exception e) when (Refusal.IsTransient(e))
+            catch (Exception e) when (ServerErrors.IsTransient(e))
             {
                 // A reconnect signals the pump anyway. The delayed retry covers failures that leave the connection open.
                 await Task.Delay(RetryPause, time.Pauses);

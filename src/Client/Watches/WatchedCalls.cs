@@ -16,7 +16,7 @@ namespace Coordination.Client;
 /// <param name="path">The application's path.</param>
 internal sealed class WatchedCall<TRequest, TResponse>(
     SessionLoop loop, OpCode type, WatchKind kind, string serverPath, Func<string, bool, TRequest> make, ZnodePath path)
-    : Call<TRequest, TResponse>(type, BreakRule.Resend, make(serverPath, true), path)
+    : Call<TRequest, TResponse>(type, DisconnectRule.Resend, make(serverPath, true), path)
     where TRequest : IJuteRecord<TRequest>
     where TResponse : IJuteRecord<TResponse>
 {
@@ -33,7 +33,7 @@ internal sealed class WatchedCall<TRequest, TResponse>(
     }
 
     /// <inheritdoc/>
-    protected override void OnAnswer(ErrorCode error, TResponse response, WatchRegistry watches)
+    protected override void OnResponse(ErrorCode error, TResponse response, WatchRegistry watches)
     {
         if (error == ErrorCode.Ok)
             Found?.Invoke(response);
@@ -51,7 +51,7 @@ internal sealed class WatchedCall<TRequest, TResponse>(
 /// <param name="serverPath">The path on the server.</param>
 /// <param name="path">The application's path.</param>
 internal sealed class AddRecursiveWatchCall(string serverPath, ZnodePath path) : Call<AddWatchRequest, EmptyRecord>(
-    OpCode.AddWatch, BreakRule.Resend, new(serverPath, AddWatchMode.PersistentRecursive), path)
+    OpCode.AddWatch, DisconnectRule.Resend, new(serverPath, AddWatchMode.PersistentRecursive), path)
 {
     private bool _isFirst;
 
@@ -59,7 +59,7 @@ internal sealed class AddRecursiveWatchCall(string serverPath, ZnodePath path) :
     public override void BeforeSend(WatchRegistry watches) => _isFirst = watches.RecursiveSent(serverPath);
 
     /// <inheritdoc/>
-    protected override void OnAnswer(ErrorCode error, EmptyRecord response, WatchRegistry watches)
+    protected override void OnResponse(ErrorCode error, EmptyRecord response, WatchRegistry watches)
     {
         if (error == ErrorCode.Ok)
             watches.RecursiveAccepted(serverPath);
@@ -89,11 +89,11 @@ internal sealed class WatchedReads(ZnodeOperations operations)
             string serverPath = operations.Paths.ToServer(path);
             var exists = new WatchedCall<ExistsRequest, ExistsResponse>(
                 Loop, OpCode.Exists, WatchKind.Data, serverPath, static (at, watch) => new(at, watch), path);
-            Reply<ExistsResponse> reply = await operations.SendAsync("exists", path, exists, cancellationToken, Answers.Absent);
+            Reply<ExistsResponse> reply = await operations.SendAsync("exists", path, exists, cancellationToken, ExpectedErrors.Absent);
             if (reply.Error == ErrorCode.NoNode)
                 return operations.Paths.Missing(path);
             if (reply.Error != ErrorCode.Ok)
-                throw Refusal.Of(reply.Error, "exists", path);
+                throw ServerErrors.Of(reply.Error, "exists", path);
         }
     }
 
@@ -108,12 +108,12 @@ internal sealed class WatchedReads(ZnodeOperations operations)
         {
             Found = found,
         };
-        Reply<GetDataResponse> reply = await operations.SendAsync("get", path, get, cancellationToken, Answers.Absent);
+        Reply<GetDataResponse> reply = await operations.SendAsync("get", path, get, cancellationToken, ExpectedErrors.Absent);
         return reply.Error switch
         {
             ErrorCode.Ok => new(path, reply.Body.Data, reply.Body.Stat),
             ErrorCode.NoNode => null,
-            _ => throw Refusal.Of(reply.Error, "get", path),
+            _ => throw ServerErrors.Of(reply.Error, "get", path),
         };
     }
 
@@ -123,12 +123,12 @@ internal sealed class WatchedReads(ZnodeOperations operations)
         string serverPath = operations.Paths.ToServer(path);
         var call = new WatchedCall<GetChildren2Request, GetChildren2Response>(
             Loop, OpCode.GetChildren2, WatchKind.Children, serverPath, static (at, watch) => new(at, watch), path);
-        Reply<GetChildren2Response> reply = await operations.SendAsync("children", path, call, cancellationToken, Answers.Absent);
+        Reply<GetChildren2Response> reply = await operations.SendAsync("children", path, call, cancellationToken, ExpectedErrors.Absent);
         return reply.Error switch
         {
             ErrorCode.Ok => new(path, ZnodeOperations.SortedNames(reply.Body.Children), reply.Body.Stat),
             ErrorCode.NoNode => null,
-            _ => throw Refusal.Of(reply.Error, "children", path),
+            _ => throw ServerErrors.Of(reply.Error, "children", path),
         };
     }
 

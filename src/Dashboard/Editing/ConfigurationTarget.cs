@@ -24,7 +24,7 @@ internal sealed class ConfigurationTarget(ICoordinationClient client, Coordinati
     /// <summary>Treats a path as a root.</summary>
     public static async Task<ConfigurationTarget> AtAsync(ICoordinationClient client, ZnodePath root, string user, CancellationToken cancellationToken) =>
         IsReserved(root)
-            ? throw new RefusalException(status: 400, $"{root} holds instance reports or history, and no configuration.")
+            ? throw new RequestRejectedException(status: 400, $"{root} holds instance reports or history, and no configuration.")
             : new(client, new() { Root = root.Value, Layout = await ConfigurationLocator.DetectLayoutAsync(client, root, cancellationToken) }, user);
 
     /// <summary>Finds the configuration of a page. Without a known root, the page's own path is the root.</summary>

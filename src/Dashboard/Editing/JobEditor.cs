@@ -21,7 +21,7 @@ internal sealed class JobEditor(ScheduledJobManager jobs, ILogger logger, Action
         ZnodeChange change, string action, Func<string, CancellationToken, Task<ScheduledJobStatus>> write, CancellationToken cancellationToken)
     {
         if (change.Path.IsRoot || change.Path.Parent != jobs.BasePath)
-            throw new RefusalException(StatusCodes.Status400BadRequest, $"The path is not that of a job under {jobs.BasePath}.");
+            throw new RequestRejectedException(StatusCodes.Status400BadRequest, $"The path is not that of a job under {jobs.BasePath}.");
 
         try
         {
@@ -31,7 +31,7 @@ internal sealed class JobEditor(ScheduledJobManager jobs, ILogger logger, Action
         }
         catch (ArgumentException e)
         {
-            throw new RefusalException(StatusCodes.Status400BadRequest, "The name of the job is not valid.", e);
+            throw new RequestRejectedException(StatusCodes.Status400BadRequest, "The name of the job is not valid.", e);
         }
         finally
         {

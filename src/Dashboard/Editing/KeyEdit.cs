@@ -24,7 +24,7 @@ internal sealed record KeyEdit(ConfigurationTarget Target, string Key, Configura
             : (await LocateExistingAsync(client, change, cancellationToken), change.Key!);
         StoredConfiguration stored = await target.Writer.ReadAsync(cancellationToken);
         if (change.Version is null && stored.Snapshot.GetPaths(key) is [.., var existing])
-            throw new RefusalException(StatusCodes.Status409Conflict, $"This key already exists, in {existing}. Keys ignore case. Edit it instead.");
+            throw new RequestRejectedException(StatusCodes.Status409Conflict, $"This key already exists, in {existing}. Keys ignore case. Edit it instead.");
 
         try
         {
@@ -32,7 +32,7 @@ internal sealed record KeyEdit(ConfigurationTarget Target, string Key, Configura
         }
         catch (ArgumentException e)
         {
-            throw new RefusalException(StatusCodes.Status422UnprocessableEntity, e.Message, e);
+            throw new RequestRejectedException(StatusCodes.Status422UnprocessableEntity, e.Message, e);
         }
     }
 

@@ -39,10 +39,10 @@ internal sealed class ReleaseRequests(ZnodeReader reader, Func<LockDescription, 
     {
         Znode? znode = change.Path.IsRoot ? null : await reader.Client.TryGetAsync(change.Path, cancellationToken);
         if (znode is null || znode.Stat.Czxid.ToString(CultureInfo.InvariantCulture) != change.Created)
-            throw new RefusalException(StatusCodes.Status409Conflict, "This holder no longer has the lock. Nothing was sent.");
+            throw new RequestRejectedException(StatusCodes.Status409Conflict, "This holder no longer has the lock. Nothing was sent.");
 
         LockContender holder = await FindHolderAsync(znode, cancellationToken)
-            ?? throw new RefusalException(StatusCodes.Status409Conflict, "This znode is not a lock holder that can receive the request. Nothing was sent.");
+            ?? throw new RequestRejectedException(StatusCodes.Status409Conflict, "This znode is not a lock holder that can receive the request. Nothing was sent.");
 
         // Curator requires the data to be exactly the signal. This library also accepts it as a prefix, which keeps the identity visible.
         bool mayBeCurator = holder.Application is null && znode.Path.Name.StartsWith("_c_", StringComparison.Ordinal);

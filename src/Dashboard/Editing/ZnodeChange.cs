@@ -34,7 +34,7 @@ internal sealed record ZnodeChange(ZnodePath Path, string? Text, int? Version, s
     public static async Task<ZnodeChange> ReadAsync(HttpContext context)
     {
         if (context.Request.ContentLength > MaxBodyBytes)
-            throw new RefusalException(StatusCodes.Status413PayloadTooLarge, "The value is too large for a znode.");
+            throw new RequestRejectedException(StatusCodes.Status413PayloadTooLarge, "The value is too large for a znode.");
         if (context.Features.Get<IHttpMaxRequestBodySizeFeature>() is { IsReadOnly: false } limit)
             limit.MaxRequestBodySize = MaxBodyBytes;
 
@@ -54,7 +54,7 @@ internal sealed record ZnodeChange(ZnodePath Path, string? Text, int? Version, s
                 Page = Field("page") is { } page ? ViewRequest.ParsePath(page.GetString()) : (ZnodePath?)null,
                 Key = Field("key")?.GetString(),
                 Message = Field("message")?.GetString() is var message && message?.Length > ConfigurationWriter.MaxMessageLength
-                    ? throw new RefusalException(StatusCodes.Status400BadRequest, $"The message has more than {ConfigurationWriter.MaxMessageLength} characters.")
+                    ? throw new RequestRejectedException(StatusCodes.Status400BadRequest, $"The message has more than {ConfigurationWriter.MaxMessageLength} characters.")
                     : message,
                 Revision = Field("revision")?.GetInt64(),
                 Force = Field("force")?.GetBoolean() ?? false,
@@ -62,7 +62,7 @@ internal sealed record ZnodeChange(ZnodePath Path, string? Text, int? Version, s
         }
         catch (Exception e) when (e is JsonException or InvalidOperationException or FormatException)
         {
-            throw new RefusalException(StatusCodes.Status400BadRequest, "The request is not valid JSON, or its text is not valid Unicode.", e);
+            throw new RequestRejectedException(StatusCodes.Status400BadRequest, "The request is not valid JSON, or its text is not valid Unicode.", e);
         }
     }
 }

@@ -18,7 +18,7 @@ internal sealed class ZnodeEditor(
 {
     private static readonly CreateOptions WithParents = new() { CreateParents = true, PersistentParents = true };
 
-    public static RefusalException Explain(CoordinationException exception) => exception switch
+    public static RequestRejectedException Explain(CoordinationException exception) => exception switch
     {
         VersionMismatchException => Conflict("The znode was changed after you opened it. Nothing was written."),
         ZnodeNotFoundException => Conflict("The znode was deleted after you opened it. Nothing was written."),
@@ -59,7 +59,7 @@ internal sealed class ZnodeEditor(
     public Task<JsonObject> DeleteAsync(ZnodeChange change, CancellationToken cancellationToken) => ApplyAsync(async () =>
     {
         if (change.Version is null || change.Path.IsRoot)
-            throw new RefusalException(StatusCodes.Status400BadRequest, "A delete needs a znode other than the root, and its version.");
+            throw new RequestRejectedException(StatusCodes.Status400BadRequest, "A delete needs a znode other than the root, and its version.");
 
         Scope scope = await ReadScopeAsync(change, cancellationToken);
         Znode current = await ReadUnchangedAsync(change, cancellationToken);
@@ -74,7 +74,7 @@ internal sealed class ZnodeEditor(
 
     public Task<JsonObject> RollBackAsync(ZnodeChange change, CancellationToken cancellationToken) => ApplyAsync(async () =>
     {
-        long revision = change.Revision ?? throw new RefusalException(StatusCodes.Status400BadRequest, "The request has no revision.");
+        long revision = change.Revision ?? throw new RequestRejectedException(StatusCodes.Status400BadRequest, "The request has no revision.");
         ConfigurationTarget target = await ConfigurationTarget.OfPageAsync(client, change.Path, change.User, cancellationToken);
         ConfigurationPlan plan = await target.Writer.PlanRollbackAsync(revision, change.Force, cancellationToken);
         if (ViewJson.Hex(plan.Before.Zxid) != change.Created)
@@ -97,7 +97,7 @@ internal sealed class ZnodeEditor(
     private static void Refuse(string? error)
     {
         if (error is not null)
-            throw new RefusalException(StatusCodes.Status422UnprocessableEntity, error);
+            throw new RequestRejectedException(StatusCodes.Status422UnprocessableEntity, error);
     }
 
     /// <summary>Keys ignore case and paths do not, so several znodes can map to one key. Applications use only one of them.</summary>
@@ -107,10 +107,10 @@ internal sealed class ZnodeEditor(
             ? $"{paths.Last(path => path != change.Path)} holds the same key, and applications use only one of the two. Edit it instead, or delete it first."
             : null;
 
-    private static RefusalException Conflict(string message) => new(StatusCodes.Status409Conflict, message);
+    private static RequestRejectedException Conflict(string message) => new(StatusCodes.Status409Conflict, message);
 
     private static string TextOf(ZnodeChange change) =>
-        change.Text ?? throw new RefusalException(StatusCodes.Status400BadRequest, "The request has no text.");
+        change.Text ?? throw new RequestRejectedException(StatusCodes.Status400BadRequest, "The request has no text.");
 
     private string? FindError(ZnodePath path, string? before, string after) =>
         ValueCheck.FindError(path, before, after) ?? validate?.Invoke(path, after);

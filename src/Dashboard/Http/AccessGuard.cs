@@ -17,7 +17,7 @@ internal sealed class AccessGuard(CoordinationDashboardOptions options, LoginTok
     /// <param name="context">The request.</param>
     /// <param name="isFile">Whether it is for an embedded file. Those hold no data, and the browser needs them to send the login token.</param>
     /// <returns>False if the response is now a challenge to sign in.</returns>
-    /// <exception cref="RefusalException">The viewer may not read.</exception>
+    /// <exception cref="RequestRejectedException">The viewer may not read.</exception>
     public async Task<bool> AdmitAsync(HttpContext context, bool isFile)
     {
         if (options.ReadPolicy is null && token is null && !RequestOrigin.IsLocal(context))
@@ -58,7 +58,7 @@ internal sealed class AccessGuard(CoordinationDashboardOptions options, LoginTok
             throw Forbidden(options.WritePolicy is null ? "The dashboard is read-only." : "You do not have permission to make changes.");
     }
 
-    private static RefusalException Forbidden(string message) => new(StatusCodes.Status403Forbidden, message);
+    private static RequestRejectedException Forbidden(string message) => new(StatusCodes.Status403Forbidden, message);
 
     private static async Task<AuthorizationPolicy> FindAsync(HttpContext context, string name) =>
         await context.RequestServices.GetRequiredService<IAuthorizationPolicyProvider>().GetPolicyAsync(name)

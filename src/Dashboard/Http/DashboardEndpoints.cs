@@ -62,7 +62,7 @@ internal sealed class DashboardEndpoints
             if (await _guard.AdmitAsync(context, isFile))
                 await handle(context);
         }
-        catch (RefusalException refusal)
+        catch (RequestRejectedException refusal)
         {
             context.Response.StatusCode = refusal.Status;
             context.Response.ContentType = "text/plain; charset=utf-8";

@@ -29,7 +29,7 @@ internal static class EmbeddedAssets
         });
     }
 
-    private static RefusalException NotFound() => new(StatusCodes.Status404NotFound, "The dashboard has no such file.");
+    private static RequestRejectedException NotFound() => new(StatusCodes.Status404NotFound, "The dashboard has no such file.");
 
     private static async Task SendAsync(HttpContext context, string name, string contentType)
     {

@@ -48,7 +48,7 @@ internal sealed class LoginToken
         return new(generated);
     }
 
-    /// <exception cref="RefusalException">The request does not have the token.</exception>
+    /// <exception cref="RequestRejectedException">The request does not have the token.</exception>
     public void Require(HttpContext context)
     {
         string sent = context.Request.Headers[Header].ToString();
@@ -56,7 +56,7 @@ internal sealed class LoginToken
             return;
 
         context.Response.Headers.WWWAuthenticate = "CoordinationToken";
-        throw new RefusalException(StatusCodes.Status401Unauthorized, sent.Length == 0
+        throw new RequestRejectedException(StatusCodes.Status401Unauthorized, sent.Length == 0
             ? "The dashboard requires a login token. It is in the link that the program printed or logged when it started."
             : "The login token is not valid. A generated token changes with each start, and differs between instances.");
     }

@@ -23,7 +23,7 @@ internal sealed class HealthChecks(ICoordinationClient client, RecipeScans scans
 
         // The session works, so the servers are running but do not allow the status command.
         if (reporting == 0 && client.ConnectionProblem is null)
-            throw new RefusalException(status: 503, $"No server reports its status. {status.Servers.Select(static server => server.Problem).FirstOrDefault()}");
+            throw new RequestRejectedException(status: 503, $"No server reports its status. {status.Servers.Select(static server => server.Problem).FirstOrDefault()}");
 
         List<Problem> problems = status.HasQuorum ? [] : [new("Quorum", "No server accepts writes.", IsSevere: true)];
         problems.AddRange(status.Servers.Select(Check).OfType<Problem>());

@@ -34,7 +34,7 @@ internal sealed class HistoryViews(ICoordinationClient client, ZnodePath configu
     public async Task<JsonObject?> RevisionAsync(ViewRequest request, CancellationToken cancellationToken)
     {
         if (!long.TryParse(request.Item, NumberStyles.None, CultureInfo.InvariantCulture, out long revision))
-            throw new RefusalException(StatusCodes.Status400BadRequest, "The revision must be a number.");
+            throw new RequestRejectedException(StatusCodes.Status400BadRequest, "The revision must be a number.");
 
         ConfigurationPlan plan = await (await WriterAsync(request, cancellationToken)).PlanRollbackAsync(revision, force: true, cancellationToken);
         ConfigurationKeyChange[] changes = [.. plan.Changes.SelectMany(Expand)];

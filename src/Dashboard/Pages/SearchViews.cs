@@ -26,7 +26,7 @@ internal sealed class SearchViews(ZnodeReader reader, BackgroundWork work, Znode
         ZnodePath root = request.Path ?? ZnodePath.Root;
         SearchTerms terms = request.Search;
         if (terms.Text.Length == 0)
-            throw new RefusalException(StatusCodes.Status400BadRequest, "Enter the text to search for.");
+            throw new RequestRejectedException(StatusCodes.Status400BadRequest, "Enter the text to search for.");
 
         PathScan Create() => new(reader, root, (batch, token) => MatchAsync(batch, terms, token), MaxResults, repeats: false);
         if (await ScanAsync((root, terms), Create, cancellationToken) is not { } scan)
@@ -78,7 +78,7 @@ internal sealed class SearchViews(ZnodeReader reader, BackgroundWork work, Znode
 
     private Task<ScanState<ZnodePath>?> ScanAsync(object key, Func<PathScan> create, CancellationToken cancellationToken) =>
         _scans.TryGetOrAdd(key, idle => create().Start(work, idle), StillViewed)?.GetAsync(cancellationToken)
-            ?? throw new RefusalException(StatusCodes.Status503ServiceUnavailable, $"{MaxScans} other searches are open. This one starts when one of them is closed.");
+            ?? throw new RequestRejectedException(StatusCodes.Status503ServiceUnavailable, $"{MaxScans} other searches are open. This one starts when one of them is closed.");
 
     private IAsyncEnumerable<Znode> MatchAsync(List<Znode> batch, SearchTerms terms, CancellationToken cancellationToken) =>
         (terms.InValues ? reader.WithDataAsync(batch, int.MaxValue, cancellationToken) : batch.ToAsyncEnumerable()).Where(znode =>

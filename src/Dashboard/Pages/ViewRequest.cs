@@ -40,7 +40,7 @@ internal sealed record ViewRequest(string View, ZnodePath? Path, string Filter, 
     }
 
     public static ZnodePath ParsePath(string? path) => ZnodePath.Violation(path) is { } reason
-        ? throw new RefusalException(StatusCodes.Status400BadRequest, $"The path is not valid: {reason}.")
+        ? throw new RequestRejectedException(StatusCodes.Status400BadRequest, $"The path is not valid: {reason}.")
         : new(path!);
 
     public bool Matches(string text) => text.Contains(Filter, StringComparison.OrdinalIgnoreCase);

@@ -23,7 +23,7 @@ internal abstract class Scan<T>
     public async Task<ScanState<T>?> GetAsync(CancellationToken cancellationToken)
     {
         await _firstPass.Task.WaitAsync(Grace, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        return _failure is { } failure ? throw new RefusalException(status: 503, failure) : _state;
+        return _failure is { } failure ? throw new RequestRejectedException(status: 503, failure) : _state;
     }
 
     public Scan<T> Start(BackgroundWork work, CancellationToken idle)

@@ -104,11 +104,11 @@ public readonly record struct MultiRequest(IReadOnlyList<MultiOperation> Operati
                 var delete = DeleteRequest.Read(ref reader);
                 return new(type, delete.Path, Version: delete.Version);
             case OpCode.SetData:
-                RefuseNullPath(reader);
+                RejectNullPath(reader);
                 var set = SetDataRequest.Read(ref reader);
                 return new(type, set.Path, set.Data, Version: set.Version);
             case OpCode.Check:
-                RefuseNullPath(reader);
+                RejectNullPath(reader);
                 var check = CheckVersionRequest.Read(ref reader);
                 return new(type, check.Path, Version: check.Version);
             case OpCode.GetData or OpCode.GetChildren:
@@ -123,7 +123,7 @@ public readonly record struct MultiRequest(IReadOnlyList<MultiOperation> Operati
     /// Throws if the path is null. As in Apache ZooKeeper, that makes the whole multi malformed, although a setData outside a multi only
     /// fails with BadArguments.
     /// </summary>
-    private static void RefuseNullPath(JuteReader ahead)
+    private static void RejectNullPath(JuteReader ahead)
     {
         int at = ahead.Position;
         ahead.ReadBufferSpan(out bool isNull);

@@ -162,7 +162,7 @@ internal sealed class BarrierMembers(RecipeContext context, ZnodePath path, int 
             }
         }
 
-        await CloseBehindAsync(cancellationToken);
+        await DeleteReadyAsync(cancellationToken);
         return true;
 
         bool IsInside(ZnodeStat member) => member.EphemeralOwner != 0 && member.Czxid <= EnteredAt;
@@ -176,7 +176,7 @@ internal sealed class BarrierMembers(RecipeContext context, ZnodePath path, int 
         try
         {
             await context.Client.DeleteAsync(Own, expectedVersion: null, Guaranteed, CancellationToken.None);
-            await CloseBehindAsync(CancellationToken.None);
+            await DeleteReadyAsync(CancellationToken.None);
         }
         catch (Exception e) when (e is CoordinationException or OperationCanceledException)
         {
@@ -196,7 +196,7 @@ internal sealed class BarrierMembers(RecipeContext context, ZnodePath path, int 
     /// <summary>
     /// Deletes <c>ready</c> when the last participant leaves. If the delete fails, the next participant to enter repeats it.
     /// </summary>
-    private async Task CloseBehindAsync(CancellationToken cancellationToken)
+    private async Task DeleteReadyAsync(CancellationToken cancellationToken)
     {
         while (true)
         {
@@ -223,10 +223,10 @@ internal sealed class BarrierMembers(RecipeContext context, ZnodePath path, int 
                 // The barrier has been deleted.
                 return;
             }
-            catch (Exception e) when (Patience.Passes(e))
+            catch (Exception e) when (RetryRules.IsTransient(e))
             {
                 context.Logger.WaitInterrupted(path, e);
-                await Task.Delay(Patience.RetryDelay, context.Time, cancellationToken);
+                await Task.Delay(RetryRules.RetryDelay, context.Time, cancellationToken);
             }
         }
     }

@@ -66,7 +66,7 @@ internal sealed class DistributedDoubleBarrier(RecipeContext context, ZnodePath 
                     continue;
                 }
 
-                if (limit.IsOver)
+                if (limit.HasElapsed)
                     return false;
 
                 using IDisposable lost = session.CancelWhenLost(untilLost);
@@ -74,10 +74,10 @@ internal sealed class DistributedDoubleBarrier(RecipeContext context, ZnodePath 
 
                 // The stream is shared and can still show the previous round, so only a znode created after the listing counts.
                 IObservable<ZnodeView> door = context.Client.Observe(_ready);
-                if (await limit.WaitAsync(WaitForDoorAsync, either.Token))
+                if (await limit.WaitAsync(WaitForReadyAsync, either.Token))
                     return true;
 
-                async Task WaitForDoorAsync(CancellationToken token)
+                async Task WaitForReadyAsync(CancellationToken token)
                 {
                     ZnodeView opened = await door.WaitForAsync(view => view.Current?.Stat.Czxid > children.Stat.Pzxid, token);
                     members.EnteredAt = opened.Current!.Stat.Czxid;

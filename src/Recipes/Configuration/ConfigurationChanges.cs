@@ -4,7 +4,7 @@ namespace Coordination.Recipes;
 /// <param name="isSecret">Identifies the keys whose values are masked, or null to show no values.</param>
 internal sealed class ConfigurationChanges(Func<string, bool>? isSecret)
 {
-    private const int MostKeys = 20;
+    private const int MaxKeys = 20;
     private const int LongestValue = 60;
     private const string Masked = "***";
 
@@ -13,9 +13,9 @@ internal sealed class ConfigurationChanges(Func<string, bool>? isSecret)
     /// <returns>For example <c>Old removed, Prices:Vat</c>.</returns>
     public string Describe(IReadOnlyCollection<string> changed, IReadOnlyDictionary<string, string?> after)
     {
-        string shown = string.Join(", ", changed.Order(StringComparer.Ordinal).Take(MostKeys).Select(key =>
+        string shown = string.Join(", ", changed.Order(StringComparer.Ordinal).Take(MaxKeys).Select(key =>
             !after.TryGetValue(key, out string? value) ? $"{key} removed" : isSecret is null ? key : $"{key} = {Show(key, value)}"));
-        return changed.Count <= MostKeys ? shown : $"{shown} and {changed.Count - MostKeys} more";
+        return changed.Count <= MaxKeys ? shown : $"{shown} and {changed.Count - MaxKeys} more";
     }
 
     private string Show(string key, string? value) =>

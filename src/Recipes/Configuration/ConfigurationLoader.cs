@@ -10,11 +10,11 @@ internal sealed class ConfigurationLoader(
     CoordinationConfigurationSource source, IReadOnlyList<ZnodePath> roots, CoordinationConfigurationProvider provider) : IDisposable
 {
     /// <summary>
-    /// Continuous writes to different znodes can postpone a reload by at most this many reload delays, or by <see cref="LeastCap"/> if that
+    /// Continuous writes to different znodes can postpone a reload by at most this many reload delays, or by <see cref="MinDelayCap"/> if that
     /// is longer.
     /// </summary>
     private const int MaxDelays = 20;
-    private static readonly TimeSpan LeastCap = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan MinDelayCap = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
 
     private readonly Channel<bool> _changed = SignalChannel.Create();
@@ -158,7 +158,7 @@ internal sealed class ConfigurationLoader(
 
         // Only a change to a znode that is not already pending extends the wait, so one frequently written key cannot delay the reload.
         long start = source.Time.GetTimestamp();
-        for (int i = 0; (i < MaxDelays || source.Time.GetElapsedTime(start) < LeastCap) && _requests.IsEmpty; i++)
+        for (int i = 0; (i < MaxDelays || source.Time.GetElapsedTime(start) < MinDelayCap) && _requests.IsEmpty; i++)
         {
             await DelayAsync(source.ReloadDelay, stop);
             if (!reader.CollectChanges())

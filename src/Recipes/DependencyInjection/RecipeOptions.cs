@@ -24,7 +24,7 @@ internal static class RecipeOptions
 
         options.ValidateOnStart();
         services.AddSingleton<IValidateOptions<TOptions>>(new OptionsRule<TOptions>(name, violation));
-        services.AddSingleton<IValidateOptions<TOptions>>(s => new BareDurationRule<TOptions>(name, s.GetService<IConfiguration>()));
+        services.AddSingleton<IValidateOptions<TOptions>>(s => new UnitlessDurationRule<TOptions>(name, s.GetService<IConfiguration>()));
     }
 
     /// <summary>Returns the current value of the named options.</summary>

@@ -12,7 +12,7 @@ internal static class RecipeNames
     public const string Semaphore = "semaphore";
 
     /// <summary>The entry lock that clients hold while they wait for a semaphore lease.</summary>
-    public const string SemaphoreDoor = "semaphore_door";
+    public const string SemaphoreEntryLock = "semaphore_door";
 
     /// <summary>A composite lock. Each of its locks also counts as <see cref="Lock"/> when it is released or lost.</summary>
     public const string CompositeLock = "composite_lock";

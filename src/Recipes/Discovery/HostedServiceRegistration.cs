@@ -30,7 +30,7 @@ internal sealed class HostedServiceRegistration : IHostedLifecycleService, IServ
     private Task _readiness = Task.CompletedTask;
     private Task? _withdrawal;
     private long? _retractedAt;
-    private bool _hasToldWhyNot;
+    private bool _hasLoggedNotReady;
 
     public HostedServiceRegistration(
         RecipeContext context, IServiceProvider services, IHostApplicationLifetime lifetime, string service, ServiceRegistrationOptions options)
@@ -168,9 +168,9 @@ internal sealed class HostedServiceRegistration : IHostedLifecycleService, IServ
         lock (_gate)
         {
             registration = _registration;
-            if (_withdrawal is not null || (registration is null && _hasToldWhyNot))
+            if (_withdrawal is not null || (registration is null && _hasLoggedNotReady))
                 return;
-            (_registration, _hasToldWhyNot) = (null, true);
+            (_registration, _hasLoggedNotReady) = (null, true);
             _relay?.Dispose();
         }
 
@@ -249,7 +249,7 @@ internal sealed class HostedServiceRegistration : IHostedLifecycleService, IServ
         await _stop.CancelAsync();
 
         // Deregister even if the readiness loop failed.
-        await _readiness.ConfigureAwait(Patience.Unthrowing);
+        await _readiness.ConfigureAwait(RetryRules.NoThrow);
         ServiceRegistration? registration;
         lock (_gate)
             registration = _registration;

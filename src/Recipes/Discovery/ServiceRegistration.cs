@@ -12,7 +12,7 @@ internal sealed class ServiceRegistration : IServiceRegistration
     private readonly PersistentNode _node;
     private readonly LatestValue<RegistrationStatus> _status;
     private readonly Lock _gate = new();
-    private ServiceInstance _wish;
+    private ServiceInstance _desired;
 
     public ServiceRegistration(RecipeContext context, ZnodePath basePath, ServiceInstance instance)
     {
@@ -23,7 +23,7 @@ internal sealed class ServiceRegistration : IServiceRegistration
                 nameof(instance));
 
         _context = context;
-        _wish = instance;
+        _desired = instance;
         _status = new(context.Logger.SubscriberThrew);
 
         // An instance that restarts with its old ID must not wait long for its own leftover znode.
@@ -37,7 +37,7 @@ internal sealed class ServiceRegistration : IServiceRegistration
         get
         {
             lock (_gate)
-                return _wish;
+                return _desired;
         }
     }
 
@@ -52,22 +52,22 @@ internal sealed class ServiceRegistration : IServiceRegistration
         Task written;
         lock (_gate)
         {
-            if (instance.Name != _wish.Name || instance.Id != _wish.Id || instance.ServiceType != _wish.ServiceType)
+            if (instance.Name != _desired.Name || instance.Id != _desired.Id || instance.ServiceType != _desired.ServiceType)
                 throw new ArgumentException("An update cannot change the Name, Id or ServiceType of an instance.", nameof(instance));
-            _wish = instance;
+            _desired = instance;
 
             // Start the write under the lock, so that the later of two concurrent updates is the one that is stored.
             written = _node.SetAsync(Serialize(instance), CancellationToken.None).AsTask();
         }
 
-        await TellWhenAsync(written, instance).WaitAsync(cancellationToken);
+        await PublishWhenAsync(written, instance).WaitAsync(cancellationToken);
     }
 
     public ValueTask DisposeAsync() => _node.DisposeAsync();
 
     private static byte[] Serialize(ServiceInstance instance) => ServiceInstanceJson.Write(DefaultUriSpec.AddTo(instance));
 
-    private async Task TellWhenAsync(Task written, ServiceInstance instance)
+    private async Task PublishWhenAsync(Task written, ServiceInstance instance)
     {
         await written;
         if (ReferenceEquals(instance, Instance))

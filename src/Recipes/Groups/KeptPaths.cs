@@ -19,6 +19,6 @@ internal static class KeptPaths
         ReferenceEquals(Handles.GetOrCreateValue(client).GetOrAdd(path, handle), handle);
 
     /// <summary>Releases a path for the next handle. Does nothing if this handle has not reserved it.</summary>
-    public static void GiveBack(ICoordinationClient client, ZnodePath path, object handle) =>
+    public static void Release(ICoordinationClient client, ZnodePath path, object handle) =>
         Handles.GetOrCreateValue(client).TryRemove(new(path, handle));
 }

@@ -18,14 +18,14 @@ internal sealed class NodeRemoval(RecipeContext context, ZnodePath path, NodeCla
     /// <returns>A task that completes when the handle's znode no longer exists.</returns>
     public async Task RunAsync()
     {
-        if (!await IsStillOursAsync())
+        if (!await IsStillOwnedAsync())
             return;
 
         try
         {
             await context.Client.DeleteAsync(path, expectedVersion: null, Guaranteed, CancellationToken.None);
         }
-        catch (Exception e) when (Patience.IsRefusal(e))
+        catch (Exception e) when (RetryRules.IsWriteRejection(e))
         {
             context.Logger.ReleaseUnconfirmed(path, e);
             _refused.TrySetResult();
@@ -36,7 +36,7 @@ internal sealed class NodeRemoval(RecipeContext context, ZnodePath path, NodeCla
     }
 
     /// <summary>Checks that the znode has not been replaced. Retries until a server responds or the client is closed.</summary>
-    private async Task<bool> IsStillOursAsync()
+    private async Task<bool> IsStillOwnedAsync()
     {
         while (true)
         {
@@ -48,9 +48,9 @@ internal sealed class NodeRemoval(RecipeContext context, ZnodePath path, NodeCla
                     return await context.Client.ExistsAsync(path, CancellationToken.None) is { } stat && claim.IsOwned(stat);
                 return await context.Client.TryGetAsync(path, CancellationToken.None) is { } znode && claim.Covers(znode);
             }
-            catch (Exception e) when (Patience.Passes(e) || Patience.IsRefusal(e))
+            catch (Exception e) when (RetryRules.IsTransient(e) || RetryRules.IsWriteRejection(e))
             {
-                if (Patience.IsRefusal(e))
+                if (RetryRules.IsWriteRejection(e))
                     _refused.TrySetResult();
                 await Task.Delay(RetryDelay, context.Time);
             }

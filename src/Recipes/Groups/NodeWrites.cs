@@ -26,7 +26,7 @@ internal sealed class NodeWrites(RecipeContext context, ZnodePath path, Persiste
     /// Whether the znode needs no write. A shared TTL znode keeps the data that was written last, because its handles would otherwise
     /// overwrite each other forever. Each handle's first write is always sent, which restarts the TTL.
     /// </summary>
-    public bool Suffices(Znode znode, byte[] data) =>
+    public bool NeedsNoWrite(Znode znode, byte[] data) =>
         options.TimeToLive is null ? znode.Data.Span.SequenceEqual(data) : ReferenceEquals(_written, data);
 
     /// <summary>Creates the znode. Returns false if the caller must read the path again.</summary>

@@ -22,11 +22,11 @@ internal sealed class PersistentNode : IPersistentNode
     private readonly NodeRemoval _end;
     private readonly Task _loop;
     private TaskCompletionSource _settled = NewSignal();
-    private byte[] _wish;
-    private PersistentNodeStatus? _told;
+    private byte[] _desired;
+    private PersistentNodeStatus? _published;
     private Task? _removal;
     private bool _hasEnded;
-    private bool _mayBeOurs;
+    private bool _mayBeOwned;
     private DeletionGuard? _guard;
 
     public PersistentNode(RecipeContext context, ZnodePath path, ReadOnlyMemory<byte> data, PersistentNodeOptions options)
@@ -44,9 +44,9 @@ internal sealed class PersistentNode : IPersistentNode
         _claim = new(context, options.Ephemeral, shared: options.TimeToLive is not null);
         _writes = new(context, path, options, _claim);
         _end = new(context, path, _claim, options.Ephemeral);
-        _wish = Copy(data);
+        _desired = Copy(data);
         Status = new(context.Logger.SubscriberThrew);
-        Tell(new(PersistentNodeState.Pending));
+        PublishStatus(new(PersistentNodeState.Pending));
         _loop = InBackgroundAsync(RunAsync);
     }
 
@@ -64,7 +64,7 @@ internal sealed class PersistentNode : IPersistentNode
         lock (_gate)
         {
             ObjectDisposedException.ThrowIf(_hasEnded, typeof(ICoordinationClient));
-            _wish = Copy(data);
+            _desired = Copy(data);
             if (_settled.Task.IsCompleted)
                 _settled = NewSignal();
             settled = _settled.Task;
@@ -112,13 +112,13 @@ internal sealed class PersistentNode : IPersistentNode
 
     private void Wake() => _wake.Writer.TryWrite(true);
 
-    private void Tell(PersistentNodeStatus status)
+    private void PublishStatus(PersistentNodeStatus status)
     {
         lock (_gate)
         {
-            if (status == _told)
+            if (status == _published)
                 return;
-            _told = status;
+            _published = status;
         }
 
         Status.Publish(status);
@@ -127,7 +127,7 @@ internal sealed class PersistentNode : IPersistentNode
     private void OnSessionChange(SessionChange change)
     {
         if (change.State == SessionState.Lost && _options.Ephemeral)
-            Tell(new(PersistentNodeState.Pending, new SessionLostException(
+            PublishStatus(new(PersistentNodeState.Pending, new SessionLostException(
                 "The znode's session ended. The znode will be re-created.", Path)));
         Wake();
     }
@@ -139,7 +139,7 @@ internal sealed class PersistentNode : IPersistentNode
         try
         {
             // The loop has ended, so this handle cannot create the znode again after the delete.
-            if (_options.TimeToLive is null && _mayBeOurs)
+            if (_options.TimeToLive is null && _mayBeOwned)
                 await _end.RunAsync();
         }
         catch (Exception e) when (e is CoordinationException or OperationCanceledException)
@@ -155,11 +155,11 @@ internal sealed class PersistentNode : IPersistentNode
         finally
         {
             // Release the path only now, so that the delete cannot remove the next handle's znode.
-            KeptPaths.GiveBack(_context.Client, Path, this);
+            KeptPaths.Release(_context.Client, Path, this);
         }
 
         if (_options.TimeToLive is null)
-            Tell(new(PersistentNodeState.Removed));
+            PublishStatus(new(PersistentNodeState.Removed));
         Status.Complete();
     }
 
@@ -202,15 +202,15 @@ internal sealed class PersistentNode : IPersistentNode
 
     private async Task ReconcileSafelyAsync()
     {
-        byte[] wish;
+        byte[] desired;
         lock (_gate)
-            wish = _wish;
+            desired = _desired;
         Exception error;
         try
         {
-            if (await ReconcileAsync(wish, _stop.Token))
+            if (await ReconcileAsync(desired, _stop.Token))
             {
-                Settle(wish);
+                Settle(desired);
                 return;
             }
 
@@ -222,23 +222,23 @@ internal sealed class PersistentNode : IPersistentNode
             error = e;
         }
 
-        if (_told?.Error?.GetType() != error.GetType())
-            Tell(new(PersistentNodeState.Pending, error));
+        if (_published?.Error?.GetType() != error.GetType())
+            PublishStatus(new(PersistentNodeState.Pending, error));
         await Task.Delay(RetryDelay, _context.Time, _stop.Token);
         Wake();
     }
 
-    private void Settle(byte[] wish)
+    private void Settle(byte[] desired)
     {
         lock (_gate)
         {
-            if (!ReferenceEquals(wish, _wish))
+            if (!ReferenceEquals(desired, _desired))
                 return;
             _settled.TrySetResult();
         }
 
         _writes.Settled();
-        Tell(new(PersistentNodeState.Present));
+        PublishStatus(new(PersistentNodeState.Present));
         _ = (_guard ??= new(_context, Path, Wake)).WatchAsync(_stop.Token);
     }
 
@@ -252,14 +252,14 @@ internal sealed class PersistentNode : IPersistentNode
             Znode? znode = await _context.Client.TryGetAsync(Path, cancellationToken);
             if (!isFirst)
             {
-                if (_told?.Error is not ZnodeExistsException)
+                if (_published?.Error is not ZnodeExistsException)
                     _context.Logger.PathKept(Path);
                 return false;
             }
 
             if (znode is null)
             {
-                _mayBeOurs = true;
+                _mayBeOwned = true;
                 if (await _writes.TryCreateAsync(data, cancellationToken))
                     return true;
                 continue;
@@ -267,15 +267,15 @@ internal sealed class PersistentNode : IPersistentNode
 
             if (_claim.Covers(znode))
             {
-                _mayBeOurs = true;
-                if (_writes.Suffices(znode, data) || await _writes.TrySetAsync(data, cancellationToken))
+                _mayBeOwned = true;
+                if (_writes.NeedsNoWrite(znode, data) || await _writes.TrySetAsync(data, cancellationToken))
                     return true;
                 continue;
             }
 
             if (!_claim.IsLeftOver(znode) && !(_options.TakesOver && _claim.IsTakenForLong(znode)))
             {
-                _mayBeOurs = false;
+                _mayBeOwned = false;
                 return false;
             }
 

@@ -9,7 +9,7 @@ internal enum ContenderFamily
     Latch,
     Mutex,
     ReaderWriter,
-    BareReaderWriter,
+    UnprefixedReaderWriter,
     Kazoo,
     Lease,
     KazooLease,
@@ -31,8 +31,8 @@ internal readonly record struct ContenderShape(ContenderFamily Family, LockMode 
         ("__WRIT__", ContenderFamily.ReaderWriter, LockMode.Exclusive),
         ("__lock__", ContenderFamily.Kazoo, LockMode.Exclusive),
         ("__rlock__", ContenderFamily.Kazoo, LockMode.Shared),
-        ("read-", ContenderFamily.BareReaderWriter, LockMode.Shared),
-        ("write-", ContenderFamily.BareReaderWriter, LockMode.Exclusive),
+        ("read-", ContenderFamily.UnprefixedReaderWriter, LockMode.Shared),
+        ("write-", ContenderFamily.UnprefixedReaderWriter, LockMode.Exclusive),
     ];
 
     /// <param name="stat">Its stat, or the default value if it cannot be read.</param>
@@ -55,7 +55,7 @@ internal readonly record struct ContenderShape(ContenderFamily Family, LockMode 
             // znodes.
             ReadOnlySpan<char> prefix = name.AsSpan(0, name.LastIndexOf(baseName, StringComparison.Ordinal));
             bool isKazoo = IsKazooPrefix(prefix);
-            bool isNamed = prefix.IsEmpty || (family != ContenderFamily.BareReaderWriter && (isKazoo || !char.IsLetter(prefix[^1])));
+            bool isNamed = prefix.IsEmpty || (family != ContenderFamily.UnprefixedReaderWriter && (isKazoo || !char.IsLetter(prefix[^1])));
             bool isPlaced = family != ContenderFamily.Lease || path.Parent.Name == "leases";
 
             // Only kazoo has persistent contenders. Any other persistent znode with such a name is the parent of a nested lock.

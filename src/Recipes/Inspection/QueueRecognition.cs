@@ -7,17 +7,17 @@ namespace Coordination.Recipes.Inspection;
 /// <summary>Groups contenders into locks and elections, and determines which of them are holders.</summary>
 internal sealed class QueueRecognition
 {
-    private const string KazooDoorSuffix = "-__lock__";
+    private const string KazooEntryLockSuffix = "-__lock__";
 
     private readonly Dictionary<(ZnodePath Parent, ContenderFamily Family), List<Entry>> _groups = [];
-    private readonly HashSet<ZnodePath> _kazooDoors = [];
+    private readonly HashSet<ZnodePath> _kazooEntryLocks = [];
 
     private QueueRecognition(IEnumerable<Znode> znodes)
     {
         foreach (Znode znode in znodes)
         {
-            if (IsKazooDoor(znode.Path))
-                _kazooDoors.Add(znode.Path);
+            if (IsKazooEntryLock(znode.Path))
+                _kazooEntryLocks.Add(znode.Path);
             if (ContenderShape.Of(znode.Path, znode.Stat) is not { } shape)
                 continue;
 
@@ -30,9 +30,9 @@ internal sealed class QueueRecognition
     /// <summary>
     /// Returns the path of a kazoo semaphore's entry lock, where its waiters queue. The znode stays after the first acquisition.
     /// </summary>
-    public static ZnodePath KazooDoorOf(ZnodePath semaphore) => new(semaphore.Value + KazooDoorSuffix);
+    public static ZnodePath KazooEntryLockOf(ZnodePath semaphore) => new(semaphore.Value + KazooEntryLockSuffix);
 
-    public static bool IsRelevant(ZnodePath path, in ZnodeStat stat) => IsKazooDoor(path) || ContenderShape.Of(path, stat) is not null;
+    public static bool IsRelevant(ZnodePath path, in ZnodeStat stat) => IsKazooEntryLock(path) || ContenderShape.Of(path, stat) is not null;
 
     public static List<LockDescription> Describe(IEnumerable<Znode> znodes)
     {
@@ -54,7 +54,7 @@ internal sealed class QueueRecognition
         ];
     }
 
-    private static bool IsKazooDoor(ZnodePath path) => path.Value.EndsWith(KazooDoorSuffix, StringComparison.Ordinal);
+    private static bool IsKazooEntryLock(ZnodePath path) => path.Value.EndsWith(KazooEntryLockSuffix, StringComparison.Ordinal);
 
     private static List<Entry> InOrder(List<Entry> entries) =>
     [
@@ -84,15 +84,15 @@ internal sealed class QueueRecognition
     /// Describes a semaphore, whose limit is not stored on the server. In Curator's layout, the first waiter holds the entry lock and has
     /// already created its lease. A lease therefore counts as waiting if the entry lock's holder created it after taking that lock.
     /// </summary>
-    private static LockDescription Semaphore(ZnodePath path, ContenderNaming naming, List<Entry> leases, List<Entry> door)
+    private static LockDescription Semaphore(ZnodePath path, ContenderNaming naming, List<Entry> leases, List<Entry> entryLock)
     {
-        (leases, door) = (InOrder(leases), InOrder(door));
+        (leases, entryLock) = (InOrder(leases), InOrder(entryLock));
         ZnodeStat newest = leases[^1].Znode.Stat;
-        bool isWaiting = naming == ContenderNaming.Curator && door is [{ Znode.Stat: var next }, ..]
+        bool isWaiting = naming == ContenderNaming.Curator && entryLock is [{ Znode.Stat: var next }, ..]
             && next.EphemeralOwner == newest.EphemeralOwner && next.Czxid < newest.Czxid;
         int holders = leases.Count - (isWaiting ? 1 : 0);
         return new(path, RecipeKind.Semaphore, naming, LockContender.Describe(
-            leases.Concat(door.Skip(isWaiting ? 1 : 0)).Select((entry, index) => View(entry, LockMode.Shared, index < holders))));
+            leases.Concat(entryLock.Skip(isWaiting ? 1 : 0)).Select((entry, index) => View(entry, LockMode.Shared, index < holders))));
     }
 
     private List<Entry> Remove(ZnodePath parent, ContenderFamily family) =>
@@ -110,12 +110,12 @@ internal sealed class QueueRecognition
                 Semaphore(parent.Parent, ContenderNaming.Curator, entries, Remove(parent.Parent / "locks", ContenderFamily.Mutex)),
 
             // Without the entry lock, znodes with such names are the members of a double barrier or a group.
-            ContenderFamily.KazooLease => _kazooDoors.Contains(KazooDoorOf(parent))
-                ? Semaphore(parent, ContenderNaming.Kazoo, entries, Remove(KazooDoorOf(parent), ContenderFamily.Kazoo))
+            ContenderFamily.KazooLease => _kazooEntryLocks.Contains(KazooEntryLockOf(parent))
+                ? Semaphore(parent, ContenderNaming.Kazoo, entries, Remove(KazooEntryLockOf(parent), ContenderFamily.Kazoo))
                 : null,
             ContenderFamily.Latch => Queue(parent, RecipeKind.Election, ContenderNaming.Curator, entries),
             ContenderFamily.Kazoo => Queue(parent, RecipeKind.Mutex, ContenderNaming.Kazoo, entries),
-            ContenderFamily.BareReaderWriter => Queue(parent, RecipeKind.ReaderWriterLock, ContenderNaming.Medallion, entries),
+            ContenderFamily.UnprefixedReaderWriter => Queue(parent, RecipeKind.ReaderWriterLock, ContenderNaming.Medallion, entries),
             ContenderFamily.Mutex => WithKazoo(parent, RecipeKind.Mutex, entries),
             _ => WithKazoo(parent, RecipeKind.ReaderWriterLock, entries),
         };
@@ -127,8 +127,8 @@ internal sealed class QueueRecognition
         if (kazoo.Count > 0)
             return Queue(parent, kind, ContenderNaming.CuratorHonouringKazoo, [.. entries, .. kazoo]);
 
-        bool isBare = entries.TrueForAll(static entry => entry.Shape.IsBare);
-        return Queue(parent, kind, isBare ? ContenderNaming.Medallion : ContenderNaming.Curator, entries);
+        bool isUnprefixed = entries.TrueForAll(static entry => entry.Shape.IsBare);
+        return Queue(parent, kind, isUnprefixed ? ContenderNaming.Medallion : ContenderNaming.Curator, entries);
     }
 
     private sealed record Entry(Znode Znode, ContenderShape Shape);

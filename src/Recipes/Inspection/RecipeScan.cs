@@ -19,7 +19,7 @@ internal sealed class RecipeScan(ICoordinationClient client, RecipeScanOptions o
 
         // Also scan the sibling where the waiters of a kazoo semaphore queue, because it is outside the semaphore's subtree.
         if (!root.IsRoot)
-            pending.Push(QueueRecognition.KazooDoorOf(root));
+            pending.Push(QueueRecognition.KazooEntryLockOf(root));
 
         // Sync first, because a lagging follower could report holders that have already released. A read-only server rejects the sync.
         try
@@ -66,14 +66,14 @@ internal sealed class RecipeScan(ICoordinationClient client, RecipeScanOptions o
         }
         catch (AccessDeniedException)
         {
-            return new(path, [], await StandInAsync(path, cancellationToken), IsDenied: true);
+            return new(path, [], await PlaceholderAsync(path, cancellationToken), IsDenied: true);
         }
     }
 
     /// <summary>
     /// Returns a placeholder for a contender that cannot be read. Omitting it would make the next waiter look like the holder.
     /// </summary>
-    private async Task<Znode?> StandInAsync(ZnodePath path, CancellationToken cancellationToken)
+    private async Task<Znode?> PlaceholderAsync(ZnodePath path, CancellationToken cancellationToken)
     {
         if (!QueueRecognition.IsRelevant(path, stat: default))
             return null;

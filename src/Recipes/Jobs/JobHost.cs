@@ -30,7 +30,7 @@ internal sealed class JobHost(IEnumerable<JobRunner> runners, IHostApplicationLi
         await _stop.CancelAsync();
         foreach ((JobRunner runner, Task loop) in _running)
         {
-            await loop.WaitAsync(cancellationToken).ConfigureAwait(Patience.Unthrowing);
+            await loop.WaitAsync(cancellationToken).ConfigureAwait(RetryRules.NoThrow);
             if (!loop.IsCompleted)
                 runner.Context.Logger.JobLate(runner.Name);
         }

@@ -91,7 +91,7 @@ internal sealed class JobRunner
                 {
                     if (!stopping.IsCancellationRequested)
                         Report(e);
-                    await Task.Delay(FailureDelay, _context.Time, stopping).ConfigureAwait(Patience.Unthrowing);
+                    await Task.Delay(FailureDelay, _context.Time, stopping).ConfigureAwait(RetryRules.NoThrow);
                 }
             }
         }
@@ -229,7 +229,7 @@ internal sealed class JobRunner
     /// </summary>
     private void Report(Exception error)
     {
-        if (Patience.Passes(error))
+        if (RetryRules.IsTransient(error))
             _context.Logger.WaitInterrupted(_store.Path, error);
         else if (Interlocked.Exchange(ref _problem, error.Message) != error.Message)
             _context.Logger.JobBlocked(Name, error);

@@ -64,10 +64,10 @@ internal sealed class JobStore(RecipeContext context, ZnodePath path)
                 if (outcome.Committed)
                     return after;
             }
-            catch (Exception e) when (Patience.Passes(e) || Patience.IsRefusal(e) || e is OperationCanceledException)
+            catch (Exception e) when (RetryRules.IsTransient(e) || RetryRules.IsWriteRejection(e) || e is OperationCanceledException)
             {
-                TimeSpan delay = Patience.IsRefusal(e) ? Patience.RefusalDelay : Patience.RetryDelay;
-                await Task.Delay(delay, context.Time, lost).ConfigureAwait(Patience.Unthrowing);
+                TimeSpan delay = RetryRules.IsWriteRejection(e) ? RetryRules.WriteRejectionDelay : RetryRules.RetryDelay;
+                await Task.Delay(delay, context.Time, lost).ConfigureAwait(RetryRules.NoThrow);
                 continue;
             }
 

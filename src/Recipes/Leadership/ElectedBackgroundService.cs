@@ -84,7 +84,7 @@ public abstract class ElectedBackgroundService : IHostedLifecycleService, IAsync
         // has already resigned.
         if (!_isLate)
         {
-            await _loop.WaitAsync(_options.GracePeriod + WindUpTime, _time).ConfigureAwait(Patience.Unthrowing);
+            await _loop.WaitAsync(_options.GracePeriod + WindUpTime, _time).ConfigureAwait(RetryRules.NoThrow);
 
             // A container disposes the service once for each registration, so wait only the first time.
             _isLate = !_loop.IsCompleted;
@@ -177,7 +177,7 @@ public abstract class ElectedBackgroundService : IHostedLifecycleService, IAsync
             if (_options.RunOncePerTerm)
             {
                 using var over = CancellationTokenSource.CreateLinkedTokenSource(ends.Token, term.EndRequestedToken);
-                await Task.Delay(Timeout.InfiniteTimeSpan, _time, over.Token).ConfigureAwait(Patience.Unthrowing);
+                await Task.Delay(Timeout.InfiniteTimeSpan, _time, over.Token).ConfigureAwait(RetryRules.NoThrow);
             }
         }
         catch (OperationCanceledException) when (ends.IsCancellationRequested || term.EndRequestedToken.IsCancellationRequested)

@@ -87,27 +87,27 @@ internal sealed class JobLease(RecipeContext context, ZnodePath path, LockOption
             await CallerContext.Leave();
             CancellationToken lost = hold.HandleLostToken;
             byte[] mark = Encoding.UTF8.GetBytes($"{identity} {hold.FencingToken}");
-            OutcomeUnknownException? doubt = null;
+            OutcomeUnknownException? unknownOutcome = null;
             while (true)
             {
                 try
                 {
                     // If this attempt is rejected, an earlier one whose reply was lost may still have succeeded.
-                    return await TryNoteAsync(mark, cancellationToken) || (doubt is not null && await IsNotedAsync(mark, cancellationToken));
+                    return await TryRecordAsync(mark, cancellationToken) || (unknownOutcome is not null && await IsRecordedAsync(mark, cancellationToken));
                 }
                 catch (OutcomeUnknownException e)
                 {
-                    doubt = e;
+                    unknownOutcome = e;
                 }
-                catch (Exception e) when (doubt is not null && Patience.Passes(e))
+                catch (Exception e) when (unknownOutcome is not null && RetryRules.IsTransient(e))
                 {
                     // Keep retrying while the lease is held. After it is lost, stop waiting for the servers.
                     if (e is ConnectionUnavailableException && lost.IsCancellationRequested)
                         throw new OutcomeUnknownException(
                             $"The connection was lost while completing the job {path}. If that was not recorded, the job may run again.",
                             path,
-                            doubt);
-                    await Task.Delay(Patience.RetryDelay, context.Time, cancellationToken);
+                            unknownOutcome);
+                    await Task.Delay(RetryRules.RetryDelay, context.Time, cancellationToken);
                 }
             }
         }
@@ -115,7 +115,7 @@ internal sealed class JobLease(RecipeContext context, ZnodePath path, LockOption
         public ValueTask DisposeAsync() => hold.DisposeAsync();
 
         /// <returns>False if the lease was lost.</returns>
-        private async Task<bool> TryNoteAsync(byte[] mark, CancellationToken cancellationToken)
+        private async Task<bool> TryRecordAsync(byte[] mark, CancellationToken cancellationToken)
         {
             try
             {
@@ -128,7 +128,7 @@ internal sealed class JobLease(RecipeContext context, ZnodePath path, LockOption
         }
 
         /// <summary>Checks whether the completion was recorded. The data contains the fencing token, which is unique to this run.</summary>
-        private async Task<bool> IsNotedAsync(byte[] mark, CancellationToken cancellationToken)
+        private async Task<bool> IsRecordedAsync(byte[] mark, CancellationToken cancellationToken)
         {
             await context.Client.SyncAsync(path, cancellationToken);
             return (await context.Client.TryGetAsync(path, cancellationToken))?.Data.Span.SequenceEqual(mark) == true;

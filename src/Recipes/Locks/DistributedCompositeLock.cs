@@ -45,7 +45,7 @@ internal sealed class DistributedCompositeLock(RecipeContext context, IReadOnlyL
 
     private async Task<CompositeLockHandle?> GatherAsync(Acquisition acquisition, WaitLimit limit, CancellationToken cancellationToken)
     {
-        bool mayReturn = false;
+        bool hasQueued = false;
         while (true)
         {
             Dictionary<string, Hold> holds = new(_requests.Length, StringComparer.Ordinal);
@@ -54,10 +54,10 @@ internal sealed class DistributedCompositeLock(RecipeContext context, IReadOnlyL
             {
                 foreach (HoldRequest request in _requests)
                 {
-                    if (await request.RunAsync(acquisition, limit, position: null, mayReturn, cancellationToken) is not { } hold)
+                    if (await request.RunAsync(acquisition, limit, position: null, hasQueued, cancellationToken) is not { } hold)
                         return null;
                     holds.Add(PathOf(request), hold);
-                    mayReturn = true;
+                    hasQueued = true;
                     limit.Progressed();
                 }
 

@@ -82,19 +82,19 @@ internal sealed class DistributedSemaphore : IDistributedSemaphore
     {
         await CallerContext.Leave();
         IReadOnlyList<ContenderView> leases = await _leases.Queue.Inspector.InspectAsync(cancellationToken);
-        IReadOnlyList<ContenderView> door = await Door(1).Inspector.InspectAsync(cancellationToken);
+        IReadOnlyList<ContenderView> entryLock = await EntryLock(1).Inspector.InspectAsync(cancellationToken);
 
         // A caller that holds the entry lock and has a waiting lease counts as one contender, not two.
         bool ready = leases.Any(static lease => !lease.Holds);
         IEnumerable<ContenderView> waiting =
-            door.Skip(ready ? 1 : 0).Select(static view => view with { Holds = false, Mode = LockMode.Shared });
+            entryLock.Skip(ready ? 1 : 0).Select(static view => view with { Holds = false, Mode = LockMode.Shared });
         return new(Name, LockContender.Describe(leases.Concat(waiting)));
     }
 
     private string Text(int count) =>
         $"{(count == 1 ? "a lease" : $"{count} leases")} of the semaphore {LockTimeout.Describe(Name, _path)}";
 
-    private ContenderQueue Door(int count) => new(_context, _path / "locks", QueueRules.Mutex())
+    private ContenderQueue EntryLock(int count) => new(_context, _path / "locks", QueueRules.Mutex())
     {
         TemporaryParentsUnder = _leases.Queue.TemporaryParentsUnder,
         NamePrefix = LeaseAdmission.NamePrefix(count),
@@ -130,49 +130,49 @@ internal sealed class DistributedSemaphore : IDistributedSemaphore
     private async Task<Hold[]?> WaitAsync(
         Acquisition acquisition, int count, WaitLimit limit, IProgress<int>? position, CancellationToken cancellationToken)
     {
-        IProgress<int>? positionAtDoor = position is null ? null : new PositionAtDoor(position);
-        for (bool mayReturn = false; ; mayReturn = true)
+        IProgress<int>? entryLockPosition = position is null ? null : new EntryLockPosition(position);
+        for (bool hasQueued = false; ; hasQueued = true)
         {
-            (Hold? door, Hold[]? leases) = await QueueAsync(acquisition, count, limit, positionAtDoor, mayReturn, cancellationToken);
+            (Hold? entryLock, Hold[]? leases) = await QueueAsync(acquisition, count, limit, entryLockPosition, hasQueued, cancellationToken);
             if (leases is not null)
                 return leases;
 
             // The timeout has elapsed, but the entry lock's holder may have crashed while leases are free.
-            if (door is null)
+            if (entryLock is null)
                 return await GatherAsync(acquisition, count, limit, position: null, cancellationToken);
 
             // Stop waiting for leases if the entry lock is lost. Two callers that both waited could deadlock.
-            using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, door.HandleLostToken);
+            using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, entryLock.HandleLostToken);
             try
             {
                 return await GatherAsync(acquisition, count, limit, position, either.Token);
             }
             catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
             {
-                _context.Logger.Reentering(door.Contender.Path);
+                _context.Logger.Reentering(entryLock.Contender.Path);
             }
             finally
             {
                 // Release in the background, because the timeout may have elapsed and the client may be disconnected.
-                _ = door.ReleaseAsync();
+                _ = entryLock.ReleaseAsync();
             }
         }
     }
 
     /// <summary>Waits at the entry lock until the caller holds either that lock or its leases, or the timeout elapses.</summary>
-    private async Task<(Hold? Door, Hold[]? Leases)> QueueAsync(
-        Acquisition acquisition, int count, WaitLimit limit, IProgress<int>? position, bool mayReturn, CancellationToken cancellationToken)
+    private async Task<(Hold? EntryLock, Hold[]? Leases)> QueueAsync(
+        Acquisition acquisition, int count, WaitLimit limit, IProgress<int>? position, bool hasQueued, CancellationToken cancellationToken)
     {
         using var granted = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         Hold[]? leases = null;
-        Hold? door = null;
-        var request = new HoldRequest(_context, Door(count), RecipeNames.SemaphoreDoor, _identity, _policy)
+        Hold? entryLock = null;
+        var request = new HoldRequest(_context, EntryLock(count), RecipeNames.SemaphoreEntryLock, _identity, _policy)
         {
             WhileWaiting = count < MaxCount ? TryEarlyAsync : null,
         };
         try
         {
-            door = await request.RunAsync(acquisition, limit, position, mayReturn, granted.Token);
+            entryLock = await request.RunAsync(acquisition, limit, position, hasQueued, granted.Token);
         }
         catch (Exception) when (leases is not null)
         {
@@ -180,8 +180,8 @@ internal sealed class DistributedSemaphore : IDistributedSemaphore
         }
 
         if (leases is null)
-            return (door, null);
-        _ = door?.ReleaseAsync();
+            return (entryLock, null);
+        _ = entryLock?.ReleaseAsync();
         return (null, leases);
 
         async Task TryEarlyAsync(Contender waiter, CancellationToken waitEnded)
@@ -219,7 +219,7 @@ internal sealed class DistributedSemaphore : IDistributedSemaphore
                 while (leases.Count < count)
                 {
                     // This caller has already queued at the entry lock, so an outage does not end its wait.
-                    if (await _leases.RunAsync(acquisition, limit, position, mayReturn: true, cancellationToken) is not { } lease)
+                    if (await _leases.RunAsync(acquisition, limit, position, hasQueued: true, cancellationToken) is not { } lease)
                         return null;
                     leases.Add(lease);
                     limit.Progressed();
@@ -240,7 +240,7 @@ internal sealed class DistributedSemaphore : IDistributedSemaphore
     }
 
     /// <summary>Reports the position at the entry lock plus one, because the caller then still waits for a lease.</summary>
-    private sealed class PositionAtDoor(IProgress<int> position) : IProgress<int>
+    private sealed class EntryLockPosition(IProgress<int> position) : IProgress<int>
     {
         public void Report(int value)
         {

@@ -37,7 +37,7 @@ internal abstract class JointHolds : IAsyncDisposable, IDisposable
 
         // A check operation cannot identify a znode whose name can be reused, so confirm each lock separately.
         if (Array.Exists(holds, static hold => hold.HolderPath is null))
-            return await EachStandsAsync(holds, cancellationToken);
+            return await AllExistAsync(holds, cancellationToken);
 
         try
         {
@@ -46,10 +46,10 @@ internal abstract class JointHolds : IAsyncDisposable, IDisposable
                 checks.Check(hold.Contender.Path, -1);
             return (await checks.CommitAsync(cancellationToken)).Committed && Array.TrueForAll(holds, static hold => hold.IsHeld);
         }
-        catch (Exception e) when (Patience.IsRefusal(e))
+        catch (Exception e) when (RetryRules.IsWriteRejection(e))
         {
             // Servers with a full disk reject this transaction. Confirming each lock separately still works then.
-            return await EachStandsAsync(holds, cancellationToken);
+            return await AllExistAsync(holds, cancellationToken);
         }
         catch (Exception e) when (e is CoordinationException or ObjectDisposedException)
         {
@@ -68,8 +68,8 @@ internal abstract class JointHolds : IAsyncDisposable, IDisposable
         await ReleaseAsync();
     }
 
-    private static async Task<bool> EachStandsAsync(Hold[] holds, CancellationToken cancellationToken) =>
-        Array.TrueForAll(await Task.WhenAll(holds.Select(hold => hold.ConfirmAsync(cancellationToken).AsTask())), static stands => stands);
+    private static async Task<bool> AllExistAsync(Hold[] holds, CancellationToken cancellationToken) =>
+        Array.TrueForAll(await Task.WhenAll(holds.Select(hold => hold.ConfirmAsync(cancellationToken).AsTask())), static exists => exists);
 
     private Task ReleaseAsync()
     {

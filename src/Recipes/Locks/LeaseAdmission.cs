@@ -24,7 +24,7 @@ internal sealed class LeaseAdmission
     private static readonly ConditionalWeakTable<ICoordinationClient, Dictionary<(ZnodePath Path, int MaxCount), LeaseAdmission>> OfClients = [];
 
     private readonly ICoordinationClient _client;
-    private readonly ZnodePath _door;
+    private readonly ZnodePath _entryLock;
     private readonly ZnodePath _leases;
     private readonly int _maxCount;
     private readonly Channel<bool> _signal = SignalChannel.Create();
@@ -38,7 +38,7 @@ internal sealed class LeaseAdmission
     private volatile bool _isBlocked;
 
     private LeaseAdmission(ICoordinationClient client, ZnodePath path, int maxCount, object gate) =>
-        (_client, _door, _leases, _maxCount, _gate) = (client, path / "locks", path / "leases", maxCount, gate);
+        (_client, _entryLock, _leases, _maxCount, _gate) = (client, path / "locks", path / "leases", maxCount, gate);
 
     /// <summary>Returns the text before <c>lock-</c> that tells other waiters how many leases a waiter needs.</summary>
     public static string NamePrefix(int count) => count == 1 ? "" : count.ToString(CultureInfo.InvariantCulture) + CountSuffix;
@@ -111,7 +111,7 @@ internal sealed class LeaseAdmission
                 // Only clients near the front watch the leases, so that a release does not wake every client.
                 if (FirstWaiter() is not { } first)
                     continue;
-                ZnodePath next = first < _maxCount ? _leases : _door / _queue.ElementAt(first - _maxCount);
+                ZnodePath next = first < _maxCount ? _leases : _entryLock / _queue.ElementAt(first - _maxCount);
                 if (next != watched)
                     watch.Disposable = Watch(watched = next);
             }
@@ -146,13 +146,13 @@ internal sealed class LeaseAdmission
     {
         if (FirstWaiter() is not { } first || (first + (long)_maxCount) * NamesPerRead > _queue.Count)
         {
-            var listing = new QueueSnapshot(await _client.NamesAsync(_door, CancellationToken.None), QueueRules.Mutex());
+            var listing = new QueueSnapshot(await _client.NamesAsync(_entryLock, CancellationToken.None), QueueRules.Mutex());
             _queue = new(listing.InOrder().Select(static entry => entry.Name));
             return;
         }
 
         string[] front = [.. _queue.Take(first + _maxCount)];
-        ZnodeStat?[] stats = await Task.WhenAll(front.Select(name => _client.ExistsAsync(_door / name).AsTask()));
+        ZnodeStat?[] stats = await Task.WhenAll(front.Select(name => _client.ExistsAsync(_entryLock / name).AsTask()));
         foreach (string name in front.Where((_, i) => stats[i] is null))
             _queue.Remove(name);
     }

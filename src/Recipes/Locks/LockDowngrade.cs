@@ -23,7 +23,7 @@ internal sealed class LockDowngrade(RecipeContext context, ContenderQueue reader
             throw new NotSupportedException(
                 "Cannot downgrade a write lock that uses ContenderNaming.Medallion. Release it and acquire a read lock instead.");
 
-        IDisposable sessionKept = context.Client.HoldSession();
+        IDisposable sessionHold = context.Client.HoldSession();
         Hold? read = null;
         try
         {
@@ -31,7 +31,7 @@ internal sealed class LockDowngrade(RecipeContext context, ContenderQueue reader
             {
                 try
                 {
-                    return read = await TryAsync(write, sessionKept, cancellationToken);
+                    return read = await TryAsync(write, sessionHold, cancellationToken);
                 }
                 catch (Exception e) when (e is ConnectionUnavailableException or OutcomeUnknownException && write.IsHeld)
                 {
@@ -43,11 +43,11 @@ internal sealed class LockDowngrade(RecipeContext context, ContenderQueue reader
         finally
         {
             if (read is null)
-                sessionKept.Dispose();
+                sessionHold.Dispose();
         }
     }
 
-    private async Task<Hold> TryAsync(Hold write, IDisposable sessionKept, CancellationToken cancellationToken)
+    private async Task<Hold> TryAsync(Hold write, IDisposable sessionHold, CancellationToken cancellationToken)
     {
         // Each attempt uses a new name, because the cleanup of an attempt with an unknown outcome deletes its znode by name.
         string name = $"_c_{Guid.NewGuid():D}-{readers.Kind.BaseName}{write.Contender.Sequence:D10}";
@@ -58,7 +58,7 @@ internal sealed class LockDowngrade(RecipeContext context, ContenderQueue reader
         {
             TransactionOutcome outcome = await CreateAsync(contender, write, cancellationToken);
             if (outcome.Committed)
-                read = Hold.TryBegin(context, readers, contender, policy, RecipeNames.ReadLock, sessionKept);
+                read = Hold.TryBegin(context, readers, contender, policy, RecipeNames.ReadLock, sessionHold);
             else if (outcome.Error != ErrorCode.NoNode)
                 throw new CoordinationException(
                     outcome.Error, $"The server rejected the downgrade of {write.HolderPath}: {outcome.Error}.", contender.Path);

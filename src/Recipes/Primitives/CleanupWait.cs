@@ -29,11 +29,11 @@ internal sealed class CleanupWait(ICoordinationClient client, TimeProvider time)
         if (wait.IsCompleted || !_overdue.IsCompleted)
             return;
 
-        await wait.WaitAsync(AtShutdown, time, CancellationToken.None).ConfigureAwait(Patience.Unthrowing);
+        await wait.WaitAsync(AtShutdown, time, CancellationToken.None).ConfigureAwait(RetryRules.NoThrow);
         if (!wait.IsCompleted)
             _overdue = cleanup;
     }
 
     private static async Task ObserveAsync(Task cleanup, CancellationToken giveUp) =>
-        await cleanup.WaitAsync(giveUp).ConfigureAwait(Patience.Unthrowing);
+        await cleanup.WaitAsync(giveUp).ConfigureAwait(RetryRules.NoThrow);
 }

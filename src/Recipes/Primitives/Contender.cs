@@ -15,7 +15,7 @@ internal sealed record Contender(ZnodePath Path, int Sequence, long Czxid, long 
 }
 
 /// <summary>A newly created contender and its position. The position is null if the queue was not listed with the create.</summary>
-internal readonly record struct QueueArrival(Contender Contender, QueueLook? Look);
+internal readonly record struct QueueArrival(Contender Contender, QueueView? View);
 
 /// <summary>
 /// The part of a queue listing that a waiter keeps. If every waiter kept all names, memory use would be quadratic in the queue's length.
@@ -24,7 +24,7 @@ internal readonly record struct QueueArrival(Contender Contender, QueueLook? Loo
 /// <param name="First">The name of the first contender, or null if there was none.</param>
 /// <param name="ChangedBy">The zxid of the last change to the queue.</param>
 /// <param name="Unverified">The blockers to check before waiting, because they may be nested locks.</param>
-internal readonly record struct QueueLook(ContenderPlace Place, string? First, long ChangedBy, IReadOnlyList<string> Unverified);
+internal readonly record struct QueueView(ContenderPlace Place, string? First, long ChangedBy, IReadOnlyList<string> Unverified);
 
 /// <summary>
 /// A contender as reported by <c>InspectAsync</c> and <c>GetParticipantsAsync</c>. <c>Text</c> is its data, decoded as UTF-8.
@@ -32,7 +32,7 @@ internal readonly record struct QueueLook(ContenderPlace Place, string? First, l
 internal sealed record ContenderView(ZnodePath Path, string Text, ZnodeStat Stat, LockMode Mode, bool Holds);
 
 /// <summary>The outcome of a contender's wait.</summary>
-internal enum Turn
+internal enum WaitOutcome
 {
     /// <summary>The contender is no longer blocked, and its znode belongs to the current session.</summary>
     First,

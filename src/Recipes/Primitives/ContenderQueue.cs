@@ -28,7 +28,7 @@ internal sealed class ContenderQueue(RecipeContext context, ZnodePath path, Queu
     public string NamePrefix { get; init; } = "";
 
     /// <summary>Whether names have no UUID, so that they can be reused.</summary>
-    public bool BareNames => rules.BareNames;
+    public bool HasUnprefixedNames => rules.HasUnprefixedNames;
 
     public QueueInspector Inspector => new(context.Client, Path, rules);
 
@@ -39,8 +39,8 @@ internal sealed class ContenderQueue(RecipeContext context, ZnodePath path, Queu
     /// <summary>Decides from a contender's position whether it holds, must wait, or must enter the queue again.</summary>
     /// <param name="places">The number of contenders that can hold at the same time.</param>
     /// <param name="isOwned">The result of <see cref="IsOwned"/> after the position was read.</param>
-    public static Turn Decide(ContenderPlace place, int places, bool isOwned) =>
-        !place.IsPresent || !isOwned ? Turn.Gone : place.Ahead < places ? Turn.First : Turn.Behind;
+    public static WaitOutcome Decide(ContenderPlace place, int places, bool isOwned) =>
+        !place.IsPresent || !isOwned ? WaitOutcome.Gone : place.Ahead < places ? WaitOutcome.First : WaitOutcome.Behind;
 
     /// <summary>
     /// Creates a contender. If this throws, no znode stays behind. If the lock may be free, the queue is listed in the same round trip.
@@ -53,19 +53,19 @@ internal sealed class ContenderQueue(RecipeContext context, ZnodePath path, Queu
         Contender? contender = null;
         try
         {
-            if (BareNames)
+            if (HasUnprefixedNames)
                 data = ContenderIdentity.Mark(data);
             CreateOptions options = new()
             {
                 Kind = CreateKind.EphemeralSequential,
                 CreateParents = true,
                 TemporaryParentsUnder = TemporaryParentsUnder,
-                SurviveLostReply = !BareNames,
+                SurviveLostReply = !HasUnprefixedNames,
                 ListSiblings = waiter?.ListsOnEntry ?? true,
             };
             ZnodePath unnumbered = Path / (NamePrefix + Kind.BaseName);
-            Znode znode = BareNames
-                ? await new BareContenders(context).CreateAsync(unnumbered, data, options, cancellationToken)
+            Znode znode = HasUnprefixedNames
+                ? await new UnprefixedContenders(context).CreateAsync(unnumbered, data, options, cancellationToken)
                 : await context.Client.CreateAsync(unnumbered, data, options, cancellationToken);
 
             bool numbered = ContenderName.TryGetSequence(znode.Path.Name, Kind.BaseName, out int sequence);
@@ -97,39 +97,39 @@ internal sealed class ContenderQueue(RecipeContext context, ZnodePath path, Queu
     /// Waits until it is the contender's turn or the contender is gone. A lost connection does not end the wait: the session may survive
     /// it.
     /// </summary>
-    public async Task<Turn> WaitForTurnAsync(
+    public async Task<WaitOutcome> WaitForTurnAsync(
         QueueArrival arrival, WaitLimit limit, Acquisition acquisition, CancellationToken cancellationToken)
     {
         Contender contender = arrival.Contender;
-        QueueLook? known = arrival.Look;
+        QueueView? known = arrival.View;
         ContenderReader reader = Observer.NewReader();
         while (true)
         {
             cancellationToken.ThrowIfCancellationRequested();
             if (!IsOwned(contender))
-                return Turn.Gone;
+                return WaitOutcome.Gone;
 
             try
             {
-                QueueLook look = known ?? await NextLookAsync(contender, reader, limit, acquisition, cancellationToken);
+                QueueView queueView = known ?? await ReadQueueAsync(contender, reader, limit, acquisition, cancellationToken);
                 known = null;
-                switch (Decide(look.Place, rules.Places, IsOwned(contender)))
+                switch (Decide(queueView.Place, rules.Places, IsOwned(contender)))
                 {
-                    case Turn.Gone:
-                        return Turn.Gone;
-                    case Turn.First:
+                    case WaitOutcome.Gone:
+                        return WaitOutcome.Gone;
+                    case WaitOutcome.First:
                         contender.Waiter?.ReachedFront();
-                        return await StandsAsync(contender, cancellationToken) ? Turn.First : Turn.Gone;
+                        return await StillExistsAsync(contender, cancellationToken) ? WaitOutcome.First : WaitOutcome.Gone;
                 }
 
-                (bool timedOut, known) = await WaitForBlockerAsync(contender, look, reader, limit, acquisition, cancellationToken);
+                (bool timedOut, known) = await WaitForBlockerAsync(contender, queueView, reader, limit, acquisition, cancellationToken);
                 if (timedOut)
-                    return Turn.Behind;
+                    return WaitOutcome.Behind;
             }
             catch (Exception e) when (e is ZnodeNotFoundException or SessionLostException)
             {
                 // The contender's znode was deleted with its parent, or will be deleted with its session.
-                return Turn.Gone;
+                return WaitOutcome.Gone;
             }
             catch (Exception e) when (limit.Retries(e))
             {
@@ -165,15 +165,15 @@ internal sealed class ContenderQueue(RecipeContext context, ZnodePath path, Queu
     /// Whether the znode that the caller has seen at the contender's path is this contender. A UUID in the name proves it. Without one, the
     /// czxid must match.
     /// </summary>
-    public async ValueTask<bool> StandsAsync(Contender contender, CancellationToken cancellationToken) =>
-        !BareNames || (await context.Client.ExistsAsync(contender.Path, cancellationToken))?.Czxid == contender.Czxid;
+    public async ValueTask<bool> StillExistsAsync(Contender contender, CancellationToken cancellationToken) =>
+        !HasUnprefixedNames || (await context.Client.ExistsAsync(contender.Path, cancellationToken))?.Czxid == contender.Czxid;
 
     private async Task<bool> DeleteAsync(Contender contender)
     {
         try
         {
-            if (BareNames)
-                await new BareContenders(context).DeleteAsync(contender.Path, contender.Czxid);
+            if (HasUnprefixedNames)
+                await new UnprefixedContenders(context).DeleteAsync(contender.Path, contender.Czxid);
             else
                 return !await context.Client.DeleteAsync(contender.Path, expectedVersion: null, Guaranteed, CancellationToken.None);
         }
@@ -190,40 +190,40 @@ internal sealed class ContenderQueue(RecipeContext context, ZnodePath path, Queu
     }
 
     /// <summary>Reads the queue, after waiting for the contenders of the same client that are ahead.</summary>
-    private async Task<QueueLook> NextLookAsync(
+    private async Task<QueueView> ReadQueueAsync(
         Contender contender, ContenderReader reader, WaitLimit limit, Acquisition acquisition, CancellationToken cancellationToken)
     {
-        if (contender.Waiter is not { Predecessor: not null } waiter || limit.IsOver)
-            return await Observer.LookAsync(contender, reader, cancellationToken);
+        if (contender.Waiter is not { Predecessor: not null } waiter || limit.HasElapsed)
+            return await Observer.ReadPositionAsync(contender, reader, cancellationToken);
 
         if (acquisition.WantsHolder && waiter.Queue.First is { } first)
             acquisition.WaitsFor(await IdentityAsync(first, cancellationToken));
         await waiter.WaitAsync(limit.Elapsed, cancellationToken);
 
         // The wait ends inside the predecessor's release or a token's cancellation. Yield, so that the caller's code does not run there.
-        return await Observer.LookAsync(contender, reader, cancellationToken)
+        return await Observer.ReadPositionAsync(contender, reader, cancellationToken)
             .ConfigureAwait(ConfigureAwaitOptions.ContinueOnCapturedContext | ConfigureAwaitOptions.ForceYielding);
     }
 
     /// <summary>Verifies the blockers and waits for one to leave. After the timeout, it only verifies them.</summary>
     /// <returns>Whether the contender is still blocked after the timeout, and its new position if the server sent the queue.</returns>
-    private async ValueTask<(bool TimedOut, QueueLook? Next)> WaitForBlockerAsync(
-        Contender contender, QueueLook look, ContenderReader reader, WaitLimit limit, Acquisition acquisition,
+    private async ValueTask<(bool TimedOut, QueueView? Next)> WaitForBlockerAsync(
+        Contender contender, QueueView queueView, ContenderReader reader, WaitLimit limit, Acquisition acquisition,
         CancellationToken cancellationToken)
     {
-        Task<bool> check = reader.CheckAsync(look.Unverified, cancellationToken);
-        if (acquisition.WantsHolder && look.First is { } first && await check)
+        Task<bool> check = reader.CheckAsync(queueView.Unverified, cancellationToken);
+        if (acquisition.WantsHolder && queueView.First is { } first && await check)
             acquisition.WaitsFor(await IdentityAsync(first, cancellationToken));
-        bool isOver = limit.IsOver;
-        var wait = new BlockerWait(context.Client, Path, contender, rules.Places, look, reader, check);
-        if (!isOver && contender.Waiter?.Predecessor is null)
+        bool hasElapsed = limit.HasElapsed;
+        var wait = new BlockerWait(context.Client, Path, contender, rules.Places, queueView, reader, check);
+        if (!hasElapsed && contender.Waiter?.Predecessor is null)
             await limit.WaitAsync(wait.RunAsync, cancellationToken);
 
         // A blocker was a nested lock. There may be thousands more, so identify them all with one listing.
         bool isBlocked = await check;
         if (!isBlocked && reader.FoundNested)
             await reader.ListAsync(cancellationToken);
-        return (isBlocked && isOver, wait.Queue is { } queue ? Observer.Read(queue, contender, reader) : null);
+        return (isBlocked && hasElapsed, wait.Queue is { } queue ? Observer.Read(queue, contender, reader) : null);
     }
 
     private async Task<string?> IdentityAsync(string name, CancellationToken cancellationToken)

@@ -11,7 +11,7 @@ namespace Coordination.Recipes;
 internal sealed class ForeignChildReport(ICoordinationClient client, ILogger logger)
 {
     private const int SampleSize = 8;
-    private const int MostRemembered = 4096;
+    private const int MaxRemembered = 4096;
 
     private readonly Lock _gate = new();
     private readonly HashSet<(ZnodePath Path, string? Child)> _handled = [];
@@ -27,7 +27,7 @@ internal sealed class ForeignChildReport(ICoordinationClient client, ILogger log
         {
             if (_handled.Contains((path, null)))
                 return;
-            if (_handled.Count > MostRemembered)
+            if (_handled.Count > MaxRemembered)
                 _handled.Clear();
 
             // Sample names that end in a sequence number first, because they may be contenders of other libraries.

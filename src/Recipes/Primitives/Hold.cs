@@ -23,7 +23,7 @@ internal sealed class Hold : IFenced, IAsyncDisposable
     private readonly ReleaseRequest _releaseRequest;
     private readonly SessionInfo _session;
     private readonly string _recipe;
-    private readonly IDisposable _sessionKept;
+    private readonly IDisposable _sessionHold;
     private readonly long _began;
     private readonly bool _isBackground = !CoordinationDiagnostics.CanStartSpan;
     private readonly CancellationTokenSource _watch = new();
@@ -38,14 +38,14 @@ internal sealed class Hold : IFenced, IAsyncDisposable
     private int _state;
 
     private Hold(
-        RecipeContext context, ContenderQueue queue, Contender contender, SessionInfo session, string recipe, IDisposable sessionKept)
+        RecipeContext context, ContenderQueue queue, Contender contender, SessionInfo session, string recipe, IDisposable sessionHold)
     {
         _context = context;
         _queue = queue;
         _releaseRequest = new(context, contender);
         _session = session;
         _recipe = recipe;
-        _sessionKept = sessionKept;
+        _sessionHold = sessionHold;
         _began = context.Time.GetTimestamp();
         Loss = new(session);
         Contender = contender;
@@ -56,7 +56,7 @@ internal sealed class Hold : IFenced, IAsyncDisposable
     /// <summary>
     /// The holder's path, or null if names can be reused, because a transaction's check of the path would then prove nothing.
     /// </summary>
-    public ZnodePath? HolderPath => _queue.BareNames ? (ZnodePath?)null : Contender.Path;
+    public ZnodePath? HolderPath => _queue.HasUnprefixedNames ? (ZnodePath?)null : Contender.Path;
 
     /// <summary>Canceled when ownership is lost. Its source is never disposed, so the token stays usable after the release.</summary>
     public CancellationToken HandleLostToken => Loss.Token;
@@ -85,16 +85,16 @@ internal sealed class Hold : IFenced, IAsyncDisposable
 
     /// <summary>
     /// Takes ownership for a contender that is no longer blocked, or returns null if its session is lost or no longer current. The result
-    /// owns <c>sessionKept</c>, which must come from <see cref="ISessionReservation.TryHold"/> or date from before the contender's create.
+    /// owns <c>sessionHold</c>, which must come from <see cref="ISessionReservation.TryHold"/> or date from before the contender's create.
     /// </summary>
     public static Hold? TryBegin(
-        RecipeContext context, ContenderQueue queue, Contender contender, HoldPolicy policy, string recipe, IDisposable sessionKept)
+        RecipeContext context, ContenderQueue queue, Contender contender, HoldPolicy policy, string recipe, IDisposable sessionHold)
     {
         SessionInfo session = context.Client.Session;
         if (session.Id != contender.Owner || session.Lost.IsCancellationRequested)
             return null;
 
-        var hold = new Hold(context, queue, contender, session, recipe, sessionKept);
+        var hold = new Hold(context, queue, contender, session, recipe, sessionHold);
         hold.Start(policy);
         context.Logger.HoldAcquired(contender.Path, contender.Czxid);
         return hold;
@@ -108,10 +108,10 @@ internal sealed class Hold : IFenced, IAsyncDisposable
 
         try
         {
-            bool? stands = await StandsAsync(cancellationToken);
-            if (stands == false)
+            bool? exists = await StillExistsAsync(cancellationToken);
+            if (exists == false)
                 Lose(HoldLoss.Deleted);
-            return stands == true && IsHeld;
+            return exists == true && IsHeld;
         }
         catch (Exception e) when (e is CoordinationException or ObjectDisposedException)
         {
@@ -135,23 +135,23 @@ internal sealed class Hold : IFenced, IAsyncDisposable
     public ValueTask DisposeAsync() => new(ReleaseAsync());
 
     /// <summary>Whether the contender's znode exists, or null if the quorum check is inconclusive.</summary>
-    private async Task<bool?> StandsAsync(CancellationToken cancellationToken)
+    private async Task<bool?> StillExistsAsync(CancellationToken cancellationToken)
     {
         try
         {
             TransactionOutcome outcome = await _context.Client.BeginTransaction().Check(Contender.Path, -1).CommitAsync(cancellationToken);
             if (!outcome.Committed)
                 return outcome.Error == ErrorCode.NoNode ? false : null;
-            return await _queue.StandsAsync(Contender, cancellationToken);
+            return await _queue.StillExistsAsync(Contender, cancellationToken);
         }
-        catch (Exception e) when (Patience.IsRefusal(e))
+        catch (Exception e) when (RetryRules.IsWriteRejection(e))
         {
             // Servers with a full disk reject the transaction. A sync also consults a quorum and needs no disk space.
             await _context.Client.SyncAsync(Contender.Path, cancellationToken);
 
             // A downgraded reader keeps the writer's czxid, so a znode with a UUID in its name is identified by name alone.
             return await _context.Client.ExistsAsync(Contender.Path, cancellationToken) is { } stat
-                && (!_queue.BareNames || stat.Czxid == Contender.Czxid);
+                && (!_queue.HasUnprefixedNames || stat.Czxid == Contender.Czxid);
         }
     }
 
@@ -178,7 +178,7 @@ internal sealed class Hold : IFenced, IAsyncDisposable
             // Cancel the watch only now. The delete event normally ends it first, which avoids a request and an exception.
             if (Volatile.Read(ref _isWatching))
                 _ = _watch.CancelAsync();
-            _sessionKept.Dispose();
+            _sessionHold.Dispose();
         }
     }
 
@@ -212,7 +212,7 @@ internal sealed class Hold : IFenced, IAsyncDisposable
 
         try
         {
-            if (_queue.BareNames)
+            if (_queue.HasUnprefixedNames)
                 await WaitUntilGoneAsync();
             else
                 await _context.WaitUntilLostAsync(Contender.Path, _watch.Token);
@@ -238,9 +238,9 @@ internal sealed class Hold : IFenced, IAsyncDisposable
                 await _context.WaitUntilGoneAsync(Contender.Path, stat => stat.Czxid == Contender.Czxid, _watch.Token);
                 return;
             }
-            catch (Exception e) when (e is not SessionLostException && Patience.Passes(e))
+            catch (Exception e) when (e is not SessionLostException && RetryRules.IsTransient(e))
             {
-                await Task.Delay(Patience.RetryDelay, _context.Time, _watch.Token);
+                await Task.Delay(RetryRules.RetryDelay, _context.Time, _watch.Token);
             }
         }
     }

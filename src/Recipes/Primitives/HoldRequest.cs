@@ -28,7 +28,7 @@ internal sealed class HoldRequest(RecipeContext context, ContenderQueue queue, s
             context,
             Queue.Path,
             timeout,
-            (limit, token) => RunAsync(acquisition, limit, position, mayReturn: false, token),
+            (limit, token) => RunAsync(acquisition, limit, position, hasQueued: false, token),
             cancellationToken));
     }
 
@@ -36,10 +36,10 @@ internal sealed class HoldRequest(RecipeContext context, ContenderQueue queue, s
     /// <param name="acquisition">The metrics and span of the whole acquisition.</param>
     /// <param name="limit">The timeout of the whole acquisition.</param>
     /// <param name="position">Receives the number of contenders ahead whenever it changes. Can be null.</param>
-    /// <param name="mayReturn">Whether the caller has already queued for this acquisition, so that an outage does not end its wait.</param>
+    /// <param name="hasQueued">Whether the caller has already queued for this acquisition, so that an outage does not end its wait.</param>
     /// <returns>The hold, or null after the timeout.</returns>
     public async Task<Hold?> RunAsync(
-        Acquisition acquisition, WaitLimit limit, IProgress<int>? position, bool mayReturn, CancellationToken cancellationToken)
+        Acquisition acquisition, WaitLimit limit, IProgress<int>? position, bool hasQueued, CancellationToken cancellationToken)
     {
         // A waiter protects nothing, so it needs no quorum heartbeats.
         using ISessionReservation reservation = context.Client.ReserveSession();
@@ -51,14 +51,14 @@ internal sealed class HoldRequest(RecipeContext context, ContenderQueue queue, s
             {
                 arrival = await Queue.EnterAsync(identity.Data(acquisition.Activity), cancellationToken);
                 failures = 0;
-                mayReturn = true;
+                hasQueued = true;
             }
             catch (SessionLostException) when (++failures < EntriesInARow)
             {
                 await Task.Delay(ShortestDelay * (1 << failures), context.Time, cancellationToken);
                 continue;
             }
-            catch (Exception e) when (mayReturn && !limit.IsOver && (Patience.Passes(e) || Patience.IsRefusal(e)))
+            catch (Exception e) when (hasQueued && !limit.HasElapsed && (RetryRules.IsTransient(e) || RetryRules.IsWriteRejection(e)))
             {
                 // If an outage outlasts the session, the waiter loses its queue position but keeps waiting.
                 context.Logger.WaitInterrupted(Queue.Path, e);
@@ -68,23 +68,23 @@ internal sealed class HoldRequest(RecipeContext context, ContenderQueue queue, s
 
             Contender contender = arrival.Contender;
             Hold? hold = null;
-            IDisposable? sessionKept = null;
+            IDisposable? sessionHold = null;
             try
             {
-                Turn turn = await (position is null && (WhileWaiting is null || arrival.Look is { Place.Ahead: 0 })
+                WaitOutcome outcome = await (position is null && (WhileWaiting is null || arrival.View is { Place.Ahead: 0 })
                     ? Queue.WaitForTurnAsync(arrival, limit, acquisition, cancellationToken)
                     : WaitWithSideWorkAsync(arrival, limit, acquisition, position, cancellationToken));
-                while (turn == Turn.First && (sessionKept = reservation.TryHold()) is null)
+                while (outcome == WaitOutcome.First && (sessionHold = reservation.TryHold()) is null)
                 {
                     // The confirmation can take as long as an outage, so check again afterward that the contender's znode exists.
                     await ConfirmAsync(reservation, limit, cancellationToken);
-                    turn = await Queue.WaitForTurnAsync(new(contender, Look: null), limit, acquisition, cancellationToken);
+                    outcome = await Queue.WaitForTurnAsync(new(contender, View: null), limit, acquisition, cancellationToken);
                 }
 
                 // TryBegin checks the session ID after TryHold, which proves that the quorum confirmed the contender's own session.
-                if (sessionKept is not null)
-                    hold = Hold.TryBegin(context, Queue, contender, policy, recipe, sessionKept);
-                if (hold is not null || turn == Turn.Behind)
+                if (sessionHold is not null)
+                    hold = Hold.TryBegin(context, Queue, contender, policy, recipe, sessionHold);
+                if (hold is not null || outcome == WaitOutcome.Behind)
                     return hold;
             }
             finally
@@ -92,7 +92,7 @@ internal sealed class HoldRequest(RecipeContext context, ContenderQueue queue, s
                 if (hold is null)
                 {
                     Queue.Abandon(contender);
-                    sessionKept?.Dispose();
+                    sessionHold?.Dispose();
                 }
             }
 
@@ -107,14 +107,14 @@ internal sealed class HoldRequest(RecipeContext context, ContenderQueue queue, s
         {
             await reservation.ConfirmAsync(cancellationToken);
         }
-        catch (Exception e) when (Patience.IsRefusal(e) && !limit.IsOver)
+        catch (Exception e) when (RetryRules.IsWriteRejection(e) && !limit.HasElapsed)
         {
             context.Logger.WaitInterrupted(Queue.Path, e);
             await limit.PauseAsync(e, context.Time, cancellationToken);
         }
     }
 
-    private async Task<Turn> WaitWithSideWorkAsync(
+    private async Task<WaitOutcome> WaitWithSideWorkAsync(
         QueueArrival arrival, WaitLimit limit, Acquisition acquisition, IProgress<int>? position, CancellationToken cancellationToken)
     {
         using var over = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);

@@ -48,8 +48,8 @@ internal sealed class QueueInspector(ICoordinationClient client, ZnodePath path,
         foreach (QueueEntry holder in holders)
         {
             // Use the holder's name instead of this queue's naming, because clients with different namings can share a path.
-            bool isBare = holder.Name.StartsWith(holder.Kind.BaseName, StringComparison.Ordinal);
-            asked |= await ReleaseRequest.SendAsync(client, path / holder.Name, keepsData: isBare, cancellationToken);
+            bool isUnprefixed = holder.Name.StartsWith(holder.Kind.BaseName, StringComparison.Ordinal);
+            asked |= await ReleaseRequest.SendAsync(client, path / holder.Name, keepsData: isUnprefixed, cancellationToken);
         }
 
         return asked;

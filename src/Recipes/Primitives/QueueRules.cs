@@ -13,8 +13,8 @@ internal sealed record ContenderKind(string BaseName, LockMode Mode, params stri
 /// <summary>The rules of a queue: which znodes are contenders, and how many can hold at once.</summary>
 /// <param name="Kinds">The kinds of contenders. All others under the same parent are foreign and ignored.</param>
 /// <param name="Places">How many contenders that block each other can hold at once.</param>
-/// <param name="BareNames">Whether names have no UUID. See <see cref="BareContenders"/>.</param>
-internal sealed record QueueRules(IReadOnlyList<ContenderKind> Kinds, int Places = 1, bool BareNames = false)
+/// <param name="HasUnprefixedNames">Whether names have no UUID. See <see cref="UnprefixedContenders"/>.</param>
+internal sealed record QueueRules(IReadOnlyList<ContenderKind> Kinds, int Places = 1, bool HasUnprefixedNames = false)
 {
     /// <summary>Curator's <c>LeaderLatch</c>.</summary>
     public static readonly QueueRules Latch = new([new("latch-", LockMode.Exclusive, "latch-")]);
@@ -41,7 +41,7 @@ internal sealed record QueueRules(IReadOnlyList<ContenderKind> Kinds, int Places
 
     /// <summary>Whether a waiter of this kind stays blocked when the writer ahead of it downgrades to a reader.</summary>
     public bool DowngradeBlocks(ContenderKind kind) =>
-        !BareNames && Kinds.Any(other => other.Mode == LockMode.Shared && kind.BlockedBy.Contains(other.BaseName, StringComparer.Ordinal));
+        !HasUnprefixedNames && Kinds.Any(other => other.Mode == LockMode.Shared && kind.BlockedBy.Contains(other.BaseName, StringComparer.Ordinal));
 
     private static int IndexOf(ContenderNaming naming) => (int)((uint)naming < Mutexes.Length ? naming : ContenderNaming.Curator);
 
@@ -53,7 +53,7 @@ internal sealed record QueueRules(IReadOnlyList<ContenderKind> Kinds, int Places
             new("__lock__", LockMode.Exclusive, "lock-", "__lock__", "__rlock__"),
             new("__rlock__", LockMode.Shared, "lock-", "__lock__"),
         ]),
-        ContenderNaming.Medallion => NewMutex(ContenderNaming.Curator) with { BareNames = true },
+        ContenderNaming.Medallion => NewMutex(ContenderNaming.Curator) with { HasUnprefixedNames = true },
         _ => new([new("lock-", LockMode.Exclusive, "lock-")]),
     };
 
@@ -74,7 +74,7 @@ internal sealed record QueueRules(IReadOnlyList<ContenderKind> Kinds, int Places
                 new("read-", LockMode.Shared, "write-"),
                 new("write-", LockMode.Exclusive, "read-", "write-"),
             ],
-            BareNames: true),
+            HasUnprefixedNames: true),
         _ => new([
             new("__READ__", LockMode.Shared, "__WRIT__"),
             new("__WRIT__", LockMode.Exclusive, "__READ__", "__WRIT__"),

@@ -46,7 +46,7 @@ internal sealed class WaitLimit : IDisposable
     }
 
     /// <summary>Whether the timeout has elapsed, so that the caller must not wait for another client again.</summary>
-    public bool IsOver => _elapsed is { IsCancellationRequested: true };
+    public bool HasElapsed => _elapsed is { IsCancellationRequested: true };
 
     /// <summary>Canceled when the timeout elapses.</summary>
     public CancellationToken Elapsed => _elapsed?.Token ?? CancellationToken.None;
@@ -99,7 +99,7 @@ internal sealed class WaitLimit : IDisposable
     /// <returns>False if the timeout elapsed first. The recipe must then check the server once more.</returns>
     public async ValueTask<bool> WaitAsync(Func<CancellationToken, Task> wait, CancellationToken cancellationToken)
     {
-        if (IsOver)
+        if (HasElapsed)
             return false;
 
         using CancellationTokenSource? either =
@@ -109,7 +109,7 @@ internal sealed class WaitLimit : IDisposable
             await wait(either?.Token ?? cancellationToken);
             return true;
         }
-        catch (OperationCanceledException) when (IsOver && !cancellationToken.IsCancellationRequested)
+        catch (OperationCanceledException) when (HasElapsed && !cancellationToken.IsCancellationRequested)
         {
             return false;
         }
@@ -119,15 +119,15 @@ internal sealed class WaitLimit : IDisposable
     /// Whether to call <see cref="PauseAsync"/> and retry after a failure. After the timeout, a request that found no connection is not
     /// retried, because it has already waited for one.
     /// </summary>
-    public bool Retries(Exception failure) => Patience.Passes(failure) && !(IsOver && failure is ConnectionUnavailableException);
+    public bool Retries(Exception failure) => RetryRules.IsTransient(failure) && !(HasElapsed && failure is ConnectionUnavailableException);
 
     /// <summary>Pauses before a retry, and keeps the failure as the cause in case the call runs out of time.</summary>
     public async Task PauseAsync(Exception failure, TimeProvider time, CancellationToken cancellationToken)
     {
         if (_timer is not null)
             _lastFailure = failure;
-        TimeSpan delay = Patience.IsRefusal(failure) ? Patience.RefusalDelay : Patience.RetryDelay;
-        if (IsOver)
+        TimeSpan delay = RetryRules.IsWriteRejection(failure) ? RetryRules.WriteRejectionDelay : RetryRules.RetryDelay;
+        if (HasElapsed)
             await Task.Delay(delay, time, cancellationToken);
         else
             await WaitAsync(token => Task.Delay(delay, time, token), cancellationToken);
@@ -136,7 +136,7 @@ internal sealed class WaitLimit : IDisposable
     /// <summary>Notes that one of several locks or leases was acquired. A server that keeps responding gets time for the next one.</summary>
     public void Progressed()
     {
-        if (!IsOver)
+        if (!HasElapsed)
             return;
 
         lock (_gate)
@@ -164,7 +164,7 @@ internal sealed class WaitLimit : IDisposable
         {
             if (_isDisposed)
                 return;
-            if (IsOver)
+            if (HasElapsed)
             {
                 _starvation = PoolStarvation.Describe(_context!.Time);
                 _ = _requests!.CancelAsync();

@@ -15,17 +15,17 @@ internal sealed class ItemLock : IAsyncDisposable
     private readonly RecipeContext _context;
     private readonly byte[] _mark;
     private readonly SessionInfo _session;
-    private readonly IDisposable _sessionKept;
+    private readonly IDisposable _sessionHold;
     private readonly Lock _gate = new();
     private Task? _release;
 
-    private ItemLock(RecipeContext context, ZnodePath path, byte[] mark, SessionInfo session, IDisposable sessionKept)
+    private ItemLock(RecipeContext context, ZnodePath path, byte[] mark, SessionInfo session, IDisposable sessionHold)
     {
         _context = context;
         Path = path;
         _mark = mark;
         _session = session;
-        _sessionKept = sessionKept;
+        _sessionHold = sessionHold;
         Loss = new(session);
     }
 
@@ -43,7 +43,7 @@ internal sealed class ItemLock : IAsyncDisposable
     {
         // Other consumers in this process share the session, so only this data identifies the znode's owner after a lost reply.
         byte[] mark = Encoding.UTF8.GetBytes($"{RecipeContext.DefaultIdentity} {Guid.NewGuid()}");
-        IDisposable sessionKept = context.Client.HoldSession();
+        IDisposable sessionHold = context.Client.HoldSession();
         ItemLock? taken = null;
         bool mayExist = true;
         try
@@ -51,7 +51,7 @@ internal sealed class ItemLock : IAsyncDisposable
             long owner = (await context.Client.CreateAsync(path, mark, Ephemeral, cancellationToken)).Stat.EphemeralOwner;
             SessionInfo session = context.Client.Session;
             if (session.Id == owner)
-                taken = new(context, path, mark, session, sessionKept);
+                taken = new(context, path, mark, session, sessionHold);
             return taken;
         }
         catch (ZnodeExistsException)
@@ -59,7 +59,7 @@ internal sealed class ItemLock : IAsyncDisposable
             mayExist = false;
             return null;
         }
-        catch (Exception e) when (Patience.IsRefusal(e))
+        catch (Exception e) when (RetryRules.IsWriteRejection(e))
         {
             mayExist = false;
             throw;
@@ -70,7 +70,7 @@ internal sealed class ItemLock : IAsyncDisposable
             {
                 if (mayExist)
                     _ = RemoveAsync(context, path, mark);
-                sessionKept.Dispose();
+                sessionHold.Dispose();
             }
         }
     }
@@ -111,7 +111,7 @@ internal sealed class ItemLock : IAsyncDisposable
             if (!LostToken.IsCancellationRequested && _context.Client.Session.Id == _session.Id)
                 await _context.Client.DeleteAsync(Path, expectedVersion: null, options: null, _session.Lost);
         }
-        catch (Exception e) when (Patience.Passes(e) || Patience.IsRefusal(e))
+        catch (Exception e) when (RetryRules.IsTransient(e) || RetryRules.IsWriteRejection(e))
         {
             await RemoveAsync(_context, Path, _mark);
         }
@@ -125,7 +125,7 @@ internal sealed class ItemLock : IAsyncDisposable
         }
         finally
         {
-            _sessionKept.Dispose();
+            _sessionHold.Dispose();
         }
     }
 
@@ -135,7 +135,7 @@ internal sealed class ItemLock : IAsyncDisposable
     private static async Task RemoveAsync(RecipeContext context, ZnodePath path, byte[] mark, TimeSpan delay = default)
     {
         // Hold the session so that DetachAsync waits for this cleanup. A detached client could no longer delete the znode.
-        using IDisposable sessionKept = context.Client.HoldSession();
+        using IDisposable sessionHold = context.Client.HoldSession();
         await Task.Delay(delay, context.Time);
         while (true)
         {
@@ -147,15 +147,15 @@ internal sealed class ItemLock : IAsyncDisposable
                     await context.Client.DeleteAsync(path, expectedVersion: null, options: null, session.Lost);
                 return;
             }
-            catch (Exception e) when (Patience.Passes(e))
+            catch (Exception e) when (RetryRules.IsTransient(e))
             {
-                await Task.Delay(Patience.RetryDelay, context.Time);
+                await Task.Delay(RetryRules.RetryDelay, context.Time);
             }
-            catch (Exception e) when (Patience.IsRefusal(e))
+            catch (Exception e) when (RetryRules.IsWriteRejection(e))
             {
                 if (delay == default)
                     context.Logger.ReleaseUnconfirmed(path, e);
-                _ = RemoveAsync(context, path, mark, Patience.RefusalDelay);
+                _ = RemoveAsync(context, path, mark, RetryRules.WriteRejectionDelay);
                 return;
             }
             catch (Exception e) when (e is CoordinationException or ObjectDisposedException or OperationCanceledException)

@@ -12,7 +12,7 @@ internal sealed class QueueItem(RecipeContext context, ItemLock itemLock, Znode 
 
     private static readonly CreateOptions Sequential = new() { Kind = CreateKind.PersistentSequential };
 
-    private OutcomeUnknownException? _doubt;
+    private OutcomeUnknownException? _unknownOutcome;
 
     public ZnodePath Path => znode.Path;
 
@@ -57,18 +57,18 @@ internal sealed class QueueItem(RecipeContext context, ItemLock itemLock, Znode 
                 IZnodeTransaction transaction = context.Client.BeginTransaction().Check(itemLock.Path, -1).Delete(Path);
                 TransactionOutcome outcome = await more(transaction).CommitAsync(commit.Token);
 
-                if (outcome.FailedIndex > DeleteIndex || (_doubt is null && outcome.Error is not (ErrorCode.Ok or ErrorCode.NoNode)))
+                if (outcome.FailedIndex > DeleteIndex || (_unknownOutcome is null && outcome.Error is not (ErrorCode.Ok or ErrorCode.NoNode)))
                 {
                     // An operation after the deletion fails only if the lock and the item both exist, so no earlier attempt succeeded
                     // either.
-                    _doubt = null;
+                    _unknownOutcome = null;
                     throw Refused(outcome.Error);
                 }
 
                 // Only the lock's owner deletes the item. If the lock exists and the item does not, an earlier attempt deleted it.
                 bool isGone = outcome is { FailedIndex: DeleteIndex, Error: ErrorCode.NoNode };
-                bool ended = outcome.Committed || (_doubt is not null && isGone);
-                if (!ended && _doubt is not null)
+                bool ended = outcome.Committed || (_unknownOutcome is not null && isGone);
+                if (!ended && _unknownOutcome is not null)
                     break;
 
                 // Return the result without waiting for the release. DisposeAsync waits for it.
@@ -78,25 +78,25 @@ internal sealed class QueueItem(RecipeContext context, ItemLock itemLock, Znode 
             catch (OutcomeUnknownException e)
             {
                 // Retrying is safe, because at most one attempt can succeed.
-                _doubt = e;
+                _unknownOutcome = e;
             }
             catch (OperationCanceledException e)
             {
                 cancellationToken.ThrowIfCancellationRequested();
-                _doubt = new("The session ended before the server responded.", Path, e);
+                _unknownOutcome = new("The session ended before the server responded.", Path, e);
                 break;
             }
-            catch (Exception e) when (_doubt is not null && (e is ConnectionUnavailableException || Patience.IsRefusal(e)))
+            catch (Exception e) when (_unknownOutcome is not null && (e is ConnectionUnavailableException || RetryRules.IsWriteRejection(e)))
             {
                 // This attempt had no effect, but an earlier one may have succeeded.
                 break;
             }
         }
 
-        if (_doubt is not null)
+        if (_unknownOutcome is not null)
             throw new OutcomeUnknownException(
                 $"The connection or session was lost, so it is unknown whether the item {Path} was completed or requeued. "
-                + "Repeat the call while the item is still locked to find out.", Path, _doubt);
+                + "Repeat the call while the item is still locked to find out.", Path, _unknownOutcome);
         _ = itemLock.ReleaseAsync();
         return false;
     }

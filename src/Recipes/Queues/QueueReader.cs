@@ -42,12 +42,12 @@ internal sealed class QueueReader : IDisposable
                     return item;
                 await WaitForChangeAsync(due, cancellationToken);
             }
-            catch (Exception e) when (Patience.Passes(e) || Patience.IsRefusal(e))
+            catch (Exception e) when (RetryRules.IsTransient(e) || RetryRules.IsWriteRejection(e))
             {
                 // The failed item was already dequeued. Force a new listing, because no change may arrive to trigger one.
                 _known.Clear();
                 _context.Logger.WaitInterrupted(_path, e);
-                await Task.Delay(Patience.IsRefusal(e) ? Patience.RefusalDelay : Patience.RetryDelay, _context.Time, cancellationToken);
+                await Task.Delay(RetryRules.IsWriteRejection(e) ? RetryRules.WriteRejectionDelay : RetryRules.RetryDelay, _context.Time, cancellationToken);
             }
         }
     }

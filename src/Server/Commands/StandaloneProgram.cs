@@ -50,9 +50,9 @@ internal static class StandaloneProgram
         foreach (string warning in configuration.Warnings)
             log.Configuration(warning);
 
-        ServerEnvironment surroundings = new() { Loggers = loggers, OptionsAreValid = true };
+        ServerEnvironment environment = new() { Loggers = loggers, OptionsAreValid = true };
         using CancellationTokenSource starting = new();
-        Task<ServerHost> start = ServerHost.StartAsync(configuration.Options, surroundings, starting.Token);
+        Task<ServerHost> start = ServerHost.StartAsync(configuration.Options, environment, starting.Token);
         if (await Task.WhenAny(start, signal.Task) == signal.Task)
             await starting.CancelAsync();
         try
@@ -68,7 +68,7 @@ internal static class StandaloneProgram
         await using ServerHost server = await start;
         request.Listening?.Invoke(server, configuration.Options);
         using CancellationTokenSource ending = new();
-        _ = new MemoryTrimmer(() => server.EndedConnections, surroundings.Time).RunAsync(ending.Token);
+        _ = new MemoryTrimmer(() => server.EndedConnections, environment.Time).RunAsync(ending.Token);
         Task ended = await Task.WhenAny(signal.Task, server.Faulted);
         await ending.CancelAsync();
         if (ended == server.Faulted)

@@ -69,7 +69,7 @@ internal sealed class ConfigurationFiles(DynamicConfigurationFiles files, long s
 
     /// <summary>Returns the list stored in the tree if it is newer than the one the server starts with, or null.</summary>
     public static QuorumConfiguration? NewerOf(EnsembleOptions options, RecoveredState state) =>
-        !options.HasNoPast && Operations.ReconfigOperation.Shown(state.Tree) is { } shown && shown.Version > options.Members!.Version ? shown : null;
+        !options.OverridesStoredList && Operations.ReconfigOperation.ReadFromTree(state.Tree) is { } shown && shown.Version > options.Members!.Version ? shown : null;
 
     /// <inheritdoc/>
     public void KeepProposed(QuorumConfiguration configuration) => files.SaveNext(configuration);

@@ -55,12 +55,12 @@ internal sealed class EnsembleReader(string file, CoordinationServerOptions opti
         (options.ReconfigEnabled, ensemble.StandaloneEnabled) = (true, false);
         options.CreateDatabase &= !ensemble.BootstrapsWhenAllEmpty;
         if (listed.Members.Count == 0)
-            throw _rules.Wrong("coordination.membersInDataDir requires server.N lines");
+            throw _rules.Invalid("coordination.membersInDataDir requires server.N lines");
 
         StoredMembers stored = Read(() => StoredMembers.Read(options.DataDirectory, listed, warning => report.Warn($"{file}: {warning}")));
         _ = _rules.IsEnsemble(stored.Committed);
         Join(stored.Committed, image, id => stored.Committed.Find(id) ?? listed.Find(id));
-        (ensemble.Proposed, ensemble.HasNoPast) = (stored.Proposed, stored.IsDiscarded);
+        (ensemble.Proposed, ensemble.OverridesStoredList) = (stored.Proposed, stored.IsDiscarded);
     }
 
     /// <summary>Makes this server a member, with the line that <paramref name="findOwn"/> returns for its id.</summary>
@@ -70,13 +70,13 @@ internal sealed class EnsembleReader(string file, CoordinationServerOptions opti
         long? wanted = image.IdFor(options.DataDirectory);
         long id = Read(() => MyIdFile.Find(PhysicalDisk.Instance, options.DataDirectory, wanted, options.ExtendedTypes));
         if (findOwn(id) is not { } own)
-            throw _rules.Wrong(
+            throw _rules.Invalid(
                 $"'{(wanted is null ? Path.Combine(options.DataDirectory, MyIdFile.Name) : "ZOO_MY_ID")}' gives this server the id {id}, but "
                 + $"the member list has no server.{id}. Correct the id or the list");
 
         if (TakeClientAddress(own, isMember: true) is { } conflict)
-            throw _rules.Wrong(conflict);
-        _rules.Seat(members, own);
+            throw _rules.Invalid(conflict);
+        _rules.SetMembership(members, own);
         if (options.ReconfigEnabled)
             _rules.WarnOfWildcards(members);
     }
@@ -91,7 +91,7 @@ internal sealed class EnsembleReader(string file, CoordinationServerOptions opti
         if (Read(kept.ReadCommitted) is not { } newer || newer.Version <= members.Version || newer.HasSameMembers(members))
             return;
 
-        throw _rules.Wrong(string.Create(
+        throw _rules.Invalid(string.Create(
             CultureInfo.InvariantCulture,
             $"the member list in '{kept.Path}' (version {newer.Version:x}) is newer than the list in this file. Copy its server, group "
             + $"and weight lines over those in this file, then delete it. To use this file's list instead, stop all members and delete "
@@ -159,7 +159,7 @@ internal sealed class EnsembleReader(string file, CoordinationServerOptions opti
         }
         catch (StorageException e)
         {
-            throw _rules.Wrong(e.Message);
+            throw _rules.Invalid(e.Message);
         }
     }
 }

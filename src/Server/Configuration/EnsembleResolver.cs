@@ -26,7 +26,7 @@ internal sealed class EnsembleResolver(CoordinationServerOptions options, IDisk 
         (ensemble.Members, ensemble.Own, ensemble.Proposed) = (null, null, null);
         MembershipRules rules = new(ensemble, Source, _warnings.Add);
         if (ensemble.DynamicFile is not null)
-            throw rules.Wrong("dynamicConfigFile is valid only in a zoo.cfg file. List the members as server.N instead");
+            throw rules.Invalid("dynamicConfigFile is valid only in a zoo.cfg file. List the members as server.N instead");
         EnsembleFile file = new(disk, options.DataDirectory);
         if (ensemble.Servers.Count == 0 && ensemble.StandaloneEnabled)
         {
@@ -35,8 +35,8 @@ internal sealed class EnsembleResolver(CoordinationServerOptions options, IDisk 
         }
 
         QuorumConfiguration listed = MembershipRules.Parse(Source, ensemble.ToConfiguration);
-        ensemble.HasNoPast = ensemble.StartsAnew || file.IsEmptied;
-        QuorumConfiguration? kept = ensemble.HasNoPast ? null : file.ReadCommitted();
+        ensemble.OverridesStoredList = ensemble.DiscardsStoredList || file.IsEmptied;
+        QuorumConfiguration? kept = ensemble.OverridesStoredList ? null : file.ReadCommitted();
         QuorumConfiguration members = kept ?? listed;
         if (!rules.IsEnsemble(members))
         {
@@ -48,16 +48,16 @@ internal sealed class EnsembleResolver(CoordinationServerOptions options, IDisk 
         rules.RequireLimits();
         long id = MyIdFile.Find(disk, options.DataDirectory, ensemble.MyId, options.ExtendedTypes);
         if ((members.Find(id) ?? listed.Find(id)) is not { } own)
-            throw rules.Wrong(
+            throw rules.Invalid(
                 $"{MyIdFile.Name} gives this server the id {id}, but the member list has no server.{id}. Correct the id or the list");
 
         if (kept is not null)
             Compare(kept, listed, file.Path, id);
         TakeClientAddress(own, rules, isMember: true);
-        rules.Seat(members, own);
+        rules.SetMembership(members, own);
         if (options.ReconfigEnabled)
             rules.WarnOfWildcards(members);
-        if (options.ReconfigEnabled && !ensemble.StartsAnew)
+        if (options.ReconfigEnabled && !ensemble.DiscardsStoredList)
             ensemble.Proposed = file.ReadProposed();
         return _warnings;
     }
@@ -69,7 +69,7 @@ internal sealed class EnsembleResolver(CoordinationServerOptions options, IDisk 
     private void RequireNoMember(EnsembleFile file, MembershipRules rules)
     {
         if (options.Ensemble.MyId is { } id)
-            throw rules.Wrong($"myid is {id}, but no members are listed. List them as server.N, or remove myid to run a standalone server");
+            throw rules.Invalid($"myid is {id}, but no members are listed. List them as server.N, or remove myid to run a standalone server");
 
         // A standalone Apache server can have a myid file too, but it has no epoch files.
         string myId = Path.Combine(options.DataDirectory, MyIdFile.Name);
@@ -77,7 +77,7 @@ internal sealed class EnsembleResolver(CoordinationServerOptions options, IDisk 
         if (!wasMember && !disk.Exists(file.Path))
             return;
 
-        throw rules.Wrong(
+        throw rules.Invalid(
             $"no members are listed, but '{options.DataDirectory}' contains the data of an ensemble member. List the members as "
             + $"server.N. To leave the ensemble permanently and run standalone, delete '{MyIdFile.Name}', '{Path.GetFileName(file.Path)}' "
             + $"and '{Path.GetFileName(file.NextPath)}' in that directory. The standalone server will lack any acknowledged writes that "
@@ -110,7 +110,7 @@ internal sealed class EnsembleResolver(CoordinationServerOptions options, IDisk 
         (options.PlainPort, options.Port) = (true, address.Port);
         options.ListenHost = address.IsWildcard ? null : ClientSettings.HostName(address.Host);
         options.ListenAddress = address.IsWildcard
-            ? EveryInterface.Address
+            ? WildcardAddress.Address
             : rules.ResolveClientHost(address.Host, isMember) ?? options.ListenAddress;
     }
 }

@@ -73,7 +73,7 @@ internal sealed class ImageEnvironment(IDictionary environment)
         options.PlainPort = this[Servers] is null;
         foreach (string variable in (ReadOnlySpan<string>)[Servers, Extra])
         {
-            foreach (string line in SettingsReader.Words(this[variable]))
+            foreach (string line in SettingsReader.SplitWords(this[variable]))
                 report.Collect(() => ApplyLine(line, $"environment {variable}", options, reader, report));
         }
     }

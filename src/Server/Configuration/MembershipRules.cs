@@ -35,9 +35,9 @@ internal sealed class MembershipRules(EnsembleOptions options, string source, Ac
         int voters = members.Members.Count(static member => member.IsParticipant);
         bool hasObservers = voters < members.Members.Count;
         if (voters == 0 && !options.StandaloneEnabled)
-            throw Wrong("standaloneEnabled=no requires a member list with at least one participant");
+            throw Invalid("standaloneEnabled=no requires a member list with at least one participant");
         if (hasObservers && voters <= (options.StandaloneEnabled ? 1 : 0))
-            throw Wrong("the member list has observers but too few participants to form an ensemble");
+            throw Invalid("the member list has observers but too few participants to form an ensemble");
         if (voters == 0 || (voters == 1 && options.StandaloneEnabled))
         {
             if (voters == 1)
@@ -67,11 +67,11 @@ internal sealed class MembershipRules(EnsembleOptions options, string source, Ac
             _ => null,
         };
         if (missing is not null)
-            throw Wrong($"an ensemble member requires {missing}, in ticks");
+            throw Invalid($"an ensemble member requires {missing}, in ticks");
     }
 
     /// <summary>Stores the effective member list and this server's line in the options.</summary>
-    public void Seat(QuorumConfiguration members, QuorumMember own)
+    public void SetMembership(QuorumConfiguration members, QuorumMember own)
     {
         if (options.PeerType is { } type && type != own.Role)
             warn($"{source}: peerType is {type}, but the member list says {own.Role}. The member list takes precedence");
@@ -98,8 +98,8 @@ internal sealed class MembershipRules(EnsembleOptions options, string source, Ac
     /// <summary>Resolves the host of this server's client address. A member gets null for a name that does not resolve yet, and waits.</summary>
     /// <exception cref="ServerConfigurationException">The server is standalone and the name does not resolve.</exception>
     public IPAddress? ResolveClientHost(string host, bool isMember) => ClientSettings.Resolve(host)
-        ?? (isMember ? null : throw Wrong($"cannot resolve {host}, this server's client address in the member list"));
+        ?? (isMember ? null : throw Invalid($"cannot resolve {host}, this server's client address in the member list"));
 
     /// <summary>Creates an exception whose message starts with the location of the list.</summary>
-    public ServerConfigurationException Wrong(string what) => new($"{source}: {what}");
+    public ServerConfigurationException Invalid(string what) => new($"{source}: {what}");
 }

@@ -38,7 +38,7 @@ internal sealed record ServerConfiguration(CoordinationServerOptions Options, IR
             // Without the image's variables, the server is standalone and never shares sessions with Apache, so session passwords can use a
             // secret. With the variables, it behaves as with a zoo.cfg, but keeps an existing secret that sessions depend on.
             if (options.Security.EnsembleSecretFile is null && (!usesImage || HasOwnSecret(options)))
-                options.Security.KeepOwnSecret(options.DataDirectory);
+                options.Security.UseGeneratedSecret(options.DataDirectory);
         }
         else if (options.DataDirectory.Length == 0)
         {

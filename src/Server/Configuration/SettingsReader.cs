@@ -63,7 +63,7 @@ internal sealed partial class SettingsReader(CoordinationServerOptions options, 
     {
         foreach (string variable in (ReadOnlySpan<string>)["JVMFLAGS", "SERVER_JVMFLAGS"])
         {
-            foreach (string flag in Words(environment[variable] as string))
+            foreach (string flag in SplitWords(environment[variable] as string))
                 ApplyDefinition(flag, variable);
         }
 
@@ -108,7 +108,7 @@ internal sealed partial class SettingsReader(CoordinationServerOptions options, 
     }
 
     /// <summary>Splits a variable as a shell does. A folded string in a manifest can contain line breaks.</summary>
-    public static string[] Words(string? text) => text?.Split([' ', '\t', '\n', '\r'], StringSplitOptions.RemoveEmptyEntries) ?? [];
+    public static string[] SplitWords(string? text) => text?.Split([' ', '\t', '\n', '\r'], StringSplitOptions.RemoveEmptyEntries) ?? [];
 
     /// <summary>
     /// Matches the variables that Kubernetes sets for a service, such as <c>ZOOKEEPER_SSL_SERVICE_HOST</c>. No key matches.
@@ -121,11 +121,11 @@ internal sealed partial class SettingsReader(CoordinationServerOptions options, 
 
     private string Correct(ServerSetting setting, string value, string where)
     {
-        string bare = EditedText.Bare(value);
-        if (bare != value && ApacheValues.AllowsComment(setting, value))
+        string unprefixed = EditedText.Unquote(value);
+        if (unprefixed != value && ApacheValues.AllowsComment(setting, value))
         {
-            report.Warn($"{where}: {setting.Key} has a comment or quotes in its value. Using '{bare}'. Put a comment on its own line");
-            value = bare;
+            report.Warn($"{where}: {setting.Key} has a comment or quotes in its value. Using '{unprefixed}'. Put a comment on its own line");
+            value = unprefixed;
         }
 
         if (ApacheValues.Correct(setting, value, options) is not { } corrected)
@@ -137,7 +137,7 @@ internal sealed partial class SettingsReader(CoordinationServerOptions options, 
 
     private bool ApplyUnsupported(UnsupportedSetting? refused, UnsupportedSetting? ignored, string value, string where, string? key)
     {
-        value = EditedText.Bare(value);
+        value = EditedText.Unquote(value);
         if (refused is not null && !refused.IsHarmless(value))
             _refused.Add((refused, value, where, key));
         else if (refused is null && ignored is not null && !ignored.IsHarmless(value))

@@ -50,7 +50,7 @@ internal sealed class ApacheSizeLimit(PeerContext context, Membership membership
     /// <summary>Whether the leader can read a forwarded request. An Apache leader would disconnect this server and all its clients.</summary>
     public bool MayForward(int requestBytes)
     {
-        if (requestBytes <= MaxRequestBytes || !context.Options.LimitsSizeForApache || context.Status.LeaderIsOwn)
+        if (requestBytes <= MaxRequestBytes || !context.Options.LimitsSizeForApache || context.Status.LeaderIsCoordination)
             return true;
 
         Report($"the leader is an Apache ZooKeeper server, which accepts requests of up to {MaxRequestBytes} bytes");

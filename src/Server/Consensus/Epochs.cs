@@ -44,8 +44,8 @@ internal sealed class Epochs
         InvariantException.Require(accepted >= Accepted && current >= Current && accepted >= current,
             "An epoch decreased, or the current epoch exceeds the accepted epoch.");
         IsSaving = true;
-        _outbox.Disk.Add(new DiskOrder(
-            DiskOrderKind.SaveEpochs, _outbox.Log.Entries.Count, AcceptedEpoch: accepted, CurrentEpoch: current));
+        _outbox.Disk.Add(new DiskCommand(
+            DiskCommandKind.SaveEpochs, _outbox.Log.Entries.Count, AcceptedEpoch: accepted, CurrentEpoch: current));
     }
 
     public void Saved(int accepted, int current)

@@ -9,18 +9,18 @@ namespace Coordination.Server.Consensus;
 /// <param name="Epoch">The leader's epoch, or 0 until established.</param>
 /// <param name="IsEstablished">Whether the broadcast phase has begun, so that a leader can propose and a learner can forward.</param>
 /// <param name="ServesFrom">The zxid that the tree must reach before an established member serves clients.</param>
-/// <param name="LeaderIsOwn">
+/// <param name="LeaderIsCoordination">
 /// Whether the established leader and any observer master are Coordination servers. Then a quorum confirms each <c>sync</c>, and clients
 /// can stay connected during a failover.
 /// </param>
-/// <param name="IsOrderly">
+/// <param name="IsGraceful">
 /// Until established: whether the last leader left gracefully, with all its proposals committed. A forwarded request that is not in the
 /// history was then never proposed, and can be retried.
 /// </param>
-/// <param name="IsResting">Whether the member is paused until its disk has free space.</param>
+/// <param name="IsSuspendedForDisk">Whether the member is paused until its disk has free space.</param>
 internal readonly record struct PeerStatus(
-    PeerState State, long Leader, int Epoch, bool IsEstablished, Zxid ServesFrom, bool LeaderIsOwn = true, bool IsOrderly = false,
-    bool IsResting = false)
+    PeerState State, long Leader, int Epoch, bool IsEstablished, Zxid ServesFrom, bool LeaderIsCoordination = true, bool IsGraceful = false,
+    bool IsSuspendedForDisk = false)
 {
     /// <summary>The observer master from which this observer learns, if any.</summary>
     public long? Master { get; init; }

@@ -21,7 +21,7 @@ internal sealed class LearnerAdmission(PeerContext context, Membership membershi
     /// follower would be disconnected just before this server leads, in every election.
     /// </summary>
     public long NextTickAt =>
-        _waiting.Count == 0 ? long.MaxValue : _waiting[0].Learner!.HeardAt + election.FinalWait + context.Options.Tick;
+        _waiting.Count == 0 ? long.MaxValue : _waiting[0].Learner!.LastReceivedAt + election.FinalWait + context.Options.Tick;
 
     /// <summary>Handles the first packet of a link, and passes the link to the role, holds it, or closes it.</summary>
     public void Receive(PeerLink link, in QuorumPacketView packet, Role role)

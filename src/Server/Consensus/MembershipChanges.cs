@@ -17,7 +17,7 @@ internal sealed class MembershipChanges(PeerContext context, Membership membersh
             return;
 
         context.Note(PeerTraceKind.ConfigurationChanged, -1, $"version {configuration.Version:x} was proposed");
-        context.Outbox.Disk.Add(new DiskOrder(DiskOrderKind.KeepProposed, afterEntries, Configuration: configuration));
+        context.Outbox.Disk.Add(new DiskCommand(DiskCommandKind.KeepProposed, afterEntries, Configuration: configuration));
         MembersChanged();
     }
 
@@ -29,7 +29,7 @@ internal sealed class MembershipChanges(PeerContext context, Membership membersh
 
         context.Note(PeerTraceKind.ConfigurationChanged, -1, $"proposed version {proposed.Version:x} was discarded");
         membership.Withdraw();
-        context.Outbox.Disk.Add(new DiskOrder(DiskOrderKind.ForgetProposed, context.Outbox.Log.Entries.Count));
+        context.Outbox.Disk.Add(new DiskCommand(DiskCommandKind.ForgetProposed, context.Outbox.Log.Entries.Count));
         MembersChanged();
     }
 
@@ -40,7 +40,7 @@ internal sealed class MembershipChanges(PeerContext context, Membership membersh
             return;
 
         context.Note(PeerTraceKind.ConfigurationChanged, -1, $"version {configuration.Version:x}");
-        context.Outbox.Disk.Add(new DiskOrder(DiskOrderKind.KeepCommitted, context.Outbox.Log.Entries.Count, Configuration: configuration));
+        context.Outbox.Disk.Add(new DiskCommand(DiskCommandKind.KeepCommitted, context.Outbox.Log.Entries.Count, Configuration: configuration));
         MembersChanged();
         context.Events.ConfigurationActivated(configuration);
     }

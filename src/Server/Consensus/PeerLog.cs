@@ -25,7 +25,7 @@ internal sealed class PeerLog
     public Epochs Epochs { get; }
 
     /// <summary>Whether no log write, epoch save, truncation or installation is in flight.</summary>
-    public bool IsDiskQuiet => _pendingRewrites == 0 && !Epochs.IsSaving && History.Persisted == History.Last;
+    public bool IsDiskIdle => _pendingRewrites == 0 && !Epochs.IsSaving && History.Persisted == History.Last;
 
     public void Append(Zxid zxid, ReadOnlySpan<byte> entry)
     {
@@ -33,10 +33,10 @@ internal sealed class PeerLog
         History.Append(zxid, entry);
     }
 
-    public void OrderTruncation(Zxid last) => OrderRewrite(DiskOrderKind.Truncate, last, entries: null);
+    public void OrderTruncation(Zxid last) => OrderRewrite(DiskCommandKind.Truncate, last, entries: null);
 
     /// <summary>Orders the received snapshot, extended by entries, to replace the tree and the log.</summary>
-    public void OrderInstallation(Zxid last, LogBatch entries) => OrderRewrite(DiskOrderKind.InstallSnapshot, last, entries);
+    public void OrderInstallation(Zxid last, LogBatch entries) => OrderRewrite(DiskCommandKind.InstallSnapshot, last, entries);
 
     /// <summary>Records that a truncation or an installation has ended.</summary>
     public void CompleteRewrite()
@@ -45,10 +45,10 @@ internal sealed class PeerLog
         _pendingRewrites--;
     }
 
-    private void OrderRewrite(DiskOrderKind kind, Zxid last, LogBatch? entries)
+    private void OrderRewrite(DiskCommandKind kind, Zxid last, LogBatch? entries)
     {
         InvariantException.Require(last >= History.Agreed, "A truncation or snapshot would discard committed entries.");
         _pendingRewrites++;
-        _outbox.Disk.Add(new DiskOrder(kind, _outbox.Log.Entries.Count, last, Entries: entries));
+        _outbox.Disk.Add(new DiskCommand(kind, _outbox.Log.Entries.Count, last, Entries: entries));
     }
 }

@@ -40,7 +40,7 @@ internal static class ReplicationLag
     {
         History history = log.History;
         long pending = link.Pending?.Bytes ?? 0;
-        if (history.Bytes + pending <= LimitOf(context.Options) || log.IsDiskQuiet)
+        if (history.Bytes + pending <= LimitOf(context.Options) || log.IsDiskIdle)
             return false;
 
         // A learner that is still synchronizing logs only committed entries.

@@ -12,15 +12,15 @@ internal sealed class ZabOutbox
     public LogBatch Log { get; } = new();
 
     /// <summary>Disk orders, each positioned between the entries of <see cref="Log"/>.</summary>
-    public List<DiskOrder> Disk { get; } = [];
+    public List<DiskCommand> Disk { get; } = [];
 
     /// <summary>Long-running transfers of history and snapshots.</summary>
-    public List<TransferOrder> Transfers { get; } = [];
+    public List<TransferCommand> Transfers { get; } = [];
 
     /// <summary>Links that have new output or are to be closed, each listed once.</summary>
     public List<PeerLink> Dirty { get; } = [];
 
-    public List<NetworkOrder> Network { get; } = [];
+    public List<NetworkCommand> Network { get; } = [];
 
     /// <summary>Events for the log, tests and the simulator. Consensus has no logger.</summary>
     public List<PeerTrace> Trace { get; } = [];
@@ -60,7 +60,7 @@ internal sealed class ZabOutbox
 }
 
 /// <summary>A disk operation, which runs after the entries logged before it.</summary>
-internal enum DiskOrderKind
+internal enum DiskCommandKind
 {
     /// <summary>Write and fsync both epoch files. Completed by <see cref="ZabPeer.EpochsSaved"/>.</summary>
     SaveEpochs,
@@ -102,8 +102,8 @@ internal enum DiskOrderKind
 /// <param name="Entries">The entries to apply to the snapshot.</param>
 /// <param name="Configuration">The configuration to save.</param>
 /// <param name="Reason">Why the files are unusable.</param>
-internal readonly record struct DiskOrder(
-    DiskOrderKind Kind,
+internal readonly record struct DiskCommand(
+    DiskCommandKind Kind,
     int AfterEntries,
     Zxid Zxid = default,
     int AcceptedEpoch = 0,
@@ -113,16 +113,16 @@ internal readonly record struct DiskOrder(
     string? Reason = null)
 {
     /// <summary>Whether consensus waits for the order's completion.</summary>
-    public bool IsAnswered => !IsAboutConfiguration && Kind != DiskOrderKind.Suspect;
+    public bool IsAnswered => !IsAboutConfiguration && Kind != DiskCommandKind.Suspect;
 
-    public bool IsAboutConfiguration => Kind is DiskOrderKind.KeepProposed or DiskOrderKind.KeepCommitted or DiskOrderKind.ForgetProposed;
+    public bool IsAboutConfiguration => Kind is DiskCommandKind.KeepProposed or DiskCommandKind.KeepCommitted or DiskCommandKind.ForgetProposed;
 }
 
 /// <summary>A long-running transfer, which does not block the log.</summary>
 internal enum TransferKind
 {
     /// <summary>
-    /// Find the last entry at or before a zxid in the log files. They must be complete from there to <see cref="TransferOrder.UpTo"/>, and
+    /// Find the last entry at or before a zxid in the log files. They must be complete from there to <see cref="TransferCommand.UpTo"/>, and
     /// cheaper to send than a snapshot. Completed by <see cref="ZabPeer.HistoryLocated"/>.
     /// </summary>
     LocateHistory,
@@ -150,9 +150,9 @@ internal enum TransferKind
 /// <param name="Link">The link.</param>
 /// <param name="After">The zxid before the first entry.</param>
 /// <param name="UpTo">The last zxid.</param>
-internal readonly record struct TransferOrder(TransferKind Kind, PeerLink Link, Zxid After = default, Zxid UpTo = default);
+internal readonly record struct TransferCommand(TransferKind Kind, PeerLink Link, Zxid After = default, Zxid UpTo = default);
 
-internal enum NetworkOrderKind
+internal enum NetworkCommandKind
 {
     /// <summary>
     /// Connect to the leader's quorum port, and cancel any earlier attempt. Completed by <see cref="ZabPeer.LeaderReached"/> or
@@ -167,7 +167,7 @@ internal enum NetworkOrderKind
     Notify,
 }
 
-internal readonly record struct NetworkOrder(NetworkOrderKind Kind, long Sid, ElectionNotification Notification = default);
+internal readonly record struct NetworkCommand(NetworkCommandKind Kind, long Sid, ElectionNotification Notification = default);
 
 /// <summary>An event to log.</summary>
 /// <param name="Kind">The kind of event.</param>

@@ -94,10 +94,10 @@ internal sealed class ZabPeer : IPeer
     public bool HasSuccessor => _role is LeadingRole leading && leading.HasSuccessor;
 
     /// <summary>Whether a leadership transfer is pending.</summary>
-    public bool IsHandingOver => _role is LeadingRole { IsHandingOver: true };
+    public bool IsTransferringLeadership => _role is LeadingRole { IsTransferringLeadership: true };
 
     /// <summary>Why this leader's last transfer failed, or null.</summary>
-    public string? HandOverFailure => (_role as LeadingRole)?.HandOverFailure;
+    public string? TransferFailure => (_role as LeadingRole)?.TransferFailure;
 
     public Zxid LastProposed => _role is LeadingRole leading ? leading.LastProposed : History.Last;
 
@@ -165,7 +165,7 @@ internal sealed class ZabPeer : IPeer
         {
             Statistics.SyncTime.Add(Now - _roleSince);
             if (status.Master is null)
-                SizeLimit.Identify(status.Leader, status.LeaderIsOwn);
+                SizeLimit.Identify(status.Leader, status.LeaderIsCoordination);
         }
 
         Context.Events.StatusChanged(status);
@@ -211,7 +211,7 @@ internal sealed class ZabPeer : IPeer
             learner.ReportDisk();
         else if (_role is LeadingRole leading)
             leading.ApplyDiskPolicy();
-        else if (_role is RestingRole && !isFull)
+        else if (_role is DiskFullRole && !isFull)
             BecomeLooking("the disk has enough free space again");
         AdvanceElection();
     }
@@ -220,7 +220,7 @@ internal sealed class ZabPeer : IPeer
     public void SetReachable(long sid, bool isReachable)
     {
         Election.SetReachable(sid, isReachable, Now);
-        if (!isReachable && _role is RestingRole resting)
+        if (!isReachable && _role is DiskFullRole resting)
             resting.Miss(sid);
         AdvanceElection();
     }
@@ -326,7 +326,7 @@ internal sealed class ZabPeer : IPeer
     public void BytesArrived(PeerLink link)
     {
         if (link.Learner is { Stage: LearnerStage.Active } learner)
-            learner.HeardAt = Now;
+            learner.LastReceivedAt = Now;
         else if (!link.IsOver)
             _role.BytesArrived(link);
     }
@@ -392,7 +392,7 @@ internal sealed class ZabPeer : IPeer
     }
 
     /// <summary>
-    /// Leader: starts a leadership transfer. See <see cref="IsHandingOver"/> and <see cref="HandOverFailure"/> for its outcome.
+    /// Leader: starts a leadership transfer. See <see cref="IsTransferringLeadership"/> and <see cref="TransferFailure"/> for its outcome.
     /// </summary>
     /// <param name="successor">The successor, or null for the first follower that is ready. This server's id starts a new epoch.</param>
     /// <returns>False if this server does not lead, there is no candidate, or another transfer is pending.</returns>
@@ -408,7 +408,7 @@ internal sealed class ZabPeer : IPeer
     };
 
     /// <summary>Learner: forwards a client's request to the leader.</summary>
-    /// <param name="asOf">For a Coordination leader: see <see cref="OwnPackets.PutAsOf"/>.</param>
+    /// <param name="asOf">For a Coordination leader: see <see cref="ExtensionPackets.PutAsOf"/>.</param>
     /// <returns>False if there is no leader, so that the caller must keep the request.</returns>
     public bool TryForward(in ForwardedRequestHeader header, ReadOnlySpan<byte> record, IReadOnlyList<AuthId>? identities, Zxid? asOf = null)
     {
@@ -456,14 +456,14 @@ internal sealed class ZabPeer : IPeer
     }
 
     /// <summary>Pauses until the disk has free space.</summary>
-    internal void BecomeResting(string reason)
+    internal void BecomeSuspended(string reason)
     {
         Context.Note(PeerTraceKind.RoleChanged, -1, reason);
-        Become(new RestingRole(this), -1);
+        Become(new DiskFullRole(this), -1);
     }
 
     /// <summary>Takes a role under the successor that the last leader named, without an election.</summary>
-    /// <param name="isOrderly">See <see cref="PeerStatus.IsOrderly"/>.</param>
+    /// <param name="isOrderly">See <see cref="PeerStatus.IsGraceful"/>.</param>
     internal void BecomeAppointed(long leader, string reason, bool isOrderly = false)
     {
         PeerState state = IsObserver ? PeerState.Observing : leader == Options.Sid ? PeerState.Leading : PeerState.Following;
@@ -486,7 +486,7 @@ internal sealed class ZabPeer : IPeer
         SizeLimit.Identify(sid, notification);
         if (Membership.IsVoter(sid) && sid != Options.Sid)
             Heartbeats.Hear(sid, notification, Now);
-        (_role as RestingRole)?.Hear(sid, notification);
+        (_role as DiskFullRole)?.Hear(sid, notification);
         (_role as LearnerRole)?.Hear(sid, notification);
         if (_role is LookingRole looking)
             looking.Receive(sid, notification);
@@ -499,7 +499,7 @@ internal sealed class ZabPeer : IPeer
 
     internal void BeginElection()
     {
-        InvariantException.Require(Log.IsDiskQuiet, "A vote must name a history that is on disk.");
+        InvariantException.Require(Log.IsDiskIdle, "A vote must name a history that is on disk.");
         InvariantException.Require(History.Last.Epoch <= Epochs.Current, "A vote must not name entries from after its current epoch.");
         Candidacy candidacy = new(Membership.ToElectorate(), IsObserver, Guard.ReportedLast, Epochs.Current, History.Agreed);
         Election.Begin(candidacy with { OnlyVotes = Votes.Join.IsPending }, Now);
@@ -518,7 +518,7 @@ internal sealed class ZabPeer : IPeer
     {
         _role.Leave();
         (_role, _roleSince) = (next, Now);
-        SetStatus(new PeerStatus(next.State, leader, 0, false, default, IsOrderly: isOrderly, IsResting: next is RestingRole));
+        SetStatus(new PeerStatus(next.State, leader, 0, false, default, IsGraceful: isOrderly, IsSuspendedForDisk: next is DiskFullRole));
         next.Enter();
         if (next is not LookingRole)
             Admission.RoleChanged(next);
@@ -549,7 +549,7 @@ internal sealed class ZabPeer : IPeer
         Votes.ReportObstacles(Now - _roleSince);
         Votes.AnswerOtherEnsemble();
         foreach (OutgoingNotification outgoing in Election.Outbox)
-            Outbox.Network.Add(new NetworkOrder(NetworkOrderKind.Notify, outgoing.To, Votes.Stamp(outgoing.Notification)));
+            Outbox.Network.Add(new NetworkCommand(NetworkCommandKind.Notify, outgoing.To, Votes.Stamp(outgoing.Notification)));
         Election.Outbox.Clear();
     }
 

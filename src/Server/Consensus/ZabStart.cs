@@ -34,5 +34,5 @@ internal sealed record ZabStart(
     public bool IsJoined { get; init; }
 
     /// <summary>How many more sets of files fit into the quarantine folder.</summary>
-    public int QuarantineRoom { get; init; } = int.MaxValue;
+    public int QuarantineSlots { get; init; } = int.MaxValue;
 }

@@ -16,19 +16,19 @@ internal sealed partial class AdminLog(ILogger logger, LogThrottle throttle)
 
     public void CommandDenied(string command, IPAddress remote, string reason)
     {
-        if (throttle.MaySay("Denied AdminServer commands"))
+        if (throttle.ShouldLog("Denied AdminServer commands"))
             LogCommandDenied(logger, command, remote, reason);
     }
 
     public void HandshakeFailed(EndPoint? remote, string reason)
     {
-        if (throttle.MaySay("Failed HTTPS handshakes"))
+        if (throttle.ShouldLog("Failed HTTPS handshakes"))
             LogHttpsHandshakeFailed(logger, remote, reason);
     }
 
     public void RequestFailed(Exception exception)
     {
-        if (throttle.MaySay("Failed HTTP requests"))
+        if (throttle.ShouldLog("Failed HTTP requests"))
             LogHttpRequestFailed(logger, exception);
     }
 

@@ -30,7 +30,7 @@ internal sealed class LineLoggers : ILoggerFactory
     private long _dropped;
     private long _droppedAudit;
     private bool _isWriting;
-    private bool _isOver;
+    private bool _isDisposed;
 
     public LineLoggers(Stream output, TimeProvider time)
     {
@@ -67,7 +67,7 @@ internal sealed class LineLoggers : ILoggerFactory
     {
         lock (_gate)
         {
-            _isOver = true;
+            _isDisposed = true;
             Monitor.PulseAll(_gate);
         }
 
@@ -151,10 +151,10 @@ internal sealed class LineLoggers : ILoggerFactory
         lock (_gate)
         {
             // Wait for more lines, so that a burst does not cost a wake-up and a write for each line.
-            if (_isWriting && !_isOver)
+            if (_isWriting && !_isDisposed)
                 Monitor.Wait(_gate, PauseBetweenWrites);
             _isWriting = false;
-            while (_lines == 0 && !_isOver)
+            while (_lines == 0 && !_isDisposed)
                 Monitor.Wait(_gate);
             if (_lines == 0)
                 return false;

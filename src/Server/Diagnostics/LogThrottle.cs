@@ -18,7 +18,7 @@ internal sealed class LogThrottle(TimeProvider time, Action<string, long> summar
     /// <summary>Whether a message may be logged now.</summary>
     /// <param name="kind">The name of the message, which appears in the summary.</param>
     /// <param name="perInterval">How many messages of this kind may be logged in one interval.</param>
-    public bool MaySay(string kind, int perInterval = 1)
+    public bool ShouldLog(string kind, int perInterval = 1)
     {
         lock (_gate)
         {

@@ -10,13 +10,13 @@ internal sealed partial class PeerSecurityLog(ILogger logger, LogThrottle thrott
 
     public void LearnerRejected(EndPoint? remote, string reason)
     {
-        if (throttle.MaySay(nameof(LearnerRejected)))
+        if (throttle.ShouldLog(nameof(LearnerRejected)))
             LogLearnerRejected(logger, remote, reason);
     }
 
     public void ElectionHandshakeFailed(long server, string reason)
     {
-        if (throttle.MaySay(nameof(ElectionHandshakeFailed)))
+        if (throttle.ShouldLog(nameof(ElectionHandshakeFailed)))
             LogElectionHandshakeFailed(logger, server, reason);
     }
 

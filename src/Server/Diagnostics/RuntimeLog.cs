@@ -17,7 +17,7 @@ internal sealed partial class RuntimeLog(ILogger logger, LogThrottle throttle)
     {
         foreach (SlowRequest request in requests)
         {
-            if (throttle.MaySay(nameof(SlowRequest), SlowRequestsPerInterval))
+            if (throttle.ShouldLog(nameof(SlowRequest), SlowRequestsPerInterval))
                 LogSlowRequest(logger, request.Operation, Quote(request.Path), request.SessionId, request.Link.RemoteAddress, request.Milliseconds);
         }
     }
@@ -28,13 +28,13 @@ internal sealed partial class RuntimeLog(ILogger logger, LogThrottle throttle)
 
     public void SessionHeld(IPEndPoint remote, TimeSpan remaining)
     {
-        if (throttle.MaySay(nameof(SessionHeld)))
+        if (throttle.ShouldLog(nameof(SessionHeld)))
             LogSessionHeld(logger, remote, TimeSpan.FromSeconds((long)remaining.TotalSeconds));
     }
 
     public void HistoryShortened(TimeSpan remaining)
     {
-        if (throttle.MaySay(nameof(HistoryShortened)))
+        if (throttle.ShouldLog(nameof(HistoryShortened)))
             LogHistoryShortened(logger, remaining);
     }
 

@@ -88,7 +88,7 @@ internal sealed partial class ServerLog
 
     public IntegrityLog Integrity { get; } = new(logger);
 
-    public void HandedOver(long sid) => LogHandedOver(logger, sid);
+    public void LeadershipTransferred(long sid) => LogHandedOver(logger, sid);
 
     public void NotListening(QuorumMember own, string reason) => LogNotListening(logger, $"server.{own.Id}={own}", reason);
 
@@ -99,13 +99,13 @@ internal sealed partial class ServerLog
 
     public void ElectionRefused(string remote, string reason)
     {
-        if (_strangers.MaySay(nameof(ElectionRefused)))
+        if (_throttle.ShouldLog(nameof(ElectionRefused)))
             LogElectionRefused(logger, remote, reason);
     }
 
-    public void Trace(List<PeerTrace> facts)
+    public void Trace(List<PeerTrace> events)
     {
-        foreach (PeerTrace fact in facts)
+        foreach (PeerTrace fact in events)
         {
             if (Integrity.TryTrace(fact) || TryTraceEvent(fact))
                 continue;
@@ -120,15 +120,15 @@ internal sealed partial class ServerLog
     /// <param name="peer">The other server.</param>
     /// <param name="protocol">The protocol that it uses.</param>
     /// <param name="key">The setting that enables that protocol.</param>
-    public void PeerSpeaks(string peer, string protocol, string key)
+    public void PeerProtocolMismatch(string peer, string protocol, string key)
     {
-        if (_strangers.MaySay(nameof(PeerSpeaks)))
+        if (_throttle.ShouldLog(nameof(PeerProtocolMismatch)))
             LogPeerSpeaks(logger, peer, protocol, key);
     }
 
-    public void PeerCut(string peer, string reason)
+    public void PeerDisconnected(string peer, string reason)
     {
-        if (_strangers.MaySay(nameof(PeerCut)))
+        if (_throttle.ShouldLog(nameof(PeerDisconnected)))
             LogPeerCut(logger, peer, reason);
     }
 
@@ -138,7 +138,7 @@ internal sealed partial class ServerLog
 
     public void NotCatchingUp(long sid, long sent, long written)
     {
-        if (_strangers.MaySay(nameof(NotCatchingUp), SlowLearnersPerInterval))
+        if (_throttle.ShouldLog(nameof(NotCatchingUp), SlowLearnersPerInterval))
             LogNotCatchingUp(logger, sid, sent, written);
     }
 
@@ -150,7 +150,7 @@ internal sealed partial class ServerLog
                 LogLeaderLost(logger, fact.Sid, fact.Detail);
                 return true;
             case PeerTraceKind.LinkClosed when fact.Reason == LinkCloseReason.TooSlow:
-                if (_strangers.MaySay(nameof(LinkCloseReason.TooSlow), SlowLearnersPerInterval))
+                if (_throttle.ShouldLog(nameof(LinkCloseReason.TooSlow), SlowLearnersPerInterval))
                     LogTooSlow(logger, fact.Sid, fact.Detail);
                 return true;
             case PeerTraceKind.QuorumLost:
@@ -166,7 +166,7 @@ internal sealed partial class ServerLog
                 LogCannotLead(logger, fact.Detail);
                 return true;
             case PeerTraceKind.CannotFollow:
-                if (_strangers.MaySay(nameof(PeerTraceKind.CannotFollow)))
+                if (_throttle.ShouldLog(nameof(PeerTraceKind.CannotFollow)))
                     LogCannotFollow(logger, fact.Sid, fact.Detail);
                 return true;
             default:

@@ -6,7 +6,7 @@ namespace Coordination.Server.Diagnostics;
 /// <content>Messages about limits on connections and memory.</content>
 internal sealed partial class ServerLog
 {
-    public RuntimeLog Runtime => field ??= new RuntimeLog(logger, _strangers);
+    public RuntimeLog Runtime => field ??= new RuntimeLog(logger, _throttle);
 
     [LoggerMessage(207, LogLevel.Warning,
         "Rejected {Remote}: sessions are being opened faster than the connection throttle allows (connectionMaxTokens)")]
@@ -54,61 +54,61 @@ internal sealed partial class ServerLog
 
     public void TreeLarge(long bytes, long limit)
     {
-        if (_strangers.MaySay(nameof(TreeLarge)))
+        if (_throttle.ShouldLog(nameof(TreeLarge)))
             LogTreeLarge(logger, bytes, limit);
     }
 
     public void TreeNearlyFull(long bytes, long limit)
     {
-        if (_strangers.MaySay(nameof(TreeNearlyFull)))
+        if (_throttle.ShouldLog(nameof(TreeNearlyFull)))
             LogTreeNearlyFull(logger, bytes, limit);
     }
 
     public void GrowthRejected(long limit, long count)
     {
-        if (_strangers.MaySay(nameof(GrowthRejected)))
+        if (_throttle.ShouldLog(nameof(GrowthRejected)))
             LogGrowthRejected(logger, limit, count);
     }
 
     public void TreeShrunk(long bytes, long limit)
     {
-        if (_strangers.MaySay(nameof(TreeShrunk)))
+        if (_throttle.ShouldLog(nameof(TreeShrunk)))
             LogTreeShrunk(logger, bytes, limit);
     }
 
     public void UnreadTooLong(IPEndPoint remote, long unread, long taken, TimeSpan time)
     {
-        if (_strangers.MaySay(nameof(UnreadTooLong)))
+        if (_throttle.ShouldLog(nameof(UnreadTooLong)))
             LogUnreadTooLong(logger, remote, unread, taken, time);
     }
 
-    public void UnreadAltogether(IPEndPoint remote, long unread, long limit)
+    public void TotalUnreadExceeded(IPEndPoint remote, long unread, long limit)
     {
-        if (_strangers.MaySay(nameof(UnreadAltogether)))
+        if (_throttle.ShouldLog(nameof(TotalUnreadExceeded)))
             LogUnreadAltogether(logger, remote, unread, limit);
     }
 
     public void AcceptFailed(string reason)
     {
-        if (_strangers.MaySay(nameof(AcceptFailed)))
+        if (_throttle.ShouldLog(nameof(AcceptFailed)))
             LogAcceptFailed(logger, reason);
     }
 
     public void SessionThrottled(IPEndPoint remote)
     {
-        if (_strangers.MaySay(nameof(SessionThrottled)))
+        if (_throttle.ShouldLog(nameof(SessionThrottled)))
             LogSessionThrottled(logger, remote);
     }
 
-    public void NoRoomForSession(IPEndPoint remote)
+    public void NoSpaceForSession(IPEndPoint remote)
     {
-        if (_strangers.MaySay(nameof(NoRoomForSession)))
+        if (_throttle.ShouldLog(nameof(NoSpaceForSession)))
             LogNoRoomForSession(logger, remote);
     }
 
     public void LargeRequestRejected(IPEndPoint remote, int length, long limit)
     {
-        if (_strangers.MaySay(nameof(LargeRequestRejected)))
+        if (_throttle.ShouldLog(nameof(LargeRequestRejected)))
             LogLargeRequestRejected(logger, remote, length, limit);
     }
 }

@@ -23,11 +23,11 @@ internal sealed partial class ServerLog
     [LoggerMessage(503, LogLevel.Warning, "skipACL=yes: ACLs are not checked, so every client has full access")]
     private static partial void LogAccessListsSkipped(ILogger logger);
 
-    public PeerSecurityLog PeerSecurity => new(logger, _strangers);
+    public PeerSecurityLog PeerSecurity => new(logger, _throttle);
 
     public void HandshakeFailed(IPEndPoint remote, string reason)
     {
-        if (_strangers.MaySay(nameof(HandshakeFailed)))
+        if (_throttle.ShouldLog(nameof(HandshakeFailed)))
             LogHandshakeFailed(logger, remote, reason);
     }
 

@@ -18,11 +18,11 @@ internal sealed partial class ServerLog(ILogger logger, MonotonicClock clock)
     /// <summary>The replica already limits each warning, so these messages are about different parents and quotas.</summary>
     private const int TreeWarningsPerInterval = 10;
 
-    private readonly LogThrottle _strangers = new(
+    private readonly LogThrottle _throttle = new(
         clock.Provider, (kind, leftOut) => LogLeftOut(logger, kind, leftOut, LogThrottle.Interval));
 
     /// <summary>Prepares the rate limiter. Call it at startup, while memory and file descriptors are still available.</summary>
-    public void Prepare() => _strangers.Prepare();
+    public void Prepare() => _throttle.Prepare();
 
     [LoggerMessage(100, LogLevel.Information, "Serving {Endpoint}, data in '{DataDirectory}', last transaction {Zxid}")]
     private static partial void LogStarted(ILogger logger, IPEndPoint endpoint, string dataDirectory, string zxid);
@@ -119,7 +119,7 @@ internal sealed partial class ServerLog(ILogger logger, MonotonicClock clock)
     private static partial void LogConfiguration(ILogger logger, string text);
 
     /// <summary>Logs the counts of suppressed messages now, so that nothing is logged after the server has stopped.</summary>
-    public void Flush() => _strangers.Flush();
+    public void Flush() => _throttle.Flush();
 
     public void Started(IPEndPoint endpoint, string dataDirectory, string zxid) => LogStarted(logger, endpoint, dataDirectory, zxid);
 
@@ -136,37 +136,37 @@ internal sealed partial class ServerLog(ILogger logger, MonotonicClock clock)
 
     public void FrameRefused(IPEndPoint remote, int length, int limit)
     {
-        if (_strangers.MaySay(nameof(FrameRefused)))
+        if (_throttle.ShouldLog(nameof(FrameRefused)))
             LogFrameRefused(logger, remote, length, limit);
     }
 
     public void Sessionless(IPEndPoint remote, TimeSpan timeout)
     {
-        if (_strangers.MaySay(nameof(Sessionless)))
+        if (_throttle.ShouldLog(nameof(Sessionless)))
             LogSessionless(logger, remote, timeout);
     }
 
     public void SlowReader(IPEndPoint remote, long backlog, int limit)
     {
-        if (_strangers.MaySay(nameof(SlowReader)))
+        if (_throttle.ShouldLog(nameof(SlowReader)))
             LogSlowReader(logger, remote, backlog, limit);
     }
 
     public void ConnectionRefused(IPEndPoint remote, ConnectionLimit limit)
     {
-        if (_strangers.MaySay(nameof(ConnectionRefused)))
+        if (_throttle.ShouldLog(nameof(ConnectionRefused)))
             LogConnectionRefused(logger, remote, limit);
     }
 
     public void SlowSync(TimeSpan duration, int entries, long bytes, long waiting)
     {
-        if (_strangers.MaySay(nameof(SlowSync), SlowSyncsPerInterval))
+        if (_throttle.ShouldLog(nameof(SlowSync), SlowSyncsPerInterval))
             LogSlowSync(logger, duration, entries, bytes, waiting);
     }
 
-    public void EndlessSync(TimeSpan duration)
+    public void SyncHanging(TimeSpan duration)
     {
-        if (_strangers.MaySay(nameof(EndlessSync), SlowSyncsPerInterval))
+        if (_throttle.ShouldLog(nameof(SyncHanging), SlowSyncsPerInterval))
             LogEndlessSync(logger, duration);
     }
 
@@ -180,23 +180,23 @@ internal sealed partial class ServerLog(ILogger logger, MonotonicClock clock)
 
     public void DiskSpaceUnknown(string reason)
     {
-        if (_strangers.MaySay(nameof(DiskSpaceUnknown)))
+        if (_throttle.ShouldLog(nameof(DiskSpaceUnknown)))
             LogSpaceUnknown(logger, reason);
     }
 
     public void FewFilesLeft(long files) => LogFewFilesLeft(logger, files);
 
-    public void NoRoomForSnapshot(long bytes) => LogNoRoomForSnapshot(logger, bytes);
+    public void NoSpaceForSnapshot(long bytes) => LogNoRoomForSnapshot(logger, bytes);
 
-    public void SnapshotGivenUp(string reason)
+    public void SnapshotAbandoned(string reason)
     {
-        if (_strangers.MaySay(nameof(SnapshotGivenUp)))
+        if (_throttle.ShouldLog(nameof(SnapshotAbandoned)))
             LogSnapshotGivenUp(logger, reason);
     }
 
     public void OutOfDescriptors()
     {
-        if (_strangers.MaySay(nameof(OutOfDescriptors)))
+        if (_throttle.ShouldLog(nameof(OutOfDescriptors)))
             LogOutOfDescriptors(logger);
     }
 
@@ -204,7 +204,7 @@ internal sealed partial class ServerLog(ILogger logger, MonotonicClock clock)
 
     public void NotPurged(string reason)
     {
-        if (_strangers.MaySay(nameof(NotPurged)))
+        if (_throttle.ShouldLog(nameof(NotPurged)))
             LogNotPurged(logger, reason);
     }
 
@@ -236,11 +236,11 @@ internal sealed partial class ServerLog(ILogger logger, MonotonicClock clock)
                     LogExpired(logger, fact.Id, fact.Detail);
                     break;
                 case TraceKind.QuotaExceeded or TraceKind.SequenceNearlyExhausted or TraceKind.SequenceExhausted or TraceKind.DigestMismatch:
-                    if (_strangers.MaySay($"{fact.Kind}", TreeWarningsPerInterval))
+                    if (_throttle.ShouldLog($"{fact.Kind}", TreeWarningsPerInterval))
                         LogTreeWarning(logger, fact.Kind, fact.Detail);
                     break;
                 case TraceKind.ProtocolViolation or TraceKind.AuthenticationFailed:
-                    if (_strangers.MaySay($"{fact.Kind}"))
+                    if (_throttle.ShouldLog($"{fact.Kind}"))
                         LogStrange(logger, fact.Kind, fact.Id, fact.Detail);
                     break;
                 case TraceKind.SessionOpened or TraceKind.SessionReattached or TraceKind.SessionClosed or TraceKind.SessionRefused:

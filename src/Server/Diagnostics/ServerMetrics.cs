@@ -101,7 +101,7 @@ internal sealed class ServerMetrics : IDisposable
 
     public void SessionlessExpired() => Count(ref _events.SessionlessExpired, _sessionlessExpired);
 
-    public void SlowReaderCut() => _slowReaders.Add(1);
+    public void SlowReaderDisconnected() => _slowReaders.Add(1);
 
     public void LargeRequestRejected() => _events.LargeRequestsRejected++;
 

@@ -33,7 +33,7 @@ public sealed class EmbeddedEnsemble : IAsyncDisposable
         try
         {
             for (long id = 1; id <= servers + options.Observers; id++)
-                members.Add(new EmbeddedMember(id, DataDirectory, secret, options, Tell));
+                members.Add(new EmbeddedMember(id, DataDirectory, secret, options, NotifyChanged));
         }
         catch
         {
@@ -276,7 +276,7 @@ public sealed class EmbeddedEnsemble : IAsyncDisposable
             Directory.Delete(DataDirectory, recursive: true);
     }
 
-    private void Tell(EmbeddedMember member)
+    private void NotifyChanged(EmbeddedMember member)
     {
         _network.StateChanged(member);
         Interlocked.Exchange(ref _changed, new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)).TrySetResult();

@@ -20,13 +20,13 @@ public sealed class EmbeddedMember
     private readonly ReservedPort[] _ports;
     private readonly Lock _gate = new();
     private Task _lastOrder = Task.CompletedTask;
-    private volatile Sight _sight = Sight.Stopped;
+    private volatile ObservedState _observed = ObservedState.Stopped;
     private ServerHost? _host;
     private bool _hasStarted;
     private Task<Exception>? _faulted;
     private ThreadPause? _pause;
     private Task _resumed = Task.CompletedTask;
-    private EmbeddedMemberFigures _lastFigures = new(EmbeddedMemberState.Stopped, null, 0, 0, 0);
+    private EmbeddedMemberFigures _lastStatus = new(EmbeddedMemberState.Stopped, null, 0, 0, 0);
 
     internal EmbeddedMember(long id, string directory, string secretFile, EmbeddedEnsembleOptions options, Action<EmbeddedMember> changed)
     {
@@ -52,10 +52,10 @@ public sealed class EmbeddedMember
     public string DataDirectory { get; }
 
     /// <summary>The state that the member last reported. A partitioned member can still report itself as the leader for a while.</summary>
-    public EmbeddedMemberState State => _sight.State;
+    public EmbeddedMemberState State => _observed.State;
 
     /// <summary>The member's current epoch, or 0 while it has no leader.</summary>
-    public int Epoch => _sight.Epoch;
+    public int Epoch => _observed.Epoch;
 
     /// <summary>Whether the member is running. A paused member counts as running.</summary>
     public bool IsRunning => State != EmbeddedMemberState.Stopped;
@@ -78,20 +78,20 @@ public sealed class EmbeddedMember
     /// <returns>The member's status.</returns>
     public async ValueTask<EmbeddedMemberFigures> GetFiguresAsync(CancellationToken cancellationToken = default)
     {
-        if (_sight.State == EmbeddedMemberState.Stopped)
+        if (_observed.State == EmbeddedMemberState.Stopped)
             return new EmbeddedMemberFigures(EmbeddedMemberState.Stopped, null, 0, 0, 0);
-        if (_sight.State == EmbeddedMemberState.Paused)
-            return _lastFigures with { State = EmbeddedMemberState.Paused };
+        if (_observed.State == EmbeddedMemberState.Paused)
+            return _lastStatus with { State = EmbeddedMemberState.Paused };
 
         // The host is null while the member is starting.
         if (_host is not { } host)
-            return new EmbeddedMemberFigures(_sight.State, null, 0, 0, 0);
+            return new EmbeddedMemberFigures(_observed.State, null, 0, 0, 0);
 
         try
         {
-            return _lastFigures = await host.CallAsync((replica, traffic) =>
+            return _lastStatus = await host.CallAsync((replica, traffic) =>
             {
-                Sight now = Sight.Of(replica.Status, replica.IsServing);
+                ObservedState now = ObservedState.Of(replica.Status, replica.IsServing);
                 return new EmbeddedMemberFigures(now.State, now.Leader, now.Epoch, replica.LastProcessed.Value, traffic.Clients.Count);
             }).WaitAsync(cancellationToken).ConfigureAwait(false);
         }
@@ -106,7 +106,7 @@ public sealed class EmbeddedMember
 
     internal Task StartAsync(QuorumConfiguration members, CancellationToken cancellationToken) => DoAsync(async () =>
     {
-        if (_sight.State != EmbeddedMemberState.Stopped)
+        if (_observed.State != EmbeddedMemberState.Stopped)
             throw new InvalidOperationException($"Server {Id} is already running.");
         ServerHost? former = Interlocked.Exchange(ref _host, null);
         if (former is not null)
@@ -114,17 +114,17 @@ public sealed class EmbeddedMember
 
         foreach (ReservedPort port in _ports)
             port.AllowListener();
-        See(Sight.Looking);
+        Observe(ObservedState.Looking);
         try
         {
             ServerHost host = await StartHostAsync(members, cancellationToken).ConfigureAwait(false);
             _host = host;
             _faulted = host.Faulted;
-            _ = SeeFaultAsync(host);
+            _ = ObserveFaultAsync(host);
         }
         catch
         {
-            See(Sight.Stopped);
+            Observe(ObservedState.Stopped);
             throw;
         }
     });
@@ -138,7 +138,7 @@ public sealed class EmbeddedMember
         Task killed = _host.KillAsync();
         Interlocked.Exchange(ref _pause, null)?.End();
         await killed.ConfigureAwait(false);
-        See(Sight.Stopped);
+        Observe(ObservedState.Stopped);
     });
 
     internal Task StopAsync(CancellationToken cancellationToken) => DoAsync(async () =>
@@ -148,29 +148,29 @@ public sealed class EmbeddedMember
 
         Interlocked.Exchange(ref _pause, null)?.End();
         await _host.StopAsync(cancellationToken).ConfigureAwait(false);
-        See(Sight.Stopped);
+        Observe(ObservedState.Stopped);
     });
 
     internal Task PauseAsync(CancellationToken cancellationToken) => DoAsync(async () =>
     {
         await GetFiguresAsync(cancellationToken).ConfigureAwait(false);
-        if (_host is null || _sight.State is EmbeddedMemberState.Stopped or EmbeddedMemberState.Paused)
+        if (_host is null || _observed.State is EmbeddedMemberState.Stopped or EmbeddedMemberState.Paused)
             return;
 
         ThreadPause pause = new();
-        TaskCompletionSource stands = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        TaskCompletionSource paused = new(TaskCreationOptions.RunContinuationsAsynchronously);
         _pause = pause;
         _resumed = _host.CallAsync((_, _) =>
         {
-            See(_sight with { IsPaused = true });
+            Observe(_observed with { IsPaused = true });
             Gate.IsPaused = true;
-            stands.TrySetResult();
+            paused.TrySetResult();
             pause.Wait();
             Gate.IsPaused = false;
-            See(_sight with { IsPaused = false });
+            Observe(_observed with { IsPaused = false });
             return true;
         });
-        await Task.WhenAny(stands.Task, _resumed).ConfigureAwait(false);
+        await Task.WhenAny(paused.Task, _resumed).ConfigureAwait(false);
     });
 
     internal Task ResumeAsync() => DoAsync(async () =>
@@ -185,7 +185,7 @@ public sealed class EmbeddedMember
     /// <summary>Waits for the inputs already posted to the event loop. Returns immediately if the member is paused.</summary>
     internal async Task SettleAsync()
     {
-        if (_sight.State is not (EmbeddedMemberState.Stopped or EmbeddedMemberState.Paused))
+        if (_observed.State is not (EmbeddedMemberState.Stopped or EmbeddedMemberState.Paused))
             await GetFiguresAsync().ConfigureAwait(false);
     }
 
@@ -214,22 +214,22 @@ public sealed class EmbeddedMember
         CoordinationServerOptions options = _options.ToServerOptions(Id, DataDirectory, _secretFile, Port);
 
         // Use this ensemble's ports, not those that an earlier ensemble saved in these directories.
-        options.Ensemble.StartsAnew = !_hasStarted;
+        options.Ensemble.DiscardsStoredList = !_hasStarted;
         options.Ensemble.Servers.Clear();
         foreach (QuorumMember member in members.Members)
             options.Ensemble.Servers[member.Id] = EnsembleMemberOptions.Parse($"{member}");
         options.Ensemble.StandaloneEnabled &= members.Members.Count(static member => member.IsParticipant) > 1;
-        ServerEnvironment surroundings = new()
+        ServerEnvironment environment = new()
         {
             Loggers = MemberLoggers.For(Id, _options.LoggerFactory),
             Time = _time ?? TimeProvider.System,
-            TimeIsGiven = _time is not null,
+            UsesManualTime = _time is not null,
             Gate = Gate,
-            StatusChanged = (status, isServing) => See(Sight.Of(status, isServing)),
+            StatusChanged = (status, isServing) => Observe(ObservedState.Of(status, isServing)),
         };
         try
         {
-            ServerHost host = await ServerHost.StartAsync(options, surroundings, cancellationToken).ConfigureAwait(false);
+            ServerHost host = await ServerHost.StartAsync(options, environment, cancellationToken).ConfigureAwait(false);
             _hasStarted = true;
             return host;
         }
@@ -239,7 +239,7 @@ public sealed class EmbeddedMember
         }
     }
 
-    private async Task SeeFaultAsync(ServerHost host)
+    private async Task ObserveFaultAsync(ServerHost host)
     {
         await host.Faulted.ConfigureAwait(false);
 
@@ -247,23 +247,23 @@ public sealed class EmbeddedMember
         await DoAsync(() =>
         {
             if (ReferenceEquals(host, _host))
-                See(Sight.Stopped);
+                Observe(ObservedState.Stopped);
             return Task.CompletedTask;
         }).ConfigureAwait(false);
     }
 
-    private void See(Sight sight)
+    private void Observe(ObservedState observed)
     {
-        _sight = sight;
+        _observed = observed;
         _changed(this);
     }
 
     /// <summary>The member's last reported state.</summary>
-    private sealed record Sight(PeerState? Role, bool IsServing, long? Leader, int Epoch)
+    private sealed record ObservedState(PeerState? Role, bool IsServing, long? Leader, int Epoch)
     {
-        public static Sight Stopped { get; } = new(null, false, null, 0);
+        public static ObservedState Stopped { get; } = new(null, false, null, 0);
 
-        public static Sight Looking { get; } = new(PeerState.Looking, false, null, 0);
+        public static ObservedState Looking { get; } = new(PeerState.Looking, false, null, 0);
 
         public bool IsPaused { get; init; }
 
@@ -276,7 +276,7 @@ public sealed class EmbeddedMember
             _ => EmbeddedMemberState.Looking,
         };
 
-        public static Sight Of(in PeerStatus status, bool isServing) =>
+        public static ObservedState Of(in PeerStatus status, bool isServing) =>
             new(status.State, isServing, isServing ? status.Leader : null, isServing ? status.Epoch : 0);
     }
 }

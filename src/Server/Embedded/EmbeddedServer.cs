@@ -13,23 +13,23 @@ namespace Coordination.Server;
 public sealed class EmbeddedServer : IAsyncDisposable
 {
     private readonly EmbeddedServerOptions _options;
-    private readonly ServerEnvironment _surroundings;
+    private readonly ServerEnvironment _environment;
     private readonly bool _ownsDirectory;
     private readonly ReservedPort? _reservation;
     private ServerHost _host;
     private int _isDeleted;
 
-    private EmbeddedServer(EmbeddedServerOptions options, ServerEnvironment surroundings, ServerHost host, string directory, ReservedPort? reservation)
+    private EmbeddedServer(EmbeddedServerOptions options, ServerEnvironment environment, ServerHost host, string directory, ReservedPort? reservation)
     {
         _reservation = reservation;
         _options = options;
-        _surroundings = surroundings;
+        _environment = environment;
         _host = host;
         DataDirectory = directory;
         _ownsDirectory = options.DataDirectory is null;
         Port = host.Endpoint.Port;
         SecurePort = host.SecureEndpoint?.Port;
-        ConnectionString = ReachableFromHere(host.Endpoint).ToString();
+        ConnectionString = ToLocalEndpoint(host.Endpoint).ToString();
     }
 
     /// <summary>
@@ -65,10 +65,10 @@ public sealed class EmbeddedServer : IAsyncDisposable
     }
 
     internal static async ValueTask<EmbeddedServer> StartAsync(
-        EmbeddedServerOptions options, ServerEnvironment surroundings, CancellationToken cancellationToken)
+        EmbeddedServerOptions options, ServerEnvironment environment, CancellationToken cancellationToken)
     {
         if (options.TimeProvider is { } time && time != TimeProvider.System)
-            surroundings = surroundings with { Time = time, TimeIsGiven = true };
+            environment = environment with { Time = time, UsesManualTime = true };
         bool ownsDirectory = options.DataDirectory is null;
         string directory = options.DataDirectory ?? Directory.CreateTempSubdirectory("coordination-").FullName;
         ReservedPort? reservation = null;
@@ -78,7 +78,7 @@ public sealed class EmbeddedServer : IAsyncDisposable
             CoordinationServerOptions server = options.ToServerOptions(directory, options.Port);
             if (NativeLinux.IsEnabled && server.Port == 0 && IPAddress.Loopback.Equals(server.ListenAddress))
                 server.Port = (reservation = new ReservedPort()).Port;
-            return new EmbeddedServer(options, surroundings, await StartHostAsync(server, surroundings, cancellationToken), directory, reservation);
+            return new EmbeddedServer(options, environment, await StartHostAsync(server, environment, cancellationToken), directory, reservation);
         }
         catch
         {
@@ -125,7 +125,7 @@ public sealed class EmbeddedServer : IAsyncDisposable
         CoordinationServerOptions options = _options.ToServerOptions(DataDirectory, Port);
         if (SecurePort is not null)
             options.Tls.Port = SecurePort;
-        _host = await StartHostAsync(options, _surroundings, cancellationToken);
+        _host = await StartHostAsync(options, _environment, cancellationToken);
     }
 
     /// <inheritdoc/>
@@ -138,11 +138,11 @@ public sealed class EmbeddedServer : IAsyncDisposable
     }
 
     private static async Task<ServerHost> StartHostAsync(
-        CoordinationServerOptions options, ServerEnvironment surroundings, CancellationToken cancellationToken)
+        CoordinationServerOptions options, ServerEnvironment environment, CancellationToken cancellationToken)
     {
         try
         {
-            return await ServerHost.StartAsync(options, surroundings, cancellationToken);
+            return await ServerHost.StartAsync(options, environment, cancellationToken);
         }
         catch (StorageException e)
         {
@@ -151,6 +151,6 @@ public sealed class EmbeddedServer : IAsyncDisposable
     }
 
     /// <summary>The address that clients connect to: the listening address, or loopback for a wildcard.</summary>
-    private static IPEndPoint ReachableFromHere(IPEndPoint endpoint) =>
+    private static IPEndPoint ToLocalEndpoint(IPEndPoint endpoint) =>
         endpoint.Address.Equals(IPAddress.Any) || endpoint.Address.Equals(IPAddress.IPv6Any) ? new(IPAddress.Loopback, endpoint.Port) : endpoint;
 }

@@ -59,7 +59,7 @@ public sealed class EmbeddedServerOptions
             MinSessionTimeout = MinSessionTimeout,
             MaxSessionTimeout = MaxSessionTimeout,
         };
-        options.Security.KeepOwnSecret(dataDirectory);
+        options.Security.UseGeneratedSecret(dataDirectory);
         Configure?.Invoke(options);
         return options;
     }

@@ -83,8 +83,8 @@ internal sealed class HostedEmbeddedServer(
     {
         try
         {
-            ServerEnvironment surroundings = new() { Loggers = options.Value.LoggerFactory ?? loggers, Meters = meters };
-            _server = await EmbeddedServer.StartAsync(options.Value, surroundings, cancellationToken);
+            ServerEnvironment environment = new() { Loggers = options.Value.LoggerFactory ?? loggers, Meters = meters };
+            _server = await EmbeddedServer.StartAsync(options.Value, environment, cancellationToken);
             _ready.TrySetResult();
         }
         catch (Exception e)

@@ -19,8 +19,8 @@ internal sealed class HostedCoordinationServer(
 
     public async Task StartingAsync(CancellationToken cancellationToken)
     {
-        ServerEnvironment surroundings = new() { Loggers = loggers, Meters = meters };
-        _server = await ServerHost.StartAsync(options.Value, surroundings, cancellationToken);
+        ServerEnvironment environment = new() { Loggers = loggers, Meters = meters };
+        _server = await ServerHost.StartAsync(options.Value, environment, cancellationToken);
         _ = StopHostWhenFaultedAsync(_server);
     }
 

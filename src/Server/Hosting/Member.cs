@@ -22,7 +22,7 @@ namespace Coordination.Server.Hosting;
 internal sealed class Member : IAsyncDisposable
 {
     /// <summary>How long a stop waits for the other members.</summary>
-    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
+    public static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(2);
 
     /// <summary>
     /// The minimum election timeout in milliseconds. A longer heartbeat raises it: see <see cref="ZabOptions.ElectionTimeout"/>.
@@ -46,13 +46,13 @@ internal sealed class Member : IAsyncDisposable
 
     private Member(
         CoordinationServerOptions options, QuorumConfiguration members, MemberStore store, IConfigurationStore? configurations, DiskReserve reserve,
-        PeerSecurity security, ServerLog log, ServerEnvironment surroundings)
+        PeerSecurity security, ServerLog log, ServerEnvironment environment)
     {
         _configurations = configurations;
         _security = security;
         _options = options.Ensemble;
         _tick = options.TickTime;
-        _time = surroundings.Time;
+        _time = environment.Time;
 
         // Each forwarded request carries all of its client's identities, which together can exceed the size of one request.
         _maxData = Math.Max(options.MaxTransactionSize, Identities.MaxBytes);
@@ -62,14 +62,14 @@ internal sealed class Member : IAsyncDisposable
         Settings = SettingsOf(options, reserve);
 
         // A manual clock can jump or stop, so it cannot be used for network timeouts or delays.
-        if (surroundings.TimeIsGiven)
+        if (environment.UsesManualTime)
             Settings = Settings with { HeartbeatTimeout = 0, ElectionTimeout = 0, WaitsForSilentPeers = true };
         else
-            store.WaitBeforeEpoch = epoch => RestoreEpoch.WaitBefore(epoch, surroundings.Time.GetUtcNow().ToUnixTimeMilliseconds());
-        _gate = surroundings.Gate;
-        _statusChanged = surroundings.StatusChanged;
-        _addresses = new OwnAddresses(surroundings);
-        _elections = new Elections(ElectionOptionsOf(), log, surroundings.Time);
+            store.WaitBeforeEpoch = epoch => RestoreEpoch.WaitBefore(epoch, environment.Time.GetUtcNow().ToUnixTimeMilliseconds());
+        _gate = environment.Gate;
+        _statusChanged = environment.StatusChanged;
+        _addresses = new OwnAddresses(environment);
+        _elections = new Elections(ElectionOptionsOf(), log, environment.Time);
     }
 
     /// <summary>The member list that this server starts with.</summary>
@@ -87,7 +87,7 @@ internal sealed class Member : IAsyncDisposable
     /// <exception cref="ServerConfigurationException">The ensemble options are invalid.</exception>
     /// <exception cref="StorageException">The stored data cannot be used.</exception>
     public static Member? Open(
-        CoordinationServerOptions options, IDisk disk, StorageOptions storage, ServerLog log, ServerEnvironment surroundings)
+        CoordinationServerOptions options, IDisk disk, StorageOptions storage, ServerLog log, ServerEnvironment environment)
     {
         if (options.Ensemble.ConfigurationFile is null)
         {
@@ -98,7 +98,7 @@ internal sealed class Member : IAsyncDisposable
         if (options.Ensemble is not { Members: { } members, Own: { } own })
             return null;
 
-        PeerSecurity security = PeerSecurity.Create(options, log, surroundings.Time);
+        PeerSecurity security = PeerSecurity.Create(options, log, environment.Time);
         IConfigurationStore? configurations = ConfigurationFiles.Open(options, disk);
         MemberStore store = MemberStore.Open(disk, storage with
         {
@@ -117,9 +117,9 @@ internal sealed class Member : IAsyncDisposable
 
             // Writing is safe now, because the store has locked the directory.
             MyIdFile.WriteIfMissing(disk, options.DataDirectory, own.Id);
-            if (options.Ensemble.StartsAnew)
+            if (options.Ensemble.DiscardsStoredList)
                 new EnsembleFile(disk, options.DataDirectory).Empty();
-            return new Member(options, members, store, configurations, ReserveOf(options, disk, storage), security, log, surroundings);
+            return new Member(options, members, store, configurations, ReserveOf(options, disk, storage), security, log, environment);
         }
         catch
         {
@@ -129,7 +129,7 @@ internal sealed class Member : IAsyncDisposable
     }
 
     /// <summary>Chooses the member list to start with, from the options and the recovered data.</summary>
-    public EnsembleMembership SeatFor(RecoveredMember found)
+    public EnsembleMembership MembershipFor(RecoveredMember found)
     {
         _proposed = ConfigurationFiles.ProposedOf(_options, found.State);
         if (ConfigurationFiles.NewerOf(_options, found.State) is { } newer && !newer.HasSameMembers(Members))
@@ -142,7 +142,7 @@ internal sealed class Member : IAsyncDisposable
 
     /// <summary>Creates the event loop's dependencies.</summary>
     /// <param name="poll">The polling thread, or null to use the stream transport.</param>
-    public MemberDependencies SeamsOver(PollingThread? poll) => new()
+    public MemberDependencies CreateDependencies(PollingThread? poll) => new()
     {
         Log = Store,
         Store = Store,
@@ -186,8 +186,8 @@ internal sealed class Member : IAsyncDisposable
     {
         try
         {
-            if (await loop.HandOverAsync(null, Patience, TimeProvider.System) is { Successor: { } successor })
-                _log.HandedOver(successor);
+            if (await loop.HandOverAsync(null, StopTimeout, TimeProvider.System) is { Successor: { } successor })
+                _log.LeadershipTransferred(successor);
         }
         catch (InvalidOperationException)
         {

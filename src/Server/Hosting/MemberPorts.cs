@@ -70,7 +70,7 @@ internal sealed class MemberPorts(EnsembleOptions options, LearnerTransport lear
         _scope.Dispose();
     }
 
-    private string HostOf(QuorumMember own) => options.ListenOnAllAddresses ? $"{EveryInterface.Address}" : own.Addresses[0].Host;
+    private string HostOf(QuorumMember own) => options.ListenOnAllAddresses ? $"{WildcardAddress.Address}" : own.Addresses[0].Host;
 
     private void BindInBackground(QuorumMember own, Action<Exception>? refused, Action<Exception> failed) => _scope.Run(async () =>
     {

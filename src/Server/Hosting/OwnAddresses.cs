@@ -9,7 +9,7 @@ namespace Coordination.Server.Hosting;
 /// Finds the addresses of this machine that a member's own host name resolves to. In a container, the name often resolves late, or
 /// still to the address of the previous container.
 /// </summary>
-internal sealed class OwnAddresses(ServerEnvironment surroundings)
+internal sealed class OwnAddresses(ServerEnvironment environment)
 {
     private const int FirstPauseMilliseconds = 100;
     private const int LongestPauseMilliseconds = 1000;
@@ -17,7 +17,7 @@ internal sealed class OwnAddresses(ServerEnvironment surroundings)
     /// <summary>Repeats an unchanged warning about once a minute.</summary>
     private const int TriesPerWarning = 60;
 
-    private readonly ILogger _logger = surroundings.Loggers.CreateLogger("Coordination.Server");
+    private readonly ILogger _logger = environment.Loggers.CreateLogger("Coordination.Server");
 
     /// <summary>Resolves a host once.</summary>
     /// <returns>The local addresses, and the reason to report if there are none.</returns>
@@ -28,7 +28,7 @@ internal sealed class OwnAddresses(ServerEnvironment surroundings)
             // Not every platform can cancel a lookup.
             IPAddress[] all = IPAddress.TryParse(host, out IPAddress? literal)
                 ? [literal]
-                : await surroundings.Resolve(host, cancellationToken).WaitAsync(cancellationToken);
+                : await environment.Resolve(host, cancellationToken).WaitAsync(cancellationToken);
             return (Array.FindAll(all, IsLocal), $"it resolves to {Describe(all)}, which is not an address of this machine");
         }
         catch (Exception e) when (e is SocketException or ArgumentException)

@@ -23,7 +23,7 @@ internal sealed record ServerEnvironment
     public TimeProvider Time { get; init; } = TimeProvider.System;
 
     /// <summary>Whether <see cref="Time"/> is advanced manually.</summary>
-    public bool TimeIsGiven { get; init; }
+    public bool UsesManualTime { get; init; }
 
     /// <summary>The random source, from 0 to below 1. A repeatable test supplies its own.</summary>
     public Func<double> Chance { get; init; } = Random.Shared.NextDouble;

@@ -5,10 +5,10 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 namespace Coordination.Server.Hosting;
 
 /// <summary>Reports whether a hosted server serves clients. A member serves while it leads, follows or observes.</summary>
-/// <param name="patience">How long to wait for the event loop, or null for two seconds.</param>
-internal sealed class ServerHealthCheck(HostedCoordinationServer hosted, TimeSpan? patience = null) : IHealthCheck
+/// <param name="timeout">How long to wait for the event loop, or null for two seconds.</param>
+internal sealed class ServerHealthCheck(HostedCoordinationServer hosted, TimeSpan? timeout = null) : IHealthCheck
 {
-    private readonly TimeSpan _patience = patience ?? TimeSpan.FromSeconds(2);
+    private readonly TimeSpan _timeout = timeout ?? TimeSpan.FromSeconds(2);
 
     /// <inheritdoc/>
     public async Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default)
@@ -18,7 +18,7 @@ internal sealed class ServerHealthCheck(HostedCoordinationServer hosted, TimeSpa
 
         try
         {
-            return Evaluate(await server.Status.GetAsync(_patience, cancellationToken));
+            return Evaluate(await server.Status.GetAsync(_timeout, cancellationToken));
         }
         catch (InvalidOperationException e)
         {
@@ -26,7 +26,7 @@ internal sealed class ServerHealthCheck(HostedCoordinationServer hosted, TimeSpa
         }
         catch (TimeoutException e)
         {
-            return Failed($"The server did not respond within {_patience.TotalSeconds} s.", e);
+            return Failed($"The server did not respond within {_timeout.TotalSeconds} s.", e);
         }
 
         HealthCheckResult Evaluate(ServerStatus status)

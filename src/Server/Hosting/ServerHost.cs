@@ -19,7 +19,7 @@ namespace Coordination.Server.Hosting;
 internal sealed class ServerHost : IAsyncDisposable
 {
     private readonly TimeProvider _time;
-    private readonly bool _isTimeGiven;
+    private readonly bool _usesManualTime;
     private readonly ServerMetrics _metrics;
     private readonly ServerLog _log;
     private readonly AuditLog? _audit;
@@ -31,61 +31,61 @@ internal sealed class ServerHost : IAsyncDisposable
     private bool _isRunning;
     private Task? _end;
 
-    private ServerHost(CoordinationServerOptions options, ServerEnvironment surroundings, AuditLog? audit, CancellationToken cancellationToken)
+    private ServerHost(CoordinationServerOptions options, ServerEnvironment environment, AuditLog? audit, CancellationToken cancellationToken)
     {
         _audit = audit;
-        StoppableDisk disk = new(surroundings.Disk, cancellationToken);
-        _time = surroundings.Time;
-        MonotonicClock clock = new(_time, surroundings.TimeIsGiven);
-        _isTimeGiven = clock.IsGiven;
-        RecentProblems problems = new(surroundings.Loggers.CreateLogger("Coordination.Server"), clock);
+        StoppableDisk disk = new(environment.Disk, cancellationToken);
+        _time = environment.Time;
+        MonotonicClock clock = new(_time, environment.UsesManualTime);
+        _usesManualTime = clock.IsManual;
+        RecentProblems problems = new(environment.Loggers.CreateLogger("Coordination.Server"), clock);
         _log = new ServerLog(problems, clock);
         _log.Prepare();
         StorageOptions storage = ComponentOptions.Storage(options) with { History = ComponentOptions.History(options, clock, _log) };
-        TlsCertificates? certificates = options.Tls.IsOn ? new(options.Tls, _log, surroundings.Time) : null;
+        TlsCertificates? certificates = options.Tls.IsOn ? new(options.Tls, _log, environment.Time) : null;
         ExpectedData.Require(disk, storage, options);
-        _member = Member.Open(options, disk, storage, _log, surroundings with { StatusChanged = problems.OnStatusChanged + surroundings.StatusChanged });
+        _member = Member.Open(options, disk, storage, _log, environment with { StatusChanged = problems.OnStatusChanged + environment.StatusChanged });
         _storage = _member?.Store.Engine ?? ExpectedData.Open(disk, storage, options);
 
         // Create the meter only after storage has opened. An undisposed meter stays in the process, so failed starts would leak meters.
-        _metrics = new ServerMetrics(surroundings.Meters);
+        _metrics = new ServerMetrics(environment.Meters);
         PollingThread? poll = null;
         try
         {
             Replica replica = _member is null
                 ? ReplicaRecovery.Run(_storage, options, clock, _log, _metrics)
-                : ReplicaRecovery.Run(_member.Store, (disk, storage), _member.Settings, _member.SeatFor, options, clock, _log, _metrics);
+                : ReplicaRecovery.Run(_member.Store, (disk, storage), _member.Settings, _member.MembershipFor, options, clock, _log, _metrics);
             ExpectedData.Confirm(disk, storage);
             disk.Started();
 
             poll = UsesPolling(options) ? new PollingThread(SleepingClock(clock), options.SpinOf(_member is not null)) : null;
-            CommandContext facts = new(replica, _storage, options, _metrics, clock, _log.Mask) { Problems = problems };
+            CommandContext context = new(replica, _storage, options, _metrics, clock, _log.Mask) { Problems = problems };
             _loop = new ReplicaLoop(replica, new ReplicaLoopDependencies
             {
                 Storage = _storage,
                 Clock = clock,
                 Log = _log,
                 Audit = audit,
-                Sessions = new SessionLog(surroundings.Loggers.CreateLogger("Coordination.Server")),
+                Sessions = new SessionLog(environment.Loggers.CreateLogger("Coordination.Server")),
                 Metrics = _metrics,
-                Words = new FourLetterCommands(options.FourLetterWords, facts),
+                Words = new FourLetterCommands(options.FourLetterWords, context),
                 Limits = ComponentOptions.Traffic(options).Within(options.MemoryBudget),
-                Chance = surroundings.Chance,
+                Chance = environment.Chance,
                 Runner = RunnerOf(poll, clock, isMember: _member is not null),
                 Sync = options.Sync,
                 SlowSync = options.SlowSyncThreshold,
                 Purge = options.PurgeOldFiles,
-                Reserve = new DiskReserve(surroundings.Disk, ComponentOptions.Storage(options), options.DiskReserve),
+                Reserve = new DiskReserve(environment.Disk, ComponentOptions.Storage(options), options.DiskReserve),
                 ReserveCheckInterval = options.DiskReserveCheckInterval,
-                Member = _member?.SeamsOver(poll),
+                Member = _member?.CreateDependencies(poll),
             });
-            Facts = facts;
+            Context = context;
             Backups = new BackupService(_loop, disk, storage, options, _time);
-            Status = new StatusSource(_loop, facts);
-            Http = options.Admin.IsOn || options.Prometheus.IsOn ? new HttpEndpoints(facts, _loop, Status, Backups, _log, _time) : null;
-            _listeners = new ServerListeners(options, surroundings, certificates, _loop, poll);
-            facts.Handshakes = _listeners.Handshakes;
-            facts.Certificates = [("client", certificates), ("quorum", _member?.Certificates), ("admin", Http?.Certificates)];
+            Status = new StatusSource(_loop, context);
+            Http = options.Admin.IsOn || options.Prometheus.IsOn ? new HttpEndpoints(context, _loop, Status, Backups, _log, _time) : null;
+            _listeners = new ServerListeners(options, environment, certificates, _loop, poll);
+            context.Handshakes = _listeners.Handshakes;
+            context.Certificates = [("client", certificates), ("quorum", _member?.Certificates), ("admin", Http?.Certificates)];
         }
         catch
         {
@@ -102,10 +102,10 @@ internal sealed class ServerHost : IAsyncDisposable
     }
 
     /// <summary>The plain-text client address, or the TLS address if there is no plain-text port.</summary>
-    public IPEndPoint Endpoint => Facts.Endpoint ?? Facts.SecureEndpoint ?? throw new InvalidOperationException(
+    public IPEndPoint Endpoint => Context.Endpoint ?? Context.SecureEndpoint ?? throw new InvalidOperationException(
         "The server is not listening yet.");
 
-    public IPEndPoint? SecureEndpoint => Facts.SecureEndpoint;
+    public IPEndPoint? SecureEndpoint => Context.SecureEndpoint;
 
     /// <summary>Completes with the cause when the server has failed and no longer acknowledges writes.</summary>
     public Task<Exception> Faulted => _loop.Faulted;
@@ -120,24 +120,24 @@ internal sealed class ServerHost : IAsyncDisposable
     /// <summary>The AdminServer and the Prometheus endpoint, or null if both are off.</summary>
     public HttpEndpoints? Http { get; }
 
-    private CommandContext Facts { get; }
+    private CommandContext Context { get; }
 
     /// <summary>Recovers the data from disk and starts listening.</summary>
     /// <exception cref="ServerConfigurationException">The options are invalid.</exception>
     /// <exception cref="StorageException">The data directory cannot be used.</exception>
     /// <exception cref="OperationCanceledException">The start was cancelled, and all resources are released.</exception>
     public static async Task<ServerHost> StartAsync(
-        CoordinationServerOptions options, ServerEnvironment surroundings, CancellationToken cancellationToken)
+        CoordinationServerOptions options, ServerEnvironment environment, CancellationToken cancellationToken)
     {
-        if (!surroundings.OptionsAreValid)
+        if (!environment.OptionsAreValid)
             options.Validate();
 
-        AuditLog? audit = AuditLog.Open(options, surroundings.Loggers);
+        AuditLog? audit = AuditLog.Open(options, environment.Loggers);
         ServerHost? host = null;
         try
         {
             // Recovery takes time in proportion to the data, so it must not block the caller.
-            host = await Task.Run(() => new ServerHost(options, surroundings, audit, cancellationToken), cancellationToken);
+            host = await Task.Run(() => new ServerHost(options, environment, audit, cancellationToken), cancellationToken);
             await host.ListenAsync(options, cancellationToken);
             audit?.ServerStarted(succeeded: true);
             return host;
@@ -156,7 +156,7 @@ internal sealed class ServerHost : IAsyncDisposable
 
     /// <summary>Reads server state on the event loop.</summary>
     /// <exception cref="InvalidOperationException">The server has stopped or failed.</exception>
-    public Task<T> AskAsync<T>(Func<CommandContext, T> ask) => _loop.CallAsync((_, _) => ask(Facts));
+    public Task<T> QueryAsync<T>(Func<CommandContext, T> ask) => _loop.CallAsync((_, _) => ask(Context));
 
     /// <summary>Transfers leadership to another member. See <see cref="ReplicaLoop.HandOverAsync"/>.</summary>
     public Task<HandOverOutcome> HandOverAsync(long successor) => _loop.HandOverAsync(successor, Timeout.InfiniteTimeSpan, _time);
@@ -224,7 +224,7 @@ internal sealed class ServerHost : IAsyncDisposable
     /// </summary>
     private async Task StopLoopAsync(CancellationToken cancellationToken)
     {
-        if (_member is null && !_isTimeGiven)
+        if (_member is null && !_usesManualTime)
         {
             await _loop.StopAsync(cancellationToken);
             return;
@@ -232,15 +232,15 @@ internal sealed class ServerHost : IAsyncDisposable
 
         if (_member is not null)
             await _member.HandOverAsync(_loop);
-        using TimeLimit limit = new(Member.Patience, TimeProvider.System, cancellationToken);
+        using TimeLimit limit = new(Member.StopTimeout, TimeProvider.System, cancellationToken);
         await _loop.StopAsync(limit.Token);
     }
 
-    private async Task StopConnectionsAsync(TimeSpan patience)
+    private async Task StopConnectionsAsync(TimeSpan timeout)
     {
         try
         {
-            await Task.WhenAll(_listeners.StopAsync(patience), Http?.StopAsync(patience) ?? Task.CompletedTask);
+            await Task.WhenAll(_listeners.StopAsync(timeout), Http?.StopAsync(timeout) ?? Task.CompletedTask);
         }
         finally
         {
@@ -256,13 +256,13 @@ internal sealed class ServerHost : IAsyncDisposable
         options.Transport == TransportKind.Polling && NativeLinux.IsEnabled;
 
     /// <summary>A clock that advances in real time, for threads that sleep.</summary>
-    private static MonotonicClock SleepingClock(MonotonicClock clock) => clock.IsGiven ? MonotonicClock.Real : clock;
+    private static MonotonicClock SleepingClock(MonotonicClock clock) => clock.IsManual ? MonotonicClock.Real : clock;
 
     private static ILoopRunner RunnerOf(ILoopRunner? poll, MonotonicClock clock, bool isMember)
     {
         ILoopRunner runner = poll
             ?? (isMember ? new DedicatedThreadRunner(SleepingClock(clock)) : (ILoopRunner)new PostingThreadRunner(SleepingClock(clock)));
-        return clock.IsGiven ? new ManualTimeRunner(runner, clock, isMember) : runner;
+        return clock.IsManual ? new ManualTimeRunner(runner, clock, isMember) : runner;
     }
 
     private async Task ListenAsync(CoordinationServerOptions options, CancellationToken cancellationToken)
@@ -280,7 +280,7 @@ internal sealed class ServerHost : IAsyncDisposable
         _isRunning = true;
         _loop.Start();
         new StatusMeter(_metrics.Meter, Status).Publish();
-        (Facts.Endpoint, Facts.SecureEndpoint) = await _listeners.StartAsync(cancellationToken);
+        (Context.Endpoint, Context.SecureEndpoint) = await _listeners.StartAsync(cancellationToken);
         if (Http is not null)
             await Http.StartAsync(cancellationToken);
         _log.Started(Endpoint, Path.GetFullPath(options.DataDirectory), $"0x{_storage.Last.Value:x}");

@@ -24,37 +24,37 @@ internal sealed class ServerListeners : IAsyncDisposable
     private readonly PollingTransport? _polled;
     private readonly StreamTransport? _secure;
 
-    /// <param name="surroundings">The clock and the name resolver.</param>
+    /// <param name="environment">The clock and the name resolver.</param>
     /// <param name="certificates">The certificates, or null without TLS.</param>
     /// <param name="events">The event loop.</param>
     /// <param name="poll">The polling thread, or null to use streams for plain text too.</param>
     public ServerListeners(
-        CoordinationServerOptions options, ServerEnvironment surroundings, TlsCertificates? certificates, IConnectionEvents events,
+        CoordinationServerOptions options, ServerEnvironment environment, TlsCertificates? certificates, IConnectionEvents events,
         PollingThread? poll)
     {
         (_options, _certificates, _events) = (options, certificates, events);
-        _addresses = new OwnAddresses(surroundings);
+        _addresses = new OwnAddresses(environment);
         int limit = DescriptorLimit.Within(options.MaxConnections, servesHttp: options.Admin.IsOn || options.Prometheus.IsOn);
         _counter = new ConnectionCounter(options.MaxConnectionsPerAddress, limit);
         if (limit != options.MaxConnections)
-            _probes = new HandshakeSlots(DescriptorLimit.Probes, surroundings.Time) { GracePeriod = TimeSpan.Zero };
+            _probes = new HandshakeSlots(DescriptorLimit.Probes, environment.Time) { GracePeriod = TimeSpan.Zero };
 
         ClientTlsHandshake? tls = null;
         if (certificates is not null)
         {
-            Handshakes = new HandshakeSlots(options.Tls.MaxHandshakes, surroundings.Time);
-            tls = new ClientTlsHandshake(options.Tls, certificates, Handshakes, events, surroundings.Time);
+            Handshakes = new HandshakeSlots(options.Tls.MaxHandshakes, environment.Time);
+            tls = new ClientTlsHandshake(options.Tls, certificates, Handshakes, events, environment.Time);
             if (options.Tls.Port is not null)
-                _secure = new StreamTransport(events, surroundings.Time) { AcceptHandshake = tls.AcceptAsync };
+                _secure = new StreamTransport(events, environment.Time) { AcceptHandshake = tls.AcceptAsync };
         }
 
         if (tls is not null && options.Tls.OnClientPort)
         {
-            _client = new StreamTransport(events, surroundings.Time) { AcceptHandshake = tls.DetectAsync };
+            _client = new StreamTransport(events, environment.Time) { AcceptHandshake = tls.DetectAsync };
             return;
         }
 
-        _client = new StreamTransport(events, surroundings.Time);
+        _client = new StreamTransport(events, environment.Time);
         _polled = poll is null ? null : new PollingTransport(poll, events);
     }
 
@@ -85,10 +85,10 @@ internal sealed class ServerListeners : IAsyncDisposable
     }
 
     /// <summary>Closes the ports and the remaining connections.</summary>
-    /// <param name="patience">The longest wait for connections that are closing gracefully.</param>
-    public async Task StopAsync(TimeSpan patience)
+    /// <param name="timeout">The longest wait for connections that are closing gracefully.</param>
+    public async Task StopAsync(TimeSpan timeout)
     {
-        using CancellationTokenSource limit = new(patience, TimeProvider.System);
+        using CancellationTokenSource limit = new(timeout, TimeProvider.System);
         try
         {
             await Task.WhenAll(Transports.Select(transport => transport.StopAsync(limit.Token)));

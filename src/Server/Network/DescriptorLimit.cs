@@ -16,7 +16,7 @@ internal static partial class DescriptorLimit
     /// <summary>
     /// The 64 descriptors of <see cref="DescriptorReserve"/>, plus 128 for data files and the runtime, which keeps about 100 open.
     /// </summary>
-    private const int LeastReserve = 192;
+    private const int MinReserve = 192;
     private const int LargestReserve = 1024;
 
     /// <summary>Descriptors for HTTP connections, and for Kestrel's assemblies when the server is not compiled ahead of time.</summary>
@@ -46,7 +46,7 @@ internal static partial class DescriptorLimit
     /// <summary>The number of connections that leaves enough descriptors for files, probes and the rest of the process.</summary>
     public static int Possible(int descriptors, bool servesHttp = false)
     {
-        int reserve = Math.Clamp(descriptors / 16, LeastReserve, LargestReserve) + (servesHttp ? HttpReserve : 0);
+        int reserve = Math.Clamp(descriptors / 16, MinReserve, LargestReserve) + (servesHttp ? HttpReserve : 0);
         return Math.Max(1, Math.Max(descriptors / 4, descriptors - reserve) - Probes);
     }
 

@@ -28,7 +28,7 @@ internal static class AccessControl
     /// <summary>Whether the ACL grants any of the wanted permissions to one of the identities.</summary>
     public static bool Allows(Acl[] acl, Permissions wanted, Identities identities)
     {
-        if (ReferenceEquals(acl, AclTable.OpenList) || acl.Length == 0 || identities.PassesEverything)
+        if (ReferenceEquals(acl, AclTable.OpenList) || acl.Length == 0 || identities.BypassesAcls)
             return true;
 
         foreach (Acl entry in acl)
@@ -48,14 +48,14 @@ internal static class AccessControl
 
     /// <summary>Converts an ACL to its stored form: removes duplicates and replaces <c>auth</c> with the caller's identities.</summary>
     /// <param name="requested">The ACL in the request.</param>
-    /// <param name="room">The space left in the log entry. <c>auth</c> can expand a short request into a long ACL.</param>
+    /// <param name="space">The space left in the log entry. <c>auth</c> can expand a short request into a long ACL.</param>
     /// <returns>The ACL, or null if the requested ACL is invalid or does not fit in the log entry.</returns>
-    public static Acl[]? Normalize(IReadOnlyList<Acl>? requested, Identities identities, EntryRoom room)
+    public static Acl[]? Normalize(IReadOnlyList<Acl>? requested, Identities identities, EntryBudget space)
     {
         if (requested is null || requested.Count == 0)
             return null;
         if (requested.Count == 1 && requested[0] == AclTable.OpenList[0])
-            return room.TakeEntry(requested[0]) ? AclTable.OpenList : null;
+            return space.TakeEntry(requested[0]) ? AclTable.OpenList : null;
 
         var list = new List<Acl>(requested.Count);
         var seen = new HashSet<Acl>();
@@ -66,7 +66,7 @@ internal static class AccessControl
                 return null;
             while (before < list.Count)
             {
-                if (!room.TakeEntry(list[before++]))
+                if (!space.TakeEntry(list[before++]))
                     return null;
             }
         }
@@ -143,14 +143,14 @@ internal static class AccessControl
                 list.Add(entry);
                 return true;
             case Auth:
-                return AppendOwn(list, entry.Permissions, identities);
+                return AppendCallerIdentities(list, entry.Permissions, identities);
             default:
                 return false;
         }
     }
 
     /// <summary>Expands <c>auth</c> to the caller's authenticated identities. An IP address does not authenticate a caller.</summary>
-    private static bool AppendOwn(List<Acl> list, Permissions permissions, Identities identities)
+    private static bool AppendCallerIdentities(List<Acl> list, Permissions permissions, Identities identities)
     {
         bool any = false;
         for (int i = 0; i < identities.Count; i++)

@@ -12,7 +12,7 @@ internal sealed class SetAclOperation() : WriteOperation(OpCode.SetAcl)
         SetAclRequest set = request.Read<SetAclRequest>();
         if (ZnodePath.Violation(set.Path) is not null)
             return new ErrorTransaction(ErrorCode.BadArguments);
-        if (AccessControl.Normalize(set.Acl, caller.Identities, pending.Room) is not { } acl)
+        if (AccessControl.Normalize(set.Acl, caller.Identities, pending.Budget) is not { } acl)
             return new ErrorTransaction(ErrorCode.InvalidAcl);
 
         ZnodeView znode = pending.Find(set.Path);
@@ -24,10 +24,10 @@ internal sealed class SetAclOperation() : WriteOperation(OpCode.SetAcl)
         int current = znode.Stat.Aversion;
         if (set.Version != -1 && set.Version != current)
             return new ErrorTransaction(ErrorCode.BadVersion);
-        if (pending.Room.TakeChange(set.Path) is not ErrorCode.Ok and var tooLong)
+        if (pending.Budget.TakeChange(set.Path) is not ErrorCode.Ok and var tooLong)
             return new ErrorTransaction(tooLong);
         if (!pending.Growth.TrySetAcl(acl))
-            return new ErrorTransaction(GrowthGuard.Refusal);
+            return new ErrorTransaction(GrowthGuard.RejectionCode);
 
         int next = unchecked(current + 1);
         pending.SetAcl(znode, acl, next);
@@ -51,7 +51,7 @@ internal sealed class SetAclOperation() : WriteOperation(OpCode.SetAcl)
 internal sealed class GetAclOperation() : ReadOperation(OpCode.GetAcl)
 {
     /// <inheritdoc/>
-    public override ErrorCode Answer(ref JuteReader request, CommittedState state, ICaller caller, ref JuteWriter reply)
+    public override ErrorCode Execute(ref JuteReader request, CommittedState state, ICaller caller, ref JuteWriter reply)
     {
         GetAclRequest get = request.Read<GetAclRequest>();
         if (state.Tree.Find(get.Path) is not { } znode)

@@ -30,14 +30,14 @@ internal sealed class CreateOperation(OpCode code) : WriteOperation(code)
             return new ErrorTransaction(ErrorCode.Unimplemented);
         if (!IsTimeToLiveValid(type, request))
             return new ErrorTransaction(ErrorCode.BadArguments);
-        if (IsEphemeral(type, mode) && caller.OwnershipRefusal is not ErrorCode.Ok and var refusal)
+        if (IsEphemeral(type, mode) && caller.OwnershipError is not ErrorCode.Ok and var refusal)
             return new ErrorTransaction(refusal);
 
         string path = request.Path;
         int slash = path.LastIndexOf('/');
         if (slash < 0 || path.Contains('\0', StringComparison.Ordinal))
             return new ErrorTransaction(ErrorCode.BadArguments);
-        if (AccessControl.Normalize(request.Acl, caller.Identities, pending.Room) is not { } acl)
+        if (AccessControl.Normalize(request.Acl, caller.Identities, pending.Budget) is not { } acl)
             return new ErrorTransaction(ErrorCode.InvalidAcl);
 
         ZnodeView parent = pending.Find(path.AsSpan(0, slash));
@@ -60,16 +60,16 @@ internal sealed class CreateOperation(OpCode code) : WriteOperation(code)
             return new ErrorTransaction(ErrorCode.NodeExists);
         if (ZnodeOwner.IsSession(parent.Stat.EphemeralOwner))
             return new ErrorTransaction(ErrorCode.NoChildrenForEphemerals);
-        if (IsEphemeral(type, mode) && !pending.HasRoomForEphemeral(caller.SessionId, path))
+        if (IsEphemeral(type, mode) && !pending.CanOwnEphemeral(caller.SessionId, path))
             return new ErrorTransaction(ErrorCode.BadArguments);
         if (!pending.Quotas.AllowsCreate(path, request.Data?.Length ?? 0, pending.Time))
             return new ErrorTransaction(ErrorCode.QuotaExceeded);
-        if (pending.Room.TakeChange(path, request.Data) is not ErrorCode.Ok and var tooLong)
+        if (pending.Budget.TakeChange(path, request.Data) is not ErrorCode.Ok and var tooLong)
             return new ErrorTransaction(tooLong);
 
         bool isTemporary = (type == OpCode.CreateContainer && request.Data is not { Length: > 0 }) || IsEphemeral(type, mode);
         if (!pending.Growth.TryCreate(path, request.Data?.Length ?? 0, acl, isTemporary ? caller.SessionId : null))
-            return new ErrorTransaction(GrowthGuard.Refusal);
+            return new ErrorTransaction(GrowthGuard.RejectionCode);
 
         return Plan(type, path, acl, unchecked(cversion + 1), request, pending, caller);
     }
@@ -111,7 +111,7 @@ internal sealed class CreateOperation(OpCode code) : WriteOperation(code)
     public static bool HasTimeToLive(CreateMode mode) => mode is CreateMode.PersistentWithTtl or CreateMode.PersistentSequentialWithTtl;
 
     /// <summary>Whether a request creates an ephemeral znode. False if it is malformed: that error is reported elsewhere.</summary>
-    public static bool WantsOwner(OpCode type, JuteReader request)
+    public static bool IsEphemeralRequest(OpCode type, JuteReader request)
     {
         try
         {

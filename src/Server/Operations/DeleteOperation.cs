@@ -8,7 +8,7 @@ namespace Coordination.Server.Operations;
 /// client is rejected. Apache executes it without checking permissions.
 /// </summary>
 internal sealed class DeleteOperation(OpCode code)
-    : WriteOperation(code, code == OpCode.DeleteContainer ? Standing.Refused : Standing.Served)
+    : WriteOperation(code, code == OpCode.DeleteContainer ? SupportLevel.Refused : SupportLevel.Served)
 {
     /// <inheritdoc/>
     public override TransactionRecord Prepare(ref JuteReader request, PendingChanges pending, ICaller caller)
@@ -36,7 +36,7 @@ internal sealed class DeleteOperation(OpCode code)
             return new ErrorTransaction(ErrorCode.BadVersion);
         if (znode.ChildCount > 0)
             return new ErrorTransaction(ErrorCode.NotEmpty);
-        if (pending.Room.TakeChange(path) is not ErrorCode.Ok and var tooLong)
+        if (pending.Budget.TakeChange(path) is not ErrorCode.Ok and var tooLong)
             return new ErrorTransaction(tooLong);
 
         pending.Delete(path);

@@ -7,7 +7,7 @@ namespace Coordination.Server.Operations;
 internal sealed class ExistsOperation() : ReadOperation(OpCode.Exists)
 {
     /// <inheritdoc/>
-    public override ErrorCode Answer(ref JuteReader request, CommittedState state, ICaller caller, ref JuteWriter reply)
+    public override ErrorCode Execute(ref JuteReader request, CommittedState state, ICaller caller, ref JuteWriter reply)
     {
         ReadOnlySpan<byte> path = request.ReadStringSpanNotNull();
         bool watch = request.ReadBoolean();

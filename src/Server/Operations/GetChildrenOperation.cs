@@ -7,7 +7,7 @@ namespace Coordination.Server.Operations;
 internal sealed class GetChildrenOperation(OpCode code) : ReadOperation(code)
 {
     /// <inheritdoc/>
-    public override ErrorCode Answer(ref JuteReader request, CommittedState state, ICaller caller, ref JuteWriter reply)
+    public override ErrorCode Execute(ref JuteReader request, CommittedState state, ICaller caller, ref JuteWriter reply)
     {
         ReadOnlySpan<byte> path = request.ReadStringSpanNotNull();
         bool watch = request.ReadBoolean();
@@ -16,8 +16,8 @@ internal sealed class GetChildrenOperation(OpCode code) : ReadOperation(code)
             return error;
 
         // Write the names first, so that a request rejected for its size does not set a watch.
-        long room = caller.ReplyRoom;
-        if (WriteNames(znode, room, ref reply) > room)
+        long space = caller.MaxReplyBytes;
+        if (WriteNames(znode, space, ref reply) > space)
             return ErrorCode.BadArguments;
         if (watch && !state.Watches!.AddChild(caller.Watcher, PathText.Of(path)))
             return ErrorCode.BadArguments;
@@ -29,7 +29,7 @@ internal sealed class GetChildrenOperation(OpCode code) : ReadOperation(code)
 
     /// <summary>Writes the child names directly from the tree, without allocating strings.</summary>
     /// <returns>The approximate size in bytes. If it exceeds <c>room</c>, the reply is incomplete and must be discarded.</returns>
-    public static long WriteNames(Znode znode, long room, ref JuteWriter reply)
+    public static long WriteNames(Znode znode, long space, ref JuteWriter reply)
     {
         long size = sizeof(int);
         reply.WriteInt32(znode.ChildCount);
@@ -37,7 +37,7 @@ internal sealed class GetChildrenOperation(OpCode code) : ReadOperation(code)
         {
             ReadOnlySpan<byte> name = child.Value.Name;
             size += sizeof(int) + name.Length;
-            if (size > room)
+            if (size > space)
                 break;
             reply.WriteBuffer(name);
         }
@@ -50,7 +50,7 @@ internal sealed class GetChildrenOperation(OpCode code) : ReadOperation(code)
 internal sealed class GetAllChildrenNumberOperation() : ReadOperation(OpCode.GetAllChildrenNumber)
 {
     /// <inheritdoc/>
-    public override ErrorCode Answer(ref JuteReader request, CommittedState state, ICaller caller, ref JuteWriter reply)
+    public override ErrorCode Execute(ref JuteReader request, CommittedState state, ICaller caller, ref JuteWriter reply)
     {
         GetAllChildrenNumberRequest get = request.Read<GetAllChildrenNumberRequest>();
         ErrorCode error = GetDataOperation.Find(get.Path, state, caller, out Znode znode);

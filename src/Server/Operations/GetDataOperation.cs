@@ -9,7 +9,7 @@ internal sealed class GetDataOperation() : ReadOperation(OpCode.GetData)
     private const int ShortPath = 256;
 
     /// <inheritdoc/>
-    public override ErrorCode Answer(ref JuteReader request, CommittedState state, ICaller caller, ref JuteWriter reply)
+    public override ErrorCode Execute(ref JuteReader request, CommittedState state, ICaller caller, ref JuteWriter reply)
     {
         ReadOnlySpan<byte> path = request.ReadStringSpanNotNull();
         bool watch = request.ReadBoolean();
@@ -17,7 +17,7 @@ internal sealed class GetDataOperation() : ReadOperation(OpCode.GetData)
         if (error != ErrorCode.Ok)
             return error;
 
-        if (znode.Data.Length > caller.ReplyRoom)
+        if (znode.Data.Length > caller.MaxReplyBytes)
             return ErrorCode.BadArguments;
         if (watch && !state.Watches!.AddData(caller.Watcher, PathText.Of(path)))
             return ErrorCode.BadArguments;

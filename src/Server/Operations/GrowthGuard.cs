@@ -12,7 +12,7 @@ namespace Coordination.Server.Operations;
 internal sealed class GrowthGuard(DataTree tree, long limit)
 {
     /// <summary>The error of a rejected write. Read-only mode and the disk reserve use the same code.</summary>
-    public const ErrorCode Refusal = ErrorCode.NotReadOnly;
+    public const ErrorCode RejectionCode = ErrorCode.NotReadOnly;
 
     private readonly Queue<(Zxid Zxid, long Bytes)> _proposed = new();
     private long _proposedBytes;

@@ -15,11 +15,11 @@ internal interface ICaller
     Watcher Watcher { get; }
 
     /// <summary>The error to return if the session may not own ephemeral znodes, or <see cref="ErrorCode.Ok"/> if it may.</summary>
-    ErrorCode OwnershipRefusal { get; }
+    ErrorCode OwnershipError { get; }
 
     /// <summary>
     /// The maximum size of a reply body in bytes, given the connection's unsent output. One buffer holds all of that output, and
     /// overflowing it would stop the server.
     /// </summary>
-    long ReplyRoom { get; }
+    long MaxReplyBytes { get; }
 }

@@ -34,7 +34,7 @@ internal sealed class Identities
         Rules = rules;
         Identity first = new(AccessControl.IpScheme, AddressRange.TextOf(address));
         _list = [first];
-        Judge(first);
+        UpdateAccess(first);
         if (certificateSubject is null)
             return;
 
@@ -50,7 +50,7 @@ internal sealed class Identities
         if (list.Length > FewEnoughToCompare)
             _set = [.. list];
         foreach (Identity identity in list)
-            Judge(identity);
+            UpdateAccess(identity);
     }
 
     public AccessRules Rules { get; }
@@ -58,7 +58,7 @@ internal sealed class Identities
     public int Count => _list.Length;
 
     /// <summary>Whether the connection bypasses all ACLs.</summary>
-    public bool PassesEverything { get; private set; }
+    public bool BypassesAcls { get; private set; }
 
     /// <summary>Whether the connection may send requests other than authentication.</summary>
     public bool IsAdmitted { get; private set; }
@@ -68,7 +68,7 @@ internal sealed class Identities
 
     /// <summary>Creates the identities of a client that authenticated with another server.</summary>
     /// <param name="proved">The identities that the other server reported, or null for the server's own requests.</param>
-    public static Identities Proved(AccessRules rules, IReadOnlyList<AuthId>? proved)
+    public static Identities Forwarded(AccessRules rules, IReadOnlyList<AuthId>? proved)
     {
         var list = new Identity[proved?.Count ?? 0];
         for (int i = 0; i < list.Length; i++)
@@ -138,13 +138,13 @@ internal sealed class Identities
             _set.Add(added);
         else if (_list.Length > FewEnoughToCompare)
             _set = [.. _list];
-        Judge(added);
+        UpdateAccess(added);
         return true;
     }
 
-    private void Judge(Identity added)
+    private void UpdateAccess(Identity added)
     {
-        PassesEverything |= Rules.SkipsLists || added.Scheme == AccessControl.SuperScheme;
+        BypassesAcls |= Rules.SkipsLists || added.Scheme == AccessControl.SuperScheme;
         IsAdmitted |= Rules.RequiredSchemes.Count == 0 || Rules.RequiredSchemes.Contains(added.Scheme);
     }
 }

@@ -8,7 +8,7 @@ namespace Coordination.Server.Operations;
 internal sealed class GetEphemeralsOperation() : ReadOperation(OpCode.GetEphemerals)
 {
     /// <inheritdoc/>
-    public override ErrorCode Answer(ref JuteReader request, CommittedState state, ICaller caller, ref JuteWriter reply)
+    public override ErrorCode Execute(ref JuteReader request, CommittedState state, ICaller caller, ref JuteWriter reply)
     {
         string? prefix = request.Read<GetEphemeralsRequest>().Prefix;
         byte[] start = IsEverything(prefix) ? [] : Encoding.UTF8.GetBytes(prefix!);
@@ -58,7 +58,7 @@ internal sealed class GetEphemeralsOperation() : ReadOperation(OpCode.GetEphemer
 internal sealed class WhoAmIOperation() : ReadOperation(OpCode.WhoAmI)
 {
     /// <inheritdoc/>
-    public override ErrorCode Answer(ref JuteReader request, CommittedState state, ICaller caller, ref JuteWriter reply)
+    public override ErrorCode Execute(ref JuteReader request, CommittedState state, ICaller caller, ref JuteWriter reply)
     {
         reply.WriteInt32(caller.Identities.Count);
         for (int i = 0; i < caller.Identities.Count; i++)
@@ -71,7 +71,7 @@ internal sealed class WhoAmIOperation() : ReadOperation(OpCode.WhoAmI)
 internal sealed class SyncOperation() : ReadOperation(OpCode.Sync)
 {
     /// <inheritdoc/>
-    public override ErrorCode Answer(ref JuteReader request, CommittedState state, ICaller caller, ref JuteWriter reply)
+    public override ErrorCode Execute(ref JuteReader request, CommittedState state, ICaller caller, ref JuteWriter reply)
     {
         new SyncResponse(request.Read<SyncRequest>().Path).Write(ref reply);
         return ErrorCode.Ok;
@@ -82,5 +82,5 @@ internal sealed class SyncOperation() : ReadOperation(OpCode.Sync)
 internal sealed class PingOperation() : ReadOperation(OpCode.Ping)
 {
     /// <inheritdoc/>
-    public override ErrorCode Answer(ref JuteReader request, CommittedState state, ICaller caller, ref JuteWriter reply) => ErrorCode.Ok;
+    public override ErrorCode Execute(ref JuteReader request, CommittedState state, ICaller caller, ref JuteWriter reply) => ErrorCode.Ok;
 }

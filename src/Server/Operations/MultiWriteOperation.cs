@@ -16,7 +16,7 @@ internal sealed class MultiWriteOperation() : WriteOperation(OpCode.Multi)
         var records = new TransactionRecord[operations.Count];
         bool failed = false;
         int firstGrowing = -1;
-        pending.Room.TakeParts(records.Length);
+        pending.Budget.TakeParts(records.Length);
         pending.BeginMulti();
         for (int i = 0; i < records.Length; i++)
         {
@@ -42,7 +42,7 @@ internal sealed class MultiWriteOperation() : WriteOperation(OpCode.Multi)
 
         pending.RollBackMulti();
         for (int i = firstGrowing; i < records.Length; i++)
-            records[i] = new ErrorTransaction(i == firstGrowing ? GrowthGuard.Refusal : ErrorCode.RuntimeInconsistency);
+            records[i] = new ErrorTransaction(i == firstGrowing ? GrowthGuard.RejectionCode : ErrorCode.RuntimeInconsistency);
         return new MultiTransaction(records);
     }
 
@@ -123,7 +123,7 @@ internal sealed class MultiWriteOperation() : WriteOperation(OpCode.Multi)
 }
 
 /// <summary>Checks the version of a znode. It is valid only inside a multi.</summary>
-internal sealed class CheckOperation() : WriteOperation(OpCode.Check, Standing.Unknown)
+internal sealed class CheckOperation() : WriteOperation(OpCode.Check, SupportLevel.Unknown)
 {
     /// <inheritdoc/>
     public override TransactionRecord Prepare(ref JuteReader request, PendingChanges pending, ICaller caller)
@@ -147,7 +147,7 @@ internal sealed class CheckOperation() : WriteOperation(OpCode.Check, Standing.U
         int current = znode.Stat.Version;
         if (version != -1 && version != current)
             return new ErrorTransaction(ErrorCode.BadVersion);
-        if (pending.Room.TakeChange(path) is not ErrorCode.Ok and var tooLong)
+        if (pending.Budget.TakeChange(path) is not ErrorCode.Ok and var tooLong)
             return new ErrorTransaction(tooLong);
         return new CheckTransaction(path, unchecked(current + 1));
     }
@@ -163,13 +163,13 @@ internal sealed class MultiReadOperation() : ReadOperation(OpCode.MultiRead)
     public const int MaxReply = 64 << 20;
 
     /// <inheritdoc/>
-    public override ErrorCode Answer(ref JuteReader request, CommittedState state, ICaller caller, ref JuteWriter reply)
+    public override ErrorCode Execute(ref JuteReader request, CommittedState state, ICaller caller, ref JuteWriter reply)
     {
         IReadOnlyList<MultiOperation> operations = request.Read<MultiRequest>().Operations;
         if (operations.Count > 0 && !MultiRequest.IsRead(operations[0].Type))
             return ErrorCode.MarshallingError;
 
-        long room = Math.Min(MaxReply, caller.ReplyRoom);
+        long space = Math.Min(MaxReply, caller.MaxReplyBytes);
         bool omitsValues = operations is [{ Type: OpCode.GetData, Path: StatOnlyReads.OptInPath }, ..];
         if (omitsValues)
         {
@@ -179,8 +179,8 @@ internal sealed class MultiReadOperation() : ReadOperation(OpCode.MultiRead)
 
         for (int i = omitsValues ? 1 : 0; i < operations.Count; i++)
         {
-            room -= AnswerOne(operations[i], state, caller, room, omitsValues, ref reply);
-            if (room < 0)
+            space -= ExecuteOne(operations[i], state, caller, space, omitsValues, ref reply);
+            if (space < 0)
                 return ErrorCode.BadArguments;
         }
 
@@ -189,7 +189,7 @@ internal sealed class MultiReadOperation() : ReadOperation(OpCode.MultiRead)
     }
 
     /// <returns>The approximate size in bytes, which exceeds <c>room</c> if the result does not fit.</returns>
-    private static long AnswerOne(in MultiOperation operation, CommittedState state, ICaller caller, long room, bool omitsValue, ref JuteWriter reply)
+    private static long ExecuteOne(in MultiOperation operation, CommittedState state, ICaller caller, long space, bool omitsValue, ref JuteWriter reply)
     {
         ErrorCode error = GetDataOperation.Find(operation.Path, state, caller, out Znode znode);
         if (error != ErrorCode.Ok)
@@ -201,7 +201,7 @@ internal sealed class MultiReadOperation() : ReadOperation(OpCode.MultiRead)
 
         new MultiHeader(operation.Type, Done: false, Error: 0).Write(ref reply);
         if (operation.Type == OpCode.GetChildren)
-            return GetChildrenOperation.WriteNames(znode, room, ref reply);
+            return GetChildrenOperation.WriteNames(znode, space, ref reply);
 
         ZnodeData data = omitsValue ? default : znode.Data;
         data.Write(ref reply);

@@ -7,7 +7,7 @@ using Coordination.Server.Watches;
 namespace Coordination.Server.Operations;
 
 /// <summary>Whether the server supports an operation as a client request.</summary>
-internal enum Standing
+internal enum SupportLevel
 {
     /// <summary>The server executes the request.</summary>
     Served,
@@ -46,17 +46,17 @@ internal sealed class CommittedState(DataTree tree, SessionTable sessions, Quota
 internal readonly record struct OperationResult(ErrorCode Error, string? Path = null, ZnodeStat Stat = default);
 
 /// <summary>One operation of the protocol.</summary>
-internal abstract class Operation(OpCode code, Standing standing = Standing.Served)
+internal abstract class Operation(OpCode code, SupportLevel supportLevel = SupportLevel.Served)
 {
     /// <summary>The opcode, which is also the type of the operation's transactions.</summary>
     public OpCode Code { get; } = code;
 
     /// <summary>Whether clients may request the operation.</summary>
-    public Standing Standing { get; } = standing;
+    public SupportLevel SupportLevel { get; } = supportLevel;
 }
 
 /// <summary>An operation that changes state. It is validated once and then applied on every replica.</summary>
-internal abstract class WriteOperation(OpCode code, Standing standing = Standing.Served) : Operation(code, standing)
+internal abstract class WriteOperation(OpCode code, SupportLevel supportLevel = SupportLevel.Served) : Operation(code, supportLevel)
 {
     /// <summary>Whether a request that cannot be decoded still consumes a zxid.</summary>
     public virtual bool ConsumesZxidWhenMalformed => false;
@@ -87,5 +87,5 @@ internal abstract class ReadOperation(OpCode code) : Operation(code)
     /// <param name="request">The request body.</param>
     /// <param name="reply">Receives the reply body, which is discarded if the result is an error.</param>
     /// <exception cref="JuteFormatException">The request cannot be decoded. The state is unchanged.</exception>
-    public abstract ErrorCode Answer(ref JuteReader request, CommittedState state, ICaller caller, ref JuteWriter reply);
+    public abstract ErrorCode Execute(ref JuteReader request, CommittedState state, ICaller caller, ref JuteWriter reply);
 }

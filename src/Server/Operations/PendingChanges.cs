@@ -42,7 +42,7 @@ internal sealed class PendingChanges
     public ILedEnsemble? Ensemble { get; init; }
 
     /// <summary>The space left in the log entry of the request being validated.</summary>
-    public required EntryRoom Room { get; init; }
+    public required EntryBudget Budget { get; init; }
 
     /// <summary>Checks a write against the quotas.</summary>
     public QuotaGuard Quotas { get; }
@@ -73,7 +73,7 @@ internal sealed class PendingChanges
     {
         Zxid = zxid;
         Time = time;
-        Room.Clear();
+        Budget.Clear();
         Growth.Begin(zxid);
     }
 
@@ -106,7 +106,7 @@ internal sealed class PendingChanges
         if (ZnodeOwner.IsSession(owner))
         {
             RememberEphemeral(owner, znode);
-            AddEphemeralBytes(owner, EntryRoom.SizeOf(path));
+            AddEphemeralBytes(owner, EntryBudget.SizeOf(path));
         }
     }
 
@@ -125,7 +125,7 @@ internal sealed class PendingChanges
         znode.Exists = false;
         znode.Data = null;
         if (ZnodeOwner.IsSession(znode.Stat.EphemeralOwner))
-            AddEphemeralBytes(znode.Stat.EphemeralOwner, -EntryRoom.SizeOf(path));
+            AddEphemeralBytes(znode.Stat.EphemeralOwner, -EntryBudget.SizeOf(path));
     }
 
     /// <summary>Records a pending data change of an existing znode.</summary>
@@ -303,8 +303,8 @@ internal sealed class PendingChanges
     public long MaxEphemeralBytes { get; init; } = long.MaxValue;
 
     /// <summary>Whether the session can own another ephemeral znode with this path.</summary>
-    public bool HasRoomForEphemeral(long session, string path) =>
-        _ephemeralBytes.GetValueOrDefault(session) + EntryRoom.SizeOf(path) <= MaxEphemeralBytes;
+    public bool CanOwnEphemeral(long session, string path) =>
+        _ephemeralBytes.GetValueOrDefault(session) + EntryBudget.SizeOf(path) <= MaxEphemeralBytes;
 
     /// <summary>Counts the ephemerals that are already in the tree. The order of the sessions does not affect the result.</summary>
     private void CountEphemerals()
@@ -312,7 +312,7 @@ internal sealed class PendingChanges
         foreach (long session in _tree.Indexes.SessionsWithEphemerals())
         {
             foreach (Znode znode in _tree.Indexes.EphemeralsOf(session))
-                AddEphemeralBytes(session, EntryRoom.SizeOf(znode.Path));
+                AddEphemeralBytes(session, EntryBudget.SizeOf(znode.Path));
         }
     }
 

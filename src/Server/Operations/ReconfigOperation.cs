@@ -43,7 +43,7 @@ internal sealed class ReconfigOperation() : WriteOperation(OpCode.Reconfig)
             return new ErrorTransaction(ErrorCode.NoAuth);
 
         byte[] text = Encoding.UTF8.GetBytes(next.ToString());
-        if (pending.Room.TakeChange(ConfigPath, text) is not ErrorCode.Ok and var tooLong)
+        if (pending.Budget.TakeChange(ConfigPath, text) is not ErrorCode.Ok and var tooLong)
             return new ErrorTransaction(tooLong);
 
         pending.SetData(znode, text, ConfigVersion);
@@ -74,7 +74,7 @@ internal sealed class ReconfigOperation() : WriteOperation(OpCode.Reconfig)
     }
 
     /// <summary>Returns the configuration stored in a tree, or null if it is missing or invalid.</summary>
-    public static QuorumConfiguration? Shown(DataTree tree)
+    public static QuorumConfiguration? ReadFromTree(DataTree tree)
     {
         try
         {

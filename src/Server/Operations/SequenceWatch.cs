@@ -23,11 +23,11 @@ internal sealed class SequenceWatch(List<Notice> notices)
 
         // Further numbers would repeat or be negative. Failing the create is safer than giving two waiters the same number.
         bool exhausted = next is int.MaxValue or < 0;
-        Tell(parent.Path, parent.Stat.Czxid, exhausted ? NoticeKind.SequenceExhausted : NoticeKind.SequenceNearlyExhausted, int.MaxValue - next);
+        Report(parent.Path, parent.Stat.Czxid, exhausted ? NoticeKind.SequenceExhausted : NoticeKind.SequenceNearlyExhausted, int.MaxValue - next);
         return !exhausted;
     }
 
-    private void Tell(string parent, long czxid, NoticeKind kind, int left)
+    private void Report(string parent, long czxid, NoticeKind kind, int left)
     {
         if (_told.Count >= MaxRemembered)
             _told.Clear();

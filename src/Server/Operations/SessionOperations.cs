@@ -3,7 +3,7 @@ using Coordination.Protocol;
 namespace Coordination.Server.Operations;
 
 /// <summary>Creates a session. Only a handshake triggers it: clients cannot send it as a request.</summary>
-internal sealed class CreateSessionOperation() : WriteOperation(OpCode.CreateSession, Standing.Unknown)
+internal sealed class CreateSessionOperation() : WriteOperation(OpCode.CreateSession, SupportLevel.Unknown)
 {
     /// <inheritdoc/>
     public override TransactionRecord Prepare(ref JuteReader request, PendingChanges pending, ICaller caller) =>
@@ -33,7 +33,7 @@ internal sealed class CloseSessionOperation() : WriteOperation(OpCode.CloseSessi
 
         // The list may be truncated, because only log readers need it. Applying the transaction also deletes unlisted ephemerals.
         int listed = 0;
-        while (listed < paths.Length && pending.Room.TakePath(paths[listed]))
+        while (listed < paths.Length && pending.Budget.TakePath(paths[listed]))
             listed++;
         return new CloseSessionTransaction(paths[..listed]);
     }
@@ -53,7 +53,7 @@ internal sealed class CloseSessionOperation() : WriteOperation(OpCode.CloseSessi
 }
 
 /// <summary>Applies a failed request, which consumes a zxid and changes nothing.</summary>
-internal sealed class ErrorOperation() : WriteOperation(OpCode.Error, Standing.Unknown)
+internal sealed class ErrorOperation() : WriteOperation(OpCode.Error, SupportLevel.Unknown)
 {
     /// <inheritdoc/>
     public override TransactionRecord Prepare(ref JuteReader request, PendingChanges pending, ICaller caller) =>

@@ -33,10 +33,10 @@ internal sealed class SetDataOperation() : WriteOperation(OpCode.SetData)
         int current = znode.Stat.Version;
         if (version != -1 && version != current)
             return new ErrorTransaction(ErrorCode.BadVersion);
-        if (pending.Room.TakeChange(path, data) is not ErrorCode.Ok and var tooLong)
+        if (pending.Budget.TakeChange(path, data) is not ErrorCode.Ok and var tooLong)
             return new ErrorTransaction(tooLong);
         if (!pending.Growth.TrySetData(znode.DataLength, data?.Length ?? 0))
-            return new ErrorTransaction(GrowthGuard.Refusal);
+            return new ErrorTransaction(GrowthGuard.RejectionCode);
 
         int next = unchecked(current + 1);
         pending.SetData(znode, data, next);

@@ -11,7 +11,7 @@ namespace Coordination.Server.Operations;
 internal sealed class AddWatchOperation() : ReadOperation(OpCode.AddWatch)
 {
     /// <inheritdoc/>
-    public override ErrorCode Answer(ref JuteReader request, CommittedState state, ICaller caller, ref JuteWriter reply)
+    public override ErrorCode Execute(ref JuteReader request, CommittedState state, ICaller caller, ref JuteWriter reply)
     {
         AddWatchRequest add = request.Read<AddWatchRequest>();
         if (add.Mode is AddWatchMode.Persistent or AddWatchMode.PersistentRecursive
@@ -38,7 +38,7 @@ internal sealed class AddWatchOperation() : ReadOperation(OpCode.AddWatch)
 internal sealed class CheckWatchesOperation() : ReadOperation(OpCode.CheckWatches)
 {
     /// <inheritdoc/>
-    public override ErrorCode Answer(ref JuteReader request, CommittedState state, ICaller caller, ref JuteWriter reply)
+    public override ErrorCode Execute(ref JuteReader request, CommittedState state, ICaller caller, ref JuteWriter reply)
     {
         CheckWatchesRequest check = request.Read<CheckWatchesRequest>();
         return ToError(state.Watches!.Contains(caller.Watcher, check.Path, check.Type));
@@ -57,7 +57,7 @@ internal sealed class CheckWatchesOperation() : ReadOperation(OpCode.CheckWatche
 internal sealed class RemoveWatchesOperation() : ReadOperation(OpCode.RemoveWatches)
 {
     /// <inheritdoc/>
-    public override ErrorCode Answer(ref JuteReader request, CommittedState state, ICaller caller, ref JuteWriter reply)
+    public override ErrorCode Execute(ref JuteReader request, CommittedState state, ICaller caller, ref JuteWriter reply)
     {
         RemoveWatchesRequest remove = request.Read<RemoveWatchesRequest>();
         return CheckWatchesOperation.ToError(state.Watches!.Remove(caller.Watcher, remove.Path, remove.Type));
@@ -77,13 +77,13 @@ internal sealed class SetWatchesOperation(OpCode code) : ReadOperation(code)
     public override bool SendsEvents => true;
 
     /// <inheritdoc/>
-    public override ErrorCode Answer(ref JuteReader request, CommittedState state, ICaller caller, ref JuteWriter reply)
+    public override ErrorCode Execute(ref JuteReader request, CommittedState state, ICaller caller, ref JuteWriter reply)
     {
         SetWatches2 set = Read(ref request);
 
         // Check the limit for all watches first, so that this error means that none was registered.
         long wanted = Cost(set.Data) + Cost(set.Exist) + Cost(set.Child) + (2 * Cost(set.Persistent)) + Cost(set.PersistentRecursive);
-        if (!state.Watches!.HasRoom(caller.Watcher, wanted))
+        if (!state.Watches!.HasCapacity(caller.Watcher, wanted))
             return ErrorCode.BadArguments;
 
         bool complete = ForEach(set.Data, path => SetData(path, set.RelativeZxid, state, caller))
@@ -126,7 +126,7 @@ internal sealed class SetWatchesOperation(OpCode code) : ReadOperation(code)
         if (state.Tree.Find(path) is not { } znode)
             caller.Watcher.Notify(WatchEventType.NodeDeleted, path, NoZxid);
         else if (znode.Stat.Mzxid > seen)
-            Tell(WatchEventType.NodeDataChanged, path, znode, state, caller);
+            Report(WatchEventType.NodeDataChanged, path, znode, state, caller);
         else
             state.Watches!.AddData(caller.Watcher, path);
     }
@@ -134,7 +134,7 @@ internal sealed class SetWatchesOperation(OpCode code) : ReadOperation(code)
     private static void SetExist(string path, CommittedState state, ICaller caller)
     {
         if (state.Tree.Find(path) is { } znode)
-            Tell(WatchEventType.NodeCreated, path, znode, state, caller);
+            Report(WatchEventType.NodeCreated, path, znode, state, caller);
         else
             state.Watches!.AddData(caller.Watcher, path);
     }
@@ -144,12 +144,12 @@ internal sealed class SetWatchesOperation(OpCode code) : ReadOperation(code)
         if (state.Tree.Find(path) is not { } znode)
             caller.Watcher.Notify(WatchEventType.NodeDeleted, path, NoZxid);
         else if (znode.Stat.Pzxid > seen)
-            Tell(WatchEventType.NodeChildrenChanged, path, znode, state, caller);
+            Report(WatchEventType.NodeChildrenChanged, path, znode, state, caller);
         else
             state.Watches!.AddChild(caller.Watcher, path);
     }
 
-    private static void Tell(WatchEventType type, string path, Znode znode, CommittedState state, ICaller caller)
+    private static void Report(WatchEventType type, string path, Znode znode, CommittedState state, ICaller caller)
     {
         if (caller.Watcher.MayRead(state.Tree.Acls.Get(znode.AclId)))
             caller.Watcher.Notify(type, path, NoZxid);

@@ -113,11 +113,11 @@ internal sealed class Replica : IPeerEvents
     /// <inheritdoc cref="ServingState.RefusesWrites"/>
     public bool RefusesWrites => _serving.RefusesWrites;
 
-    /// <inheritdoc cref="ServingState.HasRoomForSessions"/>
-    public bool HasRoomForSessions
+    /// <inheritdoc cref="ServingState.HasSpaceForSessions"/>
+    public bool HasSpaceForSessions
     {
-        get => _serving.HasRoomForSessions;
-        set => _serving.HasRoomForSessions = value;
+        get => _serving.HasSpaceForSessions;
+        set => _serving.HasSpaceForSessions = value;
     }
 
     /// <inheritdoc cref="RequestDispatcher.AnswerShare"/>
@@ -191,7 +191,7 @@ internal sealed class Replica : IPeerEvents
     public void Disconnected(ClientLink link) => _connections.Remove(link);
 
     /// <summary>Input: the server has stopped reading from a client, so the missing pings must not expire its session.</summary>
-    public void Excuse(ClientLink link) => _sessions.KeepAlive(link);
+    public void KeepAlive(ClientLink link) => _sessions.KeepAlive(link);
 
     /// <summary>
     /// Input: the log is fsynced up to <paramref name="zxid"/>. A standalone server applies those transactions now, and an ensemble member
@@ -294,7 +294,7 @@ internal sealed class Replica : IPeerEvents
     public int KnownCallers => _learnerRequests.KnownCallers;
 
     /// <summary>Whether writes or syncs are in flight under a leader that can complete them.</summary>
-    public bool HasRequestsUnderWay =>
+    public bool HasRequestsInFlight =>
         IsServing && !_context.IsStandalone && (_context.InFlight.HasWrites || _context.InFlight.Syncs.Count > 0);
 
     /// <summary>
@@ -302,7 +302,7 @@ internal sealed class Replica : IPeerEvents
     /// session, or by an observer that this member serves.
     /// </summary>
     public bool IsAwaitingCommits =>
-        !IsServing || _serving.IsLeading || _gate.AreClientsHeld || HasRequestsUnderWay || State.Watches!.Count > 0
+        !IsServing || _serving.IsLeading || _gate.AreClientsHeld || HasRequestsInFlight || State.Watches!.Count > 0
         || !_context.InFlight.Reconnects.IsEmpty || _context.Ensemble.ObserverMaster is { Count: > 0 };
 
     /// <summary>
@@ -358,11 +358,11 @@ internal sealed class Replica : IPeerEvents
         _serving.Stop();
         _learnerRequests.DropWaiting();
         _sessions.SuspendExpiry();
-        _unfinished.RoleEnded(_context.Peer.LastCommitted, status.IsOrderly);
+        _unfinished.RoleEnded(_context.Peer.LastCommitted, status.IsGraceful);
         _delivery.Deliver();
 
         // An Apache leader moves sessions without a log entry, so any client may have continued elsewhere. Local sessions never move.
-        if (!previous.LeaderIsOwn)
+        if (!previous.LeaderIsCoordination)
             _connections.CloseAll(static link => link is { Stage: LinkStage.Serving, Session.IsLocal: false }, CloseReason.NotServing);
         if (wasServing)
             _gate.Pause(status);

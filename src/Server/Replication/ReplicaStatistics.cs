@@ -121,7 +121,7 @@ internal sealed class ReplicaStatistics(AppliedState applied, LocalSessions? loc
         SessionsExpired = 0;
         StaleRequestsDropped = 0;
         Namespaces?.Reset();
-        applied.State.Watches!.Figures.Reset();
+        applied.State.Watches!.Statistics.Reset();
     }
 
     internal void AddLatency(bool isUpdate, long milliseconds)

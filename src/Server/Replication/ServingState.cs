@@ -35,7 +35,7 @@ internal sealed class ServingState(ReplicaContext context)
     public bool RefusesWrites => context.Peer.RefusesWrites;
 
     /// <summary>Whether the disk has more free space than closing the existing sessions needs. Set it before a turn's inputs.</summary>
-    public bool HasRoomForSessions { get; set; } = true;
+    public bool HasSpaceForSessions { get; set; } = true;
 
     /// <summary>Starts serving in the role of <see cref="Status"/>.</summary>
     public void Start()

@@ -64,11 +64,11 @@ internal sealed class MemberDriver
     public void EndIteration()
     {
         (PeerStatus Status, bool IsServing) current = (_replica.Status, _replica.IsServing);
-        if (_transfer is { } transfer && !_peer.IsHandingOver && current is { Status.IsEstablished: true, IsServing: true })
+        if (_transfer is { } transfer && !_peer.IsTransferringLeadership && current is { Status.IsEstablished: true, IsServing: true })
         {
             _transfer = null;
             transfer.SetResult(current.Status.State == PeerState.Leading
-                ? new HandOverOutcome(null, _peer.HandOverFailure)
+                ? new HandOverOutcome(null, _peer.TransferFailure)
                 : new HandOverOutcome(current.Status.Leader, null));
         }
 
@@ -84,7 +84,7 @@ internal sealed class MemberDriver
     /// <returns>A task that completes when this member serves clients again.</returns>
     public Task<HandOverOutcome> TransferLeadership(long? successor)
     {
-        bool isInProgress = _peer.IsHandingOver;
+        bool isInProgress = _peer.IsTransferringLeadership;
         bool isAccepted = successor is null ? isInProgress || (_peer.HasSuccessor && _peer.HandOverTo(null)) : _peer.HandOverTo(successor);
         if (isAccepted)
             return (_transfer ??= new TaskCompletionSource<HandOverOutcome>(TaskCreationOptions.RunContinuationsAsynchronously)).Task;

@@ -17,7 +17,7 @@ internal sealed class OutboxFlusher(
     Replica replica, ReplicaLoopDependencies dependencies, LogPipeline log, ClientTraffic traffic, PeerIO? peers, Action<LoopInput> post)
 {
     // The other runners have no precise timer, and a manual clock would never end a delay.
-    private readonly CommitDelay? _delay = dependencies is { Runner: PollingThread, Clock.IsGiven: false } ? new(dependencies.Clock) : null;
+    private readonly CommitDelay? _delay = dependencies is { Runner: PollingThread, Clock.IsManual: false } ? new(dependencies.Clock) : null;
     private Zxid _lastSubmitted = replica.LastProcessed;
     private Zxid _lastPersisted = replica.LastProcessed;
     private (long Received, long Sent) _reportedPackets;

@@ -108,7 +108,7 @@ internal sealed class ReplicaLoop : IConnectionEvents, IDisposable
     private void ReplaceLoopThread()
     {
         Post(new LoopInput(LoopInputKind.Time));
-        _runner.GoOnElsewhere();
+        _runner.ReplaceThread();
     }
 
     /// <returns>False if the calling thread no longer owns the loop: the mailbox is empty, or another thread has taken over.</returns>
@@ -137,7 +137,7 @@ internal sealed class ReplicaLoop : IConnectionEvents, IDisposable
         long now = time.MonotonicMilliseconds;
         _replica.BeginTurn(time);
         _traffic.BeginIteration(now, _log.WaitingBytes);
-        _replica.HasRoomForSessions = _reserve.HasRoomForSessions;
+        _replica.HasSpaceForSessions = _reserve.HasSpaceForSessions;
         _member?.BeginIteration(time.PeerMilliseconds);
         _ticks.TickIfAdvanced(now);
         foreach (LoopInput input in inputs)
@@ -230,7 +230,7 @@ internal sealed class ReplicaLoop : IConnectionEvents, IDisposable
     private bool TryCompleteStop()
     {
         _traffic.StopReading();
-        bool isDrained = _flusher.IsLogDurable && !_replica.HasWaitingAnswers && !_replica.HasRequestsUnderWay;
+        bool isDrained = _flusher.IsLogDurable && !_replica.HasWaitingAnswers && !_replica.HasRequestsInFlight;
         if (isDrained)
         {
             _traffic.CloseAll();

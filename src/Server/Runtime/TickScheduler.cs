@@ -10,7 +10,7 @@ internal sealed class TickScheduler(Replica replica, MonotonicClock clock, LoopL
     private const int MaxInterval = 1000;
 
     private readonly PauseGrace _grace = new();
-    private readonly bool _ticksBeforeInputs = clock.IsGiven && replica.Ensemble is not null;
+    private readonly bool _ticksBeforeInputs = clock.IsManual && replica.Ensemble is not null;
     private long _tickedAt;
     private long _advancedTo;
 
@@ -27,7 +27,7 @@ internal sealed class TickScheduler(Replica replica, MonotonicClock clock, LoopL
             // A stop waits for every transaction, and with many containers to delete each tick would propose more.
             if (lifetime.IsStopping || IsPaused)
                 return long.MaxValue;
-            return clock.IsGiven ? replica.NextTickAt : Math.Min(replica.NextTickAt, _tickedAt + MaxInterval);
+            return clock.IsManual ? replica.NextTickAt : Math.Min(replica.NextTickAt, _tickedAt + MaxInterval);
         }
     }
 
@@ -50,7 +50,7 @@ internal sealed class TickScheduler(Replica replica, MonotonicClock clock, LoopL
     {
         // A jump of a manual clock is not a pause of the process.
         long dueAt = DueAt;
-        if (clock.IsGiven ? now >= dueAt : _grace.MayTick(now, dueAt))
+        if (clock.IsManual ? now >= dueAt : _grace.MayTick(now, dueAt))
         {
             _tickedAt = now;
             replica.Tick();

@@ -63,12 +63,12 @@ internal sealed class LocalSessions(int tickMilliseconds)
 
     /// <summary>Restarts all timeouts when serving resumes. A session whose upgrade is not retried becomes local again.</summary>
     /// <param name="now">Monotonic milliseconds.</param>
-    /// <param name="goesOn">Whether the upgrade of a session will be sent again.</param>
-    public void Resume(long now, Func<long, bool> goesOn)
+    /// <param name="isRetried">Whether the upgrade of a session will be sent again.</param>
+    public void Resume(long now, Func<long, bool> isRetried)
     {
         foreach (Session session in _sessions.Values)
         {
-            session.IsUpgrading &= goesOn(session.Id);
+            session.IsUpgrading &= isRetried(session.Id);
             Touch(session, now);
         }
     }

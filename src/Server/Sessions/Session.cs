@@ -8,7 +8,7 @@ namespace Coordination.Server.Sessions;
 internal sealed class Session(long id, int timeoutMilliseconds)
 {
     /// <summary>The value of <see cref="Owner"/> when the owning server is unknown.</summary>
-    public const long Nobody = long.MinValue;
+    public const long NoOwner = long.MinValue;
 
     public long Id { get; } = id;
 
@@ -22,7 +22,7 @@ internal sealed class Session(long id, int timeoutMilliseconds)
     public bool IsClosing { get; set; }
 
     /// <summary>On the leader, the id of the server that opened or last resumed the session.</summary>
-    public long Owner { get; set; } = Nobody;
+    public long Owner { get; set; } = NoOwner;
 
     /// <summary>On the leader, the transaction that moved the session to its owner, or zero if none did under this leader.</summary>
     public Zxid MovedAt { get; set; }

@@ -30,7 +30,7 @@ internal sealed class SessionTable
         // Each session is reset independently, so the order does not matter.
         foreach (Session session in _sessions.Values)
         {
-            session.Owner = Session.Nobody;
+            session.Owner = Session.NoOwner;
             session.MovedAt = default;
             session.IsTimed = false;
             session.IsClosing = false;

@@ -32,7 +32,7 @@ internal sealed class DataDirectoryLock : IDisposable
     }
 
     /// <summary>Creates the exception for a lock file that is a symbolic link.</summary>
-    public static DataDirectoryException LinkRefusal(string path) =>
+    public static DataDirectoryException SymbolicLinkError(string path) =>
         new($"The lock file '{path}' is a symbolic link, and the server would overwrite its target. Remove the link.");
 
     /// <inheritdoc/>

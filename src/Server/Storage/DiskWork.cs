@@ -8,11 +8,11 @@ namespace Coordination.Server.Storage;
 /// </summary>
 internal sealed class DiskWork
 {
-    private readonly List<(DiskOrder Order, IReceivedSnapshot? Snapshot)> _orders = [];
+    private readonly List<(DiskCommand Order, IReceivedSnapshot? Snapshot)> _commands = [];
     private readonly LogBatch _entries = new();
     private readonly LogBatch _part = new();
 
-    public bool IsEmpty => _entries.Entries.Count == 0 && _orders.Count == 0;
+    public bool IsEmpty => _entries.Entries.Count == 0 && _commands.Count == 0;
 
     /// <summary>The total size of the entries in bytes.</summary>
     public int Bytes => _entries.Bytes.Length;
@@ -20,13 +20,13 @@ internal sealed class DiskWork
     public int Count => _entries.Entries.Count;
 
     /// <summary>The commands. Each records how many entries precede it.</summary>
-    public IReadOnlyList<(DiskOrder Order, IReceivedSnapshot? Snapshot)> Orders => _orders;
+    public IReadOnlyList<(DiskCommand Order, IReceivedSnapshot? Snapshot)> Orders => _commands;
 
     /// <summary>Appends a copy of the work from one loop iteration.</summary>
     /// <param name="log">The iteration's log entries.</param>
     /// <param name="orders">The iteration's disk commands.</param>
     /// <param name="received">The snapshot for an install command. The caller transfers its ownership.</param>
-    public void Add(LogBatch log, List<DiskOrder> orders, IReceivedSnapshot? received = null)
+    public void Add(LogBatch log, List<DiskCommand> orders, IReceivedSnapshot? received = null)
     {
         int before = _entries.Entries.Count;
         int shift = _entries.Bytes.Length;
@@ -38,12 +38,12 @@ internal sealed class DiskWork
                 _entries.Entries.Add(entry with { Offset = entry.Offset + shift });
         }
 
-        foreach (DiskOrder order in orders)
+        foreach (DiskCommand order in orders)
         {
-            bool isInstallation = order.Kind == DiskOrderKind.InstallSnapshot;
+            bool isInstallation = order.Kind == DiskCommandKind.InstallSnapshot;
             if (isInstallation && received is null)
                 throw new InvalidOperationException("There is no snapshot to install.");
-            _orders.Add((order with { AfterEntries = order.AfterEntries + before }, isInstallation ? received : null));
+            _commands.Add((order with { AfterEntries = order.AfterEntries + before }, isInstallation ? received : null));
         }
     }
 
@@ -64,6 +64,6 @@ internal sealed class DiskWork
     {
         _entries.Clear();
         _part.Clear();
-        _orders.Clear();
+        _commands.Clear();
     }
 }

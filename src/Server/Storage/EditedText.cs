@@ -32,13 +32,13 @@ internal static class EditedText
     [
         .. JavaProperties.Parse(string.Join('\n', text.Split('\n').Select(static line => line.TrimStart(Invisible))))
             .Select(static entry => entry with { Key = Trim(entry.Key) })
-            .Select(static entry => QuorumConfiguration.IsKey(entry.Key) ? entry with { Value = Bare(entry.Value) } : entry),
+            .Select(static entry => QuorumConfiguration.IsKey(entry.Key) ? entry with { Value = Unquote(entry.Value) } : entry),
     ];
 
     /// <summary>Removes a trailing comment, enclosing quotes and invisible characters, all of which Java keeps in a value.</summary>
     /// <param name="value">A value that is not a password.</param>
     /// <param name="markers">The characters that start a comment after white space.</param>
-    public static string Bare(string value, string markers = "#")
+    public static string Unquote(string value, string markers = "#")
     {
         int end = 0;
         while (end < value.Length && !(markers.Contains(value[end], StringComparison.Ordinal) && (end == 0 || char.IsWhiteSpace(value[end - 1]))))

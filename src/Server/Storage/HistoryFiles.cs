@@ -4,7 +4,7 @@ using Coordination.Server.Consensus;
 namespace Coordination.Server.Storage;
 
 /// <summary>The requested entries are no longer in the log files, so the member that needs them must receive a snapshot.</summary>
-internal sealed class HistoryGoneException(string message) : StorageException(message);
+internal sealed class HistoryPurgedException(string message) : StorageException(message);
 
 /// <summary>Decides whether a lagging member receives entries from the log files or a snapshot.</summary>
 internal static class HistoryFiles
@@ -97,7 +97,7 @@ internal sealed class HistoryReader : IDisposable
     /// <param name="batch">Receives the entries.</param>
     /// <param name="bytes">The approximate number of bytes to add. At least one entry is added.</param>
     /// <returns>Whether more entries remain.</returns>
-    /// <exception cref="HistoryGoneException">The entries were purged because the member lagged too far, or the files changed.</exception>
+    /// <exception cref="HistoryPurgedException">The entries were purged because the member lagged too far, or the files changed.</exception>
     public bool Read(LogBatch batch, int bytes)
     {
         int limit = batch.Bytes.Length + bytes;
@@ -106,7 +106,7 @@ internal sealed class HistoryReader : IDisposable
             while (batch.Bytes.Length < limit && Last < _upTo)
             {
                 if (_pin.IsBroken)
-                    throw new HistoryGoneException($"The entries after {Last} are no longer kept.");
+                    throw new HistoryPurgedException($"The entries after {Last} are no longer kept.");
                 MoveNext();
                 batch.Add(_cursor.Zxid, _cursor.Entry);
                 _pin.After = _cursor.Zxid;
@@ -114,7 +114,7 @@ internal sealed class HistoryReader : IDisposable
         }
         catch (Exception error) when (error is CorruptLogException or DiskException)
         {
-            throw new HistoryGoneException($"Cannot read the entries after {Last}: {error.Message}");
+            throw new HistoryPurgedException($"Cannot read the entries after {Last}: {error.Message}");
         }
 
         return Last < _upTo;
@@ -133,13 +133,13 @@ internal sealed class HistoryReader : IDisposable
         do
         {
             if (!_cursor.MoveNext())
-                throw new HistoryGoneException($"The entries after {after} are not in the log files.");
+                throw new HistoryPurgedException($"The entries after {after} are not in the log files.");
         }
         while (_cursor.Zxid <= after);
 
         // Check for gaps, because the files may have been purged or damaged since they were located. Zxids cannot reveal a gap between
         // epochs, so accept a change of epoch only from the trusted zxid onward.
         if (_cursor.Zxid != after.Next && (_cursor.Zxid.Epoch <= after.Epoch || after < _trusted))
-            throw new HistoryGoneException($"The log files have a gap: {_cursor.Zxid} follows {after}.");
+            throw new HistoryPurgedException($"The log files have a gap: {_cursor.Zxid} follows {after}.");
     }
 }

@@ -25,12 +25,12 @@ internal sealed class HistoryRetention(IDisk disk, StorageOptions options, Histo
     private readonly DiskReserve _reserve = new(disk, options, policy.ReserveBytes);
 
     /// <summary>Removes the files that must stay from the plan of a purge.</summary>
-    /// <param name="doomed">The result of <see cref="Retention.Plan"/>.</param>
+    /// <param name="toDelete">The result of <see cref="Retention.Plan"/>.</param>
     /// <param name="whole">The intact snapshots, newest first.</param>
     /// <param name="logs">The logs, oldest first.</param>
-    public void Keep(List<string> doomed, List<SnapshotFile> whole, List<(Zxid First, string Path)> logs)
+    public void Keep(List<string> toDelete, List<SnapshotFile> whole, List<(Zxid First, string Path)> logs)
     {
-        if (doomed.Count == 0)
+        if (toDelete.Count == 0)
             return;
 
         // List the snapshots at which the history can start, oldest first. The newest is always kept, because of SnapRetainCount.
@@ -45,7 +45,7 @@ internal sealed class HistoryRetention(IDisk disk, StorageOptions options, Histo
         HashSet<string> kept = new(logs.Skip(starts[first].Log).Select(static log => log.Path), StringComparer.Ordinal);
         long part = Math.Max(1, period / Parts);
         kept.UnionWith(starts.Skip(first).DistinctBy(start => start.Time / part).Select(static start => start.File.Path));
-        doomed.RemoveAll(kept.Contains);
+        toDelete.RemoveAll(kept.Contains);
     }
 
     /// <summary>

@@ -59,7 +59,7 @@ internal static class MyIdFile
 
     private static long Parse(string path, string text, bool extendedTypes)
     {
-        string line = text.Split('\n').Select(static line => EditedText.Bare(line)).FirstOrDefault(static line => line.Length > 0) ?? "";
+        string line = text.Split('\n').Select(static line => EditedText.Unquote(line)).FirstOrDefault(static line => line.Length > 0) ?? "";
         if (!long.TryParse(line, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out long id) || id < 0)
             throw new DataDirectoryException($"The first line of '{path}' must be this member's id, not '{Shown(line)}'.");
         if (extendedTypes && id > MaxWithExtendedTypes)

@@ -17,9 +17,9 @@ internal static class Retention
     public static List<string> Plan(
         IReadOnlyList<SnapshotFile> whole, IReadOnlyList<SnapshotFile> all, IReadOnlyList<(Zxid First, string Path)> logs, int keep)
     {
-        List<string> doomed = [];
+        List<string> toDelete = [];
         if (keep == 0 || whole.Count < keep)
-            return doomed;
+            return toDelete;
 
         Zxid oldestKept = whole[keep - 1].Last;
         int firstKeptLog = 0;
@@ -27,10 +27,10 @@ internal static class Retention
             firstKeptLog = i;
 
         for (int i = all.Count - 1; i >= 0 && all[i].Last < oldestKept; i--)
-            doomed.Add(all[i].Path);
+            toDelete.Add(all[i].Path);
         for (int i = 0; i < firstKeptLog; i++)
-            doomed.Add(logs[i].Path);
-        return doomed;
+            toDelete.Add(logs[i].Path);
+        return toDelete;
     }
 
     /// <summary>
@@ -41,9 +41,9 @@ internal static class Retention
     /// <param name="logs">All logs, oldest first, with their data lengths.</param>
     /// <param name="firstKept">The index of the first log that stays regardless.</param>
     /// <param name="cheap">The most bytes of entries that are sent instead of a snapshot.</param>
-    /// <param name="room">The most bytes of logs to keep for lagging members.</param>
+    /// <param name="space">The most bytes of logs to keep for lagging members.</param>
     /// <returns>The index of the first log to keep.</returns>
-    public static int KeepForLagging(IReadOnlyList<(Zxid First, long Length)> logs, int firstKept, long cheap, long room)
+    public static int KeepForLagging(IReadOnlyList<(Zxid First, long Length)> logs, int firstKept, long cheap, long space)
     {
         long behind = 0;
         for (int i = firstKept; i < logs.Count; i++)
@@ -52,11 +52,11 @@ internal static class Retention
         // Keep one log more than the cheap range covers. A lagging member's last entry may be at the end of that log, and the leader needs
         // that entry to match the member's history.
         int kept = firstKept;
-        while (kept > 0 && behind <= cheap && logs[kept - 1].Length <= room)
+        while (kept > 0 && behind <= cheap && logs[kept - 1].Length <= space)
         {
             long length = logs[--kept].Length;
             behind += length;
-            room -= length;
+            space -= length;
         }
 
         return kept;

@@ -56,7 +56,7 @@ internal sealed class Salvage(IDisk disk, StorageOptions options)
         Dictionary<string, long> kept = new(StringComparer.Ordinal);
         if (found.Snapshot is { } snapshot)
             kept[snapshot.Path] = snapshot.Length;
-        foreach ((_, string path) in log.FilesBehind(found.Snapshot?.Last ?? Zxid.Zero))
+        foreach ((_, string path) in log.FilesAfter(found.Snapshot?.Last ?? Zxid.Zero))
         {
             using IDiskFile file = trial.Open(path, DiskOpenMode.Read);
             kept[path] = file.Length;

@@ -39,7 +39,7 @@ internal sealed class StorageEngine : ILogStore, IDisposable
     /// The result of the last verification: the newest snapshot file, and the newest intact one. Any snapshot newer than the intact one is
     /// damaged.
     /// </summary>
-    private (SnapshotFile Newest, SnapshotFile Whole)? _proven;
+    private (SnapshotFile Newest, SnapshotFile Whole)? _verified;
 
     private StorageEngine(IDisk disk, StorageOptions options, DataDirectory directory, SnapshotStore snapshots, StorageRecovery recovery)
     {
@@ -54,7 +54,7 @@ internal sealed class StorageEngine : ILogStore, IDisposable
         _trusted = (recovery.Snapshot?.Last ?? Zxid.Zero).Value;
         _ended = recovery.Last.Value;
         _found = (recovery.Records, recovery.Bytes);
-        DrawLimits();
+        ChooseRandomLimits();
     }
 
     /// <summary>The state found on disk at startup.</summary>
@@ -135,7 +135,7 @@ internal sealed class StorageEngine : ILogStore, IDisposable
         _log.Roll();
         Volatile.Write(ref _ended, _log.Last.Value);
         _found = default;
-        DrawLimits();
+        ChooseRandomLimits();
     }
 
     /// <summary>Begins a snapshot of the state after <paramref name="last"/>. It takes effect only when completed.</summary>
@@ -151,19 +151,19 @@ internal sealed class StorageEngine : ILogStore, IDisposable
     /// </summary>
     /// <param name="pause">Waits for the given time between two steps of freeing space. Null means no pauses.</param>
     /// <param name="forLagging">Whether to keep logs for lagging members. Pass false if disk space is low.</param>
-    /// <param name="isHurried">Returns true to stop early and leave the remaining files for the next purge.</param>
+    /// <param name="shouldAbandon">Returns true to stop early and leave the remaining files for the next purge.</param>
     /// <returns>The paths of the deleted files.</returns>
-    public IReadOnlyList<string> Purge(Action<TimeSpan>? pause = null, bool forLagging = true, Func<bool>? isHurried = null)
+    public IReadOnlyList<string> Purge(Action<TimeSpan>? pause = null, bool forLagging = true, Func<bool>? shouldAbandon = null)
     {
-        List<string> doomed;
+        List<string> toDelete;
         int plan;
         lock (_purging)
         {
-            doomed = Unusable is null ? PlanPurge(forLagging) : [];
+            toDelete = Unusable is null ? PlanPurge(forLagging) : [];
             plan = ++_plan;
         }
 
-        return CarryOut(plan, doomed, pause, isHurried);
+        return CarryOut(plan, toDelete, pause, shouldAbandon);
     }
 
     public long SnapshotBytes() => _snapshots.Files().Sum(file => file.Length);
@@ -192,17 +192,17 @@ internal sealed class StorageEngine : ILogStore, IDisposable
         _directory.Dispose();
     }
 
-    private List<string> CarryOut(int plan, List<string> doomed, Action<TimeSpan>? pause, Func<bool>? isHurried)
+    private List<string> CarryOut(int plan, List<string> toDelete, Action<TimeSpan>? pause, Func<bool>? shouldAbandon)
     {
         int gone = 0;
-        while (gone < doomed.Count && (gone == 0 || isHurried?.Invoke() != true))
+        while (gone < toDelete.Count && (gone == 0 || shouldAbandon?.Invoke() != true))
         {
             using GradualRelease release = new();
             lock (_purging)
             {
                 if (_plan != plan || Unusable is not null)
                     break;
-                List<string> some = doomed.GetRange(gone, Math.Min(PurgedAtOnce, doomed.Count - gone));
+                List<string> some = toDelete.GetRange(gone, Math.Min(PurgedAtOnce, toDelete.Count - gone));
                 Delete(some, release);
                 gone += some.Count;
             }
@@ -210,19 +210,19 @@ internal sealed class StorageEngine : ILogStore, IDisposable
             release.Run(pause ?? (static _ => { }));
         }
 
-        return doomed.GetRange(0, gone);
+        return toDelete.GetRange(0, gone);
     }
 
     private List<string> PlanPurge(bool forLagging)
     {
         List<SnapshotFile> all = _snapshots.Files();
-        List<SnapshotFile> whole = all.FindAll(file => !Recovery.Damaged.Contains(file.Path) && _snapshots.LooksWhole(file));
+        List<SnapshotFile> whole = all.FindAll(file => !Recovery.Damaged.Contains(file.Path) && _snapshots.LooksIntact(file));
         List<(Zxid First, string Path)> logs = Reader.Files();
-        List<string> doomed = Retention.Plan(whole, all, logs, _options.SnapRetainCount);
+        List<string> toDelete = Retention.Plan(whole, all, logs, _options.SnapRetainCount);
         if (_options.History is { } history)
-            new HistoryRetention(_disk, _options, history).Keep(doomed, whole, logs);
-        KeepForOthers(doomed, logs, forLagging);
-        return doomed;
+            new HistoryRetention(_disk, _options, history).Keep(toDelete, whole, logs);
+        KeepForOthers(toDelete, logs, forLagging);
+        return toDelete;
     }
 
     private void Delete(List<string> paths, GradualRelease release)
@@ -235,7 +235,7 @@ internal sealed class StorageEngine : ILogStore, IDisposable
     }
 
     // The limits are randomized so that the members of an ensemble do not write their snapshots at the same time.
-    private void DrawLimits()
+    private void ChooseRandomLimits()
     {
         _recordLimit = (_options.SnapCount / 2) + _options.Random.Next(_options.SnapCount / 2);
         long half = _options.SnapSizeLimitKiB * 1024 / 2;
@@ -269,15 +269,15 @@ internal sealed class StorageEngine : ILogStore, IDisposable
 
     /// <summary>At startup, marks the files as unusable and continues as if there were none.</summary>
     /// <param name="reason">Why the files are unusable.</param>
-    /// <param name="isLasting">False if the next startup should check again, because the files may be missing only temporarily.</param>
-    public void SetAside(string reason, bool isLasting = true)
+    /// <param name="isPermanent">False if the next startup should check again, because the files may be missing only temporarily.</param>
+    public void SetAside(string reason, bool isPermanent = true)
     {
-        if (isLasting)
+        if (isPermanent)
             MarkUnusable(reason);
         Unusable = reason;
         Recovery = StorageRecovery.Nothing(_disk, _options, _snapshots, []);
         (_hasSnapshot, _found, _trusted) = (false, default, 0);
-        ContinueBehind(Zxid.Zero);
+        ContinueAfter(Zxid.Zero);
     }
 
     /// <summary>At a member's startup, removes the files that a leader's snapshot has made obsolete.</summary>
@@ -302,7 +302,7 @@ internal sealed class StorageEngine : ILogStore, IDisposable
                 return null;
 
             StorageRecovery found = Examine(last);
-            ContinueBehind(last);
+            ContinueAfter(last);
             _found = (found.Records, found.Bytes);
             if (last < Trusted)
                 Volatile.Write(ref _trusted, last.Value);
@@ -327,7 +327,7 @@ internal sealed class StorageEngine : ILogStore, IDisposable
             string? quarantined = new SnapshotInstallation(_disk, _options, _snapshots) { IsRestore = isRestore }.Run(last, _log.Last, snapshot);
             Unusable = null;
             _hasSnapshot = true;
-            ContinueBehind(last);
+            ContinueAfter(last);
             Volatile.Write(ref _trusted, last.Value);
             return quarantined;
         }
@@ -347,7 +347,7 @@ internal sealed class StorageEngine : ILogStore, IDisposable
         long limit = CheaperThanSnapshot();
         using LogPin pin = _pins.Add(after);
         LogReader reader = Reader;
-        List<(Zxid First, string Path)> files = reader.FilesBehind(new Zxid(after.Value - 1));
+        List<(Zxid First, string Path)> files = reader.FilesAfter(new Zxid(after.Value - 1));
         using LogCursor cursor = reader.OpenCursor(files, _log.Index, after, upTo);
         return HistoryFiles.Locate(cursor, after, upTo, Trusted, limit);
     }
@@ -359,11 +359,11 @@ internal sealed class StorageEngine : ILogStore, IDisposable
     {
         LogPin pin = _pins.Add(after);
         LogReader reader = Reader;
-        List<(Zxid First, string Path)> files = reader.FilesBehind(after);
+        List<(Zxid First, string Path)> files = reader.FilesAfter(after);
         return new HistoryReader(reader.OpenCursor(files, _log.Index, after, upTo), pin, upTo, Trusted);
     }
 
-    private void ContinueBehind(Zxid last)
+    private void ContinueAfter(Zxid last)
     {
         _log.Continue(last);
         Volatile.Write(ref _ended, last.Value);
@@ -385,23 +385,23 @@ internal sealed class StorageEngine : ILogStore, IDisposable
         return Math.Max(HistoryFiles.AlwaysCheap, (long)(snapshot * _options.SnapshotSizeFactor));
     }
 
-    private void KeepForOthers(List<string> doomed, List<(Zxid First, string Path)> logs, bool forLagging)
+    private void KeepForOthers(List<string> toDelete, List<(Zxid First, string Path)> logs, bool forLagging)
     {
         // Use a set, because there can be thousands of logs.
-        HashSet<string> going = new(doomed, StringComparer.Ordinal);
-        int firstKept = logs.FindIndex(log => !going.Contains(log.Path));
+        HashSet<string> deleting = new(toDelete, StringComparer.Ordinal);
+        int firstKept = logs.FindIndex(log => !deleting.Contains(log.Path));
         if (firstKept < 0)
             firstKept = logs.Count;
         if (firstKept == 0)
             return;
 
-        firstKept = KeepForOthers(doomed, logs, firstKept, forLagging);
+        firstKept = KeepForOthers(toDelete, logs, firstKept, forLagging);
         long begin = firstKept < logs.Count ? logs[firstKept].First.Value : Volatile.Read(ref _ended);
         if (firstKept > 0 && begin > Trusted.Value)
             Volatile.Write(ref _trusted, begin);
     }
 
-    private int KeepForOthers(List<string> doomed, List<(Zxid First, string Path)> logs, int firstKept, bool forLagging)
+    private int KeepForOthers(List<string> toDelete, List<(Zxid First, string Path)> logs, int firstKept, bool forLagging)
     {
         // If the last log is kept, count it as empty. It was started with the snapshot that just finished, and is still being written.
         List<(Zxid First, long Length)> sizes =
@@ -414,7 +414,7 @@ internal sealed class StorageEngine : ILogStore, IDisposable
         }
 
         // The purge list ends with the logs, oldest first, so the logs to keep are its last entries.
-        doomed.RemoveRange(doomed.Count - (firstKept - kept), firstKept - kept);
+        toDelete.RemoveRange(toDelete.Count - (firstKept - kept), firstKept - kept);
         return kept;
     }
 
@@ -427,9 +427,9 @@ internal sealed class StorageEngine : ILogStore, IDisposable
 
     /// <summary>Deletes everything except the newest intact snapshot and the logs that recovery from it needs.</summary>
     /// <param name="pause">As for <see cref="Purge"/>.</param>
-    /// <param name="isHurried">As for <see cref="Purge"/>.</param>
+    /// <param name="shouldAbandon">As for <see cref="Purge"/>.</param>
     /// <returns>The paths of the deleted files.</returns>
-    public IReadOnlyList<string> PurgeToNewest(Action<TimeSpan>? pause = null, Func<bool>? isHurried = null)
+    public IReadOnlyList<string> PurgeToNewest(Action<TimeSpan>? pause = null, Func<bool>? shouldAbandon = null)
     {
         if (_options.SnapRetainCount == 0)
             return [];
@@ -441,27 +441,27 @@ internal sealed class StorageEngine : ILogStore, IDisposable
         {
             before = _plan;
             files = _snapshots.Files();
-            whole = FindProven(files);
+            whole = FindVerified(files);
         }
 
         // No fallback snapshot will remain, so verify this one completely. That can be slow, so it runs outside the lock.
-        whole ??= _snapshots.FindWhole(isHurried);
+        whole ??= _snapshots.FindIntact(shouldAbandon);
         if (whole is not { } kept || files.Count == 0)
             return [];
 
-        List<string> doomed;
+        List<string> toDelete;
         int plan;
         lock (_purging)
         {
             // The history may have changed while the lock was released.
             if (_plan != before)
                 return [];
-            _proven = (files[0], kept);
-            doomed = PlanPurgeTo(kept.Last);
+            _verified = (files[0], kept);
+            toDelete = PlanPurgeTo(kept.Last);
             plan = ++_plan;
         }
 
-        return CarryOut(plan, doomed, pause, isHurried);
+        return CarryOut(plan, toDelete, pause, shouldAbandon);
     }
 
     /// <summary>The bytes that a new snapshot could free: the newest intact snapshot, any newer ones, and the logs it needs.</summary>
@@ -473,7 +473,7 @@ internal sealed class StorageEngine : ILogStore, IDisposable
 
         Zxid snapshot;
         lock (_purging)
-            snapshot = (FindProven(files) ?? files[0]).Last;
+            snapshot = (FindVerified(files) ?? files[0]).Last;
         Zxid ended = new(Volatile.Read(ref _ended));
         List<(Zxid First, string Path)> logs = Reader.Files();
         long bytes = files.TakeWhile(file => file.Last >= snapshot).Sum(static file => file.Length);
@@ -483,21 +483,21 @@ internal sealed class StorageEngine : ILogStore, IDisposable
     }
 
     /// <summary>Returns the verified snapshot if it still exists and no newer snapshot has appeared.</summary>
-    private SnapshotFile? FindProven(List<SnapshotFile> files) =>
-        _proven is { } proven && files is [var newest, ..] && newest == proven.Newest && files.Contains(proven.Whole) ? proven.Whole : null;
+    private SnapshotFile? FindVerified(List<SnapshotFile> files) =>
+        _verified is { } proven && files is [var newest, ..] && newest == proven.Newest && files.Contains(proven.Whole) ? proven.Whole : null;
 
     private List<string> PlanPurgeTo(Zxid snapshot)
     {
         List<SnapshotFile> older = _snapshots.Files().FindAll(file => file.Last < snapshot);
         older.Reverse();
         List<(Zxid First, string Path)> logs = Reader.Files();
-        List<string> doomed =
+        List<string> toDelete =
         [
             .. older.Select(static file => file.Path),
             .. logs.Take(FirstNeeded(logs, snapshot)).Select(static log => log.Path),
         ];
-        KeepForOthers(doomed, logs, forLagging: false);
-        return doomed;
+        KeepForOthers(toDelete, logs, forLagging: false);
+        return toDelete;
     }
 
     /// <summary>The index of the first log that recovery from a snapshot needs, or the number of logs if it needs none.</summary>

@@ -56,7 +56,7 @@ internal class DiskException : StorageException
     public bool IsDenied => InnerException is UnauthorizedAccessException || DiskErrors.IsDenied(Errno, DiskErrors.Local);
 
     /// <summary>Whether the disk ran out of space or inodes, or a quota was exceeded.</summary>
-    public bool IsForLackOfRoom => DiskErrors.IsFull(Errno, DiskErrors.Local);
+    public bool IsDiskFull => DiskErrors.IsFull(Errno, DiskErrors.Local);
 }
 
 /// <summary>

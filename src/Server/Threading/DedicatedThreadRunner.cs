@@ -16,9 +16,9 @@ internal sealed class DedicatedThreadRunner(MonotonicClock clock) : ILoopRunner
     private bool _isStopping;
 
     /// <inheritdoc/>
-    public void Start(Func<bool> turn, Action time)
+    public void Start(Func<bool> iterate, Action time)
     {
-        _iterate = turn;
+        _iterate = iterate;
         _timeElapsed = time;
         _thread.Begin(() => Run(ownsMailbox: false));
     }
@@ -37,7 +37,7 @@ internal sealed class DedicatedThreadRunner(MonotonicClock clock) : ILoopRunner
     public void WakeAt(long monotonicMilliseconds) => _dueAt = monotonicMilliseconds;
 
     /// <inheritdoc/>
-    public void GoOnElsewhere() => _thread.Begin(() => Run(ownsMailbox: true));
+    public void ReplaceThread() => _thread.Begin(() => Run(ownsMailbox: true));
 
     /// <inheritdoc/>
     public void Dispose()

@@ -3,9 +3,9 @@ namespace Coordination.Server.Threading;
 /// <summary>Decides which thread runs the event loop.</summary>
 internal interface ILoopRunner : IDisposable
 {
-    /// <param name="turn">Runs one iteration. Returns false if the calling thread no longer owns the loop.</param>
+    /// <param name="iterate">Runs one iteration. Returns false if the calling thread no longer owns the loop.</param>
     /// <param name="time">Posts a timer input.</param>
-    void Start(Func<bool> turn, Action time);
+    void Start(Func<bool> iterate, Action time);
 
     /// <summary>Runs the loop after a post to an idle mailbox.</summary>
     /// <param name="brief">Whether the calling thread may be used for one iteration at most.</param>
@@ -18,7 +18,7 @@ internal interface ILoopRunner : IDisposable
     /// Continues the loop on another thread while its current thread is blocked. The blocked iteration returns false when it resumes.
     /// </summary>
     /// <exception cref="OutOfMemoryException">No thread could be started, and nothing has changed.</exception>
-    void GoOnElsewhere();
+    void ReplaceThread();
 }
 
 /// <summary>Which thread runs the log's fsync.</summary>

@@ -13,11 +13,11 @@ internal sealed class ManualTimeRunner(ILoopRunner inner, MonotonicClock clock, 
     private ITimer? _timer;
 
     /// <inheritdoc/>
-    public void Start(Func<bool> turn, Action time)
+    public void Start(Func<bool> iterate, Action time)
     {
         _time = time;
         _timer = clock.Provider.CreateTimer(static time => ((Action)time!)(), time, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
-        inner.Start(turn, time);
+        inner.Start(iterate, time);
     }
 
     /// <inheritdoc/>
@@ -46,7 +46,7 @@ internal sealed class ManualTimeRunner(ILoopRunner inner, MonotonicClock clock, 
     }
 
     /// <inheritdoc/>
-    public void GoOnElsewhere() => inner.GoOnElsewhere();
+    public void ReplaceThread() => inner.ReplaceThread();
 
     /// <inheritdoc/>
     public void Dispose()

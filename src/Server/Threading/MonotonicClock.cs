@@ -3,8 +3,8 @@ using Coordination.Server.Replication;
 namespace Coordination.Server.Threading;
 
 /// <summary>The server's only clock. It provides monotonic and wall-clock milliseconds.</summary>
-/// <param name="isGiven">Whether a test advances the time manually.</param>
-internal sealed class MonotonicClock(TimeProvider time, bool isGiven = false)
+/// <param name="isManual">Whether a test advances the time manually.</param>
+internal sealed class MonotonicClock(TimeProvider time, bool isManual = false)
 {
     public static readonly MonotonicClock Real = new(TimeProvider.System);
 
@@ -13,7 +13,7 @@ internal sealed class MonotonicClock(TimeProvider time, bool isGiven = false)
     public TimeProvider Provider => time;
 
     /// <summary>Whether the clock is manual. A thread cannot sleep on it, and a jump does not mean that the process was paused.</summary>
-    public bool IsGiven => isGiven;
+    public bool IsManual => isManual;
 
     /// <summary>Monotonic milliseconds.</summary>
     public long Milliseconds => time.GetTimestamp() / _ticksPerMillisecond;
@@ -23,7 +23,7 @@ internal sealed class MonotonicClock(TimeProvider time, bool isGiven = false)
         get
         {
             long now = Milliseconds;
-            return new ReplicaTime(now, time.GetUtcNow().ToUnixTimeMilliseconds(), isGiven ? Real.Milliseconds - now : 0);
+            return new ReplicaTime(now, time.GetUtcNow().ToUnixTimeMilliseconds(), isManual ? Real.Milliseconds - now : 0);
         }
     }
 }

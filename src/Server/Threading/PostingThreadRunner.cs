@@ -8,16 +8,16 @@ internal sealed class PostingThreadRunner(MonotonicClock clock) : ILoopRunner, I
 {
     private const int TurnsPerPoster = 64;
 
-    private Func<bool>? _turn;
+    private Func<bool>? _iterate;
     private ITimer? _timer;
     private Action? _time;
     private long _armedFor = long.MaxValue;
     private volatile bool _hasFired;
 
     /// <inheritdoc/>
-    public void Start(Func<bool> turn, Action time)
+    public void Start(Func<bool> iterate, Action time)
     {
-        _turn = turn;
+        _iterate = iterate;
         _time = time;
         _timer = clock.Provider.CreateTimer(
             static state => ((PostingThreadRunner)state!).Fire(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
@@ -27,7 +27,7 @@ internal sealed class PostingThreadRunner(MonotonicClock clock) : ILoopRunner, I
     public void Wake(bool brief)
     {
         int left = brief ? 1 : TurnsPerPoster;
-        while (_turn!())
+        while (_iterate!())
         {
             if (--left > 0)
                 continue;
@@ -53,7 +53,7 @@ internal sealed class PostingThreadRunner(MonotonicClock clock) : ILoopRunner, I
     }
 
     /// <inheritdoc/>
-    public void GoOnElsewhere() => ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
+    public void ReplaceThread() => ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
 
     /// <inheritdoc/>
     public void Dispose() => _timer?.Dispose();

@@ -21,7 +21,7 @@ internal sealed class ReadAhead<T> : IDisposable
     private bool _isAbandoned;
 
     /// <param name="create">Creates an empty part.</param>
-    /// <param name="read">Runs on the reader thread. It repeatedly calls <see cref="Rent"/>, fills the part and calls <see cref="Hand"/>.</param>
+    /// <param name="read">Runs on the reader thread. It repeatedly calls <see cref="Rent"/>, fills the part and calls <see cref="Publish"/>.</param>
     public ReadAhead(Func<T> create, Action<ReadAhead<T>> read)
     {
         for (int i = 0; i < Parts; i++)
@@ -43,7 +43,7 @@ internal sealed class ReadAhead<T> : IDisposable
     }
 
     /// <summary>For the reader: passes a filled part to the consumer.</summary>
-    public void Hand(T part)
+    public void Publish(T part)
     {
         lock (_gate)
         {

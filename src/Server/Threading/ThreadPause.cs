@@ -4,13 +4,13 @@ namespace Coordination.Server.Threading;
 internal sealed class ThreadPause
 {
     private readonly object _gate = new();
-    private bool _isOver;
+    private bool _hasEnded;
 
     public void Wait()
     {
         lock (_gate)
         {
-            while (!_isOver)
+            while (!_hasEnded)
                 Monitor.Wait(_gate);
         }
     }
@@ -19,7 +19,7 @@ internal sealed class ThreadPause
     {
         lock (_gate)
         {
-            _isOver = true;
+            _hasEnded = true;
             Monitor.PulseAll(_gate);
         }
     }

@@ -17,7 +17,7 @@ internal sealed class AclTable
 
     // A znode in a damaged or fuzzy snapshot can refer to an unknown id. Deny all access until a replayed transaction sets its ACL again,
     // because granting access could expose a protected znode.
-    private static readonly Acl[] NobodyList = [new(Permissions.None, "world", "anyone")];
+    private static readonly Acl[] DenyAllList = [new(Permissions.None, "world", "anyone")];
 
     // Approximate sizes of the objects: a list with its two dictionary entries, and an entry with its two strings.
     private const int ListBytes = 160;
@@ -42,7 +42,7 @@ internal sealed class AclTable
         if (id == OpenId)
             return OpenList;
 
-        return _byId.TryGetValue(id, out Entry? entry) && entry.List is not null ? entry.List : NobodyList;
+        return _byId.TryGetValue(id, out Entry? entry) && entry.List is not null ? entry.List : DenyAllList;
     }
 
     /// <summary>Adds a reference to an ACL and returns its id.</summary>
@@ -108,7 +108,7 @@ internal sealed class AclTable
     {
         long[] ids = [.. _byId.Keys];
         Array.Sort(ids);
-        return Array.ConvertAll(ids, id => KeyValuePair.Create(id, _byId[id].List ?? NobodyList));
+        return Array.ConvertAll(ids, id => KeyValuePair.Create(id, _byId[id].List ?? DenyAllList));
     }
 
     private static bool IsOpen(Acl[] list) => ReferenceEquals(list, OpenList) || (list.Length == 1 && list[0] == OpenList[0]);

@@ -71,9 +71,9 @@ internal sealed class DataTree
     public static DataTree CreateEmpty(int expected) => new(expected);
 
     /// <summary>Finds a znode. As in Apache, both "/" and the empty string refer to the root.</summary>
-    public Znode? Find(ReadOnlySpan<char> path) => Look(_store.Find(path));
+    public Znode? Find(ReadOnlySpan<char> path) => HandleOf(_store.Find(path));
 
-    public Znode? FindChild(Znode parent, ReadOnlySpan<char> name) => Look(_store.FindChild(parent.Slot, name));
+    public Znode? FindChild(Znode parent, ReadOnlySpan<char> name) => HandleOf(_store.FindChild(parent.Slot, name));
 
     /// <summary>Creates a znode.</summary>
     /// <param name="path">The final path.</param>
@@ -144,7 +144,7 @@ internal sealed class DataTree
         PersistedStat stat = _store.StatOf(slot);
         stat.DataSet(zxid, time, version);
         AfterChange(slot, stat);
-        return Look(slot);
+        return HandleOf(slot);
     }
 
     /// <summary>Replaces data that the server maintains, such as quota usage, without changing the version or timestamps.</summary>
@@ -166,7 +166,7 @@ internal sealed class DataTree
         PersistedStat stat = _store.StatOf(slot);
         stat.Aversion = version;
         AfterChange(slot, stat);
-        return Look(slot);
+        return HandleOf(slot);
     }
 
     private int AddFirst(int parent, string path, long aclId, in PersistedStat stat)
@@ -176,7 +176,7 @@ internal sealed class DataTree
         return Add(place, [], hasData: true, aclId, stat, TreeDigest.OfZnode(path, [], stat));
     }
 
-    private Znode? Look(int slot) => slot == 0 ? null : new Znode(_store, slot);
+    private Znode? HandleOf(int slot) => slot == 0 ? null : new Znode(_store, slot);
 
     /// <summary>Returns the parent's slot and the last name in a path. Returns 0 if the parent is missing or the name is empty.</summary>
     private int FindParent(string path, out ReadOnlySpan<char> name)
@@ -266,7 +266,7 @@ internal sealed class DataTree
     }
 
     /// <summary>Returns the highest zxid in the stat of any znode.</summary>
-    public Zxid NewestTrace()
+    public Zxid HighestZxid()
     {
         long newest = 0;
         for (int slot = _store.Root; slot != 0; slot = _store.Following(slot))

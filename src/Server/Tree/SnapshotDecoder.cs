@@ -66,8 +66,8 @@ internal sealed class SnapshotDecoder(ISnapshotInput input)
         if (isNull)
             throw Invalid("a znode has no path");
 
-        Span<char> room = part.RoomForPath(text.Length);
-        ReadOnlySpan<char> path = room[..Encoding.UTF8.GetChars(text, room)];
+        Span<char> space = part.GetPathBuffer(text.Length);
+        ReadOnlySpan<char> path = space[..Encoding.UTF8.GetChars(text, space)];
         if (path is Terminator)
             return false;
 

@@ -36,7 +36,7 @@ internal sealed class SnapshotPart
     public ReadOnlySpan<byte> DataOf(in SnapshotZnode znode) => _data.AsSpan(znode.DataStart, znode.DataLength);
 
     /// <summary>Returns a buffer of at least this length for the next path. <see cref="Add"/> commits it.</summary>
-    public Span<char> RoomForPath(int length)
+    public Span<char> GetPathBuffer(int length)
     {
         if (_paths.Length - _pathsEnd < length)
             Array.Resize(ref _paths, Math.Max(_paths.Length * 2, _pathsEnd + length));
@@ -52,7 +52,7 @@ internal sealed class SnapshotPart
         return _data.AsSpan(_dataEnd, data.Length);
     }
 
-    /// <summary>Adds a znode with the path and data from the last calls to <c>RoomForPath</c> and <c>KeepData</c>.</summary>
+    /// <summary>Adds a znode with the path and data from the last calls to <c>GetPathBuffer</c> and <c>KeepData</c>.</summary>
     public void Add(int pathLength, int dataLength, bool hasData, long aclId, in PersistedStat stat, uint digest)
     {
         ReadOnlySpan<char> path = _paths.AsSpan(_pathsEnd, pathLength);

@@ -10,7 +10,7 @@ internal sealed class TreeSnapshotLoader
 {
     // The assumed size of a small znode, used to estimate the capacity to reserve from the file size.
     private const int SmallZnode = 128;
-    private const int MaxRoom = 1 << 26;
+    private const int MaxReserved = 1 << 26;
     private const int PrefetchCount = 32;
 
     private readonly List<PersistedSession> _sessions;
@@ -23,7 +23,7 @@ internal sealed class TreeSnapshotLoader
     public TreeSnapshotLoader(SnapshotDecoder decoder, long records = 0)
     {
         _sessions = decoder.ReadSessions();
-        _tree = DataTree.CreateEmpty((int)Math.Min((decoder.SizeHint / SmallZnode) + records, MaxRoom));
+        _tree = DataTree.CreateEmpty((int)Math.Min((decoder.SizeHint / SmallZnode) + records, MaxReserved));
         decoder.ReadAcls(_tree.Acls);
     }
 

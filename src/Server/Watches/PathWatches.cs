@@ -5,8 +5,8 @@ namespace Coordination.Server.Watches;
 /// <summary>The data or child watch table. Watches can be looked up by path or by connection at the same cost.</summary>
 /// <param name="isData">Whether this is the table of data watches.</param>
 /// <param name="watchers">The numbers of the watchers, shared by both tables.</param>
-/// <param name="figures">Records how many watchers each change triggers.</param>
-internal sealed class PathWatches(bool isData, WatcherNumbers watchers, WatchStatistics figures)
+/// <param name="statistics">Records how many watchers each change triggers.</param>
+internal sealed class PathWatches(bool isData, WatcherNumbers watchers, WatchStatistics statistics)
 {
     private readonly WatchedPaths _paths = new();
     private readonly WatchEntries _entries = new();
@@ -29,7 +29,7 @@ internal sealed class PathWatches(bool isData, WatcherNumbers watchers, WatchSta
         int entry = _entries.Find(watched, watcher.Number);
         if (entry == 0)
         {
-            entry = _entries.Add(watched, ref _paths[watched], watcher.Number, ref HoldingsOf(watcher));
+            entry = _entries.Add(watched, ref _paths[watched], watcher.Number, ref WatchListOf(watcher));
             CountSurplus(watched, watcher, 1);
         }
 
@@ -57,7 +57,7 @@ internal sealed class PathWatches(bool isData, WatcherNumbers watchers, WatchSta
 
     public void RemoveAll(Watcher watcher)
     {
-        while (HoldingsOf(watcher).First is var entry and not 0)
+        while (WatchListOf(watcher).First is var entry and not 0)
             Reduce(entry, _entries[entry].Modes);
     }
 
@@ -70,8 +70,8 @@ internal sealed class PathWatches(bool isData, WatcherNumbers watchers, WatchSta
     /// </summary>
     public int[] EntriesOf(Watcher watcher)
     {
-        int[] entries = new int[HoldingsOf(watcher).Count];
-        int entry = HoldingsOf(watcher).First;
+        int[] entries = new int[WatchListOf(watcher).Count];
+        int entry = WatchListOf(watcher).First;
         for (int i = 0; i < entries.Length; i++, entry = _entries[entry].NextOfWatcher)
             entries[i] = entry;
         return entries;
@@ -106,7 +106,7 @@ internal sealed class PathWatches(bool isData, WatcherNumbers watchers, WatchSta
         if (_recursiveCount > 0)
             TriggerAncestors(path, type, acl, zxid, step);
         if (_reached > 0)
-            figures.Triggered(type, _reached);
+            statistics.Triggered(type, _reached);
     }
 
     private void TriggerExact(int watched, string path, WatchEventType type, Acl[] acl, long zxid, long step)
@@ -156,7 +156,7 @@ internal sealed class PathWatches(bool isData, WatcherNumbers watchers, WatchSta
             watcher.Notify(type, path, zxid);
     }
 
-    private ref WatcherHoldings HoldingsOf(Watcher watcher) => ref isData ? ref watcher.DataWatches : ref watcher.ChildWatches;
+    private ref WatchList WatchListOf(Watcher watcher) => ref isData ? ref watcher.DataWatches : ref watcher.ChildWatches;
 
     private int Find(Watcher watcher, string path)
     {
@@ -174,7 +174,7 @@ internal sealed class PathWatches(bool isData, WatcherNumbers watchers, WatchSta
         int watched = _entries[entry].Path;
         Watcher watcher = watchers[_entries[entry].Watcher];
         CountSurplus(watched, watcher, -1);
-        _entries.Remove(entry, ref _paths[watched], ref HoldingsOf(watcher));
+        _entries.Remove(entry, ref _paths[watched], ref WatchListOf(watcher));
         if (_paths[watched].First == 0)
             _paths.Remove(watched);
     }
@@ -183,7 +183,7 @@ internal sealed class PathWatches(bool isData, WatcherNumbers watchers, WatchSta
     {
         int surplus = sign * WatchLimits.SurplusOf(_paths[watched].Text.Length);
         Surplus += surplus;
-        HoldingsOf(watcher).Surplus += surplus;
+        WatchListOf(watcher).Surplus += surplus;
     }
 
     private void SetModes(int slot, WatchModes modes)

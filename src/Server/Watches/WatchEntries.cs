@@ -27,7 +27,7 @@ internal sealed class WatchEntries
     }
 
     /// <summary>Adds a new pair at the end of the path's list.</summary>
-    public int Add(int path, ref WatchedPath ends, int watcher, ref WatcherHoldings holdings)
+    public int Add(int path, ref WatchedPath ends, int watcher, ref WatchList watchList)
     {
         int slot = _entries.Add();
         ref WatchEntry entry = ref _entries[slot];
@@ -42,15 +42,15 @@ internal sealed class WatchEntries
             _entries[ends.Last].NextOfPath = slot;
         ends.Last = slot;
 
-        entry.NextOfWatcher = holdings.First;
-        if (holdings.First != 0)
-            _entries[holdings.First].PreviousOfWatcher = slot;
-        holdings.First = slot;
-        holdings.Count++;
+        entry.NextOfWatcher = watchList.First;
+        if (watchList.First != 0)
+            _entries[watchList.First].PreviousOfWatcher = slot;
+        watchList.First = slot;
+        watchList.Count++;
         return slot;
     }
 
-    public void Remove(int slot, ref WatchedPath ends, ref WatcherHoldings holdings)
+    public void Remove(int slot, ref WatchedPath ends, ref WatchList watchList)
     {
         WatchEntry entry = _entries[slot];
         if (entry.PreviousOfPath != 0)
@@ -65,10 +65,10 @@ internal sealed class WatchEntries
         if (entry.PreviousOfWatcher != 0)
             _entries[entry.PreviousOfWatcher].NextOfWatcher = entry.NextOfWatcher;
         else
-            holdings.First = entry.NextOfWatcher;
+            watchList.First = entry.NextOfWatcher;
         if (entry.NextOfWatcher != 0)
             _entries[entry.NextOfWatcher].PreviousOfWatcher = entry.PreviousOfWatcher;
-        holdings.Count--;
+        watchList.Count--;
 
         _index.Remove(slot);
         _entries.Remove(slot);

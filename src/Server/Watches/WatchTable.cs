@@ -15,15 +15,15 @@ internal sealed class WatchTable
 
     public WatchTable()
     {
-        _data = new PathWatches(isData: true, _watchers, Figures);
-        _child = new PathWatches(isData: false, _watchers, Figures);
+        _data = new PathWatches(isData: true, _watchers, Statistics);
+        _child = new PathWatches(isData: false, _watchers, Statistics);
     }
 
     /// <summary>The limits on the number of watches.</summary>
     public WatchLimits Limits { get; init; } = WatchLimits.None;
 
     /// <summary>How many connections each change notified.</summary>
-    public WatchStatistics Figures { get; } = new();
+    public WatchStatistics Statistics { get; } = new();
 
     /// <summary>Pairs of path and connection in both tables.</summary>
     public int Count => _data.Count + _child.Count;
@@ -46,7 +46,7 @@ internal sealed class WatchTable
     public string? DataPathAt(int slot, List<Watcher> into) => _data.PathAt(slot, into);
 
     /// <summary>Whether a connection can add watches of this total cost (<see cref="WatchLimits.CostOf"/>).</summary>
-    public bool HasRoom(Watcher watcher, long more) =>
+    public bool HasCapacity(Watcher watcher, long more) =>
         watcher.WatchCost <= Limits.PerWatcher - more && Count + _data.Surplus + _child.Surplus <= Limits.Total - more;
 
     /// <summary>Adds a one-shot watch for data and existence.</summary>
@@ -61,7 +61,7 @@ internal sealed class WatchTable
     /// <returns>False if the watch would exceed a limit and was not added.</returns>
     public bool AddPersistent(Watcher watcher, string path)
     {
-        if (!HasRoom(watcher, 2 * WatchLimits.CostOf(path))
+        if (!HasCapacity(watcher, 2 * WatchLimits.CostOf(path))
             && (_data.ModesOf(watcher, path) == WatchModes.None || _child.ModesOf(watcher, path) == WatchModes.None))
         {
             return false;
@@ -137,7 +137,7 @@ internal sealed class WatchTable
 
     private bool Add(PathWatches table, Watcher watcher, string path, WatchModes mode)
     {
-        if (!HasRoom(watcher, WatchLimits.CostOf(path)) && table.ModesOf(watcher, path) == WatchModes.None)
+        if (!HasCapacity(watcher, WatchLimits.CostOf(path)) && table.ModesOf(watcher, path) == WatchModes.None)
             return false;
 
         table.Add(watcher, path, mode);

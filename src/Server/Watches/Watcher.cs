@@ -21,10 +21,10 @@ internal abstract class Watcher
     internal int Number { get; set; }
 
     /// <summary>The watcher's entries in the data table.</summary>
-    internal WatcherHoldings DataWatches;
+    internal WatchList DataWatches;
 
     /// <summary>The watcher's entries in the child table.</summary>
-    internal WatcherHoldings ChildWatches;
+    internal WatchList ChildWatches;
 
     /// <summary>Sends one event.</summary>
     /// <param name="type">What happened.</param>
@@ -36,7 +36,7 @@ internal abstract class Watcher
 }
 
 /// <summary>The watches of one watcher in one table.</summary>
-internal struct WatcherHoldings
+internal struct WatchList
 {
     public int Count;
 

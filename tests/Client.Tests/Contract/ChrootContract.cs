@@ -100,4 +100,4 @@ public abstract class ChrootContract(CoordinationServerFixture server) : IAsyncL
     private async Task RemoveChrootAsync() => Assert.True(await Outside.DeleteAsync(_chroot, cancellationToken: Cancellation));
 }
 
-public sealed class OurChrootContract(OurFixture server) : ChrootContract(server), IClassFixture<OurFixture>;
+public sealed class EmbeddedChrootContract(EmbeddedServerFixture server) : ChrootContract(server), IClassFixture<EmbeddedServerFixture>;

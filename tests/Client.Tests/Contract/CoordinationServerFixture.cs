@@ -20,7 +20,7 @@ public abstract class CoordinationServerFixture : IAsyncLifetime
     public async Task<int> CountWatchesAsync()
     {
         string[] ends = ConnectionString.Split(':');
-        string answer = await FourLetterWord.AskAsync(int.Parse(ends[1]), "mntr", TestContext.Current.CancellationToken);
+        string answer = await FourLetterWord.SendCommandAsync(int.Parse(ends[1]), "mntr", TestContext.Current.CancellationToken);
         string line = answer.Split('\n').Single(text => text.StartsWith("zk_watch_count", StringComparison.Ordinal));
         return int.Parse(line.Split('\t')[1]);
     }
@@ -47,7 +47,7 @@ public abstract class CoordinationServerFixture : IAsyncLifetime
 }
 
 /// <summary>An embedded Coordination server. Time passes for it and its clients only when a test advances it.</summary>
-public sealed class OurFixture : CoordinationServerFixture
+public sealed class EmbeddedServerFixture : CoordinationServerFixture
 {
     private readonly FakeTimeProvider _clock = new();
     private EmbeddedServer? _server;

@@ -384,4 +384,4 @@ public abstract class FaultContract(CoordinationServerFixture server) : IAsyncLi
     }
 }
 
-public sealed class OurFaultContract(OurFixture server) : FaultContract(server), IClassFixture<OurFixture>;
+public sealed class EmbeddedFaultContract(EmbeddedServerFixture server) : FaultContract(server), IClassFixture<EmbeddedServerFixture>;

@@ -216,4 +216,4 @@ internal sealed record Price(string Name, int Cents);
 [JsonSerializable(typeof(Price))]
 internal sealed partial class PriceJson : JsonSerializerContext;
 
-public sealed class OurInquiryContract(OurFixture server) : InquiryContract(server), IClassFixture<OurFixture>;
+public sealed class EmbeddedInquiryContract(EmbeddedServerFixture server) : InquiryContract(server), IClassFixture<EmbeddedServerFixture>;

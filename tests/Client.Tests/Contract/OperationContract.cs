@@ -208,4 +208,4 @@ public abstract class OperationContract(CoordinationServerFixture server)
     }
 }
 
-public sealed class OurOperationContract(OurFixture server) : OperationContract(server), IClassFixture<OurFixture>;
+public sealed class EmbeddedOperationContract(EmbeddedServerFixture server) : OperationContract(server), IClassFixture<EmbeddedServerFixture>;

@@ -168,4 +168,4 @@ public abstract class ResyncContract(CoordinationServerFixture server, bool omit
     }
 }
 
-public sealed class OurResyncContract(OurFixture server) : ResyncContract(server, omitsValues: true), IClassFixture<OurFixture>;
+public sealed class EmbeddedResyncContract(EmbeddedServerFixture server) : ResyncContract(server, omitsValues: true), IClassFixture<EmbeddedServerFixture>;

@@ -237,4 +237,4 @@ public abstract class WatchContract(CoordinationServerFixture server)
     private static (TreeChangeKind Kind, ZnodePath Path) Shown(TreeChange change) => (change.Kind, change.Path);
 }
 
-public sealed class OurWatchContract(OurFixture server) : WatchContract(server), IClassFixture<OurFixture>;
+public sealed class EmbeddedWatchContract(EmbeddedServerFixture server) : WatchContract(server), IClassFixture<EmbeddedServerFixture>;

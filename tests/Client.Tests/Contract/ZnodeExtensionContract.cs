@@ -136,4 +136,4 @@ public abstract class ZnodeExtensionContract(CoordinationServerFixture server)
         (await client.TryGetAsync(_root / name, Cancellation))!.ReadText();
 }
 
-public sealed class OurZnodeExtensionContract(OurFixture server) : ZnodeExtensionContract(server), IClassFixture<OurFixture>;
+public sealed class EmbeddedZnodeExtensionContract(EmbeddedServerFixture server) : ZnodeExtensionContract(server), IClassFixture<EmbeddedServerFixture>;

@@ -12,7 +12,7 @@ using Microsoft.Extensions.Time.Testing;
 namespace Coordination.Client.Tests;
 
 /// <summary>Resolves the client from a service container.</summary>
-public sealed class DependencyInjectionTests(OurFixture server) : IClassFixture<OurFixture>
+public sealed class DependencyInjectionTests(EmbeddedServerFixture server) : IClassFixture<EmbeddedServerFixture>
 {
     [Fact]
     public async Task Adding_the_client_twice_registers_it_once_and_merges_the_options()

@@ -8,14 +8,14 @@ using Microsoft.Extensions.DependencyInjection;
 namespace Coordination.Client.Tests;
 
 /// <summary>Background work starts no traces, and the duration histogram resolves typical latencies.</summary>
-public sealed class BackgroundTelemetryTests : IClassFixture<OurFixture>, IDisposable
+public sealed class BackgroundTelemetryTests : IClassFixture<EmbeddedServerFixture>, IDisposable
 {
-    private readonly OurFixture _server;
+    private readonly EmbeddedServerFixture _server;
     private readonly ConcurrentQueue<Activity> _spans = new();
     private readonly ActivityListener _listener;
     private readonly ZnodePath _path = $"/{Guid.NewGuid():N}";
 
-    public BackgroundTelemetryTests(OurFixture server)
+    public BackgroundTelemetryTests(EmbeddedServerFixture server)
     {
         _server = server;
         _listener = new()

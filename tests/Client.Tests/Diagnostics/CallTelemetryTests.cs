@@ -9,9 +9,9 @@ using Microsoft.Extensions.DependencyInjection;
 namespace Coordination.Client.Tests;
 
 /// <summary>Spans and metrics report only real failures as errors, and name the error.</summary>
-public sealed class CallTelemetryTests : IClassFixture<OurFixture>, IDisposable
+public sealed class CallTelemetryTests : IClassFixture<EmbeddedServerFixture>, IDisposable
 {
-    private readonly OurFixture _server;
+    private readonly EmbeddedServerFixture _server;
     private readonly ServiceProvider _meters = new ServiceCollection().AddMetrics().BuildServiceProvider();
     private readonly ConcurrentQueue<Activity> _spans = new();
     private readonly ConcurrentQueue<string?> _errors = new();
@@ -19,7 +19,7 @@ public sealed class CallTelemetryTests : IClassFixture<OurFixture>, IDisposable
     private readonly MeterListener _meterListener = new();
     private readonly ZnodePath _path = $"/{Guid.NewGuid():N}";
 
-    public CallTelemetryTests(OurFixture server)
+    public CallTelemetryTests(EmbeddedServerFixture server)
     {
         _server = server;
         _spanListener = new()

@@ -8,7 +8,7 @@ using Microsoft.Extensions.DependencyInjection;
 namespace Coordination.Client.Tests;
 
 /// <summary>The instruments match the documentation, and telemetry can be disabled.</summary>
-public sealed class InstrumentTests(OurFixture server) : IClassFixture<OurFixture>
+public sealed class InstrumentTests(EmbeddedServerFixture server) : IClassFixture<EmbeddedServerFixture>
 {
     [Fact]
     public async Task Names_and_units_are_those_of_the_documentation()

@@ -286,7 +286,7 @@ public sealed class ClientSessionTests
             for (int server = 0; server < 2; server++)
             {
                 offers.Add(_session.BeginHandshake(At(pass)).LastZxidSeen);
-                _session.Seen.HandshakeCutOff(At(pass));
+                _session.Seen.HandshakeDropped(At(pass));
             }
 
             _session.SearchFailed();
@@ -340,7 +340,7 @@ public sealed class ClientSessionTests
         session.EndHandshake(Response(1, Timeout), At(0));
         session.Disconnected();
         if (refused)
-            session.Seen.HandshakeCutOff(At(1));
+            session.Seen.HandshakeDropped(At(1));
 
         session.SearchFailed();
         Assert.Equal(1, session.Id);

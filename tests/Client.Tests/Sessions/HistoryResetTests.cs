@@ -67,8 +67,8 @@ public sealed class HistoryResetTests
     {
         SeenHistory seen = new(TimeSpan.FromSeconds(10));
         seen.Answered(42);
-        seen.HandshakeCutOff(TimeSpan.Zero);
-        seen.HandshakeCutOff(TimeSpan.FromSeconds(10));
+        seen.HandshakeDropped(TimeSpan.Zero);
+        seen.HandshakeDropped(TimeSpan.FromSeconds(10));
         seen.PassFailed();
         Assert.Equal(0, seen.Offer);
         seen.HandshakeAnswered();
@@ -148,8 +148,8 @@ public sealed class HistoryResetTests
         PullObserver<TreeChange> subscriber = new();
         TreeDelivery delivery = new(bound: 1, subscriber, NullLogger.Instance, static () => { });
 
-        delivery.Add(new(TreeChangeKind.Deleted, "/x", Made(100), null));
-        delivery.Add(new(TreeChangeKind.Created, "/x", null, Made(200)));
+        delivery.Add(new(TreeChangeKind.Deleted, "/x", CreatedAt(100), null));
+        delivery.Add(new(TreeChangeKind.Created, "/x", null, CreatedAt(200)));
 
         List<TreeChangeKind> seen = [];
         while (subscriber.TryPull(out TreeChange change, out _))
@@ -162,10 +162,10 @@ public sealed class HistoryResetTests
     {
         PullObserver<ZnodeView> subscriber = new();
         ViewDelivery<ZnodeView> delivery = new(ZnodeViewTraits.Instance, subscriber, NullLogger.Instance, static () => { });
-        delivery.Show(new("/x", Made(100), Freshness.Live));
+        delivery.Show(new("/x", CreatedAt(100), Freshness.Live));
         Assert.True(subscriber.TryPull(out _, out _));
 
-        delivery.Show(new("/x", Made(200), Freshness.Resynced));
+        delivery.Show(new("/x", CreatedAt(200), Freshness.Resynced));
 
         List<string> seen = [];
         while (subscriber.TryPull(out ZnodeView view, out _))
@@ -233,7 +233,7 @@ public sealed class HistoryResetTests
 
     private static ZnodeStat StatOf(long czxid) => new(czxid, czxid, 0, 0, 0, 0, 0, 0, 0, 0, czxid);
 
-    private static Znode Made(long ctime) => new("/x", default, StatOf(5) with { Ctime = ctime });
+    private static Znode CreatedAt(long ctime) => new("/x", default, StatOf(5) with { Ctime = ctime });
 
     // While the server is down, the system could give an ephemeral port to another test.
     private ValueTask<EmbeddedServer> StartServerAsync(CancellationToken cancellationToken) =>

@@ -4,7 +4,7 @@ using Coordination.Testing;
 namespace Coordination.Recipes.Tests;
 
 /// <summary>The behavior of barriers, tested against every kind of server.</summary>
-public abstract class BarrierContract(RecipeWorld world) : RecipeContract(world)
+public abstract class BarrierContract(RecipeFixture fixture) : RecipeContract(fixture)
 {
     private const string Path = "/barriers/one";
 
@@ -22,8 +22,8 @@ public abstract class BarrierContract(RecipeWorld world) : RecipeContract(world)
         Assert.False(waiting.IsCompleted);
 
         // The barrier's znode is persistent, so it outlives both sessions.
-        await World.EndSessionAsync(_one);
-        await World.EndSessionAsync(_two);
+        await Fixture.EndSessionAsync(_one);
+        await Fixture.EndSessionAsync(_two);
         await _one.SyncAsync(Path);
         Assert.False(waiting.IsCompleted);
 
@@ -40,18 +40,18 @@ public abstract class BarrierContract(RecipeWorld world) : RecipeContract(world)
         for (int meeting = 0; meeting < 3; meeting++)
         {
             Task<IBarrierStay>[] entering = [.. barriers.Take(participants - 1).Select(static b => b.EnterAsync().AsTask())];
-            await RecipeWorld.UntilChildrenAsync(_two, Path, participants - 1);
+            await RecipeFixture.UntilChildrenAsync(_two, Path, participants - 1);
             Assert.DoesNotContain(entering, static e => e.IsCompleted);
             IBarrierStay last = await barriers[^1].EnterAsync().AsTask().WaitAsync(Hang.Limit);
             IBarrierStay[] others = await Task.WhenAll(entering).WaitAsync(Hang.Limit);
 
             Task[] leaving = [.. others.Select(static stay => stay.LeaveAsync().AsTask())];
-            await RecipeWorld.UntilAsync(
-                async () => (await RecipeWorld.ChildrenAsync(_two, Path)).Count <= participants, "the others are leaving");
+            await RecipeFixture.UntilAsync(
+                async () => (await RecipeFixture.ChildrenAsync(_two, Path)).Count <= participants, "the others are leaving");
             Assert.DoesNotContain(leaving, static l => l.IsCompleted);
             await last.LeaveAsync().AsTask().WaitAsync(Hang.Limit);
             await Task.WhenAll(leaving).WaitAsync(Hang.Limit);
-            await RecipeWorld.UntilChildrenAsync(_two, Path, 0);
+            await RecipeFixture.UntilChildrenAsync(_two, Path, 0);
         }
     }
 
@@ -66,11 +66,11 @@ public abstract class BarrierContract(RecipeWorld world) : RecipeContract(world)
         await Assert.ThrowsAsync<TimeoutException>(async () => await first[1].LeaveAsync(TimeSpan.Zero));
 
         // The round lasts while the third participant is inside, although those that opened it are gone.
-        await RecipeWorld.UntilChildrenAsync(_one, Path, 2);
+        await RecipeFixture.UntilChildrenAsync(_one, Path, 2);
         IBarrierStay fourth = await barrier.EnterAsync().AsTask().WaitAsync(Hang.Limit);
         await Assert.ThrowsAsync<TimeoutException>(async () => await third.LeaveAsync(TimeSpan.Zero));
         await fourth.LeaveAsync().AsTask().WaitAsync(Hang.Limit);
-        await RecipeWorld.UntilChildrenAsync(_one, Path, 0);
+        await RecipeFixture.UntilChildrenAsync(_one, Path, 0);
     }
 
     [Fact]
@@ -79,20 +79,20 @@ public abstract class BarrierContract(RecipeWorld world) : RecipeContract(world)
         IDistributedDoubleBarrier ours = _one.CreateDoubleBarrier(Path, 2);
         IDistributedDoubleBarrier theirs = _two.CreateDoubleBarrier(Path, 2);
         await Assert.ThrowsAsync<TimeoutException>(async () => await ours.EnterAsync(TimeSpan.FromMilliseconds(100)));
-        await RecipeWorld.UntilChildrenAsync(_two, Path, 0);
+        await RecipeFixture.UntilChildrenAsync(_two, Path, 0);
 
         Task<IBarrierStay> entering = ours.EnterAsync().AsTask();
-        await RecipeWorld.UntilChildrenAsync(_two, Path, 1);
-        string first = (await RecipeWorld.ChildrenAsync(_two, Path)).Single();
-        await World.EndSessionAsync(_one);
-        await RecipeWorld.UntilAsync(
-            async () => await RecipeWorld.ChildrenAsync(_two, Path) is [var name] && name != first, "the participant joins again");
+        await RecipeFixture.UntilChildrenAsync(_two, Path, 1);
+        string first = (await RecipeFixture.ChildrenAsync(_two, Path)).Single();
+        await Fixture.EndSessionAsync(_one);
+        await RecipeFixture.UntilAsync(
+            async () => await RecipeFixture.ChildrenAsync(_two, Path) is [var name] && name != first, "the participant joins again");
         await using IBarrierStay stay = await theirs.EnterAsync().AsTask().WaitAsync(Hang.Limit);
         await using IBarrierStay other = await entering.WaitAsync(Hang.Limit);
 
         // A participant that loses its session inside the barrier does not block the others.
         Task leaving = stay.LeaveAsync().AsTask();
-        await World.EndSessionAsync(_one);
+        await Fixture.EndSessionAsync(_one);
         await leaving.WaitAsync(Hang.Limit);
     }
 
@@ -102,7 +102,7 @@ public abstract class BarrierContract(RecipeWorld world) : RecipeContract(world)
         await _two.CreateAsync(Path + "/ready", default, new() { CreateParents = true });
         await _one.SyncAsync(Path);
         Task<IBarrierStay> entering = _one.CreateDoubleBarrier(Path, 2).EnterAsync().AsTask();
-        await RecipeWorld.UntilAsync(async () => await _two.ExistsAsync(Path + "/ready") is null, "the door is closed");
+        await RecipeFixture.UntilAsync(async () => await _two.ExistsAsync(Path + "/ready") is null, "the door is closed");
         Assert.False(entering.IsCompleted);
 
         await using IBarrierStay stay = await _two.CreateDoubleBarrier(Path, 2).EnterAsync().AsTask().WaitAsync(Hang.Limit);
@@ -110,6 +110,6 @@ public abstract class BarrierContract(RecipeWorld world) : RecipeContract(world)
     }
 }
 
-public sealed class BarrierInMemoryTests() : BarrierContract(new FakeWorld());
+public sealed class BarrierInMemoryTests() : BarrierContract(new FakeFixture());
 
-public sealed class BarrierOnEmbeddedServerTests() : BarrierContract(new EmbeddedWorld());
+public sealed class BarrierOnEmbeddedServerTests() : BarrierContract(new EmbeddedFixture());

@@ -9,17 +9,17 @@ public sealed class DoubleBarrierFaultTests : IAsyncDisposable
 {
     private const string Path = "/barriers/faults";
 
-    private readonly FakeWorld _world = new();
+    private readonly FakeFixture _fixture = new();
 
     public static TheoryData<int> Steps => [.. Enumerable.Range(0, 5)];
 
-    public ValueTask DisposeAsync() => _world.DisposeAsync();
+    public ValueTask DisposeAsync() => _fixture.DisposeAsync();
 
     [Theory]
     [MemberData(nameof(Steps))]
     public async Task Cancellation_at_each_step_of_entering_leaves_nothing(int step)
     {
-        FakeClient client = _world.NewClient();
+        FakeClient client = _fixture.NewClient();
         using var cancel = new CancellationTokenSource();
         int taken = 0;
         client.Before = (_, _, _) => Count();
@@ -37,15 +37,15 @@ public sealed class DoubleBarrierFaultTests : IAsyncDisposable
 
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => entering.WaitAsync(Hang.Limit));
         client.Before = client.After = null;
-        await RecipeWorld.UntilChildrenAsync(client, Path, 0);
+        await RecipeFixture.UntilChildrenAsync(client, Path, 0);
     }
 
     /// <summary>The newcomer may not have seen this participant, and would then wait for the next round forever.</summary>
     [Fact]
     public async Task Leaving_does_not_wait_for_a_participant_that_arrived_after_it_entered()
     {
-        FakeClient other = _world.NewClient();
-        Task<IBarrierStay> entering = _world.NewClient().CreateDoubleBarrier(Path, 2).EnterAsync().AsTask();
+        FakeClient other = _fixture.NewClient();
+        Task<IBarrierStay> entering = _fixture.NewClient().CreateDoubleBarrier(Path, 2).EnterAsync().AsTask();
         IBarrierStay theirs = await other.CreateDoubleBarrier(Path, 2).EnterAsync().AsTask().WaitAsync(Hang.Limit);
         IBarrierStay ours = await entering.WaitAsync(Hang.Limit);
         await theirs.DisposeAsync();
@@ -53,15 +53,15 @@ public sealed class DoubleBarrierFaultTests : IAsyncDisposable
 
         await ours.LeaveAsync().AsTask().WaitAsync(Hang.Limit);
 
-        Assert.Equal(["0", "ready"], (await RecipeWorld.ChildrenAsync(other, Path)).Order(StringComparer.Ordinal));
+        Assert.Equal(["0", "ready"], (await RecipeFixture.ChildrenAsync(other, Path)).Order(StringComparer.Ordinal));
     }
 
     [Theory]
     [MemberData(nameof(Steps))]
     public async Task A_connection_lost_at_any_step_blocks_no_participant(int step)
     {
-        FakeClient one = _world.NewClient();
-        FakeClient two = _world.NewClient();
+        FakeClient one = _fixture.NewClient();
+        FakeClient two = _fixture.NewClient();
         int taken = 0;
         one.Before = (_, path, _) => Lose(path);
         one.After = (_, path, _) => Lose(path);
@@ -75,7 +75,7 @@ public sealed class DoubleBarrierFaultTests : IAsyncDisposable
         taken = 0;
         await Task.WhenAll(ours.LeaveAsync().AsTask(), theirs.LeaveAsync().AsTask()).WaitAsync(Hang.Limit);
 
-        await RecipeWorld.UntilChildrenAsync(two, Path, 0);
+        await RecipeFixture.UntilChildrenAsync(two, Path, 0);
     }
 
     /// <summary>
@@ -85,14 +85,14 @@ public sealed class DoubleBarrierFaultTests : IAsyncDisposable
     [Fact]
     public async Task A_participant_rejoins_under_a_new_name_after_its_session_expires()
     {
-        FakeClient one = _world.NewClient();
-        FakeClient two = _world.NewClient();
+        FakeClient one = _fixture.NewClient();
+        FakeClient two = _fixture.NewClient();
         Task<IBarrierStay> entering = one.CreateDoubleBarrier(Path, 2).EnterAsync().AsTask();
-        await RecipeWorld.UntilChildrenAsync(two, Path, 1);
-        string earlier = Assert.Single(await RecipeWorld.ChildrenAsync(two, Path));
+        await RecipeFixture.UntilChildrenAsync(two, Path, 1);
+        string earlier = Assert.Single(await RecipeFixture.ChildrenAsync(two, Path));
         one.ExpireSession();
-        await RecipeWorld.UntilAsync(
-            async () => await RecipeWorld.ChildrenAsync(two, Path) is [var name] && name != earlier, "the participant came back by another name");
+        await RecipeFixture.UntilAsync(
+            async () => await RecipeFixture.ChildrenAsync(two, Path) is [var name] && name != earlier, "the participant came back by another name");
 
         await using IBarrierStay stay = await two.CreateDoubleBarrier(Path, 2).EnterAsync();
         await using IBarrierStay other = await entering.WaitAsync(Hang.Limit);
@@ -104,8 +104,8 @@ public sealed class DoubleBarrierFaultTests : IAsyncDisposable
     [InlineData("~highest")]
     public async Task Leaving_does_not_wait_for_a_participant_that_rejoined_under_the_same_name(string name)
     {
-        FakeClient one = _world.NewClient();
-        FakeClient peer = _world.NewClient();
+        FakeClient one = _fixture.NewClient();
+        FakeClient peer = _fixture.NewClient();
         ZnodePath path = $"{Path}/{name}";
         var ephemeral = new CreateOptions { Kind = CreateKind.Ephemeral, CreateParents = true };
         await peer.CreateAsync(path, default, ephemeral);
@@ -126,20 +126,20 @@ public sealed class DoubleBarrierFaultTests : IAsyncDisposable
 
         await stay.LeaveAsync().AsTask().WaitAsync(Hang.Limit);
 
-        Assert.Equal([name], _world.Tree.Children(Path).Where(static child => child != "ready"));
+        Assert.Equal([name], _fixture.Tree.Children(Path).Where(static child => child != "ready"));
     }
 
     /// <summary>Two of three participants see each other and a <c>ready</c> znode left by participants that crashed.</summary>
     [Fact]
     public async Task A_stale_ready_znode_does_not_admit_two_of_three_participants()
     {
-        FakeClient one = _world.NewClient();
-        FakeClient two = _world.NewClient();
+        FakeClient one = _fixture.NewClient();
+        FakeClient two = _fixture.NewClient();
         await one.CreateAsync($"{Path}/ready", default, new() { CreateParents = true });
         var both = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         one.Before = two.Before = (step, _, _) =>
         {
-            if (_world.Tree.Children(Path).Count == 3)
+            if (_fixture.Tree.Children(Path).Count == 3)
                 both.TrySetResult();
             return step == "children" ? both.Task : Task.CompletedTask;
         };
@@ -148,25 +148,25 @@ public sealed class DoubleBarrierFaultTests : IAsyncDisposable
 
         // Both participants find the stale znode before either deletes it.
         await both.Task.WaitAsync(Hang.Limit);
-        await RecipeWorld.UntilChildrenAsync(_world.NewClient(), Path, 2);
+        await RecipeFixture.UntilChildrenAsync(_fixture.NewClient(), Path, 2);
         Assert.DoesNotContain(entering, static task => task.IsCompleted);
 
-        await _world.NewClient().CreateDoubleBarrier(Path, 3).EnterAsync().AsTask().WaitAsync(Hang.Limit);
+        await _fixture.NewClient().CreateDoubleBarrier(Path, 3).EnterAsync().AsTask().WaitAsync(Hang.Limit);
         await Task.WhenAll(entering).WaitAsync(Hang.Limit);
     }
 
     [Fact]
     public async Task A_participant_that_times_out_while_leaving_still_deletes_its_znode()
     {
-        FakeClient one = _world.NewClient();
+        FakeClient one = _fixture.NewClient();
         IDistributedDoubleBarrier barrier = one.CreateDoubleBarrier(Path, 2);
         Task<IBarrierStay>[] entering = [barrier.EnterAsync().AsTask(), barrier.EnterAsync().AsTask()];
         IBarrierStay[] stays = await Task.WhenAll(entering).WaitAsync(Hang.Limit);
 
         await Assert.ThrowsAsync<TimeoutException>(async () => await stays[0].LeaveAsync(TimeSpan.FromMilliseconds(50)));
 
-        await RecipeWorld.UntilChildrenAsync(one, Path, 2);
+        await RecipeFixture.UntilChildrenAsync(one, Path, 2);
         await stays[1].LeaveAsync().AsTask().WaitAsync(Hang.Limit);
-        Assert.Empty(_world.Tree.Children(Path));
+        Assert.Empty(_fixture.Tree.Children(Path));
     }
 }

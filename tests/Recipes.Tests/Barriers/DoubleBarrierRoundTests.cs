@@ -8,9 +8,9 @@ public sealed class DoubleBarrierRoundTests : IAsyncDisposable
 {
     private const string Path = "/barriers/rounds";
 
-    private readonly FakeWorld _world = new();
+    private readonly FakeFixture _fixture = new();
 
-    public ValueTask DisposeAsync() => _world.DisposeAsync();
+    public ValueTask DisposeAsync() => _fixture.DisposeAsync();
 
     /// <summary>The slow participant pauses before it lists the barrier, or between finding the old znode and deleting it.</summary>
     [Theory]
@@ -18,7 +18,7 @@ public sealed class DoubleBarrierRoundTests : IAsyncDisposable
     [InlineData("delete multi")]
     public async Task A_participant_that_another_one_counted_enters_even_if_the_other_has_already_left(string pauseAt)
     {
-        FakeClient slow = _world.NewClient();
+        FakeClient slow = _fixture.NewClient();
         await slow.CreateAsync($"{Path}/ready", default, new() { CreateParents = true });
         var paused = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         var resumed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -26,20 +26,20 @@ public sealed class DoubleBarrierRoundTests : IAsyncDisposable
         Task<IBarrierStay> entering = slow.CreateDoubleBarrier(Path, 2).EnterAsync().AsTask();
         await paused.Task.WaitAsync(Hang.Limit);
 
-        IBarrierStay fast = await _world.NewClient().CreateDoubleBarrier(Path, 2).EnterAsync().AsTask().WaitAsync(Hang.Limit);
+        IBarrierStay fast = await _fixture.NewClient().CreateDoubleBarrier(Path, 2).EnterAsync().AsTask().WaitAsync(Hang.Limit);
         await fast.DisposeAsync();
         resumed.SetResult();
 
         await (await entering.WaitAsync(Hang.Limit)).LeaveAsync();
-        Assert.Empty(_world.Tree.Children(Path));
+        Assert.Empty(_fixture.Tree.Children(Path));
     }
 
     /// <summary>kazoo deletes <c>ready</c> and its own znode as soon as it leaves, and then waits for the others.</summary>
     [Fact]
     public async Task A_participant_that_saw_enough_others_enters_even_if_kazoo_then_deletes_the_ready_znode()
     {
-        FakeClient client = _world.NewClient();
-        FakeClient kazoo = _world.NewClient();
+        FakeClient client = _fixture.NewClient();
+        FakeClient kazoo = _fixture.NewClient();
         await kazoo.CreateAsync($"{Path}/kazoo", default, new() { Kind = CreateKind.Ephemeral, CreateParents = true });
         await kazoo.CreateAsync($"{Path}/ready");
         client.Before = async (step, _, _) =>
@@ -52,17 +52,17 @@ public sealed class DoubleBarrierRoundTests : IAsyncDisposable
 
         await (await client.CreateDoubleBarrier(Path, 2).EnterAsync(TimeSpan.Zero)).LeaveAsync();
 
-        Assert.Empty(_world.Tree.Children(Path));
+        Assert.Empty(_fixture.Tree.Children(Path));
     }
 
     /// <summary>The leaving participant has found no other inside, and is about to delete its znode.</summary>
     [Fact]
     public async Task Leaving_waits_for_a_participant_that_enters_meanwhile()
     {
-        FakeClient first = _world.NewClient();
+        FakeClient first = _fixture.NewClient();
         IBarrierStay stay = await first.CreateDoubleBarrier(Path, 1).EnterAsync();
         IBarrierStay? late = null;
-        first.BeforeGuaranteedDelete = async () => late ??= await _world.NewClient().CreateDoubleBarrier(Path, 1).EnterAsync();
+        first.BeforeGuaranteedDelete = async () => late ??= await _fixture.NewClient().CreateDoubleBarrier(Path, 1).EnterAsync();
 
         await Assert.ThrowsAsync<TimeoutException>(async () => await stay.LeaveAsync(TimeSpan.Zero));
 
@@ -72,9 +72,9 @@ public sealed class DoubleBarrierRoundTests : IAsyncDisposable
     [Fact]
     public async Task A_late_participant_waits_for_the_next_round_if_the_round_ends_before_it_is_admitted()
     {
-        IDistributedDoubleBarrier barrier = _world.NewClient().CreateDoubleBarrier(Path, 2);
+        IDistributedDoubleBarrier barrier = _fixture.NewClient().CreateDoubleBarrier(Path, 2);
         IBarrierStay[] stays = await Task.WhenAll(barrier.EnterAsync().AsTask(), barrier.EnterAsync().AsTask()).WaitAsync(Hang.Limit);
-        FakeClient late = _world.NewClient();
+        FakeClient late = _fixture.NewClient();
         Task? leaving = null;
         late.Before = (step, _, _) =>
             step == "multi" ? leaving ??= Task.WhenAll(stays.Select(static stay => stay.LeaveAsync().AsTask())) : Task.CompletedTask;
@@ -93,11 +93,11 @@ public sealed class DoubleBarrierRoundTests : IAsyncDisposable
 
         await Task.WhenAll(Enumerable.Range(0, 4).Select(_ => Task.Run(RunAsync))).WaitAsync(Hang.Limit);
 
-        await RecipeWorld.UntilChildrenAsync(_world.NewClient(), Path, 0);
+        await RecipeFixture.UntilChildrenAsync(_fixture.NewClient(), Path, 0);
 
         async Task RunAsync()
         {
-            IDistributedDoubleBarrier barrier = _world.NewClient().CreateDoubleBarrier(Path, 2);
+            IDistributedDoubleBarrier barrier = _fixture.NewClient().CreateDoubleBarrier(Path, 2);
             try
             {
                 while (Interlocked.Increment(ref entries) < 600)
@@ -114,13 +114,13 @@ public sealed class DoubleBarrierRoundTests : IAsyncDisposable
     [Fact]
     public async Task Closing_a_round_keeps_the_data_of_the_barriers_znode()
     {
-        FakeClient client = _world.NewClient();
+        FakeClient client = _fixture.NewClient();
         await client.CreateAsync(Path, "notes"u8.ToArray(), new() { CreateParents = true });
 
         await (await client.CreateDoubleBarrier(Path, 1).EnterAsync()).LeaveAsync();
 
-        Assert.Empty(_world.Tree.Children(Path));
-        Assert.Equal("notes"u8.ToArray(), _world.Tree.Find(Path)!.Data.ToArray());
+        Assert.Empty(_fixture.Tree.Children(Path));
+        Assert.Equal("notes"u8.ToArray(), _fixture.Tree.Find(Path)!.Data.ToArray());
     }
 
     [Theory]
@@ -133,11 +133,11 @@ public sealed class DoubleBarrierRoundTests : IAsyncDisposable
 
         await Task.WhenAll(Enumerable.Range(0, participants).Select(_ => Task.Run(RunAsync))).WaitAsync(Hang.Limit);
 
-        Assert.Empty(_world.Tree.Children(Path));
+        Assert.Empty(_fixture.Tree.Children(Path));
 
         async Task RunAsync()
         {
-            FakeClient client = _world.NewClient();
+            FakeClient client = _fixture.NewClient();
             client.Before = static async (_, _, _) => await Task.Yield();
             IDistributedDoubleBarrier barrier = client.CreateDoubleBarrier(Path, participants);
             for (int round = 0; round < rounds; round++)

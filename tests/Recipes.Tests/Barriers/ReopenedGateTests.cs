@@ -12,15 +12,15 @@ public sealed class ReopenedGateTests
     [Fact]
     public async Task A_waiter_passes_a_barrier_that_opened_briefly_between_two_connections()
     {
-        await using EmbeddedServer server = await Frozen.StartServerAsync();
+        await using EmbeddedServer server = await FrozenTime.StartServerAsync();
         await using FaultProxy proxy = FaultProxy.Start(server.ConnectionString);
-        await using var client = Frozen.CreateClient(proxy.ConnectionString);
-        await using var keeper = Frozen.CreateClient(server.ConnectionString);
+        await using var client = FrozenTime.CreateClient(proxy.ConnectionString);
+        await using var keeper = FrozenTime.CreateClient(server.ConnectionString);
         IDistributedBarrier gate = keeper.CreateBarrier(Path);
         await gate.CloseAsync();
         Task waiting = client.CreateBarrier(Path).WaitAsync().AsTask();
-        await RecipeWorld.UntilAsync(
-            async () => (await FourLetterWord.AskAsync(server.Port, "mntr")).Contains("zk_watch_count\t1\n", StringComparison.Ordinal), "the gate is watched");
+        await RecipeFixture.UntilAsync(
+            async () => (await FourLetterWord.SendCommandAsync(server.Port, "mntr")).Contains("zk_watch_count\t1\n", StringComparison.Ordinal), "the gate is watched");
 
         // Responses arrive in order, so the wait's own requests have completed after this one.
         await client.ExistsAsync(Path);
@@ -36,9 +36,9 @@ public sealed class ReopenedGateTests
     [Fact]
     public async Task A_waiter_passes_a_barrier_that_opened_briefly_between_two_sessions()
     {
-        await using var world = new FakeWorld();
-        FakeClient client = world.NewClient();
-        IDistributedBarrier gate = world.NewClient().CreateBarrier(Path);
+        await using var fixture = new FakeFixture();
+        FakeClient client = fixture.NewClient();
+        IDistributedBarrier gate = fixture.NewClient().CreateBarrier(Path);
         await gate.CloseAsync();
         var waits = new SemaphoreSlim(0);
         var closedAgain = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);

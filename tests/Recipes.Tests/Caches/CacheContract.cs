@@ -7,7 +7,7 @@ using Coordination.Testing;
 namespace Coordination.Recipes.Tests;
 
 /// <summary>The behavior of caches, tested against every kind of server.</summary>
-public abstract class CacheContract(RecipeWorld world) : RecipeContract(world)
+public abstract class CacheContract(RecipeFixture fixture) : RecipeContract(fixture)
 {
     private const string Root = "/cache";
 
@@ -28,7 +28,7 @@ public abstract class CacheContract(RecipeWorld world) : RecipeContract(world)
 
         await _two.SetAsync(Root, "changed"u8.ToArray());
         await _two.DeleteAsync("/cache/b");
-        await RecipeWorld.UntilAsync(
+        await RecipeFixture.UntilAsync(
             () => Task.FromResult(cache.Current.Find(Root)!.Data.Span.SequenceEqual("changed"u8) && cache.Current.Find("/cache/b") is null),
             "the cache follows");
         Assert.Equal("root"u8.ToArray(), first.Find(Root)!.Data.ToArray());
@@ -58,7 +58,7 @@ public abstract class CacheContract(RecipeWorld world) : RecipeContract(world)
         await using IZnodeCache cache = _one.CreateCache(Root, CacheScope.Node);
         long before = (await cache.GetAsync()).Find(Root)!.Stat.Czxid;
 
-        await World.EndSessionAsync(_one);
+        await Fixture.EndSessionAsync(_one);
         await _two.DeleteAsync(Root);
         await _two.CreateAsync(Root, "old"u8.ToArray());
 
@@ -76,7 +76,7 @@ public abstract class CacheContract(RecipeWorld world) : RecipeContract(world)
         await cache.Changes.FirstAsync(static c => c.Kind == TreeChangeKind.Initialized).Timeout(Hang.Limit).ToTask();
         await cache.GetAsync();
 
-        await RecipeWorld.UntilAsync(
+        await RecipeFixture.UntilAsync(
             async () =>
             {
                 await _two.SetAsync(Root, "b"u8.ToArray());
@@ -100,7 +100,7 @@ public abstract class CacheContract(RecipeWorld world) : RecipeContract(world)
 
         await _two.CreateAsync(Root);
 
-        await RecipeWorld.UntilAsync(() => cache.Current.Znodes.Count == 1, "the cache follows");
+        await RecipeFixture.UntilAsync(() => cache.Current.Znodes.Count == 1, "the cache follows");
         await cache.FirstAsync(static view => view.Znodes.Count == 1).Timeout(Hang.Limit).ToTask();
         blocked.Release(100);
     }
@@ -123,6 +123,6 @@ public abstract class CacheContract(RecipeWorld world) : RecipeContract(world)
     }
 }
 
-public sealed class CacheInMemoryTests() : CacheContract(new FakeWorld());
+public sealed class CacheInMemoryTests() : CacheContract(new FakeFixture());
 
-public sealed class CacheOnEmbeddedServerTests() : CacheContract(new EmbeddedWorld());
+public sealed class CacheOnEmbeddedServerTests() : CacheContract(new EmbeddedFixture());

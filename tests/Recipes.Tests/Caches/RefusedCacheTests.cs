@@ -10,14 +10,14 @@ public sealed class RefusedCacheTests
     [Fact]
     public async Task Denied_access_fails_subscribers_and_marks_the_last_view_as_suspended()
     {
-        await using var world = new FakeWorld();
-        FakeClient client = world.NewClient();
+        await using var fixture = new FakeFixture();
+        FakeClient client = fixture.NewClient();
         await using IZnodeCache cache = client.CreateCache("/cache");
         Assert.Equal(Freshness.Live, (await cache.GetAsync()).Freshness);
         Task<ZnodeCacheView> last = cache.ToTask();
 
         client.IsDenied = true;
-        world.Tree.Create("/cache", default, new(), session: 0);
+        fixture.Tree.Create("/cache", default, new(), session: 0);
 
         await Assert.ThrowsAsync<AccessDeniedException>(() => last.WaitAsync(Hang.Limit));
         Assert.Equal(Freshness.Suspended, cache.Current.Freshness);

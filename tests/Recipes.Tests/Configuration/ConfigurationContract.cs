@@ -9,8 +9,8 @@ using Microsoft.Extensions.Primitives;
 namespace Coordination.Recipes.Tests;
 
 /// <summary>What live configuration promises, on whatever server.</summary>
-/// <param name="world">Where it runs.</param>
-public abstract class ConfigurationContract(RecipeWorld world) : IAsyncLifetime
+/// <param name="fixture">Where it runs.</param>
+public abstract class ConfigurationContract(RecipeFixture fixture) : IAsyncLifetime
 {
     private const string Root = "/config/contract";
     private static readonly CreateOptions Parents = new() { CreateParents = true };
@@ -18,12 +18,12 @@ public abstract class ConfigurationContract(RecipeWorld world) : IAsyncLifetime
     private readonly List<IDisposable> _roots = [];
     private ICoordinationClient _client = null!;
 
-    public async ValueTask InitializeAsync() => _client = await world.ConnectAsync();
+    public async ValueTask InitializeAsync() => _client = await fixture.ConnectAsync();
 
     public async ValueTask DisposeAsync()
     {
         _roots.ForEach(static root => root.Dispose());
-        await world.DisposeAsync();
+        await fixture.DisposeAsync();
         GC.SuppressFinalize(this);
     }
 
@@ -117,10 +117,10 @@ public abstract class ConfigurationContract(RecipeWorld world) : IAsyncLifetime
         await _client.SetAsync(Root, System.Text.Encoding.UTF8.GetBytes(hostile));
 
         var provider = (CoordinationConfigurationProvider)root.Providers.Single();
-        await RecipeWorld.UntilAsync(() => provider.IsStale || root["a"] != "1", "the invalid document is read");
+        await RecipeFixture.UntilAsync(() => provider.IsStale || root["a"] != "1", "the invalid document is read");
         Assert.Equal((true, "1"), (provider.IsStale, root["a"]));
         await _client.SetAsync(Root, "{\"a\":\"2\"}"u8.ToArray());
-        await RecipeWorld.UntilAsync(() => root["a"] == "2", "the good document is read");
+        await RecipeFixture.UntilAsync(() => root["a"] == "2", "the good document is read");
     }
 
     [Fact]
@@ -148,7 +148,7 @@ public abstract class ConfigurationContract(RecipeWorld world) : IAsyncLifetime
         await UntilAsync(root, static r => r["Prices:Vat"] == "no number");
         await WriteAsync("Prices/Vat", "20");
 
-        await RecipeWorld.UntilAsync(() => Last() == 20, "the new value is observed");
+        await RecipeFixture.UntilAsync(() => Last() == 20, "the new value is observed");
         Assert.Equal([19, 20], seen);
 
         int Last()
@@ -260,7 +260,7 @@ public abstract class ConfigurationContract(RecipeWorld world) : IAsyncLifetime
     {
         await WriteAsync("application/x", "1");
         await WriteAsync("application/y", "1");
-        ICoordinationClient own = await world.ConnectAsync();
+        ICoordinationClient own = await fixture.ConnectAsync();
         var time = new ObservedTimeProvider();
         IConfigurationRoot root = await BuildAsync(s =>
             (s.Layout, s.ApplicationName, s.HostClient, s.Time) = (ConfigurationLayout.SpringCloud, "orders", own, time));
@@ -292,7 +292,7 @@ public abstract class ConfigurationContract(RecipeWorld world) : IAsyncLifetime
     }
 
     private static Task UntilAsync(IConfigurationRoot root, Func<IConfiguration, bool> condition) =>
-        RecipeWorld.UntilAsync(() => condition(root), "the configuration has the new values");
+        RecipeFixture.UntilAsync(() => condition(root), "the configuration has the new values");
 
     private async Task WriteAsync(string key, string value)
     {
@@ -309,7 +309,7 @@ public abstract class ConfigurationContract(RecipeWorld world) : IAsyncLifetime
 
     private async Task<IConfigurationRoot> BuildAsync(Action<CoordinationConfigurationSource>? configure = null)
     {
-        ICoordinationClient client = await world.ConnectAsync();
+        ICoordinationClient client = await fixture.ConnectAsync();
         var source = new CoordinationConfigurationSource
         {
             Root = Root,
@@ -338,6 +338,6 @@ public abstract class ConfigurationContract(RecipeWorld world) : IAsyncLifetime
     }
 }
 
-public sealed class ConfigurationInMemoryTests() : ConfigurationContract(new FakeWorld());
+public sealed class ConfigurationInMemoryTests() : ConfigurationContract(new FakeFixture());
 
-public sealed class ConfigurationOnEmbeddedServerTests() : ConfigurationContract(new EmbeddedWorld());
+public sealed class ConfigurationOnEmbeddedServerTests() : ConfigurationContract(new EmbeddedFixture());

@@ -10,14 +10,14 @@ namespace Coordination.Recipes.Tests;
 /// <summary>A failed first load reports its real cause and gives only advice that applies.</summary>
 public sealed class ConfigurationFailureTests : IAsyncLifetime
 {
-    private readonly FakeWorld _world = new();
+    private readonly FakeFixture _fixture = new();
     private readonly TempDirectory _directory = new("fallback-");
 
     public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
     public async ValueTask DisposeAsync()
     {
-        await _world.DisposeAsync();
+        await _fixture.DisposeAsync();
         _directory.Dispose();
     }
 
@@ -57,7 +57,7 @@ public sealed class ConfigurationFailureTests : IAsyncLifetime
     public async Task Denied_read_is_reported_as_missing_permission()
     {
         await WriteAsync("/config/vat", "19");
-        FakeClient client = _world.NewClient();
+        FakeClient client = _fixture.NewClient();
         client.IsDenied = true;
 
         AssertCause("no permission to read /config", await FailureAsync(Source(client)));
@@ -98,7 +98,7 @@ public sealed class ConfigurationFailureTests : IAsyncLifetime
     [Fact]
     public async Task Slow_read_is_not_reported_as_an_unreachable_server()
     {
-        FakeClient client = _world.NewClient();
+        FakeClient client = _fixture.NewClient();
         var reading = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         client.Before = (_, _, token) =>
         {
@@ -142,10 +142,10 @@ public sealed class ConfigurationFailureTests : IAsyncLifetime
 
     private CoordinationConfigurationSource Source(FakeClient? client = null)
     {
-        client ??= _world.NewClient();
+        client ??= _fixture.NewClient();
         return new() { Root = "/config", ConnectTimeout = Hang.Limit, ClientFactory = _ => client };
     }
 
     private async Task WriteAsync(string path, string value) =>
-        await _world.NewClient().CreateAsync(path, Encoding.UTF8.GetBytes(value), new() { CreateParents = true });
+        await _fixture.NewClient().CreateAsync(path, Encoding.UTF8.GetBytes(value), new() { CreateParents = true });
 }

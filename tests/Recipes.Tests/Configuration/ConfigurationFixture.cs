@@ -19,8 +19,8 @@ public abstract class ConfigurationFixture : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        Server = await Frozen.StartServerAsync();
-        Writer = Frozen.CreateClient(Server.ConnectionString);
+        Server = await FrozenTime.StartServerAsync();
+        Writer = FrozenTime.CreateClient(Server.ConnectionString);
     }
 
     public async ValueTask DisposeAsync()
@@ -32,7 +32,7 @@ public abstract class ConfigurationFixture : IAsyncLifetime
     }
 
     protected static Task UntilAsync(Func<bool> condition, string what) =>
-        RecipeWorld.UntilAsync(condition, what);
+        RecipeFixture.UntilAsync(condition, what);
 
     /// <summary>Lists every key, including those whose value is null.</summary>
     protected static string[] Dump(IConfiguration configuration) =>

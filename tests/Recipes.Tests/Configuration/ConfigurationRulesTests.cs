@@ -14,16 +14,16 @@ public sealed class ConfigurationRulesTests : IAsyncLifetime
 {
     private static readonly CreateOptions Parents = new() { CreateParents = true };
 
-    private readonly FakeWorld _world = new();
+    private readonly FakeFixture _fixture = new();
     private readonly List<IDisposable> _roots = [];
     private ICoordinationClient _client = null!;
 
-    public async ValueTask InitializeAsync() => _client = await _world.ConnectAsync();
+    public async ValueTask InitializeAsync() => _client = await _fixture.ConnectAsync();
 
     public async ValueTask DisposeAsync()
     {
         _roots.ForEach(static root => root.Dispose());
-        await _world.DisposeAsync();
+        await _fixture.DisposeAsync();
     }
 
     [Fact]
@@ -132,7 +132,7 @@ public sealed class ConfigurationRulesTests : IAsyncLifetime
     public async Task A_refused_reading_ends_the_following_for_a_moment_only()
     {
         await WriteAsync("/config/vat", "19");
-        FakeClient refused = _world.NewClient();
+        FakeClient refused = _fixture.NewClient();
         var time = new ObservedTimeProvider();
         IConfigurationRoot root = await BuildAsync(s => (s.ClientFactory, s.ReloadDelay, s.Time) = (_ => refused, TimeSpan.Zero, time));
         var log = new FakeLogCollector();
@@ -159,7 +159,7 @@ public sealed class ConfigurationRulesTests : IAsyncLifetime
         Assert.EndsWith("... and 10 more", text, StringComparison.Ordinal);
     }
 
-    private static Task UntilAsync(Func<bool> condition) => RecipeWorld.UntilAsync(condition, "the configuration has followed");
+    private static Task UntilAsync(Func<bool> condition) => RecipeFixture.UntilAsync(condition, "the configuration has followed");
 
     private async Task WriteAsync(string path, string value)
     {
@@ -172,7 +172,7 @@ public sealed class ConfigurationRulesTests : IAsyncLifetime
 
     private async Task<IConfigurationRoot> BuildAsync(Action<CoordinationConfigurationSource>? configure = null)
     {
-        ICoordinationClient client = await _world.ConnectAsync();
+        ICoordinationClient client = await _fixture.ConnectAsync();
         var source = new CoordinationConfigurationSource
         {
             Root = "/config",

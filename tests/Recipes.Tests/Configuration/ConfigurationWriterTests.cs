@@ -144,7 +144,7 @@ public sealed class ConfigurationWriterTests : ConfigurationFixture
     public async Task New_history_starts_in_the_chroot_of_the_instances()
     {
         await WriteAsync("/shop/:config-status/%2Fconfig/instance", "");
-        await using CoordinationClient inside = Frozen.CreateClient($"{Server.ConnectionString}/shop");
+        await using CoordinationClient inside = FrozenTime.CreateClient($"{Server.ConnectionString}/shop");
 
         await new ConfigurationWriter(Writer, "/shop/config").SetAsync("A", "1");
 

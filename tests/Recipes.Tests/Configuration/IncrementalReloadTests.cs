@@ -29,7 +29,7 @@ public sealed class IncrementalReloadTests : ConfigurationFixture
     public async Task Tracker_reports_a_gap_after_a_disconnect()
     {
         await using var link = Server.OpenLink();
-        await using var client = Frozen.CreateClient($"{link.ConnectionString}/config");
+        await using var client = FrozenTime.CreateClient($"{link.ConnectionString}/config");
         using ZnodeChangeTracker tracker = (await ZnodeChangeTracker.TryStartAsync(client, ["/a"], static () => { }))!;
         await WriteAsync("/config/a/b", "1");
         await WriteAsync("/config/other", "1");

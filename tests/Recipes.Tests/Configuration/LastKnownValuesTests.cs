@@ -8,7 +8,7 @@ namespace Coordination.Recipes.Tests;
 /// <summary>What is left of configuration when its znodes are gone, on a server in memory.</summary>
 public sealed class LastKnownValuesTests : IAsyncLifetime
 {
-    private readonly FakeWorld _world = new();
+    private readonly FakeFixture _fixture = new();
     private readonly TempDirectory _directory = new("fallback-");
     private readonly FakeLogCollector _log = new();
     private readonly List<IDisposable> _roots = [];
@@ -20,7 +20,7 @@ public sealed class LastKnownValuesTests : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        _client = _world.NewClient();
+        _client = _fixture.NewClient();
         await _client.CreateAsync("/config");
         await _client.CreateAsync("/config/vat", "19"u8.ToArray());
     }
@@ -28,7 +28,7 @@ public sealed class LastKnownValuesTests : IAsyncLifetime
     public async ValueTask DisposeAsync()
     {
         _roots.ForEach(static root => root.Dispose());
-        await _world.DisposeAsync();
+        await _fixture.DisposeAsync();
         _directory.Dispose();
     }
 
@@ -104,7 +104,7 @@ public sealed class LastKnownValuesTests : IAsyncLifetime
         await UntilAsync(() => again["vat"] == "20", "the first load");
 
         // Nothing is followed after that: the source has closed its client.
-        await RecipeWorld.UntilCancelledAsync(_latest!.Session.Lost);
+        await RecipeFixture.UntilCancelledAsync(_latest!.Session.Lost);
     }
 
     [Fact]
@@ -116,7 +116,7 @@ public sealed class LastKnownValuesTests : IAsyncLifetime
         await Assert.ThrowsAsync<InvalidOperationException>(() => BuildAsync());
     }
 
-    private static Task UntilAsync(Func<bool> condition, string what) => RecipeWorld.UntilAsync(condition, what);
+    private static Task UntilAsync(Func<bool> condition, string what) => RecipeFixture.UntilAsync(condition, what);
 
     private Task<string> ReadFileAsync() => File.ReadAllTextAsync(FallbackFile, TestContext.Current.CancellationToken);
 
@@ -137,7 +137,7 @@ public sealed class LastKnownValuesTests : IAsyncLifetime
 
     private async Task<IConfigurationRoot> BuildAsync(Action<CoordinationConfigurationSource>? configure = null)
     {
-        FakeClient client = _latest = _world.NewClient();
+        FakeClient client = _latest = _fixture.NewClient();
         client.Before = (step, path, _) =>
         {
             if (step == "get" && path == "/config" && client == _latest)

@@ -61,20 +61,20 @@ public sealed class ObservedOptionsTests : IDisposable
 
         Change("amqp://one");
 
-        await RecipeWorld.UntilAsync(() => log.Collector.Count > 0, "it is logged");
+        await RecipeFixture.UntilAsync(() => log.Collector.Count > 0, "it is logged");
         Assert.Equal((LogLevel.Error, error), (log.LatestRecord.Level, log.LatestRecord.Exception));
     }
 
     [Fact]
     public void Native_code_does_not_judge_nested_objects_by_the_properties_it_happens_to_know()
     {
-        static Shop Made(decimal vat, Broker? broker = null) => new() { Vat = vat, Broker = broker };
+        static Shop NewShop(decimal vat, Broker? broker = null) => new() { Vat = vat, Broker = broker };
         static bool AreEqual(Shop x, Shop y, Type? onlyKnownType) => OptionsState.Comparer.Equals(new(x, onlyKnownType), new(y, onlyKnownType));
 
-        Assert.True(AreEqual(Made(19), Made(19), typeof(Shop)));
-        Assert.False(AreEqual(Made(19), Made(20), typeof(Shop)));
-        Assert.False(AreEqual(Made(19, new()), Made(19, new()), typeof(Shop)));
-        Assert.True(AreEqual(Made(19, new()), Made(19, new()), onlyKnownType: null));
+        Assert.True(AreEqual(NewShop(19), NewShop(19), typeof(Shop)));
+        Assert.False(AreEqual(NewShop(19), NewShop(20), typeof(Shop)));
+        Assert.False(AreEqual(NewShop(19, new()), NewShop(19, new()), typeof(Shop)));
+        Assert.True(AreEqual(NewShop(19, new()), NewShop(19, new()), onlyKnownType: null));
     }
 
     private void Note(Broker broker) => _seen.Writer.TryWrite(broker.Address?.OriginalString);

@@ -70,10 +70,10 @@ public sealed class RolloutTests : HostFixture
         ConfigurationRollout rollout = await ConfigurationRollout.BeginAsync(Writer, "/config");
 
         long expired = SessionOf(host);
-        string report = $"{Reports}/{Assert.Single(await RecipeWorld.ChildrenAsync(Writer, Reports))}";
+        string report = $"{Reports}/{Assert.Single(await RecipeFixture.ChildrenAsync(Writer, Reports))}";
 
         await Server.ExpireSessionAsync(expired);
-        await RecipeWorld.UntilAsync(
+        await RecipeFixture.UntilAsync(
             async () => await Writer.ExistsAsync(report) is { } stat && stat.EphemeralOwner != expired, "the new session has reported");
 
         Assert.Equal(RolloutState.Unknown, Assert.Single(await rollout.WaitAsync(Hang.Limit)).State);
@@ -173,7 +173,7 @@ public sealed class RolloutTests : HostFixture
     {
         await WriteAsync(new ZnodePath(fullRoot).Child("a").Value, "1");
         using IHost host = NewBuilder(Server.ConnectionString + chroot, root).Build();
-        await using CoordinationClient inside = Frozen.CreateClient(Server.ConnectionString + chroot);
+        await using CoordinationClient inside = FrozenTime.CreateClient(Server.ConnectionString + chroot);
 
         await Writer.DeleteAsync(new ZnodePath(fullRoot) / "a");
 

@@ -12,11 +12,11 @@ internal sealed record Acquired(IAsyncDisposable Handle, Func<ValueTask<bool>> C
 /// <summary>A recipe that one client acquires while another holds it, so that every recipe can be tested with the same faults.</summary>
 /// <param name="Queues">The parent znodes of the contenders. They must have no children at the end.</param>
 /// <param name="AcquireAsync">The acquisition under test.</param>
-/// <param name="RivalAsync">The competing acquisition that blocks it, or null if there is none.</param>
+/// <param name="CompeteAsync">The competing acquisition that blocks it, or null if there is none.</param>
 internal sealed record Contention(
     IReadOnlyList<string> Queues,
     Func<ICoordinationClient, CancellationToken, Task<Acquired>> AcquireAsync,
-    Func<ICoordinationClient, Task<IAsyncDisposable>>? RivalAsync)
+    Func<ICoordinationClient, Task<IAsyncDisposable>>? CompeteAsync)
 {
     private static readonly LockOptions Bare = new() { Naming = ContenderNaming.Medallion };
 
@@ -35,7 +35,7 @@ internal sealed record Contention(
             ["/c/write"],
             static async (client, token) => Of(await client.CreateReaderWriterLock("/c/write").AcquireWriteLockAsync(cancellationToken: token)),
             static async client => await client.CreateReaderWriterLock("/c/write").AcquireReadLockAsync()),
-        ["downgrade"] = new(["/c/downgrade"], DowngradeAsync, RivalAsync: null),
+        ["downgrade"] = new(["/c/downgrade"], DowngradeAsync, CompeteAsync: null),
         ["semaphore"] = new(
             ["/c/semaphore/locks", "/c/semaphore/leases"],
             static async (client, token) => Of(await client.CreateSemaphore("/c/semaphore", 2).AcquireAsync(cancellationToken: token)),

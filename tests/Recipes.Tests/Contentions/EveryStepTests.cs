@@ -48,10 +48,10 @@ public sealed class EveryStepTests
     /// <returns>False if the acquisition finished before that step.</returns>
     private static async Task<bool> ReachesAsync(Contention contention, int step, Fault fault, Func<Exception, bool> mayFail)
     {
-        await using var world = new FakeWorld();
-        FakeClient rivals = world.NewClient();
-        FakeClient client = world.NewClient();
-        IAsyncDisposable? rival = contention.RivalAsync is null ? null : await contention.RivalAsync(rivals);
+        await using var fixture = new FakeFixture();
+        FakeClient rivals = fixture.NewClient();
+        FakeClient client = fixture.NewClient();
+        IAsyncDisposable? competitor = contention.CompeteAsync is null ? null : await contention.CompeteAsync(rivals);
         using var cancel = new CancellationTokenSource();
         bool reached = false;
         int taken = -1;
@@ -65,8 +65,8 @@ public sealed class EveryStepTests
                 reached |= now;
 
                 // The steps after the wait are reached only if the other client releases.
-                if (rival is not null && (now || name is "wait" or "watch"))
-                    _ = rival.DisposeAsync().AsTask();
+                if (competitor is not null && (now || name is "wait" or "watch"))
+                    _ = competitor.DisposeAsync().AsTask();
                 if (now)
                     fault(client, cancel, path);
             }
@@ -77,7 +77,7 @@ public sealed class EveryStepTests
         try
         {
             Acquired acquired = await contention.AcquireAsync(client, cancel.Token).WaitAsync(Hang.Limit);
-            await RecipeWorld.UntilAsync(
+            await RecipeFixture.UntilAsync(
                 async () => acquired.Lost.IsCancellationRequested || await acquired.ConfirmAsync(),
                 $"step {step}: held or known to be lost");
             await acquired.Handle.DisposeAsync();
@@ -89,9 +89,9 @@ public sealed class EveryStepTests
 
         // In the semaphore case, the other client holds a lease that only the end of its session releases.
         rivals.ExpireSession();
-        await RecipeWorld.UntilAsync(
-            () => Task.FromResult(world.Tree.Ephemerals().Count == 0 && client.Holds == 0),
-            $"after step {step} nothing is left, but there is {string.Join(", ", world.Tree.Ephemerals())}, and {client.Holds} holds");
+        await RecipeFixture.UntilAsync(
+            () => Task.FromResult(fixture.Tree.Ephemerals().Count == 0 && client.Holds == 0),
+            $"after step {step} nothing is left, but there is {string.Join(", ", fixture.Tree.Ephemerals())}, and {client.Holds} holds");
         return reached;
     }
 }

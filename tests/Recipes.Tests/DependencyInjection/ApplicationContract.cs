@@ -28,13 +28,13 @@ public abstract class ApplicationContract
         string server = await ServerAsync();
         await using ServiceProvider first = Instance(server);
         await using ServiceProvider second = Instance(server);
-        await using CoordinationClient observer = Frozen.CreateClient(server, clock: Clock);
+        await using CoordinationClient observer = FrozenTime.CreateClient(server, clock: Clock);
 
         string cookie = first.GetDataProtector("cookies").Protect("ann");
         string read = second.GetDataProtector("cookies").Unprotect(cookie);
 
         Assert.Equal("ann", read);
-        string key = Assert.Single(await RecipeWorld.ChildrenAsync(observer, "/data-protection/keys"));
+        string key = Assert.Single(await RecipeFixture.ChildrenAsync(observer, "/data-protection/keys"));
         Assert.StartsWith("key-", key, StringComparison.Ordinal);
     }
 
@@ -42,7 +42,7 @@ public abstract class ApplicationContract
     public async Task An_elected_service_runs_survives_its_own_exceptions_and_resigns_at_shutdown()
     {
         string server = await ServerAsync();
-        await using var observer = Frozen.CreateClient(server, clock: Clock);
+        await using var observer = FrozenTime.CreateClient(server, clock: Clock);
         var runs = new Runs();
         using IHost host = HostingTests.Host(b =>
         {
@@ -53,11 +53,11 @@ public abstract class ApplicationContract
 
         await host.StartAsync();
         await runs.Second.Task.WaitAsync(Hang.Limit);
-        Assert.Single(await RecipeWorld.ChildrenAsync(observer, "/leaders/job"));
+        Assert.Single(await RecipeFixture.ChildrenAsync(observer, "/leaders/job"));
         await host.StopAsync();
 
         Assert.True(runs.StoppedInOrder);
-        Assert.Empty(await RecipeWorld.ChildrenAsync(observer, "/leaders/job"));
+        Assert.Empty(await RecipeFixture.ChildrenAsync(observer, "/leaders/job"));
         Assert.True(runs.Tokens[1] > runs.Tokens[0]);
     }
 
@@ -65,14 +65,14 @@ public abstract class ApplicationContract
     public async Task A_container_disposed_synchronously_resigns()
     {
         string server = await ServerAsync();
-        await using var observer = Frozen.CreateClient(server, clock: Clock);
+        await using var observer = FrozenTime.CreateClient(server, clock: Clock);
         var services = new ServiceCollection();
         services.AddCoordination(server).UseTestClock(Clock).AddElectedService<Idle>("/leaders/job");
         ServiceProvider provider = services.BuildServiceProvider();
         Idle idle = provider.GetRequiredService<Idle>();
         await idle.StartAsync(CancellationToken.None);
         await idle.Latch.Changes.FirstAsync(static c => c.State == LeadershipState.Leading).Timeout(Hang.Limit).ToTask();
-        string contender = Assert.Single(await RecipeWorld.ChildrenAsync(observer, "/leaders/job"));
+        string contender = Assert.Single(await RecipeFixture.ChildrenAsync(observer, "/leaders/job"));
 
         provider.Dispose();
 
@@ -87,10 +87,10 @@ public abstract class ApplicationContract
         List<HandoverTests.Worker> workers = [];
         for (int i = 0; i < 5; i++)
         {
-            clients.Add(Frozen.CreateClient(server, static o => o.SessionTimeout = TimeSpan.FromSeconds(40), Clock));
+            clients.Add(FrozenTime.CreateClient(server, static o => o.SessionTimeout = TimeSpan.FromSeconds(40), Clock));
             workers.Add(HandoverTests.NewWorker(clients[i], TimeProvider.System, static _ => { }));
             await workers[i].StartAsync(CancellationToken.None);
-            await RecipeWorld.UntilChildrenAsync(clients[0], HandoverTests.Path, i + 1);
+            await RecipeFixture.UntilChildrenAsync(clients[0], HandoverTests.Path, i + 1);
         }
 
         TimeSpan longest = TimeSpan.Zero;
@@ -102,7 +102,7 @@ public abstract class ApplicationContract
             Assert.False(workers[i].IsLeading);
             if (i == 4)
                 break;
-            await RecipeWorld.UntilAsync(() => workers[i + 1].IsLeading, "the next instance leads");
+            await RecipeFixture.UntilAsync(() => workers[i + 1].IsLeading, "the next instance leads");
             TimeSpan gap = Stopwatch.GetElapsedTime(workers[i].Ended, workers[i + 1].Began);
             longest = gap > longest ? gap : longest;
         }
@@ -122,10 +122,10 @@ public abstract class ApplicationContract
         const int AtOnce = 6;
         const int Steps = 60;
         string server = await ServerAsync();
-        await using var writer = Frozen.CreateClient(server, clock: Clock);
-        int first = ProofScale.Of(1, 1, Environment.TickCount & 0xFFFFFF);
+        await using var writer = FrozenTime.CreateClient(server, clock: Clock);
+        int first = TestScale.Of(1, 1, Environment.TickCount & 0xFFFFFF);
         await Parallel.ForEachAsync(
-            Enumerable.Range(first, ProofScale.Of(8, 24, 1000)),
+            Enumerable.Range(first, TestScale.Of(8, 24, 1000)),
             new ParallelOptions { MaxDegreeOfParallelism = AtOnce },
             async (seed, _) =>
             {
@@ -197,5 +197,5 @@ public sealed class ApplicationOnEmbeddedServerTests : ApplicationContract, IAsy
 
     public ValueTask DisposeAsync() => _server?.DisposeAsync() ?? ValueTask.CompletedTask;
 
-    protected override async Task<string> ServerAsync() => (_server ??= await Frozen.StartServerAsync()).ConnectionString;
+    protected override async Task<string> ServerAsync() => (_server ??= await FrozenTime.StartServerAsync()).ConnectionString;
 }

@@ -117,7 +117,7 @@ public sealed class EmbeddedHostTests : IDisposable
         await using EmbeddedServer again = await EmbeddedServer.StartAsync(new() { DataDirectory = _directory });
         await using var observer = CoordinationClient.Create(again.ConnectionString);
         Assert.Null(await observer.ExistsAsync("/here"));
-        Assert.Empty(await RecipeWorld.ChildrenAsync(observer, "/leaders/job"));
+        Assert.Empty(await RecipeFixture.ChildrenAsync(observer, "/leaders/job"));
         Assert.Empty(await observer.CreateServiceDirectory().GetInstancesAsync("orders"));
     }
 

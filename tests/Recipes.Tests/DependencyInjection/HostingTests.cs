@@ -16,7 +16,7 @@ public sealed class HostingTests
     [Fact]
     public async Task A_lock_provider_is_registered_by_default_and_keeps_names_under_its_base_path()
     {
-        await using EmbeddedServer server = await Frozen.StartServerAsync();
+        await using EmbeddedServer server = await FrozenTime.StartServerAsync();
         await using ServiceProvider services = Services(s => s.AddCoordination(server.ConnectionString).UseTestClock().AddServiceDirectory());
         var locks = services.GetRequiredService<IDistributedLockProvider>();
 
@@ -31,8 +31,8 @@ public sealed class HostingTests
     [Fact]
     public async Task Keyed_recipes_use_the_client_of_their_key()
     {
-        await using EmbeddedServer own = await Frozen.StartServerAsync();
-        await using EmbeddedServer shared = await Frozen.StartServerAsync();
+        await using EmbeddedServer own = await FrozenTime.StartServerAsync();
+        await using EmbeddedServer shared = await FrozenTime.StartServerAsync();
         await using ServiceProvider services = Services(s =>
         {
             s.AddCoordination(own.ConnectionString).UseTestClock().AddLocks("/own");
@@ -50,8 +50,8 @@ public sealed class HostingTests
     [Fact]
     public async Task A_service_is_registered_after_startup_and_deregistered_before_other_services_stop()
     {
-        await using EmbeddedServer server = await Frozen.StartServerAsync();
-        await using var observer = Frozen.CreateClient(server.ConnectionString);
+        await using EmbeddedServer server = await FrozenTime.StartServerAsync();
+        await using var observer = FrozenTime.CreateClient(server.ConnectionString);
         IServiceDirectory directory = observer.CreateServiceDirectory();
         var late = new WithdrawalProbe(directory);
         using IHost host = Host(b =>
@@ -78,8 +78,8 @@ public sealed class HostingTests
     [Fact]
     public async Task A_service_is_advertised_while_it_is_ready()
     {
-        await using EmbeddedServer server = await Frozen.StartServerAsync();
-        await using var observer = Frozen.CreateClient(server.ConnectionString);
+        await using EmbeddedServer server = await FrozenTime.StartServerAsync();
+        await using var observer = FrozenTime.CreateClient(server.ConnectionString);
         IServiceDirectory directory = observer.CreateServiceDirectory();
         HealthStatus health = HealthStatus.Unhealthy;
         var time = new FakeTimeProvider();
@@ -117,15 +117,15 @@ public sealed class HostingTests
         await host.StopAsync();
         Assert.Empty(await directory.GetInstancesAsync("orders"));
 
-        Task UntilPortsAsync(params int?[] ports) => RecipeWorld.UntilAsync(
+        Task UntilPortsAsync(params int?[] ports) => RecipeFixture.UntilAsync(
             async () => (await directory.GetInstancesAsync("orders")).Select(static i => i.Port).SequenceEqual(ports), $"the ports are [{string.Join(' ', ports)}]");
     }
 
     [Fact]
     public async Task Services_added_twice_run_once_per_client()
     {
-        await using EmbeddedServer own = await Frozen.StartServerAsync();
-        await using EmbeddedServer shared = await Frozen.StartServerAsync();
+        await using EmbeddedServer own = await FrozenTime.StartServerAsync();
+        await using EmbeddedServer shared = await FrozenTime.StartServerAsync();
         using IHost host = Host(b =>
         {
             foreach (ICoordinationBuilder client in (ICoordinationBuilder[])
@@ -141,7 +141,7 @@ public sealed class HostingTests
         Assert.Equal(2, host.Services.GetServices<IHostedService>().OfType<Idle>().Distinct().Count());
         foreach ((string prefix, EmbeddedServer server) in ((string, EmbeddedServer)[])[("", own), ("shared:", shared)])
         {
-            await using var observer = Frozen.CreateClient(server.ConnectionString);
+            await using var observer = FrozenTime.CreateClient(server.ConnectionString);
             await host.Services.GetRequiredKeyedService<IServiceRegistration>($"{prefix}orders").Status
                 .FirstAsync(static s => s.State == RegistrationState.Registered).Timeout(Hang.Limit).ToTask();
             Assert.Single(await observer.CreateServiceDirectory().GetInstancesAsync("orders"));

@@ -13,8 +13,8 @@ public sealed class ProviderHostingTests
     [Fact]
     public async Task Each_recipe_provider_uses_its_base_path_and_its_keyed_client()
     {
-        await using EmbeddedServer own = await Frozen.StartServerAsync();
-        await using EmbeddedServer shared = await Frozen.StartServerAsync();
+        await using EmbeddedServer own = await FrozenTime.StartServerAsync();
+        await using EmbeddedServer shared = await FrozenTime.StartServerAsync();
         await using ServiceProvider services = new ServiceCollection()
             .AddCoordination(own.ConnectionString).UseTestClock()
             .AddSharedValues("/v").AddBarriers("/b").AddGroups("/g").AddQueues("/q").AddJobLeases("/j").AddElections("/e").Services
@@ -33,18 +33,18 @@ public sealed class ProviderHostingTests
         await services.GetRequiredService<IQueueProvider>().CreateQueue("jobs").PutAsync("x"u8.ToArray());
         await using IJobRun? run = await services.GetRequiredService<IJobLeaseProvider>().CreateJobLease("nightly").TryBeginAsync();
 
-        await using var observer = Frozen.CreateClient(own.ConnectionString);
+        await using var observer = FrozenTime.CreateClient(own.ConnectionString);
         foreach (string path in new[] { "/v/a/b", "/b/gate", "/g/all/me", "/g/kept", "/q/jobs/queue-0000000000", "/j/nightly/running", term.HolderPath!.Value.Value })
             Assert.True(await observer.ExistsAsync(path) is not null, path);
         Assert.StartsWith("/e/all/_c_", term.HolderPath!.Value.Value, StringComparison.Ordinal);
-        await using var other = Frozen.CreateClient(shared.ConnectionString);
+        await using var other = FrozenTime.CreateClient(shared.ConnectionString);
         Assert.NotNull(await other.ExistsAsync("/other/%2E%2E"));
     }
 
     [Fact]
     public async Task A_lost_term_is_written_to_the_applications_log()
     {
-        await using EmbeddedServer server = await Frozen.StartServerAsync();
+        await using EmbeddedServer server = await FrozenTime.StartServerAsync();
         var log = new FakeLogCollector();
         await using ServiceProvider services = new ServiceCollection()
             .AddLogging(logging => logging.AddProvider(new FakeLoggerProvider(log)))
@@ -55,7 +55,7 @@ public sealed class ProviderHostingTests
 
         await server.ExpireSessionAsync(services.GetRequiredService<ICoordinationClient>().Session.Id);
 
-        await RecipeWorld.UntilAsync(
+        await RecipeFixture.UntilAsync(
             () => Task.FromResult(log.Text().Contains($"Lost ownership of {term.HolderPath}", StringComparison.Ordinal)),
             "the log tells it");
     }
@@ -63,7 +63,7 @@ public sealed class ProviderHostingTests
     [Fact]
     public async Task A_cache_is_a_singleton_that_ends_when_its_container_is_disposed_synchronously()
     {
-        await using EmbeddedServer server = await Frozen.StartServerAsync();
+        await using EmbeddedServer server = await FrozenTime.StartServerAsync();
         IZnodeCache cache;
         IServiceCollection registered = new ServiceCollection().AddCoordination(server.ConnectionString).UseTestClock().AddZnodeCache("/c").Services;
         using (ServiceProvider services = registered.BuildServiceProvider())

@@ -73,7 +73,7 @@ public sealed class RecipeOptionsTests
     [Fact]
     public async Task A_second_call_and_the_host_of_a_test_have_their_say_about_a_registration()
     {
-        await using EmbeddedServer server = await Frozen.StartServerAsync();
+        await using EmbeddedServer server = await FrozenTime.StartServerAsync();
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(new());
         builder.Services.AddKeyedCoordination("shared", o => o.ConnectionString = server.ConnectionString)
             .AddServiceRegistration("orders", static o => o.Address = "10.1.2.3")

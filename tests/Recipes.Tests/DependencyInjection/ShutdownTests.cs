@@ -9,8 +9,8 @@ public sealed class ShutdownTests
     [Fact]
     public async Task Cleanups_of_all_recipes_of_a_client_share_a_two_second_shutdown_limit()
     {
-        await using var world = new FakeWorld();
-        FakeClient client = world.NewClient();
+        await using var fixture = new FakeFixture();
+        FakeClient client = fixture.NewClient();
         var time = new ObservedTimeProvider();
         var context = new RecipeContext(client, NullLogger.Instance, RecipeMetrics.Shared, time);
         var locks = new DistributedLockProvider(context, new());
@@ -31,6 +31,6 @@ public sealed class ShutdownTests
         await second.DisposeAsync().AsTask().WaitAsync(Hang.Limit);
         await node.DisposeAsync().AsTask().WaitAsync(Hang.Limit);
         outage.SetResult();
-        await RecipeWorld.UntilChildrenAsync(client, "/locks/second", 0);
+        await RecipeFixture.UntilChildrenAsync(client, "/locks/second", 0);
     }
 }

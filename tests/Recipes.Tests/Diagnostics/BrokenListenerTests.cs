@@ -9,9 +9,9 @@ namespace Coordination.Recipes.Tests;
 /// <summary>.NET calls metric and activity listeners synchronously, so recipes must tolerate listeners that throw.</summary>
 public sealed class BrokenListenerTests : IAsyncDisposable
 {
-    private readonly FakeWorld _world = new();
+    private readonly FakeFixture _fixture = new();
 
-    public ValueTask DisposeAsync() => _world.DisposeAsync();
+    public ValueTask DisposeAsync() => _fixture.DisposeAsync();
 
     [Fact]
     public async Task A_lock_is_acquired_and_released_when_the_meter_listener_throws()
@@ -28,7 +28,7 @@ public sealed class BrokenListenerTests : IAsyncDisposable
         listener.SetMeasurementEventCallback<double>((_, _, _, _) => Hear());
         listener.SetMeasurementEventCallback<long>((_, _, _, _) => Hear());
         listener.Start();
-        FakeClient client = _world.NewClient();
+        FakeClient client = _fixture.NewClient();
         var context = new RecipeContext(client, NullLogger.Instance, new RecipeMetrics(factory), TimeProvider.System);
         IDistributedLock mutex = new DistributedLockProvider(context, new LockOptions()).CreateLock("x");
 
@@ -66,7 +66,7 @@ public sealed class BrokenListenerTests : IAsyncDisposable
             ActivityStopped = _ => Hear(!atBeginning),
         };
         ActivitySource.AddActivityListener(listener);
-        FakeClient client = _world.NewClient();
+        FakeClient client = _fixture.NewClient();
 
         IDistributedLockHandle handle = await client.CreateLock("/locks/x").AcquireAsync();
 
@@ -84,5 +84,5 @@ public sealed class BrokenListenerTests : IAsyncDisposable
     }
 
     private Task UntilNothingIsLeftAsync(FakeClient client) =>
-        RecipeWorld.UntilAsync(() => _world.Tree.Ephemerals().Count == 0 && client.Holds == 0, "nothing is left");
+        RecipeFixture.UntilAsync(() => _fixture.Tree.Ephemerals().Count == 0 && client.Holds == 0, "nothing is left");
 }

@@ -14,7 +14,7 @@ public sealed class BrokenLogTests
     [Fact]
     public async Task Leadership_is_gained_and_handed_over_when_the_logger_throws()
     {
-        await using EmbeddedServer server = await Frozen.StartServerAsync();
+        await using EmbeddedServer server = await FrozenTime.StartServerAsync();
         await using ServiceProvider one = Services(server);
         await using ServiceProvider two = Services(server);
         await LeadAsync(one);

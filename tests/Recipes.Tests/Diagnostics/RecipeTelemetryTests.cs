@@ -9,7 +9,7 @@ namespace Coordination.Recipes.Tests;
 
 /// <summary>What the recipes report to a tracing or metrics backend.</summary>
 [Collection(nameof(ProcessWideTracing))]
-public sealed class RecipeTelemetryTests() : RecipeContract(new EmbeddedWorld())
+public sealed class RecipeTelemetryTests() : RecipeContract(new EmbeddedFixture())
 {
     [Fact]
     public void Duration_histograms_resolve_milliseconds_and_minutes()

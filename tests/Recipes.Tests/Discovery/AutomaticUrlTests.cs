@@ -25,7 +25,7 @@ public sealed class AutomaticUrlTests
     [InlineData("Production", RegistrationState.Failed)]
     public async Task Loopback_address_of_Kestrel_is_registered_only_in_development(string environment, RegistrationState expected)
     {
-        await using EmbeddedServer server = await Frozen.StartServerAsync();
+        await using EmbeddedServer server = await FrozenTime.StartServerAsync();
         WebApplicationBuilder builder = WebApplication.CreateEmptyBuilder(new() { EnvironmentName = environment });
         builder.WebHost.UseKestrelCore().UseUrls("http://127.0.0.1:0");
         builder.Logging.AddProvider(new FakeLoggerProvider(_log)).AddFilter("Microsoft", LogLevel.Error);
@@ -46,7 +46,7 @@ public sealed class AutomaticUrlTests
     [InlineData("localhost", null)]
     public async Task Any_web_server_is_registered_even_one_without_a_port(string host, int? port, params string[] urls)
     {
-        await using EmbeddedServer server = await Frozen.StartServerAsync();
+        await using EmbeddedServer server = await FrozenTime.StartServerAsync();
         var addresses = new ServerAddressesFeature();
         Array.ForEach(urls, addresses.Addresses.Add);
         var features = new FeatureCollection();

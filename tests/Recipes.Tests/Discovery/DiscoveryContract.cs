@@ -6,7 +6,7 @@ using Coordination.Testing;
 namespace Coordination.Recipes.Tests;
 
 /// <summary>The behavior of service registration and the directory, tested against every kind of server.</summary>
-public abstract class DiscoveryContract(RecipeWorld world) : RecipeContract(world)
+public abstract class DiscoveryContract(RecipeFixture fixture) : RecipeContract(fixture)
 {
     private const string Znode = "/services/stock/one";
 
@@ -73,9 +73,9 @@ public abstract class DiscoveryContract(RecipeWorld world) : RecipeContract(worl
         await UntilAsync(registration, RegistrationState.Registered);
         long before = _one.Session.Id;
 
-        await World.EndSessionAsync(_one);
+        await Fixture.EndSessionAsync(_one);
 
-        await RecipeWorld.UntilAsync(
+        await RecipeFixture.UntilAsync(
             async () => await _two.TryGetAsync(Znode) is { } znode && znode.Stat.EphemeralOwner != before, "the instance is registered by the new session");
     }
 
@@ -87,10 +87,10 @@ public abstract class DiscoveryContract(RecipeWorld world) : RecipeContract(worl
         IServiceDirectory directory = _two.CreateServiceDirectory();
 
         await _two.DeleteAsync(Znode);
-        await RecipeWorld.UntilAsync(async () => await _two.ExistsAsync(Znode) is not null, "the deleted instance is back");
+        await RecipeFixture.UntilAsync(async () => await _two.ExistsAsync(Znode) is not null, "the deleted instance is back");
         await _two.SetAsync(Znode, "rubbish"u8.ToArray());
 
-        await RecipeWorld.UntilAsync(async () => (await directory.GetInstancesAsync("stock")).SequenceEqual([One]), "the overwritten instance is back");
+        await RecipeFixture.UntilAsync(async () => (await directory.GetInstancesAsync("stock")).SequenceEqual([One]), "the overwritten instance is back");
     }
 
     [Fact]
@@ -99,7 +99,7 @@ public abstract class DiscoveryContract(RecipeWorld world) : RecipeContract(worl
         await _two.CreateAsync(Znode, ServiceInstanceJson.Write(One), new() { Kind = CreateKind.Ephemeral, CreateParents = true });
         await using IServiceRegistration registration = _one.RegisterService(One);
 
-        await World.EndSessionAsync(_two);
+        await Fixture.EndSessionAsync(_two);
 
         await UntilAsync(registration, RegistrationState.Registered);
         Assert.Equal(_one.Session.Id, (await _one.TryGetAsync(Znode))!.Stat.EphemeralOwner);
@@ -133,7 +133,7 @@ public abstract class DiscoveryContract(RecipeWorld world) : RecipeContract(worl
         await using IServiceRegistration off = _one.RegisterService(One with { Id = "off", Enabled = false });
 
         await first.WaitAsync(Hang.Limit);
-        await RecipeWorld.UntilAsync(() => picker.Pick()?.Id != picker.Pick()?.Id, "both instances are known");
+        await RecipeFixture.UntilAsync(() => picker.Pick()?.Id != picker.Pick()?.Id, "both instances are known");
 
         string[] picks = [.. Enumerable.Range(0, 4).Select(_ => picker.Pick()!.Id)];
         Assert.Equal(picks[0], picks[2]);
@@ -178,4 +178,4 @@ public abstract class DiscoveryContract(RecipeWorld world) : RecipeContract(worl
     }
 }
 
-public sealed class DiscoveryInMemoryTests() : DiscoveryContract(new FakeWorld());
+public sealed class DiscoveryInMemoryTests() : DiscoveryContract(new FakeFixture());

@@ -1,3 +1,3 @@
 namespace Coordination.Recipes.Tests;
 
-public sealed class DiscoveryOnEmbeddedServerTests() : DiscoveryContract(new EmbeddedWorld());
+public sealed class DiscoveryOnEmbeddedServerTests() : DiscoveryContract(new EmbeddedFixture());

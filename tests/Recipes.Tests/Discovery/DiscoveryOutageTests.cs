@@ -18,7 +18,7 @@ public sealed class DiscoveryOutageTests : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        _server = await Frozen.StartServerAsync();
+        _server = await FrozenTime.StartServerAsync();
         _proxy = FaultProxy.Start(_server.ConnectionString);
     }
 
@@ -164,7 +164,7 @@ public sealed class DiscoveryOutageTests : IAsyncLifetime
         Assert.Equal(instancesPicked, Enumerable.Range(0, 4).Select(_ => picker.Pick()).Distinct().Count());
     }
 
-    private static Task UntilAsync(Func<bool> condition) => RecipeWorld.UntilAsync(condition, "the state changes");
+    private static Task UntilAsync(Func<bool> condition) => RecipeFixture.UntilAsync(condition, "the state changes");
 
     private async Task<HttpRequestException> FailAsync(ServiceRouter router, bool advancesTime)
     {
@@ -176,7 +176,7 @@ public sealed class DiscoveryOutageTests : IAsyncLifetime
 
     private IServiceDirectory Directory(TimeSpan operationTimeout)
     {
-        _client = Frozen.CreateClient(_proxy.ConnectionString, options => options.OperationTimeout = operationTimeout, TimeProvider.System);
+        _client = FrozenTime.CreateClient(_proxy.ConnectionString, options => options.OperationTimeout = operationTimeout, TimeProvider.System);
         return _client.CreateServiceDirectory();
     }
 
@@ -188,7 +188,7 @@ public sealed class DiscoveryOutageTests : IAsyncLifetime
 
     private async Task RegisterAsync(string service)
     {
-        await using var registrar = Frozen.CreateClient(_server.ConnectionString);
+        await using var registrar = FrozenTime.CreateClient(_server.ConnectionString);
         byte[] data = ServiceInstanceJson.Write(new() { Name = service, Id = "one", Address = "127.0.0.1", Port = 80 });
         await registrar.CreateAsync($"/services/{service}/one", data, new() { CreateParents = true }, Cancellation);
     }

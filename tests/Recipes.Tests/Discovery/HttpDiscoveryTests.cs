@@ -25,8 +25,8 @@ public sealed class HttpDiscoveryTests : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        _server = await Frozen.StartServerAsync();
-        _registrar = Frozen.CreateClient(_server.ConnectionString);
+        _server = await FrozenTime.StartServerAsync();
+        _registrar = FrozenTime.CreateClient(_server.ConnectionString);
         var services = new ServiceCollection();
         services.AddCoordination(_server.ConnectionString).UseTestClock().AddServiceDirectory();
         services.AddSingleton<TimeProvider>(_time).AddSingleton<IServiceDirectory>(
@@ -72,7 +72,7 @@ public sealed class HttpDiscoveryTests : IAsyncLifetime
     {
         await RegisterAsync("orders", "one", port: 1001);
         await RegisterAsync("orders", "two", port: 1002);
-        await RecipeWorld.UntilAsync(async () => await GetAsync("http://orders/") != await GetAsync("http://orders/"), "both instances are known");
+        await RecipeFixture.UntilAsync(async () => await GetAsync("http://orders/") != await GetAsync("http://orders/"), "both instances are known");
         _network.Unreachable.Add(1001);
 
         using var request = new HttpRequestMessage(HttpMethod.Post, "http://orders/") { Content = new StringContent("pay") };
@@ -205,7 +205,7 @@ public sealed class HttpDiscoveryTests : IAsyncLifetime
     {
         Task request = GetAsync("https+http://nobody");
         var directory = (NotedDirectory)_services.GetRequiredService<IServiceDirectory>();
-        await RecipeWorld.UntilAsync(() => directory.HasDelivered, "the empty list is known");
+        await RecipeFixture.UntilAsync(() => directory.HasDelivered, "the empty list is known");
 
         await _time.AdvanceToTimerAsync(TimeSpan.FromSeconds(5));
 
@@ -220,7 +220,7 @@ public sealed class HttpDiscoveryTests : IAsyncLifetime
     {
         IServiceRegistration registration = _registrar.RegisterService(new() { Name = service, Id = id, Address = address, Port = port, SslPort = sslPort });
         _registrations.Add(registration);
-        await RecipeWorld.UntilAsync(
+        await RecipeFixture.UntilAsync(
             async () => (await _registrar.CreateServiceDirectory().GetInstancesAsync(service, Cancellation)).Any(i => i.Id == id), $"{id} is registered");
     }
 

@@ -17,8 +17,8 @@ public sealed class ReadinessTests
     [Fact]
     public async Task A_health_check_whose_factory_throws_deregisters_the_instance_until_it_recovers()
     {
-        await using EmbeddedServer server = await Frozen.StartServerAsync();
-        await using var observer = Frozen.CreateClient(server.ConnectionString);
+        await using EmbeddedServer server = await FrozenTime.StartServerAsync();
+        await using var observer = FrozenTime.CreateClient(server.ConnectionString);
         IServiceDirectory directory = observer.CreateServiceDirectory();
         bool broken = false;
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(new());
@@ -44,7 +44,7 @@ public sealed class ReadinessTests
         await host.StopAsync(TestContext.Current.CancellationToken);
         Assert.Empty(await directory.GetInstancesAsync("orders", TestContext.Current.CancellationToken));
 
-        Task UntilListedAsync(int count) => RecipeWorld.UntilAsync(
+        Task UntilListedAsync(int count) => RecipeFixture.UntilAsync(
             async () => (await directory.GetInstancesAsync("orders")).Count == count, $"{count} instances are listed");
     }
 
@@ -52,7 +52,7 @@ public sealed class ReadinessTests
     [Fact]
     public async Task An_unready_instance_reports_the_reason_and_drains_for_the_remaining_delay_at_shutdown()
     {
-        await using EmbeddedServer server = await Frozen.StartServerAsync();
+        await using EmbeddedServer server = await FrozenTime.StartServerAsync();
         bool ready = false;
         var time = new ObservedTimeProvider();
         (TimeSpan interval, TimeSpan drain) = (TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(30));
@@ -91,8 +91,8 @@ public sealed class ReadinessTests
     [Fact]
     public async Task An_instance_is_deregistered_at_shutdown_even_if_its_readiness_loop_failed()
     {
-        await using EmbeddedServer server = await Frozen.StartServerAsync();
-        await using var observer = Frozen.CreateClient(server.ConnectionString);
+        await using EmbeddedServer server = await FrozenTime.StartServerAsync();
+        await using var observer = FrozenTime.CreateClient(server.ConnectionString);
         IServiceDirectory directory = observer.CreateServiceDirectory();
         bool broken = false;
         using var log = new BrokenLog();
@@ -108,7 +108,7 @@ public sealed class ReadinessTests
         });
         using IHost host = builder.Build();
         await host.StartAsync(TestContext.Current.CancellationToken);
-        await RecipeWorld.UntilAsync(async () => (await directory.GetInstancesAsync("orders")).Count == 1, "the instance is listed");
+        await RecipeFixture.UntilAsync(async () => (await directory.GetInstancesAsync("orders")).Count == 1, "the instance is listed");
         Volatile.Write(ref broken, true);
         await log.Thrown.Task.WaitAsync(Hang.Limit);
 

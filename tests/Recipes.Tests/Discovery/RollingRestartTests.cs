@@ -18,7 +18,7 @@ public sealed class RollingRestartTests(ITestOutputHelper output) : IAsyncLifeti
 {
     private const int Instances = 5;
     private const int Callers = 8;
-    private static readonly int Rounds = ProofScale.Of(1, 2, 10);
+    private static readonly int Rounds = TestScale.Of(1, 2, 10);
     private static readonly TimeSpan Drain = TimeSpan.FromHours(1);
 
     private readonly ConcurrentDictionary<string, int> _answers = new(StringComparer.Ordinal);
@@ -31,7 +31,7 @@ public sealed class RollingRestartTests(ITestOutputHelper output) : IAsyncLifeti
 
     public async ValueTask InitializeAsync()
     {
-        _server = await Frozen.StartServerAsync();
+        _server = await FrozenTime.StartServerAsync();
         var services = new ServiceCollection();
         services.AddCoordination(_server.ConnectionString).UseTestClock().AddServiceDirectory();
         services.AddSingleton<IServiceDirectory>(
@@ -83,7 +83,7 @@ public sealed class RollingRestartTests(ITestOutputHelper output) : IAsyncLifeti
     }
 
     /// <summary>Waits until an instance has served a request, which shows that the callers have discovered it.</summary>
-    private Task AnsweredAsync(string instance) => RecipeWorld.UntilAsync(
+    private Task AnsweredAsync(string instance) => RecipeFixture.UntilAsync(
         async () =>
         {
             await CallOnceAsync();
@@ -97,11 +97,11 @@ public sealed class RollingRestartTests(ITestOutputHelper output) : IAsyncLifeti
     private async Task ForgottenAsync(int port)
     {
         var directory = (NotedDirectory)_caller.GetRequiredService<IServiceDirectory>();
-        await RecipeWorld.UntilAsync(() => !directory.Lists(port), $"{port} is not listed any more");
+        await RecipeFixture.UntilAsync(() => !directory.Lists(port), $"{port} is not listed any more");
 
         // Waits for two calls per caller: the one in flight, and one more in case a connection was still being opened for it.
         int[] last = [.. _turns.Select(static turn => turn + 2)];
-        await RecipeWorld.UntilAsync(
+        await RecipeFixture.UntilAsync(
             () => Task.FromResult(Enumerable.Range(0, Callers).All(caller => Volatile.Read(ref _turns[caller]) >= last[caller])), "all call others");
     }
 

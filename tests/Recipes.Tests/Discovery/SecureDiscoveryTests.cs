@@ -19,14 +19,14 @@ public sealed class SecureDiscoveryTests
     {
         using var authority = new TestAuthority();
         using X509Certificate2 certificate = authority.Issue("CN=localhost", NameLocalhost, TestAuthority.ServerUse);
-        await using EmbeddedServer server = await Frozen.StartServerAsync();
+        await using EmbeddedServer server = await FrozenTime.StartServerAsync();
         await using WebApplication instance = await StartAsync(certificate);
         int port = new Uri(instance.Urls.Single()).Port;
-        await using CoordinationClient registrar = Frozen.CreateClient(server.ConnectionString);
+        await using CoordinationClient registrar = FrozenTime.CreateClient(server.ConnectionString);
         await using IServiceRegistration named = registrar.RegisterService(new() { Name = "orders", Id = "1", Address = "localhost", SslPort = port });
         await using IServiceRegistration unnamed = registrar.RegisterService(new() { Name = "stock", Id = "1", Address = "127.0.0.1", SslPort = port });
         IServiceDirectory directory = registrar.CreateServiceDirectory();
-        await RecipeWorld.UntilAsync(
+        await RecipeFixture.UntilAsync(
             async () => (await directory.GetInstancesAsync("orders", Cancellation)).Count + (await directory.GetInstancesAsync("stock", Cancellation)).Count == 2,
             "both are registered");
 

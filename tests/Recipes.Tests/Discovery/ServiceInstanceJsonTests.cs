@@ -163,10 +163,10 @@ public sealed class ServiceInstanceJsonTests
     [Fact]
     public async Task Registering_an_instance_of_the_sequential_type_is_rejected()
     {
-        await using var world = new FakeWorld();
+        await using var fixture = new FakeFixture();
 
         Assert.Throws<ArgumentException>(
-            () => world.NewClient().RegisterService(new() { Name = "n", Id = "i", ServiceType = ServiceType.DynamicSequential }));
+            () => fixture.NewClient().RegisterService(new() { Name = "n", Id = "i", ServiceType = ServiceType.DynamicSequential }));
     }
 
     private static ServiceInstance Read(string json) => ServiceInstanceJson.Read(Encoding.UTF8.GetBytes(json));

@@ -11,21 +11,21 @@ public sealed class FailoverTests(ITestOutputHelper output) : IAsyncLifetime
 {
     private const string Path = "/failover";
 
-    private readonly EnsembleWorld _world = new(output);
+    private readonly EnsembleFixture _fixture = new(output);
 
-    public async ValueTask InitializeAsync() => await _world.StartAsync();
+    public async ValueTask InitializeAsync() => await _fixture.StartAsync();
 
-    public ValueTask DisposeAsync() => _world.DisposeAsync();
+    public ValueTask DisposeAsync() => _fixture.DisposeAsync();
 
     [Fact]
     public async Task A_lock_held_through_the_leaders_death_stays_held()
     {
-        CoordinationClient holder = await _world.ConnectToLeaderAsync();
-        ICoordinationClient other = await _world.ConnectAsync();
+        CoordinationClient holder = await _fixture.ConnectToLeaderAsync();
+        ICoordinationClient other = await _fixture.ConnectAsync();
         await using IDistributedLockHandle hold = await holder.CreateLock(Path).AcquireAsync(cancellationToken: Cancellation);
         long session = holder.Session.Id;
 
-        await _world.KillLeaderAsync();
+        await _fixture.KillLeaderAsync();
 
         // A sync waits for the reconnect. A confirmation that is sent on the broken connection fails instead.
         await holder.SyncAsync(Path, Cancellation);
@@ -40,22 +40,22 @@ public sealed class FailoverTests(ITestOutputHelper output) : IAsyncLifetime
     [Fact]
     public async Task A_leader_latch_does_not_flap_while_leaders_of_the_ensemble_die()
     {
-        CoordinationClient client = await _world.ConnectToLeaderAsync();
-        ICoordinationClient other = await _world.ConnectAsync();
+        CoordinationClient client = await _fixture.ConnectToLeaderAsync();
+        ICoordinationClient other = await _fixture.ConnectAsync();
         ConcurrentQueue<LeadershipState> states = new();
         await using ILeaderLatch ada = client.CreateLeaderLatch(Path, "ada");
         using IDisposable subscription = ada.Changes.Subscribe(change => states.Enqueue(change.State));
         await using LeaderTerm term = await ada.WaitForLeadershipAsync(Cancellation);
         await using ILeaderLatch bob = other.CreateLeaderLatch(Path, "bob");
         Task<LeaderTerm> waiting = bob.WaitForLeadershipAsync(Cancellation).AsTask();
-        await RecipeWorld.UntilChildrenAsync(other, Path, 2);
+        await RecipeFixture.UntilChildrenAsync(other, Path, 2);
 
         for (int round = 0; round < 2; round++)
         {
-            EmbeddedMember killed = await _world.KillLeaderAsync();
+            EmbeddedMember killed = await _fixture.KillLeaderAsync();
             await client.SyncAsync(Path, Cancellation);
             Assert.True(await term.ConfirmAsync(Cancellation));
-            await _world.BringBackAsync(killed);
+            await _fixture.BringBackAsync(killed);
         }
 
         Assert.False(term.HandleLostToken.IsCancellationRequested);
@@ -70,7 +70,7 @@ public sealed class FailoverTests(ITestOutputHelper output) : IAsyncLifetime
     [Fact]
     public async Task An_observer_whose_server_dies_receives_Suspended_then_Resynced_and_the_new_value()
     {
-        CoordinationClient client = await _world.ConnectToLeaderAsync();
+        CoordinationClient client = await _fixture.ConnectToLeaderAsync();
         await client.CreateAsync(Path, "before"u8.ToArray(), cancellationToken: Cancellation);
         ConcurrentQueue<Freshness> seen = new();
         TaskCompletionSource suspended = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -88,9 +88,9 @@ public sealed class FailoverTests(ITestOutputHelper output) : IAsyncLifetime
         await first.Task.WaitAsync(Hang.Limit, Cancellation);
 
         // Another client changes the znode through a surviving server.
-        EmbeddedMember[] others = [.. _world.Ensemble.Members.Where(member => member != _world.Ensemble.Leader)];
-        await _world.KillLeaderAsync();
-        CoordinationClient writer = await _world.ConnectAsync(others[0]);
+        EmbeddedMember[] others = [.. _fixture.Ensemble.Members.Where(member => member != _fixture.Ensemble.Leader)];
+        await _fixture.KillLeaderAsync();
+        CoordinationClient writer = await _fixture.ConnectAsync(others[0]);
         await writer.SetAsync(Path, "after"u8.ToArray(), cancellationToken: Cancellation);
 
         await suspended.Task.WaitAsync(Hang.Limit, Cancellation);
@@ -108,19 +108,19 @@ public sealed class FailoverTests(ITestOutputHelper output) : IAsyncLifetime
         for (int i = 0; i < 9; i++)
         {
             // Each client knows all servers, so it can move when its own server dies.
-            clients.Add(await _world.ConnectAsync(null));
+            clients.Add(await _fixture.ConnectAsync(null));
             await clients[i].CreateAsync($"{Path}-{i}", options: new() { Kind = CreateKind.Ephemeral }, cancellationToken: Cancellation);
         }
 
         long[] sessions = [.. clients.Select(static client => client.Session.Id)];
         for (int round = 0; round < 3; round++)
         {
-            EmbeddedMember killed = round < 2 ? await _world.KillLeaderAsync() : _world.Ensemble.Members.First(member => member != _world.Ensemble.Leader);
+            EmbeddedMember killed = round < 2 ? await _fixture.KillLeaderAsync() : _fixture.Ensemble.Members.First(member => member != _fixture.Ensemble.Leader);
             if (round == 2)
-                await _world.Ensemble.KillAsync(killed.Id);
+                await _fixture.Ensemble.KillAsync(killed.Id);
             await Task.WhenAll(clients.Select(static client => client.ConnectAsync(Cancellation).AsTask())).WaitAsync(Hang.Limit, Cancellation);
             Assert.Equal(clients.Count, await CountAsync(clients[round]));
-            await _world.BringBackAsync(killed);
+            await _fixture.BringBackAsync(killed);
         }
 
         Assert.Equal(sessions, clients.Select(static client => client.Session.Id));
@@ -131,27 +131,27 @@ public sealed class FailoverTests(ITestOutputHelper output) : IAsyncLifetime
             await clients[i].DisposeAsync();
         }
 
-        foreach (EmbeddedMember member in _world.Ensemble.Members)
+        foreach (EmbeddedMember member in _fixture.Ensemble.Members)
         {
-            CoordinationClient witness = await _world.ConnectAsync(member);
-            Assert.Equal(clients.Count / 2, await CountAsync(witness));
+            CoordinationClient checker = await _fixture.ConnectAsync(member);
+            Assert.Equal(clients.Count / 2, await CountAsync(checker));
         }
     }
 
     [Fact]
     public async Task A_partitioned_leader_loses_its_clients_but_no_acknowledged_write()
     {
-        CoordinationClient home = await _world.ConnectToLeaderAsync();
+        CoordinationClient home = await _fixture.ConnectToLeaderAsync();
         await home.CreateAsync(Path, cancellationToken: Cancellation);
-        EmbeddedMember leader = _world.Ensemble.Leader!;
+        EmbeddedMember leader = _fixture.Ensemble.Leader!;
         int epoch = leader.Epoch;
-        long[] others = [.. _world.Ensemble.Members.Where(member => member != leader).Select(static member => member.Id)];
-        CoordinationClient stranded = await _world.ConnectAsync(leader);
+        long[] others = [.. _fixture.Ensemble.Members.Where(member => member != leader).Select(static member => member.Id)];
+        CoordinationClient stranded = await _fixture.ConnectAsync(leader);
         using var writing = CancellationTokenSource.CreateLinkedTokenSource(Cancellation);
         Task<List<string>> writer = WriteAsync(home, writing.Token);
 
-        await _world.Ensemble.PartitionAsync([leader.Id], others);
-        await _world.Ensemble.WaitAsync(
+        await _fixture.Ensemble.PartitionAsync([leader.Id], others);
+        await _fixture.Ensemble.WaitAsync(
             all => all.Leader is { } next && next.Epoch > epoch && leader.State == EmbeddedMemberState.Looking, Cancellation).AsTask().WaitAsync(Hang.Limit);
 
         // The partitioned server serves no clients, so this read waits until the partition heals.
@@ -160,19 +160,19 @@ public sealed class FailoverTests(ITestOutputHelper output) : IAsyncLifetime
         Znode marker = await home.CreateAsync("/majority", default, new() { SurviveLostReply = true }, Cancellation);
         Assert.True((int)(marker.Stat.Czxid >> 32) > epoch);
 
-        await _world.Ensemble.HealAsync();
-        await _world.Ensemble.WaitForMemberAsync(leader.Id, Cancellation).AsTask().WaitAsync(Hang.Limit);
+        await _fixture.Ensemble.HealAsync();
+        await _fixture.Ensemble.WaitForMemberAsync(leader.Id, Cancellation).AsTask().WaitAsync(Hang.Limit);
         Assert.Equal(EmbeddedMemberState.Following, leader.State);
         Assert.NotNull(await read.WaitAsync(Hang.Limit, Cancellation));
 
         await writing.CancelAsync();
         List<string> acknowledged = await writer;
         Assert.NotEmpty(acknowledged);
-        foreach (EmbeddedMember member in _world.Ensemble.Members)
+        foreach (EmbeddedMember member in _fixture.Ensemble.Members)
         {
-            CoordinationClient witness = await _world.ConnectAsync(member);
-            await witness.SyncAsync(Path, Cancellation);
-            HashSet<string> names = [.. (await witness.GetChildrenAsync(Path, Cancellation)).Names];
+            CoordinationClient checker = await _fixture.ConnectAsync(member);
+            await checker.SyncAsync(Path, Cancellation);
+            HashSet<string> names = [.. (await checker.GetChildrenAsync(Path, Cancellation)).Names];
             Assert.DoesNotContain(acknowledged, name => !names.Contains(name));
         }
     }

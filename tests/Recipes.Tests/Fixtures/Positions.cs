@@ -15,5 +15,5 @@ internal sealed class Positions : IProgress<int>
     public void Report(int value) => _all.Enqueue(value);
 
     public Task UntilAsync(int position) =>
-        RecipeWorld.UntilAsync(() => _all.Contains(position), $"position {position}");
+        RecipeFixture.UntilAsync(() => _all.Contains(position), $"position {position}");
 }

@@ -7,7 +7,7 @@ using Coordination.Testing;
 namespace Coordination.Recipes.Tests;
 
 /// <summary>The behavior of groups and persistent nodes, tested against every kind of server.</summary>
-public abstract class GroupContract(RecipeWorld world) : RecipeContract(world)
+public abstract class GroupContract(RecipeFixture fixture) : RecipeContract(fixture)
 {
     private const string Path = "/groups/workers";
 
@@ -50,8 +50,8 @@ public abstract class GroupContract(RecipeWorld world) : RecipeContract(world)
         await one.WaitUntilPresentAsync();
         long session = _one.Session.Id;
 
-        await World.EndSessionAsync(_one);
-        await RecipeWorld.UntilAsync(
+        await Fixture.EndSessionAsync(_one);
+        await RecipeFixture.UntilAsync(
             async () => await _two.ExistsAsync(one.Path) is { } stat && stat.EphemeralOwner != session,
             "the member is there with the new session");
         await one.Status.FirstAsync(static s => s.State == PersistentNodeState.Present).Timeout(Hang.Limit).ToTask();
@@ -59,7 +59,7 @@ public abstract class GroupContract(RecipeWorld world) : RecipeContract(world)
         await UntilAsync(_two.CreateGroup(Path), "one=v1");
         long czxid = (await _two.ExistsAsync(one.Path))!.Value.Czxid;
         await _two.DeleteAsync(one.Path);
-        await RecipeWorld.UntilAsync(
+        await RecipeFixture.UntilAsync(
             async () => await _two.ExistsAsync(one.Path) is { } stat && stat.Czxid != czxid, "the member is there again");
     }
 
@@ -102,7 +102,7 @@ public abstract class GroupContract(RecipeWorld world) : RecipeContract(world)
         await node.WaitUntilPresentAsync();
         long czxid = (await _two.ExistsAsync(node.Path))!.Value.Czxid;
 
-        await World.EndSessionAsync(_one);
+        await Fixture.EndSessionAsync(_one);
         await node.SetAsync("still"u8.ToArray());
 
         Znode znode = (await _one.TryGetAsync(node.Path))!;
@@ -149,6 +149,6 @@ public abstract class GroupContract(RecipeWorld world) : RecipeContract(world)
         .ToTask();
 }
 
-public sealed class GroupInMemoryTests() : GroupContract(new FakeWorld());
+public sealed class GroupInMemoryTests() : GroupContract(new FakeFixture());
 
-public sealed class GroupOnEmbeddedServerTests() : GroupContract(new EmbeddedWorld());
+public sealed class GroupOnEmbeddedServerTests() : GroupContract(new EmbeddedFixture());

@@ -14,9 +14,9 @@ public sealed class PersistentNodeFaultTests : IAsyncDisposable
 {
     private static readonly ZnodePath Path = "/kept/faults";
 
-    private readonly FakeWorld _world = new();
+    private readonly FakeFixture _fixture = new();
 
-    public ValueTask DisposeAsync() => _world.DisposeAsync();
+    public ValueTask DisposeAsync() => _fixture.DisposeAsync();
 
     [Theory]
     [InlineData("get", false)]
@@ -24,7 +24,7 @@ public sealed class PersistentNodeFaultTests : IAsyncDisposable
     [InlineData("create", true)]
     public async Task Session_expiry_at_any_step_recreates_the_node_in_the_new_session(string at, bool afterwards)
     {
-        FakeClient client = _world.NewClient();
+        FakeClient client = _fixture.NewClient();
         bool done = false;
         Task Expire(string step, ZnodePath path, CancellationToken token)
         {
@@ -43,8 +43,8 @@ public sealed class PersistentNodeFaultTests : IAsyncDisposable
             client.Before = Expire;
         await using IPersistentNode node = client.KeepNode(Path);
 
-        await RecipeWorld.UntilAsync(
-            () => Task.FromResult(done && _world.Tree.Find(Path)?.Stat.EphemeralOwner == client.Session.Id),
+        await RecipeFixture.UntilAsync(
+            () => Task.FromResult(done && _fixture.Tree.Find(Path)?.Stat.EphemeralOwner == client.Session.Id),
             "the new session owns the node");
     }
 
@@ -54,7 +54,7 @@ public sealed class PersistentNodeFaultTests : IAsyncDisposable
     [InlineData("create", true)]
     public async Task Disposal_at_each_step_leaves_nothing(string at, bool afterwards)
     {
-        FakeClient client = _world.NewClient();
+        FakeClient client = _fixture.NewClient();
         var reached = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         async Task HangAsync(string step, ZnodePath path, CancellationToken token)
         {
@@ -73,13 +73,13 @@ public sealed class PersistentNodeFaultTests : IAsyncDisposable
 
         await node.DisposeAsync().AsTask().WaitAsync(Hang.Limit);
 
-        Assert.Null(_world.Tree.Find(Path));
+        Assert.Null(_fixture.Tree.Find(Path));
     }
 
     [Fact]
     public async Task A_non_ephemeral_node_recognizes_its_znode_after_a_lost_reply()
     {
-        FakeClient client = _world.NewClient();
+        FakeClient client = _fixture.NewClient();
         client.After = static (step, path, _) => step == "create"
             ? throw new OutcomeUnknownException("The reply was lost.", path)
             : Task.CompletedTask;
@@ -88,7 +88,7 @@ public sealed class PersistentNodeFaultTests : IAsyncDisposable
         await node.WaitUntilPresentAsync().AsTask().WaitAsync(Hang.Limit);
         await node.DisposeAsync();
 
-        Assert.Null(_world.Tree.Find(Path));
+        Assert.Null(_fixture.Tree.Find(Path));
     }
 
     /// <summary>Imitates a host that stops during a short outage: it disposes the node first and then the client.</summary>
@@ -96,31 +96,31 @@ public sealed class PersistentNodeFaultTests : IAsyncDisposable
     public async Task A_non_ephemeral_node_disposed_without_a_session_is_still_deleted()
     {
         // The dispose waits for one session timeout in real time.
-        await using EmbeddedServer server = await Frozen.StartServerAsync(new() { MaxSessionTimeout = Hang.Limit });
+        await using EmbeddedServer server = await FrozenTime.StartServerAsync(new() { MaxSessionTimeout = Hang.Limit });
         await using FaultProxy proxy = FaultProxy.Start(server.ConnectionString);
         var clock = new FakeTimeProvider();
-        await using var client = Frozen.CreateClient(proxy.ConnectionString, static o => o.SessionTimeout = Hang.Limit, clock);
+        await using var client = FrozenTime.CreateClient(proxy.ConnectionString, static o => o.SessionTimeout = Hang.Limit, clock);
         IPersistentNode node = client.KeepNode(Path, options: new() { Ephemeral = false });
         await node.WaitUntilPresentAsync().AsTask().WaitAsync(Hang.Limit);
         proxy.RefusesConnections = true;
         proxy.CutAll();
         CancellationToken lost = client.Session.Lost;
         clock.Advance(client.Session.Timeout);
-        await RecipeWorld.UntilCancelledAsync(lost);
+        await RecipeFixture.UntilCancelledAsync(lost);
 
         Task disposed = node.DisposeAsync().AsTask();
         proxy.RefusesConnections = false;
         await disposed.WaitAsync(Hang.Limit);
         await client.DisposeAsync();
 
-        await using var other = Frozen.CreateClient(server.ConnectionString);
+        await using var other = FrozenTime.CreateClient(server.ConnectionString);
         Assert.Null(await other.ExistsAsync(Path));
     }
 
     [Fact]
     public async Task A_lost_reply_does_not_create_a_second_node()
     {
-        FakeClient client = _world.NewClient();
+        FakeClient client = _fixture.NewClient();
         int creates = 0;
         client.After = (step, path, _) => step == "create" && creates++ == 0
             ? throw new OutcomeUnknownException("The reply was lost.", path)
@@ -130,7 +130,7 @@ public sealed class PersistentNodeFaultTests : IAsyncDisposable
         await node.WaitUntilPresentAsync().AsTask().WaitAsync(Hang.Limit);
 
         Assert.Equal(1, creates);
-        Assert.Equal(client.Session.Id, _world.Tree.Find(Path)!.Stat.EphemeralOwner);
+        Assert.Equal(client.Session.Id, _fixture.Tree.Find(Path)!.Stat.EphemeralOwner);
     }
 
     /// <summary>Each attempt at a write that the server drops, such as an oversized one, breaks the shared connection.</summary>
@@ -139,7 +139,7 @@ public sealed class PersistentNodeFaultTests : IAsyncDisposable
     [InlineData("set")]
     public async Task A_write_that_never_gets_a_reply_is_reported_and_retried_only_after_a_delay(string write)
     {
-        FakeClient client = _world.NewClient();
+        FakeClient client = _fixture.NewClient();
         var time = new ObservedTimeProvider();
         await using var node = new PersistentNode(new(client, NullLogger.Instance, RecipeMetrics.Shared, time), Path, default, new());
         await node.WaitUntilPresentAsync().AsTask().WaitAsync(Hang.Limit);
@@ -153,7 +153,7 @@ public sealed class PersistentNodeFaultTests : IAsyncDisposable
         };
 
         if (write == "create")
-            _world.Tree.Delete(Path);
+            _fixture.Tree.Delete(Path);
         Task setting = node.SetAsync("too large"u8.ToArray()).AsTask();
         await node.Status.FirstAsync(static status => status.Error is OutcomeUnknownException).Timeout(Hang.Limit).ToTask();
 
@@ -168,9 +168,9 @@ public sealed class PersistentNodeFaultTests : IAsyncDisposable
     [InlineData(int.MaxValue, ErrorCode.ConnectionLoss, 4)]
     public async Task Oversized_data_is_reported_without_repeatedly_breaking_the_connection(int limit, ErrorCode told, int connections)
     {
-        await using EmbeddedServer server = await Frozen.StartServerAsync();
+        await using EmbeddedServer server = await FrozenTime.StartServerAsync();
         await using FaultProxy proxy = FaultProxy.Start(server.ConnectionString);
-        await using var client = Frozen.CreateClient(proxy.ConnectionString, o => o.MaxRequestSize = limit);
+        await using var client = FrozenTime.CreateClient(proxy.ConnectionString, o => o.MaxRequestSize = limit);
         await using IPersistentNode node = client.KeepNode(Path, new byte[2_000_000]);
 
         PersistentNodeStatus status = await node.Status.FirstAsync(static status => status.Error is not null).Timeout(Hang.Limit).ToTask();
@@ -185,7 +185,7 @@ public sealed class PersistentNodeFaultTests : IAsyncDisposable
     [InlineData(false)]
     public async Task A_removal_that_the_servers_temporarily_reject_blocks_the_next_handle_but_not_disposal(bool ephemeral)
     {
-        FakeClient client = _world.NewClient();
+        FakeClient client = _fixture.NewClient();
 
         // The node's clock never advances, so a disposal that waited for a delay would hang.
         await using var node = new PersistentNode(
@@ -196,18 +196,18 @@ public sealed class PersistentNodeFaultTests : IAsyncDisposable
 
         await node.DisposeAsync().AsTask().WaitAsync(Hang.Limit);
 
-        Assert.NotNull(_world.Tree.Find(Path));
+        Assert.NotNull(_fixture.Tree.Find(Path));
         Assert.False(KeptPaths.TryTake(client, Path, this));
         room.SetResult();
-        await RecipeWorld.UntilAsync(() => KeptPaths.TryTake(client, Path, this), "the path is free");
-        Assert.Null(_world.Tree.Find(Path));
+        await RecipeFixture.UntilAsync(() => KeptPaths.TryTake(client, Path, this), "the path is free");
+        Assert.Null(_fixture.Tree.Find(Path));
     }
 
     /// <summary>Imitates a host that disposes a registration during an outage and then registers again.</summary>
     [Fact]
     public async Task A_delayed_removal_does_not_delete_the_next_handles_znode()
     {
-        FakeClient client = _world.NewClient();
+        FakeClient client = _fixture.NewClient();
         IPersistentNode first = client.KeepNode(Path, "first"u8.ToArray());
         await first.WaitUntilPresentAsync().AsTask().WaitAsync(Hang.Limit);
         var answered = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -219,7 +219,7 @@ public sealed class PersistentNodeFaultTests : IAsyncDisposable
         await disposing.WaitAsync(Hang.Limit);
 
         var created = new TaskCompletionSource<long>();
-        client.After = (step, _, _) => Task.FromResult(step == "create" && created.TrySetResult(_world.Tree.Find(Path)!.Stat.Czxid));
+        client.After = (step, _, _) => Task.FromResult(step == "create" && created.TrySetResult(_fixture.Tree.Find(Path)!.Stat.Czxid));
         var time = new ObservedTimeProvider();
         await using var second = new PersistentNode(
             new(client, NullLogger.Instance, RecipeMetrics.Shared, time), Path, "second"u8.ToArray(), new());
@@ -229,6 +229,6 @@ public sealed class PersistentNodeFaultTests : IAsyncDisposable
         Task present = second.WaitUntilPresentAsync().AsTask();
         await time.AdvanceUntilAsync(TimeSpan.FromSeconds(1), () => present.IsCompletedSuccessfully, "the second node is there");
 
-        Assert.Equal(await created.Task, _world.Tree.Find(Path)?.Stat.Czxid);
+        Assert.Equal(await created.Task, _fixture.Tree.Find(Path)?.Stat.Czxid);
     }
 }

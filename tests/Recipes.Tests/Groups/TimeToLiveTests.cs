@@ -20,8 +20,8 @@ public sealed class TimeToLiveTests
     public async Task The_next_process_adopts_the_existing_znode()
     {
         await using EmbeddedServer server = await StartAsync(extendedTypes: true);
-        await using var one = Frozen.CreateClient(server.ConnectionString);
-        await using var two = Frozen.CreateClient(server.ConnectionString);
+        await using var one = FrozenTime.CreateClient(server.ConnectionString);
+        await using var two = FrozenTime.CreateClient(server.ConnectionString);
         IPersistentNode first = one.KeepNode(Path, "first"u8.ToArray(), Options);
         await first.WaitUntilPresentAsync();
         long czxid = (await two.ExistsAsync(Path))!.Value.Czxid;
@@ -40,7 +40,7 @@ public sealed class TimeToLiveTests
     {
         var time = new FakeTimeProvider();
         await using EmbeddedServer server = await StartAsync(extendedTypes: true, time);
-        await using var client = Frozen.CreateClient(server.ConnectionString);
+        await using var client = FrozenTime.CreateClient(server.ConnectionString);
         IPersistentNode node = client.KeepNode(Path, default, new() { TimeToLive = TimeSpan.FromSeconds(10) });
         await node.WaitUntilPresentAsync();
         await node.DisposeAsync();
@@ -48,51 +48,51 @@ public sealed class TimeToLiveTests
 
         time.Advance(TimeSpan.FromSeconds(11));
 
-        await RecipeWorld.UntilAsync(async () => await client.ExistsAsync(Path) is null, "the server deletes it");
+        await RecipeFixture.UntilAsync(async () => await client.ExistsAsync(Path) is null, "the server deletes it");
     }
 
     [Fact]
     public async Task The_znode_is_refreshed_through_a_child_twice_per_time_to_live()
     {
-        await using var world = new FakeWorld();
+        await using var fixture = new FakeFixture();
         var time = new ObservedTimeProvider();
         await using var node = new PersistentNode(
-            new(world.NewClient(), NullLogger.Instance, RecipeMetrics.Shared, time), Path, default, Options);
+            new(fixture.NewClient(), NullLogger.Instance, RecipeMetrics.Shared, time), Path, default, Options);
         await node.WaitUntilPresentAsync();
 
         for (int signs = 0; signs < 3; signs++)
         {
             await time.AdvanceToTimerAsync(TimeSpan.FromMinutes(30));
-            await RecipeWorld.UntilAsync(
-                () => Task.FromResult(world.Tree.Find(Path + "/touch")?.Stat.Version == signs), "it gives a sign of life");
+            await RecipeFixture.UntilAsync(
+                () => Task.FromResult(fixture.Tree.Find(Path + "/touch")?.Stat.Version == signs), "it gives a sign of life");
         }
 
-        Assert.Equal(0, world.Tree.Find(Path)!.Stat.Version);
+        Assert.Equal(0, fixture.Tree.Find(Path)!.Stat.Version);
     }
 
     [Fact]
     public async Task Two_handles_for_one_znode_do_not_restore_their_data_over_each_other()
     {
-        await using var world = new FakeWorld();
-        await using IPersistentNode first = world.NewClient().KeepNode(Path, "first"u8.ToArray(), Options);
+        await using var fixture = new FakeFixture();
+        await using IPersistentNode first = fixture.NewClient().KeepNode(Path, "first"u8.ToArray(), Options);
         await first.WaitUntilPresentAsync();
-        await using IPersistentNode second = world.NewClient().KeepNode(Path, "second"u8.ToArray(), Options);
+        await using IPersistentNode second = fixture.NewClient().KeepNode(Path, "second"u8.ToArray(), Options);
         await second.WaitUntilPresentAsync();
         await first.SetAsync(default);
         await second.SetAsync("second"u8.ToArray());
         await first.SetAsync(default);
 
-        Znode znode = world.Tree.Find(Path)!;
+        Znode znode = fixture.Tree.Find(Path)!;
         Assert.Equal((4, 0), (znode.Stat.Version, znode.Data.Length));
-        world.Tree.Delete(Path);
-        await RecipeWorld.UntilAsync(() => world.Tree.Find(Path) is not null, "somebody makes it again");
+        fixture.Tree.Delete(Path);
+        await RecipeFixture.UntilAsync(() => fixture.Tree.Find(Path) is not null, "somebody makes it again");
     }
 
     [Fact]
     public async Task The_status_reports_a_server_without_extended_types()
     {
         await using EmbeddedServer server = await StartAsync(extendedTypes: false);
-        await using var client = Frozen.CreateClient(server.ConnectionString);
+        await using var client = FrozenTime.CreateClient(server.ConnectionString);
         await using IPersistentNode node = client.KeepNode(Path, default, Options);
 
         PersistentNodeStatus status = await node.Status.FirstAsync(static s => s.Error is not null).Timeout(Hang.Limit).ToTask();
@@ -101,7 +101,7 @@ public sealed class TimeToLiveTests
         Assert.Throws<ArgumentOutOfRangeException>(() => client.KeepNode(Path, default, new() { TimeToLive = TimeSpan.Zero }));
     }
 
-    private static async Task<EmbeddedServer> StartAsync(bool extendedTypes, TimeProvider? time = null) => await Frozen.StartServerAsync(new()
+    private static async Task<EmbeddedServer> StartAsync(bool extendedTypes, TimeProvider? time = null) => await FrozenTime.StartServerAsync(new()
     {
         TimeProvider = time,
         Configure = options => (options.ExtendedTypes, options.ContainerCheckInterval) = (extendedTypes, TimeSpan.FromMilliseconds(50)),

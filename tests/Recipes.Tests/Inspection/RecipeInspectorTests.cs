@@ -5,7 +5,7 @@ using Coordination.Recipes.Inspection;
 
 namespace Coordination.Recipes.Tests;
 
-public sealed class RecipeInspectorTests() : RecipeContract(new EmbeddedWorld())
+public sealed class RecipeInspectorTests() : RecipeContract(new EmbeddedFixture())
 {
     private const string Hex = "0123456789abcdef0123456789abcdef";
 
@@ -21,7 +21,7 @@ public sealed class RecipeInspectorTests() : RecipeContract(new EmbeddedWorld())
         IDistributedReaderWriterLock second = _two.CreateReaderWriterLock("/a/b", new() { Naming = naming, Identity = "second" });
         IDistributedLockHandle[] readers = [await first.AcquireReadLockAsync(), await second.AcquireReadLockAsync()];
         Task<IDistributedWriteLockHandle> writer = second.AcquireWriteLockAsync().AsTask();
-        await RecipeWorld.UntilChildrenAsync(_one, "/a/b", 3);
+        await RecipeFixture.UntilChildrenAsync(_one, "/a/b", 3);
 
         LockDescription found = Assert.Single((await RecipeInspector.ScanAsync(_one, "/")).Locks);
 
@@ -40,16 +40,16 @@ public sealed class RecipeInspectorTests() : RecipeContract(new EmbeddedWorld())
         IDistributedSemaphore semaphore = _one.CreateSemaphore("/pool", maxCount: 2);
         IDistributedSemaphoreLeases held = await semaphore.AcquireAsync(count: 2);
         Task<IDistributedSemaphoreHandle>[] waiting = [semaphore.AcquireAsync().AsTask(), semaphore.AcquireAsync().AsTask()];
-        await RecipeWorld.UntilAsync(
+        await RecipeFixture.UntilAsync(
             async () => (await RecipeInspector.ScanAsync(_two, "/")).Locks is [{ Kind: RecipeKind.Semaphore, Path.Value: "/pool" } found]
-                && (await RecipeWorld.ChildrenAsync(_two, "/pool/leases")).Count == 3
+                && (await RecipeFixture.ChildrenAsync(_two, "/pool/leases")).Count == 3
                 && (found.Holders.Count(), found.Waiters.Count()) == (2, 2),
             "two holders and two waiters");
 
         await held.DisposeAsync();
         IDistributedSemaphoreHandle[] next = await Task.WhenAll(waiting);
 
-        await RecipeWorld.UntilChildrenAsync(_one, "/pool/locks", 0);
+        await RecipeFixture.UntilChildrenAsync(_one, "/pool/locks", 0);
         LockDescription after = Assert.Single((await RecipeInspector.ScanAsync(_two, "/pool")).Locks);
         Assert.Equal(next.Select(static lease => lease.HolderPath).Order(), after.Holders.Select(static lease => lease.Path).Order());
     }
@@ -61,7 +61,7 @@ public sealed class RecipeInspectorTests() : RecipeContract(new EmbeddedWorld())
         LeaderTerm term = await latch.WaitForLeadershipAsync();
         await using IServiceRegistration registration =
             _two.RegisterService(new() { Name = "orders", Id = "i1", Address = "h", Port = 80, Enabled = false });
-        await RecipeWorld.UntilChildrenAsync(_one, "/services/orders", 1);
+        await RecipeFixture.UntilChildrenAsync(_one, "/services/orders", 1);
 
         RecipeReport report = await RecipeInspector.ScanAsync(_one, "/");
 

@@ -44,7 +44,7 @@ internal sealed class JobApplication : IAsyncDisposable
         return job!;
     }
 
-    public static Task UntilHealthAsync(IHost host, HealthStatus status, string text = "") => RecipeWorld.UntilAsync(
+    public static Task UntilHealthAsync(IHost host, HealthStatus status, string text = "") => RecipeFixture.UntilAsync(
         async () => (await host.Services.GetRequiredService<HealthCheckService>().CheckHealthAsync()).Entries["scheduled-jobs"] is var entry
             && entry.Status == status && entry.Description!.Contains(text, StringComparison.Ordinal),
         $"the check is {status}: {text}");

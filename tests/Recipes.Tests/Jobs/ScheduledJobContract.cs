@@ -7,7 +7,7 @@ using static Coordination.Recipes.Tests.JobApplication;
 namespace Coordination.Recipes.Tests;
 
 /// <summary>The behavior of scheduled jobs on any server. A fake clock decides when they are due.</summary>
-public abstract class ScheduledJobContract(RecipeWorld world) : RecipeContract(world)
+public abstract class ScheduledJobContract(RecipeFixture fixture) : RecipeContract(fixture)
 {
     [Fact]
     public async Task Each_occurrence_runs_once_and_the_history_is_bounded()
@@ -60,10 +60,10 @@ public abstract class ScheduledJobContract(RecipeWorld world) : RecipeContract(w
         app.Time.Advance(TimeSpan.FromHours(2));
         JobAttempt stale = await app.NextAsync();
 
-        await World.EndSessionAsync(stale.Client);
+        await Fixture.EndSessionAsync(stale.Client);
 
         JobAttempt repeat = await app.NextAsync();
-        await RecipeWorld.UntilCancelledAsync(stale.Token);
+        await RecipeFixture.UntilCancelledAsync(stale.Token);
         await Assert.ThrowsAsync<SessionLostException>(
             async () => await stale.Client.BeginTransaction().GuardedBy(stale.Context.Lock).Create("/stale").CommitAsync());
         Assert.True((await repeat.Client.BeginTransaction().GuardedBy(repeat.Context.Lock).Create("/fresh").CommitAsync()).Committed);
@@ -108,7 +108,7 @@ public abstract class ScheduledJobContract(RecipeWorld world) : RecipeContract(w
         {
             JobAttempt attempt = await app.NextAsync();
             Task stopped = host.StopAsync();
-            await RecipeWorld.UntilCancelledAsync(attempt.Token);
+            await RecipeFixture.UntilCancelledAsync(attempt.Token);
             attempt.End.SetResult();
             await stopped.WaitAsync(Hang.Limit);
             host = await app.StartAsync(_one);
@@ -213,4 +213,4 @@ public abstract class ScheduledJobContract(RecipeWorld world) : RecipeContract(w
     }
 }
 
-public sealed class ScheduledJobTests() : ScheduledJobContract(new EmbeddedWorld());
+public sealed class ScheduledJobTests() : ScheduledJobContract(new EmbeddedFixture());

@@ -18,15 +18,15 @@ public sealed class ScheduledJobFaultTests
     public async Task The_servers_clock_decides_when_an_instances_clock_is_a_day_off(int hours)
     {
         var serverClock = new FakeTimeProvider(Start.AddHours(2).AddMilliseconds(-1));
-        await using EmbeddedServer server = await Frozen.StartServerAsync(new() { TimeProvider = serverClock });
-        await using CoordinationClient client = Frozen.CreateClient(server.ConnectionString);
+        await using EmbeddedServer server = await FrozenTime.StartServerAsync(new() { TimeProvider = serverClock });
+        await using CoordinationClient client = FrozenTime.CreateClient(server.ConnectionString);
         await using var app = new JobApplication();
         var localClock = new OffsetTimeProvider(serverClock.GetUtcNow().AddHours(hours) - DateTimeOffset.UtcNow);
         await app.StartAsync(client, configure: static options => options.TimeProvider = null, localClock: localClock);
         await app.UntilLoggedAsync("clock differs from the servers'");
 
         // The servers' clock stands still, so the instance keeps believing that the job is due and takes the lock in vain.
-        await RecipeWorld.UntilAsync(
+        await RecipeFixture.UntilAsync(
             async () => await client.ExistsAsync("/scheduled-jobs/report/running") is { Cversion: >= 6 }, "the lock was taken three times");
         Assert.Empty((await UntilAsync(client, static _ => true)).Runs);
 
@@ -39,9 +39,9 @@ public sealed class ScheduledJobFaultTests
     [InlineData(true)]
     public async Task A_run_is_recorded_through_a_lost_reply_or_a_server_restart(bool restarts)
     {
-        await using EmbeddedServer server = await Frozen.StartServerAsync(new() { Port = LoopbackPort.Free() });
+        await using EmbeddedServer server = await FrozenTime.StartServerAsync(new() { Port = LoopbackPort.Free() });
         await using EmbeddedLink link = server.OpenLink();
-        await using CoordinationClient client = Frozen.CreateClient(link.ConnectionString + "/shop");
+        await using CoordinationClient client = FrozenTime.CreateClient(link.ConnectionString + "/shop");
         await using var app = new JobApplication();
         await app.StartAsync(client);
         app.Time.Advance(TimeSpan.FromHours(2));
@@ -61,8 +61,8 @@ public sealed class ScheduledJobFaultTests
     [Fact]
     public async Task A_run_that_fails_after_the_stop_signal_is_left_for_another_instance()
     {
-        await using var world = new EmbeddedWorld();
-        ICoordinationClient client = await world.ConnectAsync();
+        await using var fixture = new EmbeddedFixture();
+        ICoordinationClient client = await fixture.ConnectAsync();
         await using var app = new JobApplication();
         IHost host = await app.StartAsync(client, configure: static options => options.GracePeriod = Hang.Limit);
         app.Time.Advance(TimeSpan.FromHours(2));
@@ -83,9 +83,9 @@ public sealed class ScheduledJobFaultTests
     [InlineData(false, ScheduledJobOutcome.Lost)]
     public async Task A_run_whose_instance_stops_during_a_read_is_lost_only_if_it_was_not_recorded(bool isRecorded, ScheduledJobOutcome expected)
     {
-        await using var world = new FakeWorld();
-        FakeClient instance = world.NewClient();
-        FakeClient reader = world.NewClient();
+        await using var fixture = new FakeFixture();
+        FakeClient instance = fixture.NewClient();
+        FakeClient reader = fixture.NewClient();
         var rules = new JobRules(JobSchedule.Parse("@hourly"), skipsMissedRuns: false, "a");
         JobRecord started = rules.Advance(rules.Create(Start), Start.AddHours(1), fencingToken: 7);
         JobRecord ended = started.WithEndedRun(started.Runs[0] with { Outcome = ScheduledJobOutcome.Succeeded });
@@ -109,8 +109,8 @@ public sealed class ScheduledJobFaultTests
     [Fact]
     public async Task A_job_that_waits_because_the_servers_clock_was_ahead_is_reported()
     {
-        await using var world = new EmbeddedWorld();
-        ICoordinationClient client = await world.ConnectAsync();
+        await using var fixture = new EmbeddedFixture();
+        ICoordinationClient client = await fixture.ConnectAsync();
         await client.CreateOrSetAsync(StatePath, """
             {"version":1,"schedule":"@hourly","timeZone":"UTC","next":"2030-01-02T01:00:00+00:00","last":"2030-01-02T00:00:00+00:00","runs":[]}
             """);
@@ -128,8 +128,8 @@ public sealed class ScheduledJobFaultTests
     [Fact]
     public async Task A_missed_occurrence_that_a_new_schedule_drops_is_logged()
     {
-        await using var world = new EmbeddedWorld();
-        ICoordinationClient client = await world.ConnectAsync();
+        await using var fixture = new EmbeddedFixture();
+        ICoordinationClient client = await fixture.ConnectAsync();
         await using var app = new JobApplication();
         IHost old = await app.StartAsync(client);
         await UntilAsync(client, static _ => true);
@@ -160,8 +160,8 @@ public sealed class ScheduledJobFaultTests
     [InlineData("")]
     public async Task An_unreadable_record_is_reported_and_left_alone_until_it_is_deleted(string text)
     {
-        await using var world = new EmbeddedWorld();
-        ICoordinationClient client = await world.ConnectAsync();
+        await using var fixture = new EmbeddedFixture();
+        ICoordinationClient client = await fixture.ConnectAsync();
         await client.CreateOrSetAsync(StatePath, text);
         await using var app = new JobApplication();
         var localClock = new ObservedTimeProvider();
@@ -183,8 +183,8 @@ public sealed class ScheduledJobFaultTests
     [Fact]
     public async Task A_job_whose_attempt_cannot_be_recorded_does_not_run()
     {
-        await using var world = new EmbeddedWorld();
-        ICoordinationClient client = await world.ConnectAsync();
+        await using var fixture = new EmbeddedFixture();
+        ICoordinationClient client = await fixture.ConnectAsync();
         await using var app = new JobApplication();
         IHost host = await app.StartAsync(client);
         await UntilAsync(client, static _ => true);

@@ -19,16 +19,16 @@ public sealed class HandoverTests
     [Fact]
     public async Task A_service_that_finishes_on_request_hands_over_without_waiting_for_the_grace_period()
     {
-        await using var world = new FakeWorld();
+        await using var fixture = new FakeFixture();
         var time = new ObservedTimeProvider();
-        await using Worker first = NewWorker(world.NewClient(), time, static o => o.GracePeriod = Grace);
+        await using Worker first = NewWorker(fixture.NewClient(), time, static o => o.GracePeriod = Grace);
         await first.StartAsync(CancellationToken.None);
         (LeaderTerm term, CancellationToken stopping) = await first.NextTermAsync();
-        await using ILeaderLatch successor = world.NewClient().CreateLeaderLatch(Path, "successor");
+        await using ILeaderLatch successor = fixture.NewClient().CreateLeaderLatch(Path, "successor");
         Task<LeaderTerm> next = successor.WaitForLeadershipAsync().AsTask();
 
         Assert.True(await successor.RequestHandoverAsync());
-        await RecipeWorld.UntilCancelledAsync(term.EndRequestedToken);
+        await RecipeFixture.UntilCancelledAsync(term.EndRequestedToken);
         Assert.False(stopping.IsCancellationRequested);
         Assert.False(next.IsCompleted);
         first.Finish();
@@ -41,9 +41,9 @@ public sealed class HandoverTests
     [Fact]
     public async Task A_service_that_keeps_running_is_stopped_after_the_grace_period()
     {
-        await using var world = new FakeWorld();
+        await using var fixture = new FakeFixture();
         var time = new ObservedTimeProvider();
-        await using Worker worker = NewWorker(world.NewClient(), time, static o =>
+        await using Worker worker = NewWorker(fixture.NewClient(), time, static o =>
         {
             o.GracePeriod = Grace;
             o.MaximumTerm = TimeSpan.FromHours(1);
@@ -54,26 +54,26 @@ public sealed class HandoverTests
         time.Advance(TimeSpan.FromMinutes(59));
         Assert.False(term.EndRequestedToken.IsCancellationRequested);
         time.Advance(TimeSpan.FromMinutes(1));
-        await RecipeWorld.UntilCancelledAsync(term.EndRequestedToken);
+        await RecipeFixture.UntilCancelledAsync(term.EndRequestedToken);
         Assert.False(stopping.IsCancellationRequested);
 
         await time.AdvanceToTimerAsync(Grace);
-        await RecipeWorld.UntilCancelledAsync(stopping);
+        await RecipeFixture.UntilCancelledAsync(stopping);
         await worker.StoppingAsync(CancellationToken.None);
-        Assert.Empty(world.Tree.Ephemerals());
+        Assert.Empty(fixture.Tree.Ephemerals());
     }
 
     [Fact]
     public async Task A_service_is_stopped_at_once_by_a_lost_term_or_by_shutdown_without_a_grace_period()
     {
-        await using var world = new FakeWorld();
-        FakeClient client = world.NewClient();
+        await using var fixture = new FakeFixture();
+        FakeClient client = fixture.NewClient();
         await using Worker worker = NewWorker(client, TimeProvider.System, static o => (o.GracePeriod, o.RestartDelay) = (Grace, TimeSpan.Zero));
         await worker.StartAsync(CancellationToken.None);
         (_, CancellationToken lost) = await worker.NextTermAsync();
         client.ExpireSession();
-        await RecipeWorld.UntilCancelledAsync(lost);
-        await using Worker hasty = NewWorker(world.NewClient(), TimeProvider.System, static _ => { }, "/leaders/hasty");
+        await RecipeFixture.UntilCancelledAsync(lost);
+        await using Worker hasty = NewWorker(fixture.NewClient(), TimeProvider.System, static _ => { }, "/leaders/hasty");
         await hasty.StartAsync(CancellationToken.None);
         (_, CancellationToken stopping) = await hasty.NextTermAsync();
 
@@ -89,12 +89,12 @@ public sealed class HandoverTests
     [Fact]
     public async Task A_service_disposed_without_being_stopped_resigns_after_its_work_ends()
     {
-        await using var world = new FakeWorld();
+        await using var fixture = new FakeFixture();
         var time = new ObservedTimeProvider();
-        await using Worker worker = NewWorker(world.NewClient(), time, static o => o.GracePeriod = Grace);
+        await using Worker worker = NewWorker(fixture.NewClient(), time, static o => o.GracePeriod = Grace);
         await worker.StartAsync(CancellationToken.None);
         await worker.NextTermAsync();
-        await using ILeaderLatch successor = world.NewClient().CreateLeaderLatch(Path, "successor");
+        await using ILeaderLatch successor = fixture.NewClient().CreateLeaderLatch(Path, "successor");
         Task<LeaderTerm> next = successor.WaitForLeadershipAsync().AsTask();
 
         Task disposed = worker.DisposeAsync().AsTask();

@@ -5,7 +5,7 @@ using Coordination.Testing;
 namespace Coordination.Recipes.Tests;
 
 /// <summary>The behavior of a leader latch, tested against every kind of server.</summary>
-public abstract class LatchContract(RecipeWorld world) : RecipeContract(world)
+public abstract class LatchContract(RecipeFixture fixture) : RecipeContract(fixture)
 {
     private const string Path = "/leaders/contract";
 
@@ -29,7 +29,7 @@ public abstract class LatchContract(RecipeWorld world) : RecipeContract(world)
         await using ILeaderLatch bob = _two.CreateLeaderLatch(Path, "bob");
         LeaderTerm first = await ada.WaitForLeadershipAsync();
         Task<LeaderTerm> waiting = bob.WaitForLeadershipAsync().AsTask();
-        await RecipeWorld.UntilChildrenAsync(_one, Path, 2);
+        await RecipeFixture.UntilChildrenAsync(_one, Path, 2);
 
         IReadOnlyList<Participant> before = await ada.GetParticipantsAsync();
         foreach (Participant participant in before)
@@ -50,11 +50,11 @@ public abstract class LatchContract(RecipeWorld world) : RecipeContract(world)
         await using ILeaderLatch bob = _two.CreateLeaderLatch(Path, "bob");
         await using LeaderTerm first = await ada.WaitForLeadershipAsync();
         Task<LeaderTerm> waiting = bob.WaitForLeadershipAsync().AsTask();
-        await RecipeWorld.UntilChildrenAsync(_one, Path, 2);
+        await RecipeFixture.UntilChildrenAsync(_one, Path, 2);
 
-        await World.EndSessionAsync(_one);
+        await Fixture.EndSessionAsync(_one);
 
-        await RecipeWorld.UntilCancelledAsync(first.HandleLostToken);
+        await RecipeFixture.UntilCancelledAsync(first.HandleLostToken);
         await using LeaderTerm second = await waiting.WaitAsync(Hang.Limit);
         Assert.False(await first.ConfirmAsync());
         Assert.True(second.FencingToken > first.FencingToken);
@@ -75,7 +75,7 @@ public abstract class LatchContract(RecipeWorld world) : RecipeContract(world)
 
         Assert.Equal(tokens.Order(), tokens);
         Assert.Equal(3, tokens.Distinct().Count());
-        await RecipeWorld.UntilChildrenAsync(_one, Path, 0);
+        await RecipeFixture.UntilChildrenAsync(_one, Path, 0);
     }
 
     [Fact]
@@ -86,8 +86,8 @@ public abstract class LatchContract(RecipeWorld world) : RecipeContract(world)
         Assert.True(await terms.MoveNextAsync());
         LeaderTerm first = terms.Current;
 
-        await World.EndSessionAsync(_one);
-        await RecipeWorld.UntilCancelledAsync(first.HandleLostToken);
+        await Fixture.EndSessionAsync(_one);
+        await RecipeFixture.UntilCancelledAsync(first.HandleLostToken);
 
         Assert.True(await terms.MoveNextAsync().AsTask().WaitAsync(Hang.Limit));
         Assert.True(await terms.Current.ConfirmAsync());
@@ -101,12 +101,12 @@ public abstract class LatchContract(RecipeWorld world) : RecipeContract(world)
         await using LeaderTerm term = await ada.WaitForLeadershipAsync();
         using var cancel = new CancellationTokenSource();
         Task waiting = bob.WaitForLeadershipAsync(cancel.Token).AsTask();
-        await RecipeWorld.UntilChildrenAsync(_one, Path, 2);
+        await RecipeFixture.UntilChildrenAsync(_one, Path, 2);
 
         await cancel.CancelAsync();
 
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => waiting);
-        await RecipeWorld.UntilChildrenAsync(_one, Path, 1);
+        await RecipeFixture.UntilChildrenAsync(_one, Path, 1);
     }
 
     [Fact]
@@ -126,7 +126,7 @@ public abstract class LatchContract(RecipeWorld world) : RecipeContract(world)
         await Assert.ThrowsAsync<ObjectDisposedException>(async () => await latch.WaitForLeadershipAsync());
         Assert.Equal([LeadershipState.Idle, LeadershipState.Waiting, LeadershipState.Leading, LeadershipState.Resigned], seen);
         Assert.False(term.HandleLostToken.IsCancellationRequested);
-        await RecipeWorld.UntilChildrenAsync(_one, Path, 0);
+        await RecipeFixture.UntilChildrenAsync(_one, Path, 0);
     }
 
     [Fact]
@@ -150,7 +150,7 @@ public abstract class LatchContract(RecipeWorld world) : RecipeContract(world)
         await using ILeaderLatch bob = _two.CreateLeaderLatch(Path, "bob");
 
         LeaderTerm first = await ada.WaitForLeadershipAsync();
-        await RecipeWorld.UntilCancelledAsync(first.EndRequestedToken);
+        await RecipeFixture.UntilCancelledAsync(first.EndRequestedToken);
         Assert.True(await first.ConfirmAsync());
         await first.DisposeAsync();
         await using LeaderTerm second = await bob.WaitForLeadershipAsync();
@@ -158,9 +158,9 @@ public abstract class LatchContract(RecipeWorld world) : RecipeContract(world)
         Assert.False(asked.IsCancellationRequested);
         Assert.True(await ada.RequestHandoverAsync());
 
-        await RecipeWorld.UntilCancelledAsync(asked);
+        await RecipeFixture.UntilCancelledAsync(asked);
         Assert.False(second.HandleLostToken.IsCancellationRequested);
-        await RecipeWorld.UntilAsync(async () => (await ada.GetParticipantsAsync()).Single().Id == "bob", "the leader shows its id again");
+        await RecipeFixture.UntilAsync(async () => (await ada.GetParticipantsAsync()).Single().Id == "bob", "the leader shows its id again");
     }
 
     private sealed class Recorder(List<LeadershipState> seen, TaskCompletionSource completed) : IObserver<LeadershipChange>
@@ -173,4 +173,4 @@ public abstract class LatchContract(RecipeWorld world) : RecipeContract(world)
     }
 }
 
-public sealed class LatchInMemoryTests() : LatchContract(new FakeWorld());
+public sealed class LatchInMemoryTests() : LatchContract(new FakeFixture());

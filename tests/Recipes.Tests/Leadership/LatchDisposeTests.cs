@@ -8,14 +8,14 @@ public sealed class LatchDisposeTests : IAsyncDisposable
 {
     private const string Path = "/leaders/dispose";
 
-    private readonly FakeWorld _world = new();
+    private readonly FakeFixture _fixture = new();
 
-    public ValueTask DisposeAsync() => _world.DisposeAsync();
+    public ValueTask DisposeAsync() => _fixture.DisposeAsync();
 
     [Fact]
     public async Task A_latch_does_not_lead_after_dispose_returns()
     {
-        FakeClient client = _world.NewClient();
+        FakeClient client = _fixture.NewClient();
         for (int round = 0; round < 300; round++)
         {
             ILeaderLatch latch = client.CreateLeaderLatch(Path, "ada");
@@ -39,7 +39,7 @@ public sealed class LatchDisposeTests : IAsyncDisposable
             }
         }
 
-        await RecipeWorld.UntilChildrenAsync(client, Path, 0);
+        await RecipeFixture.UntilChildrenAsync(client, Path, 0);
         Assert.Equal(0, client.Holds);
     }
 }

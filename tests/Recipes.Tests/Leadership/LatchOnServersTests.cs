@@ -1,3 +1,3 @@
 namespace Coordination.Recipes.Tests;
 
-public sealed class LatchOnEmbeddedServerTests() : LatchContract(new EmbeddedWorld());
+public sealed class LatchOnEmbeddedServerTests() : LatchContract(new EmbeddedFixture());

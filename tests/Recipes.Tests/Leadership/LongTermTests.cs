@@ -11,9 +11,9 @@ public sealed class LongTermTests
     [Fact]
     public async Task Durations_beyond_the_timer_limit_are_rejected()
     {
-        await using var world = new FakeWorld();
+        await using var fixture = new FakeFixture();
 
-        Assert.Throws<ArgumentException>(() => world.NewClient().CreateLeaderLatch("/leaders/long", new LeaderLatchOptions { MaximumTerm = TooLong }));
+        Assert.Throws<ArgumentException>(() => fixture.NewClient().CreateLeaderLatch("/leaders/long", new LeaderLatchOptions { MaximumTerm = TooLong }));
         Assert.NotNull(new ElectedServiceOptions { GracePeriod = TooLong }.Violation());
         Assert.NotNull(new ElectedServiceOptions { RestartDelay = TooLong }.Violation());
     }
@@ -21,15 +21,15 @@ public sealed class LongTermTests
     [Fact]
     public async Task A_term_that_fails_to_start_does_not_block_other_participants()
     {
-        await using var world = new FakeWorld();
-        FakeClient client = world.NewClient();
+        await using var fixture = new FakeFixture();
+        FakeClient client = fixture.NewClient();
         var context = new RecipeContext(client, NullLogger.Instance, RecipeMetrics.Shared, new ShortClock());
         await using var latch = new LeaderLatch(context, "/leaders/long", new LeaderLatchOptions { MaximumTerm = TimeSpan.FromDays(40) });
 
         for (int attempt = 0; attempt < 2; attempt++)
             await Assert.ThrowsAsync<ArgumentOutOfRangeException>(async () => await latch.WaitForLeadershipAsync()).WaitAsync(Hang.Limit);
 
-        await using ILeaderLatch other = world.NewClient().CreateLeaderLatch("/leaders/long");
+        await using ILeaderLatch other = fixture.NewClient().CreateLeaderLatch("/leaders/long");
         await using LeaderTerm term = await other.WaitForLeadershipAsync().AsTask().WaitAsync(Hang.Limit);
         Assert.Equal(0, client.Holds);
     }

@@ -13,12 +13,12 @@ public sealed class OncePerTermTests
     [InlineData("request")]
     public async Task Work_that_returned_runs_again_only_in_the_next_term(string end)
     {
-        await using var world = new FakeWorld();
-        FakeClient client = world.NewClient();
+        await using var fixture = new FakeFixture();
+        FakeClient client = fixture.NewClient();
         await using Migration service = await StartAsync(client, failures: 0);
         LeaderTerm first = await service.NextRunAsync();
 
-        await using ILeaderLatch other = world.NewClient().CreateLeaderLatch("/leaders/once");
+        await using ILeaderLatch other = fixture.NewClient().CreateLeaderLatch("/leaders/once");
         using (var brief = new CancellationTokenSource(TimeSpan.FromMilliseconds(100)))
             await Assert.ThrowsAnyAsync<OperationCanceledException>(async () => await other.WaitForLeadershipAsync(brief.Token));
         Assert.True(await first.ConfirmAsync());
@@ -29,14 +29,14 @@ public sealed class OncePerTermTests
 
         Assert.True((await service.NextRunAsync()).FencingToken > first.FencingToken);
         await service.StopAsync(CancellationToken.None).WaitAsync(Hang.Limit);
-        Assert.Empty(world.Tree.Children("/leaders/once"));
+        Assert.Empty(fixture.Tree.Children("/leaders/once"));
     }
 
     [Fact]
     public async Task Work_that_threw_is_retried()
     {
-        await using var world = new FakeWorld();
-        await using Migration service = await StartAsync(world.NewClient(), failures: 1);
+        await using var fixture = new FakeFixture();
+        await using Migration service = await StartAsync(fixture.NewClient(), failures: 1);
 
         LeaderTerm failed = await service.NextRunAsync();
 

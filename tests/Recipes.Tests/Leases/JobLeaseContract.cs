@@ -3,7 +3,7 @@ using Coordination.Client;
 namespace Coordination.Recipes.Tests;
 
 /// <summary>The behavior of job leases, tested against every kind of server.</summary>
-public abstract class JobLeaseContract(RecipeWorld world) : RecipeContract(world)
+public abstract class JobLeaseContract(RecipeFixture fixture) : RecipeContract(fixture)
 {
     private const string Path = "/jobs/report";
 
@@ -37,8 +37,8 @@ public abstract class JobLeaseContract(RecipeWorld world) : RecipeContract(world
         await using IJobRun? second = await ours.TryBeginAsync(TimeSpan.FromHours(1));
         Assert.NotNull(second);
 
-        await World.EndSessionAsync(_one);
-        await RecipeWorld.UntilCancelledAsync(second.HandleLostToken);
+        await Fixture.EndSessionAsync(_one);
+        await RecipeFixture.UntilCancelledAsync(second.HandleLostToken);
         Assert.False(await second.CompleteAsync());
 
         await using IJobRun? third = await theirs.TryBeginAsync(TimeSpan.FromHours(1));
@@ -47,6 +47,6 @@ public abstract class JobLeaseContract(RecipeWorld world) : RecipeContract(world
     }
 }
 
-public sealed class JobLeaseInMemoryTests() : JobLeaseContract(new FakeWorld());
+public sealed class JobLeaseInMemoryTests() : JobLeaseContract(new FakeFixture());
 
-public sealed class JobLeaseOnEmbeddedServerTests() : JobLeaseContract(new EmbeddedWorld());
+public sealed class JobLeaseOnEmbeddedServerTests() : JobLeaseContract(new EmbeddedFixture());

@@ -9,16 +9,16 @@ public sealed class JobLeaseFaultTests : IAsyncDisposable
 {
     private const string Path = "/jobs/faults";
 
-    private readonly FakeWorld _world = new();
+    private readonly FakeFixture _fixture = new();
 
-    public ValueTask DisposeAsync() => _world.DisposeAsync();
+    public ValueTask DisposeAsync() => _fixture.DisposeAsync();
 
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
     public async Task Completion_reports_the_true_outcome_after_a_lost_reply_and_session_expiry(bool isNoted)
     {
-        FakeClient client = _world.NewClient();
+        FakeClient client = _fixture.NewClient();
         await using IJobRun? run = await client.CreateJobLease(Path).TryBeginAsync();
         Once(client, isNoted, () =>
         {
@@ -32,7 +32,7 @@ public sealed class JobLeaseFaultTests : IAsyncDisposable
     [Fact]
     public async Task Completion_retries_through_an_outage_after_a_lost_reply()
     {
-        FakeClient client = _world.NewClient();
+        FakeClient client = _fixture.NewClient();
         await using IJobRun? run = await client.CreateJobLease(Path).TryBeginAsync();
         int outage = 3;
         Once(client, after: true, () =>
@@ -49,7 +49,7 @@ public sealed class JobLeaseFaultTests : IAsyncDisposable
     [Fact]
     public async Task Completion_is_unknown_if_an_outage_outlasts_the_session()
     {
-        FakeClient client = _world.NewClient();
+        FakeClient client = _fixture.NewClient();
         await using IJobRun? run = await client.CreateJobLease(Path).TryBeginAsync();
         Once(client, after: true, () =>
         {
@@ -65,16 +65,16 @@ public sealed class JobLeaseFaultTests : IAsyncDisposable
     [Fact]
     public async Task A_run_uses_the_identity_and_hold_policy_of_its_lock_options()
     {
-        FakeClient client = _world.NewClient();
+        FakeClient client = _fixture.NewClient();
         var options = new LockOptions { Identity = "auditor", Policy = HoldPolicy.Standard, Naming = ContenderNaming.Medallion };
         await using IJobRun? run = await client.CreateJobLease(Path, options).TryBeginAsync();
         Assert.NotNull(run);
 
         Assert.Equal("auditor", (await client.CreateLock(Path + "/running").InspectAsync()).Holder!.Identity);
         Assert.True(await run.CompleteAsync());
-        Assert.Equal($"auditor {run.FencingToken}", Encoding.UTF8.GetString(_world.Tree.Find(Path)!.Data.Span));
+        Assert.Equal($"auditor {run.FencingToken}", Encoding.UTF8.GetString(_fixture.Tree.Find(Path)!.Data.Span));
         client.Flap();
-        await RecipeWorld.UntilCancelledAsync(run.HandleLostToken);
+        await RecipeFixture.UntilCancelledAsync(run.HandleLostToken);
     }
 
     /// <summary>Runs an action once, before or after the next transaction takes effect.</summary>

@@ -3,7 +3,7 @@ using Coordination.Testing;
 namespace Coordination.Recipes.Tests;
 
 /// <summary>The linked sources of handles, and the overloads that take only a token.</summary>
-public sealed class CancellationTests() : RecipeContract(new FakeWorld())
+public sealed class CancellationTests() : RecipeContract(new FakeFixture())
 {
     [Fact]
     public async Task A_linked_source_follows_its_own_caller_only()
@@ -29,7 +29,7 @@ public sealed class CancellationTests() : RecipeContract(new FakeWorld())
 
         await _two.DeleteAsync(both.Holds[1].HolderPath!.Value);
         Assert.False(await both.Holds[1].ConfirmAsync());
-        await RecipeWorld.UntilCancelledAsync(earlier.Token);
+        await RecipeFixture.UntilCancelledAsync(earlier.Token);
 
         using CancellationTokenSource later = both.CreateLinkedTokenSource();
         Assert.True(later.IsCancellationRequested);
@@ -43,7 +43,7 @@ public sealed class CancellationTests() : RecipeContract(new FakeWorld())
         using CancellationTokenSource work = handle.CreateLinkedTokenSource();
 
         await handle.DisposeAsync();
-        await World.EndSessionAsync(_one);
+        await Fixture.EndSessionAsync(_one);
 
         Assert.False(work.IsCancellationRequested);
     }
@@ -78,7 +78,7 @@ public sealed class CancellationTests() : RecipeContract(new FakeWorld())
             _one.CreateBarrier("/gate").WaitAsync(ct).AsTask(), _one.CreateDoubleBarrier("/pair", 2).EnterAsync(ct).AsTask(),
             stay.LeaveAsync(ct).AsTask(),
         ];
-        await RecipeWorld.UntilChildrenAsync(_two, "/lock", 3);
+        await RecipeFixture.UntilChildrenAsync(_two, "/lock", 3);
         await cancel.CancelAsync();
 
         Assert.All(tries, Assert.Null);

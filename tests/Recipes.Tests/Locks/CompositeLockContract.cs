@@ -5,7 +5,7 @@ using Coordination.Testing;
 namespace Coordination.Recipes.Tests;
 
 /// <summary>The behavior of composite locks, tested against every kind of server.</summary>
-public abstract class CompositeLockContract(RecipeWorld world) : RecipeContract(world)
+public abstract class CompositeLockContract(RecipeFixture fixture) : RecipeContract(fixture)
 {
     private static readonly ZnodePath[] Paths = ["/locks/composite/b", "/locks/composite/a", "/locks/composite/c"];
 
@@ -26,14 +26,14 @@ public abstract class CompositeLockContract(RecipeWorld world) : RecipeContract(
     [Fact]
     public async Task No_lock_is_held_if_one_of_them_is_unavailable()
     {
-        await using IDistributedLockHandle rival = await _two.CreateLock(Paths[2]).AcquireAsync();
+        await using IDistributedLockHandle competitor = await _two.CreateLock(Paths[2]).AcquireAsync();
 
         Assert.Null(await _one.CreateCompositeLock(Paths).TryAcquireAsync());
         Assert.Null(await _one.CreateCompositeLock(Paths).TryAcquireAsync(TimeSpan.FromMilliseconds(50)));
 
-        await RecipeWorld.UntilChildrenAsync(_one, Paths[0].Value, 0);
-        await RecipeWorld.UntilChildrenAsync(_one, Paths[1].Value, 0);
-        await RecipeWorld.UntilChildrenAsync(_one, Paths[2].Value, 1);
+        await RecipeFixture.UntilChildrenAsync(_one, Paths[0].Value, 0);
+        await RecipeFixture.UntilChildrenAsync(_one, Paths[1].Value, 0);
+        await RecipeFixture.UntilChildrenAsync(_one, Paths[2].Value, 1);
     }
 
     [Fact]
@@ -44,7 +44,7 @@ public abstract class CompositeLockContract(RecipeWorld world) : RecipeContract(
 
         await _two.DeleteAsync(handle.Holds[1].HolderPath!.Value);
 
-        await RecipeWorld.UntilCancelledAsync(handle.HandleLostToken);
+        await RecipeFixture.UntilCancelledAsync(handle.HandleLostToken);
         Assert.True(held.Committed);
         Assert.False(await handle.ConfirmAsync());
         Assert.Equal(TimeSpan.Zero, handle.SafeFor);
@@ -68,7 +68,7 @@ public abstract class CompositeLockContract(RecipeWorld world) : RecipeContract(
     {
         int inside = 0;
         await Task.WhenAll(ContendAsync(_one, [0, 1, 2]), ContendAsync(_two, [2, 1, 0]), ContendAsync(_one, [1, 2, 0])).WaitAsync(Hang.Limit);
-        await RecipeWorld.UntilChildrenAsync(_one, Paths[0].Value, 0);
+        await RecipeFixture.UntilChildrenAsync(_one, Paths[0].Value, 0);
 
         async Task ContendAsync(ICoordinationClient client, int[] order)
         {
@@ -84,6 +84,6 @@ public abstract class CompositeLockContract(RecipeWorld world) : RecipeContract(
     }
 }
 
-public sealed class CompositeLockInMemoryTests() : CompositeLockContract(new FakeWorld());
+public sealed class CompositeLockInMemoryTests() : CompositeLockContract(new FakeFixture());
 
-public sealed class CompositeLockOnEmbeddedServerTests() : CompositeLockContract(new EmbeddedWorld());
+public sealed class CompositeLockOnEmbeddedServerTests() : CompositeLockContract(new EmbeddedFixture());

@@ -11,7 +11,7 @@ public sealed class CrowdTests
     private const int Clients = 4;
     private const int ContendersPerClient = 12;
 
-    private static readonly int Faults = ProofScale.Of(12, 30, 30);
+    private static readonly int Faults = TestScale.Of(12, 30, 30);
 
     private readonly Lock _gate = new();
     private long _highest;
@@ -22,12 +22,12 @@ public sealed class CrowdTests
     public async Task Contenders_under_faults_never_overlap_and_leave_no_znode()
     {
         CancellationToken cancellation = TestContext.Current.CancellationToken;
-        await using EmbeddedServer server = await Frozen.StartServerAsync();
+        await using EmbeddedServer server = await FrozenTime.StartServerAsync();
         await using FaultProxy proxy = FaultProxy.Start(server.ConnectionString);
         List<CoordinationClient> clients = [];
         for (int i = 0; i < Clients; i++)
         {
-            clients.Add(Frozen.CreateClient(proxy.ConnectionString));
+            clients.Add(FrozenTime.CreateClient(proxy.ConnectionString));
             await clients[i].ConnectAsync(cancellation);
         }
 
@@ -45,7 +45,7 @@ public sealed class CrowdTests
 
             // Only every other fault waits for recovery, so the rest can hit a recovery in progress.
             if (fault % 2 == 0)
-                await RecipeWorld.UntilAsync(() => Volatile.Read(ref _holds) >= holds + 2, "the lock is acquired again");
+                await RecipeFixture.UntilAsync(() => Volatile.Read(ref _holds) >= holds + 2, "the lock is acquired again");
             if (_sessionsEnd && random.Next(2) == 0)
                 await server.ExpireSessionAsync(clients[random.Next(Clients)].Session.Id, cancellation);
             else
@@ -57,7 +57,7 @@ public sealed class CrowdTests
         Assert.True(_holds > 10, $"only {_holds} holds");
 
         // The sessions are still open, so this shows that every contender deleted its own znode.
-        await RecipeWorld.UntilChildrenAsync(clients[0], Path, 0);
+        await RecipeFixture.UntilChildrenAsync(clients[0], Path, 0);
         foreach (CoordinationClient client in clients)
             await client.DisposeAsync().AsTask().WaitAsync(Hang.Limit, cancellation);
     }

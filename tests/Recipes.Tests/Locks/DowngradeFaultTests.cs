@@ -14,9 +14,9 @@ public sealed class DowngradeFaultTests
     [Fact]
     public async Task A_request_to_release_written_to_the_old_writer_znode_reaches_the_reader()
     {
-        await using var world = new FakeWorld();
-        FakeClient holder = world.NewClient();
-        FakeClient asker = world.NewClient();
+        await using var fixture = new FakeFixture();
+        FakeClient holder = fixture.NewClient();
+        FakeClient asker = fixture.NewClient();
         var over = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         IDistributedWriteLockHandle writing = await holder.CreateReaderWriterLock(Path).AcquireWriteLockAsync();
         holder.Outage = over.Task;
@@ -26,13 +26,13 @@ public sealed class DowngradeFaultTests
             if (step != "set" || downgrading is not null)
                 return;
             downgrading = writing.DowngradeToReadLockAsync(CancellationToken.None).AsTask();
-            await RecipeWorld.UntilChildrenAsync(holder, Path, 2);
+            await RecipeFixture.UntilChildrenAsync(holder, Path, 2);
         };
 
         Assert.True(await asker.CreateReaderWriterLock(Path).RequestReleaseAsync());
         over.SetResult();
 
         await using IDistributedLockHandle reading = await downgrading!.WaitAsync(Hang.Limit);
-        await RecipeWorld.UntilCancelledAsync(reading.ReleaseRequestedToken);
+        await RecipeFixture.UntilCancelledAsync(reading.ReleaseRequestedToken);
     }
 }

@@ -10,19 +10,19 @@ public sealed class ExpiryTests
     [Fact]
     public async Task Expiring_a_session_cancels_its_lost_token_and_frees_the_lock_every_time()
     {
-        await using EmbeddedServer server = await Frozen.StartServerAsync();
-        await using var other = Frozen.CreateClient(server.ConnectionString);
-        for (int round = 0; round < ProofScale.Of(10, 100, 100); round++)
+        await using EmbeddedServer server = await FrozenTime.StartServerAsync();
+        await using var other = FrozenTime.CreateClient(server.ConnectionString);
+        for (int round = 0; round < TestScale.Of(10, 100, 100); round++)
         {
             string path = $"/expiry/{round}";
-            await using var client = Frozen.CreateClient(server.ConnectionString);
+            await using var client = FrozenTime.CreateClient(server.ConnectionString);
             await using IDistributedLockHandle handle = await client.CreateLock(path).AcquireAsync(cancellationToken: Cancellation);
 
             Assert.True(await server.ExpireSessionAsync(client.Session.Id, Cancellation));
 
             await using IDistributedLockHandle? next = await other.CreateLock(path).TryAcquireAsync(TimeSpan.Zero, Cancellation);
             Assert.NotNull(next);
-            await RecipeWorld.UntilCancelledAsync(handle.HandleLostToken);
+            await RecipeFixture.UntilCancelledAsync(handle.HandleLostToken);
             Assert.True(next.FencingToken > handle.FencingToken);
         }
     }

@@ -11,21 +11,21 @@ namespace Coordination.Recipes.Tests;
 public sealed class HerdTests(ITestOutputHelper output)
 {
     private const string Path = "/locks/herd";
-    private static readonly int Contenders = ProofScale.Of(40, 200, 500);
+    private static readonly int Contenders = TestScale.Of(40, 200, 500);
 
     private readonly ConcurrentQueue<(int Connection, string Path)> _events = new();
 
     [Fact]
     public async Task Each_release_wakes_exactly_one_waiter()
     {
-        await using EmbeddedServer server = await Frozen.StartServerAsync();
+        await using EmbeddedServer server = await FrozenTime.StartServerAsync();
         await using FaultProxy proxy = FaultProxy.Start(server.ConnectionString);
         proxy.Filter = Note;
         var clients = new CoordinationClient[Contenders];
         for (int i = 0; i < Contenders; i++)
         {
             // The clients connect sequentially, so that each connection's number identifies its client.
-            clients[i] = Frozen.CreateClient(proxy.ConnectionString);
+            clients[i] = FrozenTime.CreateClient(proxy.ConnectionString);
             await clients[i].ConnectAsync(Cancellation);
         }
 
@@ -71,7 +71,7 @@ public sealed class HerdTests(ITestOutputHelper output)
 
     private static async Task<int> CountWatchesAsync(int port)
     {
-        string answer = await FourLetterWord.AskAsync(port, "mntr", Cancellation);
+        string answer = await FourLetterWord.SendCommandAsync(port, "mntr", Cancellation);
         return int.Parse(answer.Split('\n').Single(static line => line.StartsWith("zk_watch_count", StringComparison.Ordinal)).Split('\t')[1]);
     }
 

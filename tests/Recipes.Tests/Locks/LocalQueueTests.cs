@@ -44,7 +44,7 @@ public sealed class LocalQueueTests
 
         await cancel.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => Task.WhenAll(leavers));
-        await RecipeWorld.UntilChildrenAsync(log.Other, Path, 1 + Crowd);
+        await RecipeFixture.UntilChildrenAsync(log.Other, Path, 1 + Crowd);
         Assert.Null(await mutex.TryAcquireAsync());
 
         Assert.DoesNotContain(waiters, static waiter => waiter.IsCompleted);
@@ -61,16 +61,16 @@ public sealed class LocalQueueTests
         IDistributedReaderWriterLock own = log.Client.CreateReaderWriterLock(Path);
         IDistributedWriteLockHandle first = await own.AcquireWriteLockAsync();
         Task<IDistributedWriteLockHandle> second = own.AcquireWriteLockAsync().AsTask();
-        await RecipeWorld.UntilChildrenAsync(log.Other, Path, 2);
+        await RecipeFixture.UntilChildrenAsync(log.Other, Path, 2);
         Task<IDistributedWriteLockHandle> third = (sameClient ? own : log.Other.CreateReaderWriterLock(Path)).AcquireWriteLockAsync().AsTask();
-        await RecipeWorld.UntilChildrenAsync(log.Other, Path, 3);
+        await RecipeFixture.UntilChildrenAsync(log.Other, Path, 3);
         Task<IDistributedLockHandle>[] waiters = await QueueAsync(log, 3, async () => await own.AcquireWriteLockAsync());
         await first.DisposeAsync();
         await (await second.WaitAsync(Hang.Limit)).DisposeAsync();
         IDistributedWriteLockHandle writing = await third.WaitAsync(Hang.Limit);
 
         IDistributedLockHandle reading = await writing.DowngradeToReadLockAsync();
-        await RecipeWorld.UntilAsync(
+        await RecipeFixture.UntilAsync(
             () => Task.FromResult(waiters[0].IsCompleted || log.StatReads.Contains(reading.HolderPath!.Value.Value, StringComparer.Ordinal)),
             "the next writer checks the reader that blocks it");
         await log.Client.SyncAsync(Path);
@@ -101,11 +101,11 @@ public sealed class LocalQueueTests
         IDistributedLockHandle held = await log.Other.CreateLock(Path).AcquireAsync();
         IDistributedLock mutex = log.Client.CreateLock(Path);
         Task[] waiters = [.. Enumerable.Range(0, Crowd).Select(async _ => await (await mutex.AcquireAsync()).DisposeAsync())];
-        await RecipeWorld.UntilChildrenAsync(log.Other, Path, 1 + Crowd);
+        await RecipeFixture.UntilChildrenAsync(log.Other, Path, 1 + Crowd);
 
         Assert.True(await log.Server.ExpireSessionAsync(log.Client.Session.Id));
         await log.Other.SyncAsync(Path);
-        await RecipeWorld.UntilChildrenAsync(log.Other, Path, 1 + Crowd);
+        await RecipeFixture.UntilChildrenAsync(log.Other, Path, 1 + Crowd);
 
         Assert.DoesNotContain(waiters, static waiter => waiter.IsCompleted);
         await held.DisposeAsync();
@@ -124,7 +124,7 @@ public sealed class LocalQueueTests
             await using IDistributedLockHandle handle = await mutex.AcquireAsync();
             return released.Wait(Hang.Limit);
         });
-        await RecipeWorld.UntilChildrenAsync(log.Other, Path, 2);
+        await RecipeFixture.UntilChildrenAsync(log.Other, Path, 2);
 
         await Task.Run(() => held.DisposeAsync().AsTask());
         released.Set();
@@ -136,7 +136,7 @@ public sealed class LocalQueueTests
     {
         // Without a synchronization context, each call sends its create before it returns.
         Task<IDistributedLockHandle>[] waiters = await Task.Run(() => Enumerable.Range(0, Crowd).Select(_ => acquire().AsTask()).ToArray());
-        await RecipeWorld.UntilChildrenAsync(log.Other, Path, present + Crowd);
+        await RecipeFixture.UntilChildrenAsync(log.Other, Path, present + Crowd);
         return waiters;
     }
 

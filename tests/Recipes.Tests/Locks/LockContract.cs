@@ -6,7 +6,7 @@ using Coordination.Testing;
 namespace Coordination.Recipes.Tests;
 
 /// <summary>The behavior of a lock, tested against every kind of server.</summary>
-public abstract partial class LockContract(RecipeWorld world) : RecipeContract(world)
+public abstract partial class LockContract(RecipeFixture fixture) : RecipeContract(fixture)
 {
     private const string Path = "/locks/contract";
 
@@ -43,7 +43,7 @@ public abstract partial class LockContract(RecipeWorld world) : RecipeContract(w
         Assert.Null(await _two.CreateLock(Path).TryAcquireAsync());
         Assert.Null(await _two.CreateLock(Path).TryAcquireAsync(TimeSpan.FromMilliseconds(50)));
 
-        await RecipeWorld.UntilChildrenAsync(_one, Path, 1);
+        await RecipeFixture.UntilChildrenAsync(_one, Path, 1);
     }
 
     [Fact]
@@ -53,7 +53,7 @@ public abstract partial class LockContract(RecipeWorld world) : RecipeContract(w
 
         await Assert.ThrowsAsync<TimeoutException>(async () => await _two.CreateLock(Path).AcquireAsync(TimeSpan.FromMilliseconds(50)));
 
-        await RecipeWorld.UntilChildrenAsync(_one, Path, 1);
+        await RecipeFixture.UntilChildrenAsync(_one, Path, 1);
     }
 
     [Fact]
@@ -62,12 +62,12 @@ public abstract partial class LockContract(RecipeWorld world) : RecipeContract(w
         await using IDistributedLockHandle handle = await _one.CreateLock(Path).AcquireAsync();
         using var cancel = new CancellationTokenSource();
         Task<IDistributedLockHandle> waiting = _two.CreateLock(Path).AcquireAsync(cancellationToken: cancel.Token).AsTask();
-        await RecipeWorld.UntilChildrenAsync(_one, Path, 2);
+        await RecipeFixture.UntilChildrenAsync(_one, Path, 2);
 
         await cancel.CancelAsync();
 
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => waiting);
-        await RecipeWorld.UntilChildrenAsync(_one, Path, 1);
+        await RecipeFixture.UntilChildrenAsync(_one, Path, 1);
     }
 
     [Fact]
@@ -80,7 +80,7 @@ public abstract partial class LockContract(RecipeWorld world) : RecipeContract(w
         {
             int number = i;
             waiters.Add(WaitAsync(i % 2 == 0 ? _one : _two, number));
-            await RecipeWorld.UntilChildrenAsync(_one, Path, i + 2);
+            await RecipeFixture.UntilChildrenAsync(_one, Path, i + 2);
         }
 
         await first.DisposeAsync();
@@ -105,7 +105,7 @@ public abstract partial class LockContract(RecipeWorld world) : RecipeContract(w
 
         Assert.Equal(200, tokens.Count);
         Assert.True(tokens.Zip(tokens.Skip(1)).All(static pair => pair.First < pair.Second), "Every holder's token exceeds that of the holder before.");
-        await RecipeWorld.UntilChildrenAsync(_one, Path, 0);
+        await RecipeFixture.UntilChildrenAsync(_one, Path, 0);
 
         async Task ContendAsync(ICoordinationClient client)
         {
@@ -124,13 +124,13 @@ public abstract partial class LockContract(RecipeWorld world) : RecipeContract(w
     public async Task Session_expiry_fires_the_lost_token_and_passes_the_lock_on()
     {
         await using IDistributedLockHandle handle = await _one.CreateLock(Path).AcquireAsync();
-        Task<IDistributedLockHandle> rival = _two.CreateLock(Path).AcquireAsync().AsTask();
-        await RecipeWorld.UntilChildrenAsync(_two, Path, 2);
+        Task<IDistributedLockHandle> competitor = _two.CreateLock(Path).AcquireAsync().AsTask();
+        await RecipeFixture.UntilChildrenAsync(_two, Path, 2);
 
-        await World.EndSessionAsync(_one);
+        await Fixture.EndSessionAsync(_one);
 
-        await RecipeWorld.UntilCancelledAsync(handle.HandleLostToken);
-        await using IDistributedLockHandle next = await rival.WaitAsync(Hang.Limit);
+        await RecipeFixture.UntilCancelledAsync(handle.HandleLostToken);
+        await using IDistributedLockHandle next = await competitor.WaitAsync(Hang.Limit);
         Assert.Equal(TimeSpan.Zero, handle.SafeFor);
         Assert.False(await handle.ConfirmAsync());
         Assert.True(next.FencingToken > handle.FencingToken);
@@ -143,12 +143,12 @@ public abstract partial class LockContract(RecipeWorld world) : RecipeContract(w
     {
         IDistributedLockHandle handle = await _one.CreateLock(Path).AcquireAsync();
         Task<IDistributedLockHandle> waiting = _two.CreateLock(Path).AcquireAsync().AsTask();
-        await RecipeWorld.UntilChildrenAsync(_one, Path, 2);
-        string before = (await RecipeWorld.ChildrenAsync(_one, Path)).Single(name => name != handle.HolderPath!.Value.Name);
+        await RecipeFixture.UntilChildrenAsync(_one, Path, 2);
+        string before = (await RecipeFixture.ChildrenAsync(_one, Path)).Single(name => name != handle.HolderPath!.Value.Name);
 
-        await World.EndSessionAsync(_two);
-        await RecipeWorld.UntilAsync(
-            async () => await RecipeWorld.ChildrenAsync(_one, Path) is { Count: 2 } names && !names.Contains(before), "a new contender stands in the queue");
+        await Fixture.EndSessionAsync(_two);
+        await RecipeFixture.UntilAsync(
+            async () => await RecipeFixture.ChildrenAsync(_one, Path) is { Count: 2 } names && !names.Contains(before), "a new contender stands in the queue");
         await handle.DisposeAsync();
 
         await using IDistributedLockHandle next = await waiting.WaitAsync(Hang.Limit);
@@ -162,7 +162,7 @@ public abstract partial class LockContract(RecipeWorld world) : RecipeContract(w
 
         await _two.DeleteAsync(handle.HolderPath!.Value);
 
-        await RecipeWorld.UntilCancelledAsync(handle.HandleLostToken);
+        await RecipeFixture.UntilCancelledAsync(handle.HandleLostToken);
         Assert.False(await handle.ConfirmAsync());
     }
 
@@ -203,7 +203,7 @@ public abstract partial class LockContract(RecipeWorld world) : RecipeContract(w
         CreateOptions ephemeral = new() { Kind = CreateKind.EphemeralSequential, CreateParents = true };
         Znode foreign = await _two.CreateAsync($"{Path}/0123456789abcdef0123456789abcdeflock-", default, ephemeral);
         Task<IDistributedLockHandle> waiting = _one.CreateLock(Path).AcquireAsync().AsTask();
-        await RecipeWorld.UntilChildrenAsync(_one, Path, 2);
+        await RecipeFixture.UntilChildrenAsync(_one, Path, 2);
 
         Assert.Equal(foreign.Path, (await _one.CreateLock(Path).InspectAsync()).Holder!.Path);
         await _two.DeleteAsync(foreign.Path);
@@ -218,7 +218,7 @@ public abstract partial class LockContract(RecipeWorld world) : RecipeContract(w
         await using IDistributedLockHandle handle = await first.AcquireAsync();
         using var cancel = new CancellationTokenSource();
         Task waiting = _two.CreateLock(Path, new() { Identity = "second" }).AcquireAsync(cancellationToken: cancel.Token).AsTask();
-        await RecipeWorld.UntilChildrenAsync(_one, Path, 2);
+        await RecipeFixture.UntilChildrenAsync(_one, Path, 2);
 
         LockQueue queue = await first.InspectAsync();
 
@@ -247,7 +247,7 @@ public abstract partial class LockContract(RecipeWorld world) : RecipeContract(w
         Assert.Throws<ObjectDisposedException>(() => handle.HandleLostToken);
         Assert.False(await handle.ConfirmAsync());
         Assert.True(await next.ConfirmAsync());
-        Assert.Single(await RecipeWorld.ChildrenAsync(_one, Path));
+        Assert.Single(await RecipeFixture.ChildrenAsync(_one, Path));
     }
 
     [Fact]
@@ -257,7 +257,7 @@ public abstract partial class LockContract(RecipeWorld world) : RecipeContract(w
         CancellationToken lost = handle.HandleLostToken;
 
         await handle.DisposeAsync();
-        await World.EndSessionAsync(_one);
+        await Fixture.EndSessionAsync(_one);
         await using IDistributedLockHandle next = await _one.CreateLock(Path).AcquireAsync();
 
         Assert.False(lost.IsCancellationRequested);
@@ -269,7 +269,7 @@ public abstract partial class LockContract(RecipeWorld world) : RecipeContract(w
         IDistributedLockHandle holder = await _one.CreateLock(Path).AcquireAsync();
         using var cancel = new CancellationTokenSource();
         Task givesUp = _two.CreateLock(Path).AcquireAsync(cancellationToken: cancel.Token).AsTask();
-        await RecipeWorld.UntilChildrenAsync(_one, Path, 2);
+        await RecipeFixture.UntilChildrenAsync(_one, Path, 2);
         var heard = new Positions();
 
         Task<IDistributedLockHandle> waiting = _two.CreateLock(Path).AcquireAsync(heard, timeout: null, CancellationToken.None).AsTask();
@@ -293,10 +293,10 @@ public abstract partial class LockContract(RecipeWorld world) : RecipeContract(w
 
         Assert.True(await _two.CreateLock(Path).RequestReleaseAsync());
 
-        await RecipeWorld.UntilCancelledAsync(asked);
+        await RecipeFixture.UntilCancelledAsync(asked);
         Assert.True(await early.ConfirmAsync());
         Assert.False(early.HandleLostToken.IsCancellationRequested);
-        await RecipeWorld.UntilAsync(async () => (await mine.InspectAsync()).Holder?.Identity == "holder", "the holder shows its identity again");
+        await RecipeFixture.UntilAsync(async () => (await mine.InspectAsync()).Holder?.Identity == "holder", "the holder shows its identity again");
     }
 
     [Fact]
@@ -305,7 +305,7 @@ public abstract partial class LockContract(RecipeWorld world) : RecipeContract(w
         await using IDistributedLockHandle handle = await _one.CreateLock(Path).AcquireAsync();
         await _two.SetAsync(handle.HolderPath!.Value, "__REVOKE__"u8.ToArray());
 
-        await RecipeWorld.UntilCancelledAsync(handle.ReleaseRequestedToken);
+        await RecipeFixture.UntilCancelledAsync(handle.ReleaseRequestedToken);
     }
 
     /// <summary>A guard fails on the server, or throws in the client if the client already knows that the lock is lost.</summary>
@@ -325,4 +325,4 @@ public abstract partial class LockContract(RecipeWorld world) : RecipeContract(w
     private static partial Regex CuratorName();
 }
 
-public sealed class LockInMemoryTests() : LockContract(new FakeWorld());
+public sealed class LockInMemoryTests() : LockContract(new FakeFixture());

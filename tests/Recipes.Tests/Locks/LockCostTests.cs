@@ -28,7 +28,7 @@ public sealed class LockCostTests
 
         log.Proxy.BlackHole(FrameDirection.ToClient);
         Task<IDistributedLockHandle> acquiring = log.Client.CreateLock(path).AcquireAsync().AsTask();
-        await RecipeWorld.UntilAsync(() => log.Requests.Contains(OpCode.GetChildren2), "the requests are sent");
+        await RecipeFixture.UntilAsync(() => log.Requests.Contains(OpCode.GetChildren2), "the requests are sent");
         OpCode[] withoutResponse = [.. log.Requests];
         log.Proxy.Heal();
         await using IDistributedLockHandle handle = await acquiring.WaitAsync(Hang.Limit);
@@ -55,7 +55,7 @@ public sealed class LockCostTests
             if (handle is IDistributedLockHandle exclusive && (kind != "read and write" || i % 2 == 1) && kind != "read")
                 tokens.Enqueue(exclusive.FencingToken);
         })];
-        await RecipeWorld.UntilChildrenAsync(log.Other, kind == "semaphore" ? Path + "/locks" : Path, kind == "semaphore" ? Waiters : Waiters + 1);
+        await RecipeFixture.UntilChildrenAsync(log.Other, kind == "semaphore" ? Path + "/locks" : Path, kind == "semaphore" ? Waiters : Waiters + 1);
 
         await held.DisposeAsync();
         await Task.WhenAll(waiters).WaitAsync(Hang.Limit);
@@ -101,13 +101,13 @@ public sealed class LockCostTests
         await using IDistributedLockHandle held = await log.Other.CreateLock(Path).AcquireAsync();
         Task<IDistributedLockHandle?>[] waiters =
             [.. Enumerable.Range(0, Waiters).Select(_ => locks.CreateLock("queue").TryAcquireAsync(TimeSpan.FromSeconds(1)).AsTask())];
-        await RecipeWorld.UntilChildrenAsync(log.Other, Path, Waiters + 1);
+        await RecipeFixture.UntilChildrenAsync(log.Other, Path, Waiters + 1);
 
         time.Advance(TimeSpan.FromSeconds(1));
 
         Assert.All(await Task.WhenAll(waiters).WaitAsync(Hang.Limit), Assert.Null);
         Assert.InRange(log.ResponseBytes / Waiters, 1, BytesPerWaiter);
-        await RecipeWorld.UntilChildrenAsync(log.Other, Path, 1);
+        await RecipeFixture.UntilChildrenAsync(log.Other, Path, 1);
     }
 
     private static async Task<IAsyncDisposable> AcquireAsync(CoordinationClient client, int number, string kind) => kind switch

@@ -12,9 +12,9 @@ public sealed class LockFaultTests : IAsyncDisposable
     /// <summary>The steps of a contended acquisition: create, list, check the predecessor, wait for it, list again.</summary>
     private const int Steps = 5;
 
-    private readonly FakeWorld _world = new();
+    private readonly FakeFixture _fixture = new();
 
-    public ValueTask DisposeAsync() => _world.DisposeAsync();
+    public ValueTask DisposeAsync() => _fixture.DisposeAsync();
 
     [Theory]
     [InlineData(1)]
@@ -27,7 +27,7 @@ public sealed class LockFaultTests : IAsyncDisposable
         Task<IDistributedLockHandle> waiting = client.CreateLock(Path).AcquireAsync().AsTask();
 
         await expired.WaitAsync(Hang.Limit);
-        await RecipeWorld.UntilChildrenAsync(holder, Path, 2);
+        await RecipeFixture.UntilChildrenAsync(holder, Path, 2);
 
         await held.DisposeAsync();
         await (await waiting.WaitAsync(Hang.Limit)).DisposeAsync();
@@ -50,14 +50,14 @@ public sealed class LockFaultTests : IAsyncDisposable
             async () => await client.CreateLock(Path).AcquireAsync(cancellationToken: cancel.Token));
 
         await held.DisposeAsync();
-        await RecipeWorld.UntilChildrenAsync(holder, Path, 0);
+        await RecipeFixture.UntilChildrenAsync(holder, Path, 0);
         Assert.Equal(0, client.Holds);
     }
 
     [Fact]
     public async Task Cancellation_between_a_create_and_its_reply_leaves_nothing()
     {
-        FakeClient client = _world.NewClient();
+        FakeClient client = _fixture.NewClient();
         using var cancel = new CancellationTokenSource();
         client.After = (_, _, token) =>
         {
@@ -69,7 +69,7 @@ public sealed class LockFaultTests : IAsyncDisposable
         await Assert.ThrowsAnyAsync<OperationCanceledException>(
             async () => await client.CreateLock(Path).AcquireAsync(cancellationToken: cancel.Token));
 
-        await RecipeWorld.UntilChildrenAsync(client, Path, 0);
+        await RecipeFixture.UntilChildrenAsync(client, Path, 0);
         Assert.Equal(0, client.Holds);
     }
 
@@ -91,48 +91,48 @@ public sealed class LockFaultTests : IAsyncDisposable
 
         await using IDistributedLockHandle handle = await acquiring.WaitAsync(Hang.Limit);
         Assert.True(await handle.ConfirmAsync());
-        Assert.Equal(client.Session.Id, _world.Tree.Find(handle.HolderPath!.Value)!.Stat.EphemeralOwner);
-        Assert.Single(_world.Tree.Children(Path));
+        Assert.Equal(client.Session.Id, _fixture.Tree.Find(handle.HolderPath!.Value)!.Stat.EphemeralOwner);
+        Assert.Single(_fixture.Tree.Children(Path));
     }
 
     [Fact]
     public async Task A_lock_is_confirmed_and_its_loss_detected_while_the_servers_reject_writes()
     {
-        FakeClient client = _world.NewClient();
+        FakeClient client = _fixture.NewClient();
         await using IDistributedLockHandle handle = await client.CreateLock(Path).AcquireAsync();
         client.Before = static (step, path, _) => step == "multi" ? throw FakeClient.NoRoom(path) : Task.CompletedTask;
 
         Assert.True(await handle.ConfirmAsync());
-        await _world.NewClient().DeleteAsync(handle.HolderPath!.Value);
+        await _fixture.NewClient().DeleteAsync(handle.HolderPath!.Value);
         Assert.False(await handle.ConfirmAsync());
-        await RecipeWorld.UntilCancelledAsync(handle.HandleLostToken);
+        await RecipeFixture.UntilCancelledAsync(handle.HandleLostToken);
     }
 
     [Fact]
     public async Task A_downgraded_lock_is_confirmed_and_its_loss_detected_while_the_servers_reject_writes()
     {
-        FakeClient client = _world.NewClient();
+        FakeClient client = _fixture.NewClient();
         IDistributedWriteLockHandle writing = await client.CreateReaderWriterLock(Path).AcquireWriteLockAsync();
         await using IDistributedLockHandle reading = await writing.DowngradeToReadLockAsync();
         client.Before = static (step, path, _) => step == "multi" ? throw FakeClient.NoRoom(path) : Task.CompletedTask;
 
         Assert.True(await reading.ConfirmAsync());
-        await _world.NewClient().DeleteAsync(reading.HolderPath!.Value);
+        await _fixture.NewClient().DeleteAsync(reading.HolderPath!.Value);
         Assert.False(await reading.ConfirmAsync());
-        await RecipeWorld.UntilCancelledAsync(reading.HandleLostToken);
+        await RecipeFixture.UntilCancelledAsync(reading.HandleLostToken);
     }
 
     [Fact]
     public async Task A_composite_lock_is_confirmed_and_its_loss_detected_while_the_servers_reject_writes()
     {
-        FakeClient client = _world.NewClient();
+        FakeClient client = _fixture.NewClient();
         await using IDistributedCompositeLockHandle handle = await client.CreateCompositeLock([Path, "/locks/other"]).AcquireAsync();
         client.Before = static (step, path, _) => step == "multi" ? throw FakeClient.NoRoom(path) : Task.CompletedTask;
 
         Assert.True(await handle.ConfirmAsync());
-        await _world.NewClient().DeleteAsync(handle.Holds[1].HolderPath!.Value);
+        await _fixture.NewClient().DeleteAsync(handle.Holds[1].HolderPath!.Value);
         Assert.False(await handle.ConfirmAsync());
-        await RecipeWorld.UntilCancelledAsync(handle.HandleLostToken);
+        await RecipeFixture.UntilCancelledAsync(handle.HandleLostToken);
     }
 
     [Fact]
@@ -160,7 +160,7 @@ public sealed class LockFaultTests : IAsyncDisposable
     [Fact]
     public async Task A_znode_created_in_a_session_presumed_lost_is_replaced()
     {
-        FakeClient client = _world.NewClient();
+        FakeClient client = _fixture.NewClient();
         int creates = 0;
         client.After = (step, _, _) =>
         {
@@ -173,19 +173,19 @@ public sealed class LockFaultTests : IAsyncDisposable
         await using IDistributedLockHandle handle = await client.CreateLock(Path).AcquireAsync();
 
         Assert.Equal(2, creates);
-        Assert.Equal(client.Session.Id, _world.Tree.Find(handle.HolderPath!.Value)!.Stat.EphemeralOwner);
-        await RecipeWorld.UntilChildrenAsync(client, Path, 1);
+        Assert.Equal(client.Session.Id, _fixture.Tree.Find(handle.HolderPath!.Value)!.Stat.EphemeralOwner);
+        await RecipeFixture.UntilChildrenAsync(client, Path, 1);
     }
 
     [Fact]
     public async Task A_failed_create_is_reported_and_leaves_no_znode()
     {
-        FakeClient client = _world.NewClient();
+        FakeClient client = _fixture.NewClient();
         client.After = static (_, path, _) => throw new OutcomeUnknownException("The reply was lost.", path);
 
         await Assert.ThrowsAsync<OutcomeUnknownException>(async () => await client.CreateLock(Path).AcquireAsync());
 
-        Assert.Empty(_world.Tree.Children(Path));
+        Assert.Empty(_fixture.Tree.Children(Path));
         Assert.Equal(0, client.Holds);
     }
 
@@ -198,11 +198,11 @@ public sealed class LockFaultTests : IAsyncDisposable
             ? throw new ConnectionUnavailableException("No server answers.", path)
             : Task.CompletedTask;
         Task<IDistributedLockHandle> waiting = client.CreateLock(Path).AcquireAsync().AsTask();
-        await RecipeWorld.UntilChildrenAsync(holder, Path, 2);
-        IReadOnlyList<string> before = _world.Tree.Children(Path);
-        await RecipeWorld.UntilAsync(() => failures > 2, "the wait was tried again");
+        await RecipeFixture.UntilChildrenAsync(holder, Path, 2);
+        IReadOnlyList<string> before = _fixture.Tree.Children(Path);
+        await RecipeFixture.UntilAsync(() => failures > 2, "the wait was tried again");
 
-        Assert.Equal(before, _world.Tree.Children(Path));
+        Assert.Equal(before, _fixture.Tree.Children(Path));
         await held.DisposeAsync();
         await using IDistributedLockHandle handle = await waiting.WaitAsync(Hang.Limit);
         Assert.Contains(handle.HolderPath!.Value.Name, before);
@@ -214,7 +214,7 @@ public sealed class LockFaultTests : IAsyncDisposable
     {
         (FakeClient client, FakeClient holder, IDistributedLockHandle held) = await HeldAsync();
         Task<IDistributedLockHandle> waiting = client.CreateLock(Path).AcquireAsync().AsTask();
-        await RecipeWorld.UntilChildrenAsync(holder, Path, 2);
+        await RecipeFixture.UntilChildrenAsync(holder, Path, 2);
         int entries = 0;
         client.Before = (step, path, _) => step != "create" || ++entries > 2
             ? Task.CompletedTask
@@ -248,7 +248,7 @@ public sealed class LockFaultTests : IAsyncDisposable
         await waits.Task.WaitAsync(Hang.Limit);
 
         Assert.NotEmpty(client.Lists);
-        await RecipeWorld.UntilAsync(
+        await RecipeFixture.UntilAsync(
             () =>
             {
                 GC.Collect();
@@ -263,7 +263,7 @@ public sealed class LockFaultTests : IAsyncDisposable
     [Fact]
     public async Task The_session_is_held_from_before_the_contender_exists_until_the_release()
     {
-        FakeClient client = _world.NewClient();
+        FakeClient client = _fixture.NewClient();
         int atCreate = -1;
         client.Before = (step, _, _) =>
         {
@@ -282,24 +282,24 @@ public sealed class LockFaultTests : IAsyncDisposable
     [Fact]
     public async Task A_suspension_loses_the_lock_under_the_standard_policy_but_not_by_default()
     {
-        FakeClient client = _world.NewClient();
+        FakeClient client = _fixture.NewClient();
         await using IDistributedLockHandle patient = await client.CreateLock("/locks/patient").AcquireAsync();
         await using IDistributedLockHandle strict = await client.CreateLock("/locks/strict", new() { Policy = HoldPolicy.Standard }).AcquireAsync();
 
         client.Flap();
 
-        await RecipeWorld.UntilCancelledAsync(strict.HandleLostToken);
+        await RecipeFixture.UntilCancelledAsync(strict.HandleLostToken);
         Assert.False(patient.HandleLostToken.IsCancellationRequested);
         Assert.True(await patient.ConfirmAsync());
-        await RecipeWorld.UntilChildrenAsync(client, "/locks/strict", 0);
+        await RecipeFixture.UntilChildrenAsync(client, "/locks/strict", 0);
     }
 
     [Fact]
     public async Task Acquiring_with_an_exhausted_sequence_counter_fails_with_advice()
     {
-        FakeClient client = _world.NewClient();
+        FakeClient client = _fixture.NewClient();
         await client.CreateAsync(Path, default, new() { CreateParents = true });
-        _world.Tree.SetSequence(Path, int.MaxValue - 1);
+        _fixture.Tree.SetSequence(Path, int.MaxValue - 1);
 
         await using IDistributedLockHandle last = await client.CreateLock(Path).AcquireAsync();
         SequenceExhaustedException exhausted = await Assert.ThrowsAsync<SequenceExhaustedException>(
@@ -307,7 +307,7 @@ public sealed class LockFaultTests : IAsyncDisposable
 
         Assert.Equal((ZnodePath)Path, exhausted.Path);
         Assert.Contains($"delete {Path}", exhausted.Message, StringComparison.Ordinal);
-        await RecipeWorld.UntilChildrenAsync(client, Path, 1);
+        await RecipeFixture.UntilChildrenAsync(client, Path, 1);
     }
 
     [Theory]
@@ -315,7 +315,7 @@ public sealed class LockFaultTests : IAsyncDisposable
     [InlineData(-1000)]
     public async Task A_negative_timeout_is_rejected(int milliseconds)
     {
-        FakeClient client = _world.NewClient();
+        FakeClient client = _fixture.NewClient();
 
         await Assert.ThrowsAsync<ArgumentOutOfRangeException>(
             async () => await client.CreateLock(Path).TryAcquireAsync(TimeSpan.FromMilliseconds(milliseconds)));
@@ -324,19 +324,19 @@ public sealed class LockFaultTests : IAsyncDisposable
     [Fact]
     public async Task A_cancelled_token_stops_before_anything_is_sent()
     {
-        FakeClient client = _world.NewClient();
+        FakeClient client = _fixture.NewClient();
 
         await Assert.ThrowsAnyAsync<OperationCanceledException>(
             async () => await client.CreateLock(Path).TryAcquireAsync(cancellationToken: new(canceled: true)));
 
-        Assert.Null(_world.Tree.Find(Path));
+        Assert.Null(_fixture.Tree.Find(Path));
     }
 
     private async Task<(FakeClient Client, FakeClient Holder, IDistributedLockHandle Held)> HeldAsync()
     {
-        FakeClient holder = _world.NewClient();
+        FakeClient holder = _fixture.NewClient();
         IDistributedLockHandle held = await holder.CreateLock(Path).AcquireAsync();
-        return (_world.NewClient(), holder, held);
+        return (_fixture.NewClient(), holder, held);
     }
 
     /// <summary>Runs an action once, just before the client's step with the given index.</summary>

@@ -60,7 +60,7 @@ public sealed class LockHandoverTests
         IDistributedLockHandle held = await log.Other.CreateLock(Path).AcquireAsync();
         using var giveUp = new CancellationTokenSource();
         Task impatient = log.Other.CreateLock(Path).AcquireAsync(cancellationToken: giveUp.Token).AsTask();
-        await RecipeWorld.UntilChildrenAsync(log.Other, Path, 2);
+        await RecipeFixture.UntilChildrenAsync(log.Other, Path, 2);
         Task<IDistributedLockHandle> waiting = await WaitAsync(log);
         log.Watches.Clear();
 
@@ -102,7 +102,7 @@ public sealed class LockHandoverTests
 
     private static async Task UntilWatchingAsync(RequestLog log)
     {
-        await RecipeWorld.UntilAsync(() => !log.Watches.IsEmpty, "the waiter sets its watch");
+        await RecipeFixture.UntilAsync(() => !log.Watches.IsEmpty, "the waiter sets its watch");
 
         // Requests are answered in order, so the watch is set when this returns.
         await log.Client.ExistsAsync(Path);

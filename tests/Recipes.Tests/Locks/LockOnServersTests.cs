@@ -1,3 +1,3 @@
 namespace Coordination.Recipes.Tests;
 
-public sealed class LockOnEmbeddedServerTests() : LockContract(new EmbeddedWorld());
+public sealed class LockOnEmbeddedServerTests() : LockContract(new EmbeddedFixture());

@@ -12,7 +12,7 @@ public sealed class LockProviderTests
     [Fact]
     public async Task A_keyed_provider_creates_every_kind_of_lock_with_its_base_path_and_options()
     {
-        await using EmbeddedServer server = await Frozen.StartServerAsync();
+        await using EmbeddedServer server = await FrozenTime.StartServerAsync();
         var services = new ServiceCollection();
         services.AddKeyedCoordination("audit", o => o.ConnectionString = server.ConnectionString)
             .AddLocks("/audit", static o => (o.Naming, o.Identity) = (ContenderNaming.Kazoo, "auditor"));
@@ -41,9 +41,9 @@ public sealed class LockProviderTests
     [InlineData("orders//7", "/locks/orders/%/7")]
     public async Task A_name_with_an_extra_slash_keeps_its_path_and_logs_one_warning(string name, string path)
     {
-        await using var world = new FakeWorld();
+        await using var fixture = new FakeFixture();
         var log = new FakeLogCollector();
-        var context = new RecipeContext(world.NewClient(), new FakeLogger(log), RecipeMetrics.Shared, TimeProvider.System);
+        var context = new RecipeContext(fixture.NewClient(), new FakeLogger(log), RecipeMetrics.Shared, TimeProvider.System);
         var locks = new DistributedLockProvider(context, new());
         locks.CreateLock("orders/7");
         Assert.Empty(log.Problems());
@@ -58,9 +58,9 @@ public sealed class LockProviderTests
     [Fact]
     public async Task A_link_drops_the_reply_of_an_acquisition_under_an_existing_parent()
     {
-        await using EmbeddedServer server = await Frozen.StartServerAsync();
+        await using EmbeddedServer server = await FrozenTime.StartServerAsync();
         await using EmbeddedLink link = server.OpenLink();
-        await using CoordinationClient client = Frozen.CreateClient(link.ConnectionString);
+        await using CoordinationClient client = FrozenTime.CreateClient(link.ConnectionString);
         await client.CreateAsync("/locks/orders", default, new() { CreateParents = true });
 
         Task lost = link.LoseNextReplyAsync();
@@ -69,6 +69,6 @@ public sealed class LockProviderTests
         // A reply that was not dropped would leave the fault for this write.
         await client.CreateAsync("/next");
         await lost.WaitAsync(Hang.Limit);
-        Assert.Equal([handle.HolderPath!.Value.Name], await RecipeWorld.ChildrenAsync(client, "/locks/orders"));
+        Assert.Equal([handle.HolderPath!.Value.Name], await RecipeFixture.ChildrenAsync(client, "/locks/orders"));
     }
 }

@@ -10,7 +10,7 @@ using NSubstitute.Extensions;
 namespace Coordination.Recipes.Tests;
 
 /// <summary>Runs work under a lock with <c>RunAsync</c>.</summary>
-public abstract class LockRunContract(RecipeWorld world) : RecipeContract(world)
+public abstract class LockRunContract(RecipeFixture fixture) : RecipeContract(fixture)
 {
     private IDistributedLockProvider Locks => _one.CreateLockProvider();
 
@@ -66,8 +66,8 @@ public abstract class LockRunContract(RecipeWorld world) : RecipeContract(world)
     {
         LockLostException lost = await Assert.ThrowsAsync<LockLostException>(() => Locks.RunAsync("job", async ct =>
         {
-            await World.EndSessionAsync(_one);
-            await RecipeWorld.UntilCancelledAsync(ct);
+            await Fixture.EndSessionAsync(_one);
+            await RecipeFixture.UntilCancelledAsync(ct);
             if (workThrows)
                 ct.ThrowIfCancellationRequested();
         }));
@@ -82,9 +82,9 @@ public abstract class LockRunContract(RecipeWorld world) : RecipeContract(world)
             "job", async ct => await _two.DeleteAsync((await Other.InspectAsync(ct)).Holder!.Path, cancellationToken: CancellationToken.None)));
 }
 
-public sealed class LockRunOnEmbeddedServerTests() : LockRunContract(new EmbeddedWorld());
+public sealed class LockRunOnEmbeddedServerTests() : LockRunContract(new EmbeddedFixture());
 
-public sealed class LockRunInMemoryTests() : LockRunContract(new FakeWorld())
+public sealed class LockRunInMemoryTests() : LockRunContract(new FakeFixture())
 {
     [Fact]
     public async Task A_session_that_ends_during_the_release_does_not_fail_the_work()
@@ -135,7 +135,7 @@ public sealed class StartupWorkTests
     [Fact]
     public async Task Instances_start_only_after_one_of_them_has_completed_the_work()
     {
-        await using EmbeddedServer server = await Frozen.StartServerAsync();
+        await using EmbeddedServer server = await FrozenTime.StartServerAsync();
         int attempts = 0;
         int completed = 0;
 

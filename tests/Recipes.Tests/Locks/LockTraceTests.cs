@@ -8,9 +8,9 @@ namespace Coordination.Recipes.Tests;
 [Collection(nameof(ProcessWideTracing))]
 public sealed class LockTraceTests : IAsyncDisposable
 {
-    private readonly FakeWorld _world = new();
+    private readonly FakeFixture _fixture = new();
 
-    public ValueTask DisposeAsync() => _world.DisposeAsync();
+    public ValueTask DisposeAsync() => _fixture.DisposeAsync();
 
     [Fact]
     public async Task The_span_of_a_waiter_links_to_that_of_the_holder()
@@ -29,9 +29,9 @@ public sealed class LockTraceTests : IAsyncDisposable
         };
         ActivitySource.AddActivityListener(listener);
 
-        IDistributedLock first = _world.NewClient().CreateLock(path, new() { Identity = "first" });
+        IDistributedLock first = _fixture.NewClient().CreateLock(path, new() { Identity = "first" });
         await using IDistributedLockHandle handle = await first.AcquireAsync();
-        Assert.Null(await _world.NewClient().CreateLock(path).TryAcquireAsync());
+        Assert.Null(await _fixture.NewClient().CreateLock(path).TryAcquireAsync());
         LockContender holder = (await first.InspectAsync()).Holder!;
 
         Assert.Equal(2, spans.Count);

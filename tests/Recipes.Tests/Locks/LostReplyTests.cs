@@ -19,10 +19,10 @@ public sealed class LostReplyTests
     [MemberData(nameof(Cases))]
     public async Task A_lost_reply_leaves_exactly_one_contender_which_holds_the_lock(int answer, ContenderNaming naming)
     {
-        await using EmbeddedServer server = await Frozen.StartServerAsync();
+        await using EmbeddedServer server = await FrozenTime.StartServerAsync();
         await using FaultProxy proxy = FaultProxy.Start(server.ConnectionString);
-        await using var observer = Frozen.CreateClient(server.ConnectionString);
-        await using var client = Frozen.CreateClient(proxy.ConnectionString);
+        await using var observer = FrozenTime.CreateClient(server.ConnectionString);
+        await using var client = FrozenTime.CreateClient(proxy.ConnectionString);
         await client.ConnectAsync();
         Task cut = proxy.OnFrame(FrameDirection.ToClient, answer, FrameVerdict.Cut);
 
@@ -30,24 +30,24 @@ public sealed class LostReplyTests
 
         // The acquisition has at least four responses: two parents, the contender and the listing. Confirmations cause the later ones.
         Assert.True(cut.IsCompleted || answer > 4, "The acquisition lost no response.");
-        await RecipeWorld.UntilAsync(
+        await RecipeFixture.UntilAsync(
             async () =>
             {
                 bool wasCut = cut.IsCompleted;
                 return await handle.ConfirmAsync() && wasCut;
             },
             "the hold is confirmed after the lost response");
-        string name = Assert.Single(await RecipeWorld.ChildrenAsync(observer, Path));
+        string name = Assert.Single(await RecipeFixture.ChildrenAsync(observer, Path));
         Assert.Equal(naming == ContenderNaming.Medallion ? null : name, handle.HolderPath?.Name);
     }
 
     [Fact]
     public async Task Attempts_cancelled_during_an_outage_share_one_search_that_deletes_all_their_znodes()
     {
-        await using EmbeddedServer server = await Frozen.StartServerAsync();
+        await using EmbeddedServer server = await FrozenTime.StartServerAsync();
         await using FaultProxy proxy = FaultProxy.Start(server.ConnectionString);
-        await using var observer = Frozen.CreateClient(server.ConnectionString);
-        await using var client = Frozen.CreateClient(proxy.ConnectionString);
+        await using var observer = FrozenTime.CreateClient(server.ConnectionString);
+        await using var client = FrozenTime.CreateClient(proxy.ConnectionString);
         await using IDistributedLockHandle held = await observer.CreateLock(Path).AcquireAsync(Hang.Limit);
         await client.ConnectAsync();
         proxy.BlackHole(FrameDirection.ToClient);
@@ -56,14 +56,14 @@ public sealed class LostReplyTests
         {
             using var enough = new CancellationTokenSource();
             Task attempt = client.CreateLock(Path).AcquireAsync(cancellationToken: enough.Token).AsTask();
-            await RecipeWorld.UntilChildrenAsync(observer, Path, 1 + i);
+            await RecipeFixture.UntilChildrenAsync(observer, Path, 1 + i);
             await enough.CancelAsync();
             await Assert.ThrowsAnyAsync<OperationCanceledException>(() => attempt);
         }
 
         Assert.Equal(1, client.PendingGuaranteedDeletes);
         proxy.Heal();
-        await RecipeWorld.UntilChildrenAsync(observer, Path, 1);
-        await RecipeWorld.UntilAsync(() => client.PendingGuaranteedDeletes == 0, "the search is over");
+        await RecipeFixture.UntilChildrenAsync(observer, Path, 1);
+        await RecipeFixture.UntilAsync(() => client.PendingGuaranteedDeletes == 0, "the search is over");
     }
 }

@@ -5,7 +5,7 @@ using Coordination.Testing;
 namespace Coordination.Recipes.Tests;
 
 /// <summary>Coordination locks exclude processes that still use DistributedLock.ZooKeeper, as in a rolling migration.</summary>
-public abstract class MedallionContract(RecipeWorld world) : RecipeContract(world)
+public abstract class MedallionContract(RecipeFixture fixture) : RecipeContract(fixture)
 {
     private const string Path = "/old";
 
@@ -19,7 +19,7 @@ public abstract class MedallionContract(RecipeWorld world) : RecipeContract(worl
         Assert.True(await old.EnterAsync());
         Assert.Null(await ours.TryAcquireAsync());
         Task<IDistributedLockHandle> waiting = ours.AcquireAsync().AsTask();
-        await RecipeWorld.UntilChildrenAsync(_two, Path, 2);
+        await RecipeFixture.UntilChildrenAsync(_two, Path, 2);
         Assert.False(waiting.IsCompleted);
 
         await old.LeaveAsync();
@@ -30,7 +30,7 @@ public abstract class MedallionContract(RecipeWorld world) : RecipeContract(worl
         await held.DisposeAsync();
         Assert.True(await old.HoldsAsync());
         await old.LeaveAsync();
-        Assert.Empty(await RecipeWorld.ChildrenAsync(_two, Path));
+        Assert.Empty(await RecipeFixture.ChildrenAsync(_two, Path));
     }
 
     [Fact]
@@ -90,7 +90,7 @@ public abstract class MedallionContract(RecipeWorld world) : RecipeContract(worl
         Assert.Equal(("here", _one.Session.Id, held.FencingToken), (holder.Identity, holder.SessionId, holder.FencingToken));
         CancellationToken asked = held.ReleaseRequestedToken;
         Assert.True(await _two.CreateLock(Path, Options).RequestReleaseAsync());
-        await RecipeWorld.UntilCancelledAsync(asked);
+        await RecipeFixture.UntilCancelledAsync(asked);
     }
 
     [Fact]
@@ -98,7 +98,7 @@ public abstract class MedallionContract(RecipeWorld world) : RecipeContract(worl
     {
         IDistributedLockHandle held = await _one.CreateLock(Path, Options).AcquireAsync();
         await using IDistributedCompositeLockHandle several = await _one.CreateCompositeLock(["/other"], Options).AcquireAsync();
-        string name = $"{Path}/{(await RecipeWorld.ChildrenAsync(_two, Path))[0]}";
+        string name = $"{Path}/{(await RecipeFixture.ChildrenAsync(_two, Path))[0]}";
 
         TransactionOutcome outcome = await _two.BeginTransaction().Delete(name).Delete(Path)
             .Create(Path).Create($"{Path}/lock-", default, new() { Kind = CreateKind.EphemeralSequential }).CommitAsync();
@@ -106,7 +106,7 @@ public abstract class MedallionContract(RecipeWorld world) : RecipeContract(worl
         Assert.True(outcome.Committed);
         Assert.False(await held.ConfirmAsync());
         Assert.True(await several.ConfirmAsync());
-        await RecipeWorld.UntilCancelledAsync(held.HandleLostToken);
+        await RecipeFixture.UntilCancelledAsync(held.HandleLostToken);
         await held.DisposeAsync();
         Assert.Equal(_two.Session.Id, (await _two.ExistsAsync(name))!.Value.EphemeralOwner);
     }
@@ -115,15 +115,15 @@ public abstract class MedallionContract(RecipeWorld world) : RecipeContract(worl
     public async Task A_holder_detects_without_confirming_that_its_znode_was_replaced()
     {
         await using IDistributedLockHandle held = await _one.CreateLock(Path, Options).AcquireAsync();
-        string name = $"{Path}/{(await RecipeWorld.ChildrenAsync(_two, Path))[0]}";
+        string name = $"{Path}/{(await RecipeFixture.ChildrenAsync(_two, Path))[0]}";
 
         await _two.BeginTransaction().Delete(name).Delete(Path)
             .Create(Path).Create($"{Path}/lock-", default, new() { Kind = CreateKind.EphemeralSequential }).CommitAsync();
 
-        await RecipeWorld.UntilCancelledAsync(held.HandleLostToken);
+        await RecipeFixture.UntilCancelledAsync(held.HandleLostToken);
         Assert.Null(held.HolderPath);
         Assert.Throws<ArgumentException>(() => _one.BeginTransaction().GuardedBy(held));
     }
 }
 
-public sealed class MedallionOnEmbeddedServerTests() : MedallionContract(new EmbeddedWorld());
+public sealed class MedallionOnEmbeddedServerTests() : MedallionContract(new EmbeddedFixture());

@@ -6,7 +6,7 @@ using Microsoft.Extensions.Logging.Testing;
 namespace Coordination.Recipes.Tests;
 
 /// <summary>A recipe named <c>a/b</c> does not affect the recipe named <c>a</c>, whatever <c>b</c> looks like.</summary>
-public sealed class NestedNameTests() : RecipeContract(new EmbeddedWorld())
+public sealed class NestedNameTests() : RecipeContract(new EmbeddedFixture())
 {
     private readonly FakeLogCollector _log = new();
 
@@ -27,7 +27,7 @@ public sealed class NestedNameTests() : RecipeContract(new EmbeddedWorld())
         Assert.Null(await Locks(_two, naming).CreateLock("file").TryAcquireAsync());
         Assert.Equal(held.FencingToken, (await file.InspectAsync()).Holder!.FencingToken);
         Assert.True(await file.RequestReleaseAsync());
-        await RecipeWorld.UntilCancelledAsync(held.ReleaseRequestedToken);
+        await RecipeFixture.UntilCancelledAsync(held.ReleaseRequestedToken);
         Assert.Equal(0, (await _one.ExistsAsync($"/locks/file/{name}"))!.Value.Version);
     }
 
@@ -87,7 +87,7 @@ public sealed class NestedNameTests() : RecipeContract(new EmbeddedWorld())
         foreach (string name in (string[])["orders", "orders", "mixed", "mixed"])
             await (await locks.CreateLock(name).AcquireAsync()).DisposeAsync();
 
-        await RecipeWorld.UntilAsync(() => _log.Problems().Length > 0, "the kazoo contender is logged");
+        await RecipeFixture.UntilAsync(() => _log.Problems().Length > 0, "the kazoo contender is logged");
         Assert.StartsWith("/locks/mixed has 1 children", Assert.Single(_log.Problems()), StringComparison.Ordinal);
     }
 

@@ -10,15 +10,15 @@ public sealed class OutageTests : IAsyncDisposable
 {
     private static readonly TimeSpan Short = TimeSpan.FromMilliseconds(50);
 
-    private readonly FakeWorld _world = new();
+    private readonly FakeFixture _fixture = new();
     private readonly TaskCompletionSource _over = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    public ValueTask DisposeAsync() => _world.DisposeAsync();
+    public ValueTask DisposeAsync() => _fixture.DisposeAsync();
 
     [Fact]
     public async Task A_release_blocks_until_the_session_is_lost_and_then_continues_in_the_background()
     {
-        FakeClient client = _world.NewClient();
+        FakeClient client = _fixture.NewClient();
         IDistributedLockHandle handle = await client.CreateLock("/locks/outage").AcquireAsync();
         client.Outage = _over.Task;
         Task released = handle.DisposeAsync().AsTask();
@@ -29,9 +29,9 @@ public sealed class OutageTests : IAsyncDisposable
 
         await released.WaitAsync(Hang.Limit);
         Assert.Equal(0, client.Holds);
-        Assert.Single(_world.Tree.Children("/locks/outage"));
+        Assert.Single(_fixture.Tree.Children("/locks/outage"));
         _over.SetResult();
-        await RecipeWorld.UntilChildrenAsync(client, "/locks/outage", 0);
+        await RecipeFixture.UntilChildrenAsync(client, "/locks/outage", 0);
     }
 
     /// <summary>
@@ -42,7 +42,7 @@ public sealed class OutageTests : IAsyncDisposable
     [InlineData(false)]
     public async Task Disposing_a_persistent_node_returns_after_session_loss_and_deletes_it_later(bool ephemeral)
     {
-        FakeClient client = _world.NewClient();
+        FakeClient client = _fixture.NewClient();
         var time = new ObservedTimeProvider();
         var context = new RecipeContext(client, NullLogger.Instance, RecipeMetrics.Shared, time);
         var node = new PersistentNode(context, "/kept/outage", default, new() { Ephemeral = ephemeral });
@@ -66,15 +66,15 @@ public sealed class OutageTests : IAsyncDisposable
         }
 
         await disposed.WaitAsync(Hang.Limit);
-        Assert.Single(_world.Tree.Children("/kept"));
+        Assert.Single(_fixture.Tree.Children("/kept"));
         _over.SetResult();
-        await time.AdvanceUntilAsync(TimeSpan.FromSeconds(1), () => _world.Tree.Children("/kept").Count == 0, "the node is gone");
+        await time.AdvanceUntilAsync(TimeSpan.FromSeconds(1), () => _fixture.Tree.Children("/kept").Count == 0, "the node is gone");
     }
 
     [Fact]
     public async Task Disposing_a_barrier_stay_blocks_until_the_session_is_lost()
     {
-        FakeClient client = _world.NewClient();
+        FakeClient client = _fixture.NewClient();
         IBarrierStay stay = await client.CreateDoubleBarrier("/barriers/outage", 1).EnterAsync();
         client.Outage = _over.Task;
         Task disposed = stay.DisposeAsync().AsTask();
@@ -89,14 +89,14 @@ public sealed class OutageTests : IAsyncDisposable
     [Fact]
     public async Task A_semaphore_times_out_even_if_its_cleanup_is_blocked()
     {
-        FakeClient client = _world.NewClient();
-        await using IDistributedSemaphoreHandle rival = await _world.NewClient().CreateSemaphore("/locks/outage", 1).AcquireAsync();
+        FakeClient client = _fixture.NewClient();
+        await using IDistributedSemaphoreHandle competitor = await _fixture.NewClient().CreateSemaphore("/locks/outage", 1).AcquireAsync();
         client.Outage = _over.Task;
 
         Assert.Null(await client.CreateSemaphore("/locks/outage", 1).TryAcquireAsync(Short).AsTask().WaitAsync(Hang.Limit));
 
         _over.SetResult();
-        await RecipeWorld.UntilChildrenAsync(client, "/locks/outage/locks", 0);
+        await RecipeFixture.UntilChildrenAsync(client, "/locks/outage/locks", 0);
     }
 
     /// <summary>Nothing shows that the leases are taken, so the result is an outage, not a timeout.</summary>
@@ -105,7 +105,7 @@ public sealed class OutageTests : IAsyncDisposable
     [InlineData("children")]
     public async Task A_semaphore_reports_a_silent_server_and_leaves_nothing(string unanswered)
     {
-        FakeClient client = _world.NewClient();
+        FakeClient client = _fixture.NewClient();
         client.Before = (step, _, token) => step == unanswered ? Task.Delay(Timeout.Infinite, token) : Task.CompletedTask;
         var time = new ObservedTimeProvider();
         var locks = new DistributedLockProvider(new(client, NullLogger.Instance, RecipeMetrics.Shared, time), new());
@@ -116,26 +116,26 @@ public sealed class OutageTests : IAsyncDisposable
 
         await Assert.ThrowsAsync<ConnectionUnavailableException>(() => waiting.WaitAsync(Hang.Limit));
 
-        await RecipeWorld.UntilAsync(() => _world.Tree.Ephemerals().Count == 0 && client.Holds == 0, "nothing is left");
+        await RecipeFixture.UntilAsync(() => _fixture.Tree.Ephemerals().Count == 0 && client.Holds == 0, "nothing is left");
     }
 
     [Fact]
     public async Task A_composite_lock_times_out_even_if_its_cleanup_is_blocked()
     {
-        FakeClient client = _world.NewClient();
-        await using IDistributedLockHandle rival = await _world.NewClient().CreateLock("/locks/b").AcquireAsync();
+        FakeClient client = _fixture.NewClient();
+        await using IDistributedLockHandle competitor = await _fixture.NewClient().CreateLock("/locks/b").AcquireAsync();
         client.Outage = _over.Task;
 
         Assert.Null(await client.CreateCompositeLock([(ZnodePath)"/locks/a", "/locks/b"]).TryAcquireAsync(Short).AsTask().WaitAsync(Hang.Limit));
 
         _over.SetResult();
-        await RecipeWorld.UntilChildrenAsync(client, "/locks/a", 0);
+        await RecipeFixture.UntilChildrenAsync(client, "/locks/a", 0);
     }
 
     [Fact]
     public async Task An_elected_service_stops_when_the_hosts_shutdown_timeout_expires()
     {
-        FakeClient client = _world.NewClient();
+        FakeClient client = _fixture.NewClient();
         var context = new RecipeContext(client, NullLogger.Instance, RecipeMetrics.Shared, TimeProvider.System);
         await using var leader = new Leader();
         leader.Attach(new LeaderLatch(context, "/leaders/outage", new LeaderLatchOptions()), NullLogger.Instance, TimeProvider.System, new());
@@ -146,7 +146,7 @@ public sealed class OutageTests : IAsyncDisposable
         await leader.StoppingAsync(new(canceled: true)).WaitAsync(Hang.Limit);
 
         _over.SetResult();
-        await RecipeWorld.UntilChildrenAsync(client, "/leaders/outage", 0);
+        await RecipeFixture.UntilChildrenAsync(client, "/leaders/outage", 0);
     }
 
     private sealed class Leader : ElectedBackgroundService

@@ -9,11 +9,11 @@ public sealed class ParallelSemaphoreTests : IAsyncDisposable
     private const string Path = "/locks/parallel";
     private const string Entry = Path + "/locks";
 
-    private readonly FakeWorld _world = new();
+    private readonly FakeFixture _fixture = new();
     private readonly TaskCompletionSource _resume = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private int _paused;
 
-    public ValueTask DisposeAsync() => _world.DisposeAsync();
+    public ValueTask DisposeAsync() => _fixture.DisposeAsync();
 
     [Theory]
     [InlineData(1)]
@@ -28,19 +28,19 @@ public sealed class ParallelSemaphoreTests : IAsyncDisposable
         await UntilPausedAsync(50);
         _resume.SetResult();
         await Task.WhenAll(callers).WaitAsync(Hang.Limit);
-        await RecipeWorld.UntilChildrenAsync(all[0], Path + "/leases", 50);
-        await RecipeWorld.UntilChildrenAsync(all[0], Entry, 0);
+        await RecipeFixture.UntilChildrenAsync(all[0], Path + "/leases", 50);
+        await RecipeFixture.UntilChildrenAsync(all[0], Entry, 0);
     }
 
     [Fact]
     public async Task Released_leases_go_in_parallel_to_the_longest_waiters_of_several_clients()
     {
-        FakeClient holder = _world.NewClient();
+        FakeClient holder = _fixture.NewClient();
         IDistributedSemaphoreLeases held = await holder.CreateSemaphore(Path, 4).AcquireAsync(4);
         List<Task<IDistributedSemaphoreHandle>> waiters = [];
         for (int i = 0; i < 7; i++)
         {
-            await RecipeWorld.UntilChildrenAsync(holder, Entry, i);
+            await RecipeFixture.UntilChildrenAsync(holder, Entry, i);
             waiters.Add(PausingClient().CreateSemaphore(Path, 4).AcquireAsync().AsTask());
         }
 
@@ -57,15 +57,15 @@ public sealed class ParallelSemaphoreTests : IAsyncDisposable
     [Fact]
     public async Task A_later_caller_gets_only_the_leases_that_an_earlier_one_does_not_need()
     {
-        FakeClient client = _world.NewClient();
-        IDistributedSemaphoreLeases held = await _world.NewClient().CreateSemaphore(Path, 4).AcquireAsync(4);
-        await RecipeWorld.UntilChildrenAsync(client, Entry, 0);
+        FakeClient client = _fixture.NewClient();
+        IDistributedSemaphoreLeases held = await _fixture.NewClient().CreateSemaphore(Path, 4).AcquireAsync(4);
+        await RecipeFixture.UntilChildrenAsync(client, Entry, 0);
         Task<IDistributedSemaphoreLeases> three = PausingClient().CreateSemaphore(Path, 4).AcquireAsync(3).AsTask();
         await UntilPausedAsync(1);
         Task<IDistributedSemaphoreHandle> second = client.CreateSemaphore(Path, 4).AcquireAsync().AsTask();
-        await RecipeWorld.UntilChildrenAsync(client, Entry, 2);
+        await RecipeFixture.UntilChildrenAsync(client, Entry, 2);
         Task<IDistributedSemaphoreHandle> third = client.CreateSemaphore(Path, 4).AcquireAsync().AsTask();
-        await RecipeWorld.UntilChildrenAsync(client, Entry, 3);
+        await RecipeFixture.UntilChildrenAsync(client, Entry, 3);
 
         await held.DisposeAsync();
 
@@ -80,20 +80,20 @@ public sealed class ParallelSemaphoreTests : IAsyncDisposable
     [Fact]
     public async Task A_waiter_that_loses_the_race_for_a_free_lease_keeps_its_position_and_no_lease()
     {
-        FakeClient other = _world.NewClient();
+        FakeClient other = _fixture.NewClient();
         await other.CreateLock(Entry).AcquireAsync();
         Task<IDistributedSemaphoreHandle> waiting = PausingClient().CreateSemaphore(Path, 2).AcquireAsync().AsTask();
         await UntilPausedAsync(1);
-        IReadOnlyList<string> queue = await RecipeWorld.ChildrenAsync(other, Entry);
+        IReadOnlyList<string> queue = await RecipeFixture.ChildrenAsync(other, Entry);
         IDistributedSemaphoreLeases? held = await other.CreateSemaphore(Path, 2).TryAcquireAsync(2);
         int changes = (await other.ExistsAsync(Path + "/leases"))!.Value.Cversion;
 
         _resume.SetResult();
 
-        await RecipeWorld.UntilAsync(
+        await RecipeFixture.UntilAsync(
             async () => await other.GetChildrenAsync(Path + "/leases") is { Names.Count: 2 } leases && leases.Stat.Cversion > changes,
             "the lease is deleted");
-        Assert.Equal(queue, await RecipeWorld.ChildrenAsync(other, Entry));
+        Assert.Equal(queue, await RecipeFixture.ChildrenAsync(other, Entry));
         await held!.DisposeAsync();
         await waiting.WaitAsync(Hang.Limit);
     }
@@ -104,10 +104,10 @@ public sealed class ParallelSemaphoreTests : IAsyncDisposable
         const int Waiters = 400;
         await using RequestLog log = await RequestLog.StartAsync();
         IDistributedSemaphoreLeases held = await log.Other.CreateSemaphore(Path, 4).AcquireAsync(4);
-        await RecipeWorld.UntilChildrenAsync(log.Other, Entry, 0);
+        await RecipeFixture.UntilChildrenAsync(log.Other, Entry, 0);
         Task[] waiters = [.. Enumerable.Range(0, Waiters).Select(async _ =>
             await (await log.Client.CreateSemaphore(Path, 4).AcquireAsync()).DisposeAsync())];
-        await RecipeWorld.UntilChildrenAsync(log.Other, Entry, Waiters);
+        await RecipeFixture.UntilChildrenAsync(log.Other, Entry, Waiters);
 
         await held.DisposeAsync();
         await Task.WhenAll(waiters).WaitAsync(Hang.Limit);
@@ -119,7 +119,7 @@ public sealed class ParallelSemaphoreTests : IAsyncDisposable
     /// <summary>Creates a client that does not create a lease until the test resumes it.</summary>
     private FakeClient PausingClient()
     {
-        FakeClient client = _world.NewClient();
+        FakeClient client = _fixture.NewClient();
         client.Before = (step, path, _) =>
         {
             if (step != "create" || !path.Name.EndsWith("lease-", StringComparison.Ordinal))
@@ -131,5 +131,5 @@ public sealed class ParallelSemaphoreTests : IAsyncDisposable
     }
 
     private Task UntilPausedAsync(int count) =>
-        RecipeWorld.UntilAsync(() => Volatile.Read(ref _paused) == count, $"{count} leases are being created");
+        RecipeFixture.UntilAsync(() => Volatile.Read(ref _paused) == count, $"{count} leases are being created");
 }

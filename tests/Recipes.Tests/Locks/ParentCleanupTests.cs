@@ -57,7 +57,7 @@ public sealed class ParentCleanupTests
 
         await SweepUntilAsync(log.Client, "/locks", 7);
 
-        Assert.Equal(["acl", "data", "foreign", "held", "persistent", "replaced"], await RecipeWorld.ChildrenAsync(log.Other, "/locks"));
+        Assert.Equal(["acl", "data", "foreign", "held", "persistent", "replaced"], await RecipeFixture.ChildrenAsync(log.Other, "/locks"));
     }
 
     [Fact]
@@ -96,11 +96,11 @@ public sealed class ParentCleanupTests
         await using RequestLog log = await RequestLog.StartAsync();
 
         // A closing client waits only briefly for the server, so an attempt can fail on a busy machine.
-        await RecipeWorld.UntilAsync(
+        await RecipeFixture.UntilAsync(
             async () =>
             {
                 string path = $"/locks/{Guid.NewGuid():N}";
-                await using (var client = Frozen.CreateClient(log.Server.ConnectionString))
+                await using (var client = FrozenTime.CreateClient(log.Server.ConnectionString))
                     await (await client.CreateLock(path + "/a").AcquireAsync()).DisposeAsync();
                 return await log.Other.ExistsAsync(path) is null;
             },
@@ -127,7 +127,7 @@ public sealed class ParentCleanupTests
         Assert.True(parents.TryEndSweeps());
     }
 
-    private Task SweepUntilAsync(CoordinationClient client, string path, int descendants) => RecipeWorld.UntilAsync(
+    private Task SweepUntilAsync(CoordinationClient client, string path, int descendants) => RecipeFixture.UntilAsync(
         async () =>
         {
             await client.CallAsync(

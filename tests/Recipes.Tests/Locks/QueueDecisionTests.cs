@@ -3,13 +3,13 @@ namespace Coordination.Recipes.Tests;
 public sealed class QueueDecisionTests
 {
     [Theory]
-    [InlineData(true, true, 0, 1, nameof(Turn.First))]
-    [InlineData(true, true, 1, 1, nameof(Turn.Behind))]
-    [InlineData(true, true, 2, 3, nameof(Turn.First))]
-    [InlineData(true, true, 3, 3, nameof(Turn.Behind))]
-    [InlineData(false, true, 0, 1, nameof(Turn.Gone))]
-    [InlineData(true, false, 0, 1, nameof(Turn.Gone))]
-    [InlineData(true, false, 1, 1, nameof(Turn.Gone))]
+    [InlineData(true, true, 0, 1, nameof(WaitOutcome.First))]
+    [InlineData(true, true, 1, 1, nameof(WaitOutcome.Behind))]
+    [InlineData(true, true, 2, 3, nameof(WaitOutcome.First))]
+    [InlineData(true, true, 3, 3, nameof(WaitOutcome.Behind))]
+    [InlineData(false, true, 0, 1, nameof(WaitOutcome.Gone))]
+    [InlineData(true, false, 0, 1, nameof(WaitOutcome.Gone))]
+    [InlineData(true, false, 1, 1, nameof(WaitOutcome.Gone))]
     public void Contender_holds_only_with_its_znode_its_session_and_a_free_place(
         bool isPresent, bool isOwned, int ahead, int places, string expected) =>
         Assert.Equal(expected, ContenderQueue.Decide(new(isPresent, ahead, Nearest: null), places, isOwned).ToString());

@@ -4,7 +4,7 @@ using Coordination.Testing;
 namespace Coordination.Recipes.Tests;
 
 /// <summary>The behavior of a reader-writer lock, tested against every kind of server.</summary>
-public abstract class ReaderWriterContract(RecipeWorld world) : RecipeContract(world)
+public abstract class ReaderWriterContract(RecipeFixture fixture) : RecipeContract(fixture)
 {
     private const string Path = "/locks/rw";
 
@@ -24,7 +24,7 @@ public abstract class ReaderWriterContract(RecipeWorld world) : RecipeContract(w
         Assert.Null(await _one.CreateReaderWriterLock(Path).TryAcquireReadLockAsync());
         await Assert.ThrowsAsync<TimeoutException>(
             async () => await _one.CreateReaderWriterLock(Path).AcquireWriteLockAsync(TimeSpan.FromMilliseconds(30)));
-        await RecipeWorld.UntilChildrenAsync(_one, Path, 1);
+        await RecipeFixture.UntilChildrenAsync(_one, Path, 1);
     }
 
     [Fact]
@@ -32,11 +32,11 @@ public abstract class ReaderWriterContract(RecipeWorld world) : RecipeContract(w
     {
         IDistributedLockHandle reader = await _one.CreateReaderWriterLock(Path).AcquireReadLockAsync();
         Task<IDistributedWriteLockHandle> writer = _two.CreateReaderWriterLock(Path).AcquireWriteLockAsync().AsTask();
-        await RecipeWorld.UntilChildrenAsync(_one, Path, 2);
+        await RecipeFixture.UntilChildrenAsync(_one, Path, 2);
 
         Assert.Null(await _one.CreateReaderWriterLock(Path).TryAcquireReadLockAsync());
         Task<IDistributedLockHandle> late = _one.CreateReaderWriterLock(Path).AcquireReadLockAsync().AsTask();
-        await RecipeWorld.UntilChildrenAsync(_one, Path, 3);
+        await RecipeFixture.UntilChildrenAsync(_one, Path, 3);
         LockQueue queue = await _one.CreateReaderWriterLock(Path).InspectAsync();
         await reader.DisposeAsync();
 
@@ -54,8 +54,8 @@ public abstract class ReaderWriterContract(RecipeWorld world) : RecipeContract(w
     {
         IDistributedWriteLockHandle writing = await _one.CreateReaderWriterLock(Path).AcquireWriteLockAsync();
         long token = writing.FencingToken;
-        Task<IDistributedWriteLockHandle> rival = _two.CreateReaderWriterLock(Path).AcquireWriteLockAsync().AsTask();
-        await RecipeWorld.UntilChildrenAsync(_one, Path, 2);
+        Task<IDistributedWriteLockHandle> competitor = _two.CreateReaderWriterLock(Path).AcquireWriteLockAsync().AsTask();
+        await RecipeFixture.UntilChildrenAsync(_one, Path, 2);
 
         await using IDistributedLockHandle reading = await writing.DowngradeToReadLockAsync();
 
@@ -66,11 +66,11 @@ public abstract class ReaderWriterContract(RecipeWorld world) : RecipeContract(w
         await Assert.ThrowsAsync<ObjectDisposedException>(async () => await writing.DowngradeToReadLockAsync());
         LockQueue queue = await _two.CreateReaderWriterLock(Path).InspectAsync();
         Assert.Equal([(LockMode.Shared, true), (LockMode.Exclusive, false)], queue.Contenders.Select(static c => (c.Mode, c.IsHolder)));
-        Assert.False(rival.IsCompleted);
+        Assert.False(competitor.IsCompleted);
         await writing.DisposeAsync();
         Assert.True(await reading.ConfirmAsync());
         await reading.DisposeAsync();
-        await using IDistributedWriteLockHandle next = await rival.WaitAsync(Hang.Limit);
+        await using IDistributedWriteLockHandle next = await competitor.WaitAsync(Hang.Limit);
         Assert.True(next.FencingToken > token);
     }
 
@@ -79,7 +79,7 @@ public abstract class ReaderWriterContract(RecipeWorld world) : RecipeContract(w
     {
         IDistributedWriteLockHandle writing = await _one.CreateReaderWriterLock(Path).AcquireWriteLockAsync();
         Task<IDistributedLockHandle> waiting = _two.CreateReaderWriterLock(Path).AcquireReadLockAsync().AsTask();
-        await RecipeWorld.UntilChildrenAsync(_one, Path, 2);
+        await RecipeFixture.UntilChildrenAsync(_one, Path, 2);
 
         await using IDistributedLockHandle reading = await writing.DowngradeToReadLockAsync();
 
@@ -96,8 +96,8 @@ public abstract class ReaderWriterContract(RecipeWorld world) : RecipeContract(w
 
         await using IDistributedLockHandle reading = await writing.DowngradeToReadLockAsync();
 
-        await RecipeWorld.UntilCancelledAsync(reading.ReleaseRequestedToken);
-        await RecipeWorld.UntilAsync(async () => (await mine.InspectAsync()).Holder?.Identity == "holder", "the reader shows its identity");
+        await RecipeFixture.UntilCancelledAsync(reading.ReleaseRequestedToken);
+        await RecipeFixture.UntilAsync(async () => (await mine.InspectAsync()).Holder?.Identity == "holder", "the reader shows its identity");
     }
 
     [Fact]
@@ -108,8 +108,8 @@ public abstract class ReaderWriterContract(RecipeWorld world) : RecipeContract(w
 
         await Assert.ThrowsAsync<SessionLostException>(async () => await writing.DowngradeToReadLockAsync());
 
-        await RecipeWorld.UntilCancelledAsync(writing.HandleLostToken);
-        await RecipeWorld.UntilChildrenAsync(_one, Path, 0);
+        await RecipeFixture.UntilCancelledAsync(writing.HandleLostToken);
+        await RecipeFixture.UntilChildrenAsync(_one, Path, 0);
     }
 
     [Fact]
@@ -129,7 +129,7 @@ public abstract class ReaderWriterContract(RecipeWorld world) : RecipeContract(w
         }
 
         await contention.WaitAsync(Hang.Limit * 2);
-        await RecipeWorld.UntilChildrenAsync(_one, Path, 0);
+        await RecipeFixture.UntilChildrenAsync(_one, Path, 0);
 
         async Task ContendAsync(int number)
         {
@@ -155,6 +155,6 @@ public abstract class ReaderWriterContract(RecipeWorld world) : RecipeContract(w
     }
 }
 
-public sealed class ReaderWriterInMemoryTests() : ReaderWriterContract(new FakeWorld());
+public sealed class ReaderWriterInMemoryTests() : ReaderWriterContract(new FakeFixture());
 
-public sealed class ReaderWriterOnEmbeddedServerTests() : ReaderWriterContract(new EmbeddedWorld());
+public sealed class ReaderWriterOnEmbeddedServerTests() : ReaderWriterContract(new EmbeddedFixture());

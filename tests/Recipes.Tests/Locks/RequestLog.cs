@@ -16,8 +16,8 @@ internal sealed class RequestLog : IAsyncDisposable
         Server = server;
         Proxy = FaultProxy.Start(server.ConnectionString);
         Proxy.Filter = Record;
-        Client = Frozen.CreateClient(Proxy.ConnectionString + chroot);
-        Other = Frozen.CreateClient(server.ConnectionString);
+        Client = FrozenTime.CreateClient(Proxy.ConnectionString + chroot);
+        Other = FrozenTime.CreateClient(server.ConnectionString);
     }
 
     public EmbeddedServer Server { get; }
@@ -41,7 +41,7 @@ internal sealed class RequestLog : IAsyncDisposable
 
     public static async Task<RequestLog> StartAsync(string chroot = "")
     {
-        var log = new RequestLog(await Frozen.StartServerAsync(), chroot);
+        var log = new RequestLog(await FrozenTime.StartServerAsync(), chroot);
         await log.Client.ConnectAsync();
         return log;
     }

@@ -4,7 +4,7 @@ using Coordination.Testing;
 namespace Coordination.Recipes.Tests;
 
 /// <summary>The behavior of a semaphore, tested against every kind of server.</summary>
-public abstract class SemaphoreContract(RecipeWorld world) : RecipeContract(world)
+public abstract class SemaphoreContract(RecipeFixture fixture) : RecipeContract(fixture)
 {
     private const string Path = "/locks/semaphore";
 
@@ -19,8 +19,8 @@ public abstract class SemaphoreContract(RecipeWorld world) : RecipeContract(worl
         Assert.NotEqual(first.LeaseId, second!.LeaseId);
         Assert.Matches("^_c_[0-9a-f-]{36}-lease-[0-9]{10}$", first.LeaseId);
         Assert.True(await first.ConfirmAsync());
-        await RecipeWorld.UntilChildrenAsync(_one, $"{Path}/leases", 2);
-        await RecipeWorld.UntilChildrenAsync(_one, $"{Path}/locks", 0);
+        await RecipeFixture.UntilChildrenAsync(_one, $"{Path}/leases", 2);
+        await RecipeFixture.UntilChildrenAsync(_one, $"{Path}/locks", 0);
     }
 
     [Fact]
@@ -28,9 +28,9 @@ public abstract class SemaphoreContract(RecipeWorld world) : RecipeContract(worl
     {
         IDistributedSemaphoreHandle held = await _one.CreateSemaphore(Path, 1, new() { Identity = "holder" }).AcquireAsync();
         Task<IDistributedSemaphoreHandle> first = _two.CreateSemaphore(Path, 1, new() { Identity = "first" }).AcquireAsync().AsTask();
-        await RecipeWorld.UntilChildrenAsync(_one, $"{Path}/leases", 2);
+        await RecipeFixture.UntilChildrenAsync(_one, $"{Path}/leases", 2);
         Task<IDistributedSemaphoreHandle> second = _one.CreateSemaphore(Path, 1, new() { Identity = "second" }).AcquireAsync().AsTask();
-        await RecipeWorld.UntilChildrenAsync(_one, $"{Path}/locks", 2);
+        await RecipeFixture.UntilChildrenAsync(_one, $"{Path}/locks", 2);
 
         LockQueue queue = await _one.CreateSemaphore(Path, 1).InspectAsync();
         await held.DisposeAsync();
@@ -51,7 +51,7 @@ public abstract class SemaphoreContract(RecipeWorld world) : RecipeContract(worl
         await using IDistributedSemaphoreLeases two = await _one.CreateSemaphore(Path, 3).AcquireAsync(2).AsTask().WaitAsync(Hang.Limit);
 
         Assert.True(await two.ConfirmAsync());
-        await RecipeWorld.UntilChildrenAsync(_one, $"{Path}/locks", 1);
+        await RecipeFixture.UntilChildrenAsync(_one, $"{Path}/locks", 1);
     }
 
     [Fact]
@@ -59,7 +59,7 @@ public abstract class SemaphoreContract(RecipeWorld world) : RecipeContract(worl
     {
         IDistributedSemaphoreHandle held = await _one.CreateSemaphore(Path, 1).AcquireAsync();
         Task<IDistributedSemaphoreHandle> ahead = _two.CreateSemaphore(Path, 1).AcquireAsync().AsTask();
-        await RecipeWorld.UntilChildrenAsync(_one, $"{Path}/leases", 2);
+        await RecipeFixture.UntilChildrenAsync(_one, $"{Path}/leases", 2);
         var heard = new Positions();
 
         Task<IDistributedSemaphoreHandle> waiting =
@@ -79,11 +79,11 @@ public abstract class SemaphoreContract(RecipeWorld world) : RecipeContract(worl
     {
         await using IDistributedSemaphoreHandle held = await _one.CreateSemaphore(Path, 1).AcquireAsync();
         Task<IDistributedSemaphoreHandle> waiting = _two.CreateSemaphore(Path, 1).AcquireAsync().AsTask();
-        await RecipeWorld.UntilChildrenAsync(_two, $"{Path}/leases", 2);
+        await RecipeFixture.UntilChildrenAsync(_two, $"{Path}/leases", 2);
 
-        await World.EndSessionAsync(_one);
+        await Fixture.EndSessionAsync(_one);
 
-        await RecipeWorld.UntilCancelledAsync(held.HandleLostToken);
+        await RecipeFixture.UntilCancelledAsync(held.HandleLostToken);
         await using IDistributedSemaphoreHandle next = await waiting.WaitAsync(Hang.Limit);
         Assert.False(await held.ConfirmAsync());
         await Assert.ThrowsAsync<SessionLostException>(async () => await _one.BeginTransaction().GuardedBy(held).Create("/never").CommitAsync());
@@ -96,8 +96,8 @@ public abstract class SemaphoreContract(RecipeWorld world) : RecipeContract(worl
         await using IDistributedSemaphoreLeases two = await _one.CreateSemaphore(Path, 3).AcquireAsync(2);
         Assert.Null(await _two.CreateSemaphore(Path, 3).TryAcquireAsync(2));
         Assert.Null(await _two.CreateSemaphore(Path, 3).TryAcquireAsync(2, TimeSpan.FromMilliseconds(50)));
-        await RecipeWorld.UntilChildrenAsync(_one, $"{Path}/leases", 2);
-        await RecipeWorld.UntilChildrenAsync(_one, $"{Path}/locks", 0);
+        await RecipeFixture.UntilChildrenAsync(_one, $"{Path}/leases", 2);
+        await RecipeFixture.UntilChildrenAsync(_one, $"{Path}/locks", 0);
 
         await two.Leases[0].DisposeAsync();
 
@@ -118,16 +118,16 @@ public abstract class SemaphoreContract(RecipeWorld world) : RecipeContract(worl
         using var cancel = new CancellationTokenSource();
         Task<IDistributedSemaphoreLeases> gathering =
             _two.CreateSemaphore(Path, 3).AcquireAsync(3, cancellationToken: cancel.Token).AsTask();
-        await RecipeWorld.UntilChildrenAsync(_one, $"{Path}/leases", 4);
+        await RecipeFixture.UntilChildrenAsync(_one, $"{Path}/leases", 4);
 
         await cancel.CancelAsync();
 
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => gathering);
-        await RecipeWorld.UntilChildrenAsync(_one, $"{Path}/leases", 1);
-        await RecipeWorld.UntilChildrenAsync(_one, $"{Path}/locks", 0);
+        await RecipeFixture.UntilChildrenAsync(_one, $"{Path}/leases", 1);
+        await RecipeFixture.UntilChildrenAsync(_one, $"{Path}/locks", 0);
         await Assert.ThrowsAsync<TimeoutException>(
             async () => await _two.CreateSemaphore(Path, 3).AcquireAsync(3, TimeSpan.FromMilliseconds(50)));
-        await RecipeWorld.UntilChildrenAsync(_one, $"{Path}/leases", 1);
+        await RecipeFixture.UntilChildrenAsync(_one, $"{Path}/leases", 1);
     }
 
     [Fact]
@@ -135,15 +135,15 @@ public abstract class SemaphoreContract(RecipeWorld world) : RecipeContract(worl
     {
         IDistributedSemaphoreHandle held = await _one.CreateSemaphore(Path, 2).AcquireAsync();
         Task<IDistributedSemaphoreLeases> gathering = _two.CreateSemaphore(Path, 2).AcquireAsync(2).AsTask();
-        await RecipeWorld.UntilChildrenAsync(_one, $"{Path}/leases", 3);
+        await RecipeFixture.UntilChildrenAsync(_one, $"{Path}/leases", 3);
 
-        await World.EndSessionAsync(_two);
+        await Fixture.EndSessionAsync(_two);
         await held.DisposeAsync();
 
         await using IDistributedSemaphoreLeases both = await gathering.WaitAsync(Hang.Limit);
         Assert.True(await both.ConfirmAsync());
-        await World.EndSessionAsync(_two);
-        await RecipeWorld.UntilCancelledAsync(both.HandleLostToken);
+        await Fixture.EndSessionAsync(_two);
+        await RecipeFixture.UntilCancelledAsync(both.HandleLostToken);
         Assert.False(await both.ConfirmAsync());
     }
 
@@ -155,7 +155,7 @@ public abstract class SemaphoreContract(RecipeWorld world) : RecipeContract(worl
 
         await Task.WhenAll(Enumerable.Range(0, 6).Select(ContendAsync)).WaitAsync(Hang.Limit * 2);
 
-        await RecipeWorld.UntilChildrenAsync(_one, $"{Path}/leases", 0);
+        await RecipeFixture.UntilChildrenAsync(_one, $"{Path}/leases", 0);
 
         async Task ContendAsync(int number)
         {
@@ -181,8 +181,8 @@ public abstract class SemaphoreContract(RecipeWorld world) : RecipeContract(worl
         await Task.WhenAll(Enumerable.Range(0, 8).Select(ContendAsync)).WaitAsync(Hang.Limit * 2);
 
         Assert.True(together, "No two were ever inside together.");
-        await RecipeWorld.UntilChildrenAsync(_one, $"{Path}/leases", 0);
-        await RecipeWorld.UntilChildrenAsync(_one, $"{Path}/locks", 0);
+        await RecipeFixture.UntilChildrenAsync(_one, $"{Path}/leases", 0);
+        await RecipeFixture.UntilChildrenAsync(_one, $"{Path}/locks", 0);
 
         async Task ContendAsync(int number)
         {
@@ -209,6 +209,6 @@ public abstract class SemaphoreContract(RecipeWorld world) : RecipeContract(worl
     }
 }
 
-public sealed class SemaphoreInMemoryTests() : SemaphoreContract(new FakeWorld());
+public sealed class SemaphoreInMemoryTests() : SemaphoreContract(new FakeFixture());
 
-public sealed class SemaphoreOnEmbeddedServerTests() : SemaphoreContract(new EmbeddedWorld());
+public sealed class SemaphoreOnEmbeddedServerTests() : SemaphoreContract(new EmbeddedFixture());

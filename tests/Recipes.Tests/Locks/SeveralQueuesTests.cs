@@ -10,19 +10,19 @@ public sealed class SeveralQueuesTests : IAsyncDisposable
     private const string First = "/locks/a";
     private const string Second = "/locks/b";
 
-    private readonly FakeWorld _world = new();
+    private readonly FakeFixture _fixture = new();
 
-    public ValueTask DisposeAsync() => _world.DisposeAsync();
+    public ValueTask DisposeAsync() => _fixture.DisposeAsync();
 
     /// <summary>The waiter's session expires, which also releases its entry lock.</summary>
     [Fact]
     public async Task The_first_waiter_of_a_semaphore_reacquires_the_entry_lock_after_an_outage()
     {
-        FakeClient holder = _world.NewClient();
-        FakeClient client = _world.NewClient();
+        FakeClient holder = _fixture.NewClient();
+        FakeClient client = _fixture.NewClient();
         IDistributedSemaphoreHandle held = await holder.CreateSemaphore(Path, 1).AcquireAsync();
         Task<IDistributedSemaphoreHandle> waiting = client.CreateSemaphore(Path, 1).AcquireAsync().AsTask();
-        await RecipeWorld.UntilChildrenAsync(holder, $"{Path}/leases", 2);
+        await RecipeFixture.UntilChildrenAsync(holder, $"{Path}/leases", 2);
         Task refused = RefuseNextCreate(client, $"{Path}/locks");
 
         client.ExpireSession();
@@ -36,7 +36,7 @@ public sealed class SeveralQueuesTests : IAsyncDisposable
     [Fact]
     public async Task Semaphore_retries_lease_creation_after_an_outage()
     {
-        FakeClient client = _world.NewClient();
+        FakeClient client = _fixture.NewClient();
         Task refused = RefuseNextCreate(client, $"{Path}/leases");
 
         await using IDistributedSemaphoreHandle lease = await client.CreateSemaphore(Path, 1).AcquireAsync(Hang.Limit);
@@ -48,11 +48,11 @@ public sealed class SeveralQueuesTests : IAsyncDisposable
     [Fact]
     public async Task A_composite_lock_reacquires_its_first_lock_after_an_outage()
     {
-        FakeClient holder = _world.NewClient();
-        FakeClient client = _world.NewClient();
+        FakeClient holder = _fixture.NewClient();
+        FakeClient client = _fixture.NewClient();
         IDistributedLockHandle held = await holder.CreateLock(Second).AcquireAsync();
         Task<IDistributedCompositeLockHandle> waiting = client.CreateCompositeLock([First, Second]).AcquireAsync().AsTask();
-        await RecipeWorld.UntilChildrenAsync(holder, Second, 2);
+        await RecipeFixture.UntilChildrenAsync(holder, Second, 2);
         Task refused = RefuseNextCreate(client, First);
 
         client.ExpireSession();

@@ -28,8 +28,8 @@ public abstract class WaiterContract : IAsyncLifetime
         string chroot = "/" + Guid.NewGuid().ToString("N");
         _proxy = FaultProxy.Start(server);
         _proxy.Filter = Record;
-        _holder = Frozen.CreateClient(server + chroot);
-        _waiter = Frozen.CreateClient(_proxy.ConnectionString + chroot, clock: _clock);
+        _holder = FrozenTime.CreateClient(server + chroot);
+        _waiter = FrozenTime.CreateClient(_proxy.ConnectionString + chroot, clock: _clock);
         await _holder.CreateAsync(Path);
         await _waiter.ConnectAsync();
     }
@@ -91,7 +91,7 @@ public abstract class WaiterContract : IAsyncLifetime
         Assert.Equal((0, SafeAfterConfirmation - (Heartbeat / 2)), (_confirmations, handle.SafeFor));
         _proxy.BlackHole();
         _clock.Advance(handle.SafeFor);
-        await RecipeWorld.UntilCancelledAsync(handle.HandleLostToken);
+        await RecipeFixture.UntilCancelledAsync(handle.HandleLostToken);
     }
 
     [Fact]
@@ -104,7 +104,7 @@ public abstract class WaiterContract : IAsyncLifetime
         await held.DisposeAsync();
         await _confirming.Task.WaitAsync(Hang.Limit);
         _clock.Advance(first.Timeout);
-        await RecipeWorld.UntilCancelledAsync(first.Lost);
+        await RecipeFixture.UntilCancelledAsync(first.Lost);
 
         Assert.False(waiting.IsCompleted);
         _stallsConfirmation = false;
@@ -122,11 +122,11 @@ public abstract class WaiterContract : IAsyncLifetime
         await held.DisposeAsync();
         await _confirming.Task.WaitAsync(Hang.Limit);
 
-        await _holder.DeleteAsync($"{Path}/{Assert.Single(await RecipeWorld.ChildrenAsync(_holder, Path))}");
+        await _holder.DeleteAsync($"{Path}/{Assert.Single(await RecipeFixture.ChildrenAsync(_holder, Path))}");
         IDistributedLockHandle next = await _holder.CreateLock(Path).AcquireAsync();
         _stallsConfirmation = false;
         _proxy.Heal();
-        await RecipeWorld.UntilChildrenAsync(_holder, Path, 2);
+        await RecipeFixture.UntilChildrenAsync(_holder, Path, 2);
 
         Assert.False(waiting.IsCompleted);
         long earlier = next.FencingToken;
@@ -162,7 +162,7 @@ public abstract class WaiterContract : IAsyncLifetime
 
     private async Task WaitInQueueAsync(int heartbeats)
     {
-        await RecipeWorld.UntilChildrenAsync(_waiter, Path, 2);
+        await RecipeFixture.UntilChildrenAsync(_waiter, Path, 2);
         for (int i = 0; i < heartbeats; i++)
             await AdvanceAsync(Heartbeat);
     }
@@ -201,5 +201,5 @@ public sealed class WaiterOnServerTests : WaiterContract
         await _server!.DisposeAsync();
     }
 
-    protected override async Task<string> StartServerAsync() => (_server = await Frozen.StartServerAsync()).ConnectionString;
+    protected override async Task<string> StartServerAsync() => (_server = await FrozenTime.StartServerAsync()).ConnectionString;
 }

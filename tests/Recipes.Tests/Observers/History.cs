@@ -16,7 +16,7 @@ internal sealed class History : IAsyncDisposable
     private readonly SessionEnder _ender;
     private readonly CoordinationClient _client;
     private readonly SortedSet<string> _existing = new(StringComparer.Ordinal);
-    private readonly List<IWitness> _witnesses;
+    private readonly List<IStreamChecker> _checkers;
     private readonly List<IAsyncDisposable> _followers = [];
 
     /// <summary>Connects the observing client and subscribes every witness.</summary>
@@ -31,9 +31,9 @@ internal sealed class History : IAsyncDisposable
         _writer = writer;
         _proxy = FaultProxy.Start(server);
         _ender = new(server, _proxy);
-        _client = Frozen.CreateClient(_proxy.ConnectionString, clock: clock);
+        _client = FrozenTime.CreateClient(_proxy.ConnectionString, clock: clock);
         var slow = TimeSpan.FromMilliseconds(3);
-        _witnesses =
+        _checkers =
         [
             OfZnode().Following(_client.Observe(_root / "a")),
             OfZnode().Following(_client.Observe(_root / "a"), slow),
@@ -41,10 +41,10 @@ internal sealed class History : IAsyncDisposable
             OfChildren().Following(_client.ObserveChildren(_root / "a")),
             OfChildren().Following(_client.ObserveChildren(_root / "a"), slow),
             OfChildren().Reading(token => _client.WatchChildrenAsync(_root, token)),
-            new TreeWitness().Following(_client.ObserveTree(_root)),
-            new TreeWitness().Following(_client.ObserveTree(_root, new() { BufferSize = 2 }), slow),
-            new TreeWitness().Reading(token => _client.WatchTreeAsync(_root, cancellationToken: token)),
-            new GroupWitness(_root).Following(_client.CreateGroup(_root)),
+            new TreeChecker().Following(_client.ObserveTree(_root)),
+            new TreeChecker().Following(_client.ObserveTree(_root, new() { BufferSize = 2 }), slow),
+            new TreeChecker().Reading(token => _client.WatchTreeAsync(_root, cancellationToken: token)),
+            new GroupChecker(_root).Following(_client.CreateGroup(_root)),
             .. Enum.GetValues<CacheScope>().Select(FollowCache),
             FollowValue(),
         ];
@@ -68,40 +68,40 @@ internal sealed class History : IAsyncDisposable
 
         _proxy.RefusesConnections = false;
         await EverybodySeesAsync();
-        Assert.Empty(_witnesses.SelectMany(static witness => witness.Faults));
+        Assert.Empty(_checkers.SelectMany(static checker => checker.Faults));
     }
 
     public async ValueTask DisposeAsync()
     {
-        _witnesses.ForEach(static witness => witness.Dispose());
+        _checkers.ForEach(static checker => checker.Dispose());
         foreach (IAsyncDisposable follower in _followers)
             await follower.DisposeAsync();
         await _client.DisposeAsync();
         await _proxy.DisposeAsync();
     }
 
-    private static ViewWitness<ZnodeView> OfZnode() =>
+    private static ViewChecker<ZnodeView> OfZnode() =>
         new(static view => new(view.Path, view.Freshness, view.Current?.Stat), static stat => stat.Mzxid);
 
-    private static ViewWitness<ChildrenView> OfChildren() =>
+    private static ViewChecker<ChildrenView> OfChildren() =>
         new(static view => new(view.Path, view.Freshness, view.Current?.Stat, view.Current?.Names), static stat => stat.Pzxid);
 
-    private CacheWitness FollowCache(CacheScope scope)
+    private CacheChecker FollowCache(CacheScope scope)
     {
         IZnodeCache cache = _client.CreateCache(_root, scope);
         _followers.Add(cache);
-        var witness = new CacheWitness(scope);
-        witness.Following(cache);
-        return witness;
+        var checker = new CacheChecker(scope);
+        checker.Following(cache);
+        return checker;
     }
 
-    private ValueWitness FollowValue()
+    private ValueChecker FollowValue()
     {
         ISharedValue<ReadOnlyMemory<byte>> value = _client.CreateSharedBytes(_root / "a");
         _followers.Add(value);
-        var witness = new ValueWitness(value);
-        witness.Following(value);
-        return witness;
+        var checker = new ValueChecker(value);
+        checker.Following(value);
+        return checker;
     }
 
     private string Any() => _root + Places[_random.Next(Places.Length)];
@@ -155,8 +155,8 @@ internal sealed class History : IAsyncDisposable
         var tree = new SortedDictionary<ZnodePath, Znode>();
         foreach (string path in _existing)
             tree[path] = (await _writer.TryGetAsync(path))!;
-        await RecipeWorld.UntilAsync(
-            () => Task.FromResult(_witnesses.TrueForAll(witness => witness.Faults.Count > 0 || witness.HasSeen(tree))),
+        await RecipeFixture.UntilAsync(
+            () => Task.FromResult(_checkers.TrueForAll(checker => checker.Faults.Count > 0 || checker.HasSeen(tree))),
             $"everybody is shown {string.Join(' ', _existing)}");
     }
 }

@@ -8,20 +8,20 @@ namespace Coordination.Recipes.Tests;
 /// <param name="Freshness">The freshness of the view.</param>
 /// <param name="Stat">Null if the znode does not exist.</param>
 /// <param name="Children">The children's names, or null if the view does not include them.</param>
-internal sealed record Sight(ZnodePath Path, Freshness Freshness, ZnodeStat? Stat, IReadOnlyList<string>? Children = null);
+internal sealed record ObservedState(ZnodePath Path, Freshness Freshness, ZnodeStat? Stat, IReadOnlyList<string>? Children = null);
 
 /// <summary>Checks the views of a znode or its children. A recreated znode must first be reported as absent.</summary>
 /// <typeparam name="T">The type of the views.</typeparam>
 /// <param name="look">Extracts the observed state from a view.</param>
 /// <param name="changedAt">Returns the zxid of the last change that this kind of view reports.</param>
-internal sealed class ViewWitness<T>(Func<T, Sight> look, Func<ZnodeStat, long> changedAt) : Witness<T>
+internal sealed class ViewChecker<T>(Func<T, ObservedState> look, Func<ZnodeStat, long> changedAt) : StreamChecker<T>
 {
-    private Sight? _last;
+    private ObservedState? _last;
     private long _newest;
 
     protected override void See(T value)
     {
-        Sight seen = look(value);
+        ObservedState seen = look(value);
         if (seen.Stat is { } now)
         {
             if (_last?.Stat is { } before && before.Czxid != now.Czxid)
@@ -47,7 +47,7 @@ internal sealed class ViewWitness<T>(Func<T, Sight> look, Func<ZnodeStat, long> 
 }
 
 /// <summary>Checks that each change to a subtree is consistent with the earlier changes.</summary>
-internal sealed class TreeWitness : Witness<TreeChange>
+internal sealed class TreeChecker : StreamChecker<TreeChange>
 {
     private readonly Dictionary<ZnodePath, Znode> _known = [];
     private TreeChangeKind _state = TreeChangeKind.Suspended;
@@ -77,7 +77,7 @@ internal sealed class TreeWitness : Witness<TreeChange>
 }
 
 /// <summary>Checks the views of a cache, which may skip states but never return to an older one.</summary>
-internal sealed class CacheWitness(CacheScope scope) : Witness<ZnodeCacheView>
+internal sealed class CacheChecker(CacheScope scope) : StreamChecker<ZnodeCacheView>
 {
     private readonly Dictionary<ZnodePath, long> _newest = [];
     private ZnodeCacheView? _last;
@@ -108,7 +108,7 @@ internal sealed class CacheWitness(CacheScope scope) : Witness<ZnodeCacheView>
 }
 
 /// <summary>Checks the members of a group.</summary>
-internal sealed class GroupWitness(ZnodePath group) : Witness<GroupView>
+internal sealed class GroupChecker(ZnodePath group) : StreamChecker<GroupView>
 {
     private GroupView? _last;
 
@@ -121,7 +121,7 @@ internal sealed class GroupWitness(ZnodePath group) : Witness<GroupView>
 }
 
 /// <summary>Checks both the stream and the current value of a shared value.</summary>
-internal sealed class ValueWitness(ISharedValue<ReadOnlyMemory<byte>> value) : Witness<Versioned<ReadOnlyMemory<byte>>>
+internal sealed class ValueChecker(ISharedValue<ReadOnlyMemory<byte>> value) : StreamChecker<Versioned<ReadOnlyMemory<byte>>>
 {
     private Versioned<ReadOnlyMemory<byte>>? _last;
     private long _newest;

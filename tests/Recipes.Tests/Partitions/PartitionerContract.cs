@@ -8,7 +8,7 @@ using Microsoft.Extensions.Logging.Testing;
 namespace Coordination.Recipes.Tests;
 
 /// <summary>The behavior of partitioners, tested against every kind of server.</summary>
-public abstract class PartitionerContract(RecipeWorld world) : RecipeContract(world)
+public abstract class PartitionerContract(RecipeFixture fixture) : RecipeContract(fixture)
 {
     private const string Path = "/partitions";
     private static readonly string[] Partitions = [.. Enumerable.Range(0, 12).Select(static i => $"p{i}")];
@@ -35,9 +35,9 @@ public abstract class PartitionerContract(RecipeWorld world) : RecipeContract(wo
 
         Assert.Empty(_overlaps);
         Assert.Empty(_owners);
-        await RecipeWorld.UntilChildrenAsync(_one, Path + "/members", 0);
+        await RecipeFixture.UntilChildrenAsync(_one, Path + "/members", 0);
         foreach (string partition in Partitions)
-            Assert.Empty(await RecipeWorld.ChildrenAsync(_one, $"{Path}/partitions/{partition}"));
+            Assert.Empty(await RecipeFixture.ChildrenAsync(_one, $"{Path}/partitions/{partition}"));
     }
 
     [Fact]
@@ -47,13 +47,13 @@ public abstract class PartitionerContract(RecipeWorld world) : RecipeContract(wo
         Task one = RunAsync(_one, "one", end.Token);
         await UntilAsync(static owners => owners.Length == Partitions.Length, "one has them all");
 
-        await World.EndSessionAsync(_one);
-        await RecipeWorld.UntilAsync(
+        await Fixture.EndSessionAsync(_one);
+        await RecipeFixture.UntilAsync(
             async () =>
             {
                 foreach (string partition in Partitions)
                 {
-                    if ((await RecipeWorld.ChildrenAsync(_two, $"{Path}/partitions/{partition}")).Count != 1)
+                    if ((await RecipeFixture.ChildrenAsync(_two, $"{Path}/partitions/{partition}")).Count != 1)
                         return false;
                 }
 
@@ -100,17 +100,17 @@ public abstract class PartitionerContract(RecipeWorld world) : RecipeContract(wo
         }, end);
 
     private Task UntilAsync(Func<string[], bool> owners, string what) =>
-        RecipeWorld.UntilAsync(() => owners([.. _owners.Values]), what);
+        RecipeFixture.UntilAsync(() => owners([.. _owners.Values]), what);
 }
 
-public sealed class PartitionerInMemoryTests() : PartitionerContract(new FakeWorld())
+public sealed class PartitionerInMemoryTests() : PartitionerContract(new FakeFixture())
 {
     [Fact]
     public async Task Work_that_throws_ObjectDisposedException_is_restarted()
     {
-        await using var world = new FakeWorld();
+        await using var fixture = new FakeFixture();
         var time = new ObservedTimeProvider();
-        var context = new RecipeContext(world.NewClient(), NullLogger.Instance, RecipeMetrics.Shared, time);
+        var context = new RecipeContext(fixture.NewClient(), NullLogger.Instance, RecipeMetrics.Shared, time);
         var partitioner = new Partitioner(context, "/partitions", ["p"], new LockOptions());
         using var end = new CancellationTokenSource();
         int runs = 0;
@@ -127,8 +127,8 @@ public sealed class PartitionerInMemoryTests() : PartitionerContract(new FakeWor
     [Fact]
     public async Task Work_cancelled_by_a_lost_partition_logs_no_error()
     {
-        await using var world = new FakeWorld();
-        FakeClient client = world.NewClient();
+        await using var fixture = new FakeFixture();
+        FakeClient client = fixture.NewClient();
         var log = new FakeLogger();
         var partitioner = new Partitioner(new(client, log, RecipeMetrics.Shared, TimeProvider.System), "/partitions", ["p"], new LockOptions());
         using var end = new CancellationTokenSource();
@@ -149,7 +149,7 @@ public sealed class PartitionerInMemoryTests() : PartitionerContract(new FakeWor
     }
 }
 
-public sealed class PartitionerOnEmbeddedServerTests() : PartitionerContract(new EmbeddedWorld());
+public sealed class PartitionerOnEmbeddedServerTests() : PartitionerContract(new EmbeddedFixture());
 
 /// <summary>Every member computes the same owners, and a membership change moves as few partitions as possible.</summary>
 public sealed class RendezvousHashTests

@@ -22,7 +22,7 @@ public sealed class BareDurationTests
     [Fact]
     public async Task Host_does_not_start_with_a_bare_number_as_a_duration()
     {
-        await using EmbeddedServer server = await Frozen.StartServerAsync();
+        await using EmbeddedServer server = await FrozenTime.StartServerAsync();
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(new());
         builder.Configuration.AddInMemoryCollection([new("Job:GracePeriod", "10")]);
         builder.Services.AddCoordination(server.ConnectionString).UseTestClock()
@@ -47,7 +47,7 @@ public sealed class BareDurationTests
         ValidateOptionsResult Validate(string text)
         {
             IConfiguration configuration = new ConfigurationBuilder().AddInMemoryCollection([new($"Job:{option}", text)]).Build();
-            return new BareDurationRule<TOptions>("job", configuration).Validate("job", configuration.GetSection("Job").Get<TOptions>()!);
+            return new UnitlessDurationRule<TOptions>("job", configuration).Validate("job", configuration.GetSection("Job").Get<TOptions>()!);
         }
     }
 }

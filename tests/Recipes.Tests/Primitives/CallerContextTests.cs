@@ -5,14 +5,14 @@ namespace Coordination.Recipes.Tests;
 /// <summary>No continuation of the library needs the caller's synchronization context, even if that never runs anything.</summary>
 public sealed class CallerContextTests : IAsyncDisposable
 {
-    private readonly FakeWorld _world = new();
+    private readonly FakeFixture _fixture = new();
 
-    public ValueTask DisposeAsync() => _world.DisposeAsync();
+    public ValueTask DisposeAsync() => _fixture.DisposeAsync();
 
     [Fact]
     public async Task A_blocked_context_does_not_stop_a_recipe()
     {
-        FakeClient client = _world.NewClient();
+        FakeClient client = _fixture.NewClient();
         IDistributedLock distributedLock = client.CreateLock("/locks/context");
         ILeaderLatch latch = client.CreateLeaderLatch("/leaders/context");
         IServiceDirectory directory = client.CreateServiceDirectory();
@@ -34,7 +34,7 @@ public sealed class CallerContextTests : IAsyncDisposable
     [Fact]
     public async Task A_blocked_context_does_not_stop_reader_writer_locks_semaphores_or_composite_locks()
     {
-        FakeClient client = _world.NewClient();
+        FakeClient client = _fixture.NewClient();
         IDistributedReaderWriterLock shared = client.CreateReaderWriterLock("/locks/shared");
         IDistributedSemaphore semaphore = client.CreateSemaphore("/locks/semaphore", 1);
         IDistributedCompositeLock composite = client.CreateCompositeLock(["/locks/a", "/locks/b"]);
@@ -50,7 +50,7 @@ public sealed class CallerContextTests : IAsyncDisposable
 
         foreach (IAsyncDisposable handle in (IAsyncDisposable[])[reading, lease, all])
             await OnBlockedContext(() => DoneAsync(handle.DisposeAsync()));
-        Assert.Empty(_world.Tree.Ephemerals());
+        Assert.Empty(_fixture.Tree.Ephemerals());
     }
 
     private static Task<bool> DoneAsync(ValueTask task) => task.AsTask().ContinueWith(static t => t.IsCompletedSuccessfully, TaskScheduler.Default);

@@ -13,8 +13,8 @@ public sealed class SlowSubscriberTests : IDisposable
     [Fact]
     public async Task A_latch_starts_new_terms_while_a_subscriber_is_blocked()
     {
-        await using var world = new FakeWorld();
-        await using ILeaderLatch latch = world.NewClient().CreateLeaderLatch("/leaders/slow");
+        await using var fixture = new FakeFixture();
+        await using ILeaderLatch latch = fixture.NewClient().CreateLeaderLatch("/leaders/slow");
         var seen = new List<LeadershipState>();
         var completed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         using IDisposable hanging = latch.Changes.Subscribe(
@@ -38,8 +38,8 @@ public sealed class SlowSubscriberTests : IDisposable
     [Fact]
     public async Task A_persistent_node_and_a_registration_are_restored_while_a_subscriber_is_blocked()
     {
-        await using var world = new FakeWorld();
-        FakeClient client = world.NewClient();
+        await using var fixture = new FakeFixture();
+        FakeClient client = fixture.NewClient();
         await using IPersistentNode node = client.KeepNode("/kept/slow");
         await using IServiceRegistration service = client.RegisterService(new() { Name = "orders", Id = "1", Port = 1 });
 
@@ -55,8 +55,8 @@ public sealed class SlowSubscriberTests : IDisposable
 
         await UntilOwnedAsync();
 
-        Task UntilOwnedAsync() => RecipeWorld.UntilAsync(
-            () => Task.FromResult(Array.TrueForAll(["/kept/slow", "/services/orders/1"], path => world.Tree.Find(path)?.Stat.EphemeralOwner == client.Session.Id)),
+        Task UntilOwnedAsync() => RecipeFixture.UntilAsync(
+            () => Task.FromResult(Array.TrueForAll(["/kept/slow", "/services/orders/1"], path => fixture.Tree.Find(path)?.Stat.EphemeralOwner == client.Session.Id)),
             "both znodes belong to the session");
     }
 

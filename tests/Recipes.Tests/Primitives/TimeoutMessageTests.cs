@@ -1,7 +1,7 @@
 namespace Coordination.Recipes.Tests;
 
 /// <summary>A timeout says how long the caller waited, for what, and on which path.</summary>
-public sealed class TimeoutMessageTests() : RecipeContract(new FakeWorld())
+public sealed class TimeoutMessageTests() : RecipeContract(new FakeFixture())
 {
     private static readonly TimeSpan Short = TimeSpan.FromMilliseconds(20);
 

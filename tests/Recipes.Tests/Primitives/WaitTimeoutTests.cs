@@ -10,19 +10,19 @@ public sealed class WaitTimeoutTests : IAsyncDisposable
 {
     private const string Path = "/locks/a";
 
-    private readonly FakeWorld _world = new();
+    private readonly FakeFixture _fixture = new();
     private readonly ObservedTimeProvider _time = new();
 
     public static TheoryData<string> Recipes =>
         ["lock", "medallion", "read", "write", "semaphore", "leases", "composite", "barrier", "enter"];
 
-    public ValueTask DisposeAsync() => _world.DisposeAsync();
+    public ValueTask DisposeAsync() => _fixture.DisposeAsync();
 
     [Theory]
     [MemberData(nameof(Recipes))]
     public async Task First_attempt_completes_although_the_timeout_elapses(string recipe)
     {
-        FakeClient client = _world.NewClient();
+        FakeClient client = _fixture.NewClient();
         await UnblockedAsync(recipe);
         client.Before = (_, _, _) =>
         {
@@ -39,7 +39,7 @@ public sealed class WaitTimeoutTests : IAsyncDisposable
     {
         await UnblockedAsync(recipe);
 
-        Assert.True(await TryAsync(recipe, _world.NewClient(), TimeSpan.Zero));
+        Assert.True(await TryAsync(recipe, _fixture.NewClient(), TimeSpan.Zero));
     }
 
     [Theory]
@@ -47,7 +47,7 @@ public sealed class WaitTimeoutTests : IAsyncDisposable
     public async Task Longest_timeout_is_valid(string recipe)
     {
         Func<Task> unblock = await BlockAsync(recipe);
-        FakeClient client = _world.NewClient();
+        FakeClient client = _fixture.NewClient();
         Task blocked = WhenBlocked(client);
         Task<bool> waiting = TryAsync(recipe, client, TimeSpan.MaxValue, TimeProvider.System);
         await Task.WhenAny(blocked, waiting).WaitAsync(Hang.Limit);
@@ -62,7 +62,7 @@ public sealed class WaitTimeoutTests : IAsyncDisposable
     public async Task Timeout_of_a_year_elapses_after_a_year(string recipe)
     {
         await BlockAsync(recipe);
-        FakeClient client = _world.NewClient();
+        FakeClient client = _fixture.NewClient();
         Task blocked = WhenBlocked(client);
         Task<bool> waiting = TryAsync(recipe, client, TimeSpan.FromDays(365));
         await blocked.WaitAsync(Hang.Limit);
@@ -79,7 +79,7 @@ public sealed class WaitTimeoutTests : IAsyncDisposable
     public async Task Server_that_falls_silent_is_reported_within_the_operation_timeout(string recipe)
     {
         await BlockAsync(recipe);
-        FakeClient client = _world.NewClient();
+        FakeClient client = _fixture.NewClient();
         Task blocked = WhenBlocked(client);
         Task<bool> waiting = TryAsync(recipe, client, TimeSpan.FromSeconds(2));
         await blocked.WaitAsync(Hang.Limit);
@@ -97,10 +97,10 @@ public sealed class WaitTimeoutTests : IAsyncDisposable
     [MemberData(nameof(Recipes))]
     public async Task Unreachable_server_is_reported_as_an_outage(string recipe)
     {
-        await using EmbeddedServer server = await Frozen.StartServerAsync();
+        await using EmbeddedServer server = await FrozenTime.StartServerAsync();
         await using FaultProxy proxy = FaultProxy.Start(server.ConnectionString);
         proxy.RefusesConnections = true;
-        await using var client = Frozen.CreateClient(proxy.ConnectionString, clock: _time);
+        await using var client = FrozenTime.CreateClient(proxy.ConnectionString, clock: _time);
 
         Task waiting = TryAsync(recipe, client, TimeSpan.FromMilliseconds(10));
         await _time.AdvanceUntilAsync(client.OperationTimeout, () => waiting.IsCompleted, "the call fails");
@@ -111,18 +111,18 @@ public sealed class WaitTimeoutTests : IAsyncDisposable
     [Fact]
     public async Task Outage_during_a_long_wait_is_reported_at_the_timeout_and_cancellation_carries_it()
     {
-        await using EmbeddedServer server = await Frozen.StartServerAsync();
+        await using EmbeddedServer server = await FrozenTime.StartServerAsync();
         await using FaultProxy proxy = FaultProxy.Start(server.ConnectionString);
-        await using var holder = Frozen.CreateClient(server.ConnectionString);
+        await using var holder = FrozenTime.CreateClient(server.ConnectionString);
         await using var client = TestClient.Create(proxy.ConnectionString);
         await using IDistributedLockHandle held = await holder.CreateLock(Path).AcquireAsync();
         using var cancel = new CancellationTokenSource();
         Task timed = TryAsync("lock", client, TimeSpan.FromMinutes(1));
         Task canceled = client.CreateLock(Path).AcquireAsync(cancellationToken: cancel.Token).AsTask();
-        await RecipeWorld.UntilChildrenAsync(holder, Path, 3);
+        await RecipeFixture.UntilChildrenAsync(holder, Path, 3);
         proxy.RefusesConnections = true;
         proxy.CutAll();
-        await RecipeWorld.UntilAsync(() => proxy.AcceptedConnections > 2, "a reconnect has failed");
+        await RecipeFixture.UntilAsync(() => proxy.AcceptedConnections > 2, "a reconnect has failed");
 
         _time.Advance(TimeSpan.FromMinutes(1));
         await cancel.CancelAsync();
@@ -136,7 +136,7 @@ public sealed class WaitTimeoutTests : IAsyncDisposable
     [Fact]
     public async Task Composite_lock_may_exceed_the_operation_timeout_while_the_server_keeps_responding()
     {
-        FakeClient client = _world.NewClient();
+        FakeClient client = _fixture.NewClient();
         client.Before = (step, _, _) =>
         {
             if (step is "create" or "children")
@@ -151,7 +151,7 @@ public sealed class WaitTimeoutTests : IAsyncDisposable
     [Fact]
     public async Task Job_is_not_skipped_because_the_session_ended()
     {
-        FakeClient client = _world.NewClient();
+        FakeClient client = _fixture.NewClient();
         client.Before = (step, path, _) =>
         {
             if (step == "exists" && path.Parent.Name == "running")
@@ -189,13 +189,13 @@ public sealed class WaitTimeoutTests : IAsyncDisposable
     /// <returns>A function that unblocks the recipe.</returns>
     private async Task<Func<Task>> BlockAsync(string recipe)
     {
-        FakeClient other = _world.NewClient();
+        FakeClient other = _fixture.NewClient();
         if (recipe == "enter")
         {
             return async () =>
             {
                 await other.CreateAsync($"{Path}/peer", default, new() { Kind = CreateKind.Ephemeral, CreateParents = true });
-                if (_world.Tree.Children(Path).Count == 2)
+                if (_fixture.Tree.Children(Path).Count == 2)
                     await other.CreateAsync($"{Path}/ready");
             };
         }

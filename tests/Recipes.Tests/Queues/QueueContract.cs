@@ -6,7 +6,7 @@ using Coordination.Testing;
 namespace Coordination.Recipes.Tests;
 
 /// <summary>The behavior of queues, tested against every kind of server.</summary>
-public abstract class QueueContract(RecipeWorld world) : RecipeContract(world)
+public abstract class QueueContract(RecipeFixture fixture) : RecipeContract(fixture)
 {
     private const string Path = "/queues/one";
 
@@ -49,8 +49,8 @@ public abstract class QueueContract(RecipeWorld world) : RecipeContract(world)
 
         Assert.Equal(Enumerable.Range(0, items), taken.SelectMany(static t => t).Order());
         Assert.All(taken, static t => Assert.Equal(t.Order(), t));
-        await RecipeWorld.UntilChildrenAsync(_one, Path, 0);
-        await RecipeWorld.UntilChildrenAsync(_one, Path + "-locks", 0);
+        await RecipeFixture.UntilChildrenAsync(_one, Path, 0);
+        await RecipeFixture.UntilChildrenAsync(_one, Path + "-locks", 0);
     }
 
     [Fact]
@@ -64,8 +64,8 @@ public abstract class QueueContract(RecipeWorld world) : RecipeContract(world)
         Task<bool> waiting = theirs.MoveNextAsync().AsTask();
         Assert.False(waiting.IsCompleted);
 
-        await World.EndSessionAsync(_one);
-        await RecipeWorld.UntilCancelledAsync(first.HandleLostToken);
+        await Fixture.EndSessionAsync(_one);
+        await RecipeFixture.UntilCancelledAsync(first.HandleLostToken);
 
         Assert.True(await waiting.WaitAsync(Hang.Limit));
         Assert.False(await first.CompleteAsync());
@@ -82,7 +82,7 @@ public abstract class QueueContract(RecipeWorld world) : RecipeContract(world)
         await queue.PutAsync("two"u8.ToArray());
         await using (IAsyncEnumerator<IQueueItem> items = queue.TakeAsync().GetAsyncEnumerator())
             await (await items.NextItemAsync()).DisposeAsync();
-        await RecipeWorld.UntilChildrenAsync(_one, Path + "-locks", 0);
+        await RecipeFixture.UntilChildrenAsync(_one, Path + "-locks", 0);
 
         await using (IAsyncEnumerator<IQueueItem> items = queue.TakeAsync().GetAsyncEnumerator())
         {
@@ -134,7 +134,7 @@ public abstract class QueueContract(RecipeWorld world) : RecipeContract(world)
 
         Assert.Equal("job"u8.ToArray(), item.Data.ToArray());
         await item.CompleteAsync();
-        Assert.Equal(["foreign", "queue-0000000000"], await RecipeWorld.ChildrenAsync(_one, Path));
+        Assert.Equal(["foreign", "queue-0000000000"], await RecipeFixture.ChildrenAsync(_one, Path));
     }
 
     [Fact]
@@ -150,6 +150,6 @@ public abstract class QueueContract(RecipeWorld world) : RecipeContract(world)
     }
 }
 
-public sealed class QueueInMemoryTests() : QueueContract(new FakeWorld());
+public sealed class QueueInMemoryTests() : QueueContract(new FakeFixture());
 
-public sealed class QueueOnEmbeddedServerTests() : QueueContract(new EmbeddedWorld());
+public sealed class QueueOnEmbeddedServerTests() : QueueContract(new EmbeddedFixture());

@@ -10,13 +10,13 @@ public sealed class QueueFaultTests : IAsyncLifetime
     private const string Path = "/queues/faults";
     private const string Locks = Path + "-locks";
 
-    private readonly FakeWorld _world = new();
+    private readonly FakeFixture _fixture = new();
     private readonly FakeClient _client;
     private readonly IDistributedQueue _queue;
 
     public QueueFaultTests()
     {
-        _client = _world.NewClient();
+        _client = _fixture.NewClient();
         _queue = _client.CreateQueue(Path);
     }
 
@@ -24,7 +24,7 @@ public sealed class QueueFaultTests : IAsyncLifetime
 
     public ValueTask InitializeAsync() => _queue.PutAsync("job"u8.ToArray());
 
-    public ValueTask DisposeAsync() => _world.DisposeAsync();
+    public ValueTask DisposeAsync() => _fixture.DisposeAsync();
 
     /// <summary>The steps: list the locks, list the items, lock (before and after its effect), read.</summary>
     [Theory]
@@ -37,7 +37,7 @@ public sealed class QueueFaultTests : IAsyncLifetime
         await using (IAsyncEnumerator<IQueueItem> items = _queue.TakeAsync(cancel.Token).GetAsyncEnumerator())
             await Assert.ThrowsAnyAsync<OperationCanceledException>(() => items.MoveNextAsync().AsTask().WaitAsync(Hang.Limit));
 
-        await RecipeWorld.UntilChildrenAsync(_client, Locks, 0);
+        await RecipeFixture.UntilChildrenAsync(_client, Locks, 0);
         Assert.Equal(1, await _queue.CountAsync());
         await NothingNeedsTheSessionAsync();
     }
@@ -52,7 +52,7 @@ public sealed class QueueFaultTests : IAsyncLifetime
         await items.NextItemAsync();
         Assert.True(await items.Current.CompleteAsync());
 
-        await RecipeWorld.UntilChildrenAsync(_client, Locks, 0);
+        await RecipeFixture.UntilChildrenAsync(_client, Locks, 0);
         Assert.Equal(0, await _queue.CountAsync());
     }
 
@@ -63,8 +63,8 @@ public sealed class QueueFaultTests : IAsyncLifetime
     public async Task An_item_is_delivered_after_the_server_temporarily_rejects_its_lock(ErrorCode refusal)
     {
         await _queue.PutAsync("second"u8.ToArray());
-        IReadOnlyList<string> names = await RecipeWorld.ChildrenAsync(_client, Path);
-        await _world.NewClient().CreateAsync($"{Locks}/{names[1]}", default, new() { Kind = CreateKind.Ephemeral, CreateParents = true });
+        IReadOnlyList<string> names = await RecipeFixture.ChildrenAsync(_client, Path);
+        await _fixture.NewClient().CreateAsync($"{Locks}/{names[1]}", default, new() { Kind = CreateKind.Ephemeral, CreateParents = true });
         int locks = 0;
         _client.Before = (step, path, _) => step == "create" && locks++ == 0
             ? throw new CoordinationException(refusal, "Not now.", path)
@@ -103,7 +103,7 @@ public sealed class QueueFaultTests : IAsyncLifetime
         await using IAsyncEnumerator<IQueueItem> items = _queue.TakeAsync().GetAsyncEnumerator();
         IQueueItem item = await items.NextItemAsync();
         await item.DisposeAsync();
-        await using IAsyncEnumerator<IQueueItem> others = _world.NewClient().CreateQueue(Path).TakeAsync().GetAsyncEnumerator();
+        await using IAsyncEnumerator<IQueueItem> others = _fixture.NewClient().CreateQueue(Path).TakeAsync().GetAsyncEnumerator();
         await others.NextItemAsync();
         if (sessionEnds)
             _client.ExpireSession();
@@ -121,12 +121,12 @@ public sealed class QueueFaultTests : IAsyncLifetime
 
         await item.DisposeAsync().AsTask().WaitAsync(Hang.Limit);
 
-        Assert.Single(await RecipeWorld.ChildrenAsync(_client, Locks));
+        Assert.Single(await RecipeFixture.ChildrenAsync(_client, Locks));
 
         // The session must not be handed over yet, because the next process would not delete this lock.
         Assert.NotEqual(0, _client.Holds);
         _client.Before = null;
-        await RecipeWorld.UntilChildrenAsync(_client, Locks, 0);
+        await RecipeFixture.UntilChildrenAsync(_client, Locks, 0);
         await NothingNeedsTheSessionAsync();
     }
 
@@ -134,9 +134,9 @@ public sealed class QueueFaultTests : IAsyncLifetime
     [Fact]
     public async Task An_item_released_between_two_listings_is_delivered()
     {
-        FakeClient other = _world.NewClient();
+        FakeClient other = _fixture.NewClient();
         await _queue.PutAsync("second"u8.ToArray());
-        string second = (await RecipeWorld.ChildrenAsync(_client, Path))[1];
+        string second = (await RecipeFixture.ChildrenAsync(_client, Path))[1];
         await other.CreateAsync($"{Locks}/{second}", default, new() { Kind = CreateKind.Ephemeral, CreateParents = true });
         var seen = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         _client.Shown = state =>
@@ -173,7 +173,7 @@ public sealed class QueueFaultTests : IAsyncLifetime
         await first.Current.DisposeAsync();
 
         Assert.Null(_client.After);
-        Assert.Single(await RecipeWorld.ChildrenAsync(_client, Locks));
+        Assert.Single(await RecipeFixture.ChildrenAsync(_client, Locks));
         Assert.True(await second.Current.CompleteAsync());
     }
 
@@ -184,7 +184,7 @@ public sealed class QueueFaultTests : IAsyncLifetime
     {
         await using IAsyncEnumerator<IQueueItem> items = _queue.TakeAsync().GetAsyncEnumerator();
         IQueueItem item = await items.NextItemAsync();
-        _client.Late = _world.Tree.Find(item.Path);
+        _client.Late = _fixture.Tree.Find(item.Path);
         LoseReplyOnce(_client);
 
         Assert.True(await (requeue ? item.RequeueAsync() : item.CompleteAsync()));
@@ -215,7 +215,7 @@ public sealed class QueueFaultTests : IAsyncLifetime
     public async Task A_commit_delayed_past_session_expiry_does_not_remove_the_next_workers_item(bool requeue)
     {
         await using IAsyncEnumerator<IQueueItem> first = _queue.TakeAsync().GetAsyncEnumerator();
-        await using IAsyncEnumerator<IQueueItem> second = _world.NewClient().CreateQueue(Path).TakeAsync().GetAsyncEnumerator();
+        await using IAsyncEnumerator<IQueueItem> second = _fixture.NewClient().CreateQueue(Path).TakeAsync().GetAsyncEnumerator();
         await first.NextItemAsync();
         _client.Before = async (name, _, _) =>
         {
@@ -229,12 +229,12 @@ public sealed class QueueFaultTests : IAsyncLifetime
         await Assert.ThrowsAsync<OutcomeUnknownException>(
             async () => await (requeue ? first.Current.RequeueAsync() : first.Current.CompleteAsync()));
 
-        Assert.Equal([second.Current.Path.Name], await RecipeWorld.ChildrenAsync(_client, Path));
+        Assert.Equal([second.Current.Path.Name], await RecipeFixture.ChildrenAsync(_client, Path));
         Assert.True(await second.Current.CompleteAsync());
     }
 
     private Task NothingNeedsTheSessionAsync() =>
-        RecipeWorld.UntilAsync(() => _client.Holds == 0, "nothing needs the session any more");
+        RecipeFixture.UntilAsync(() => _client.Holds == 0, "nothing needs the session any more");
 
     private static void LoseReplyOnce(FakeClient client, Action? then = null) => client.After = (name, _, _) =>
     {

@@ -14,8 +14,8 @@ public sealed class QueueRefusalTests
     [InlineData(false, Permissions.Read)]
     public async Task Denied_access_is_reported_and_the_worker_keeps_its_item(bool requeue, Permissions left)
     {
-        await using EmbeddedServer server = await Frozen.StartServerAsync();
-        await using var client = Frozen.CreateClient(server.ConnectionString);
+        await using EmbeddedServer server = await FrozenTime.StartServerAsync();
+        await using var client = FrozenTime.CreateClient(server.ConnectionString);
         IDistributedQueue queue = client.CreateQueue(Path);
         await queue.PutAsync("job"u8.ToArray());
         await using IAsyncEnumerator<IQueueItem> items = queue.TakeAsync().GetAsyncEnumerator();
@@ -27,8 +27,8 @@ public sealed class QueueRefusalTests
 
         // The item is still in the queue and still locked by this worker.
         Assert.Equal(item.Path, refused.Path);
-        Assert.Equal([item.Path.Name], await RecipeWorld.ChildrenAsync(client, Path));
-        Assert.Equal([item.Path.Name], await RecipeWorld.ChildrenAsync(client, Path + "-locks"));
+        Assert.Equal([item.Path.Name], await RecipeFixture.ChildrenAsync(client, Path));
+        Assert.Equal([item.Path.Name], await RecipeFixture.ChildrenAsync(client, Path + "-locks"));
         await client.SetAclAsync(Path, Acl.Open);
         Assert.True(await item.CompleteAsync());
     }

@@ -53,8 +53,8 @@ public sealed class ConcurrentUpdateTests
     [Fact]
     public async Task An_outage_fails_all_queued_additions_after_one_attempt()
     {
-        await using var world = new FakeWorld();
-        FakeClient client = world.NewClient();
+        await using var fixture = new FakeFixture();
+        FakeClient client = fixture.NewClient();
         var outage = new TaskCompletionSource();
         int attempts = 0;
         client.Before = (_, _, _) =>
@@ -77,8 +77,8 @@ public sealed class ConcurrentUpdateTests
     [Fact]
     public async Task A_canceled_or_failing_update_does_not_affect_the_others()
     {
-        await using var world = new FakeWorld();
-        FakeClient client = world.NewClient();
+        await using var fixture = new FakeFixture();
+        FakeClient client = fixture.NewClient();
         IDistributedCounter counter = client.CreateCounter(Path);
         var resume = new TaskCompletionSource();
         client.Before = (_, _, token) => resume.Task.WaitAsync(token);

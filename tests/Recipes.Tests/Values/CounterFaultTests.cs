@@ -8,14 +8,14 @@ public sealed class CounterFaultTests : IAsyncDisposable
 {
     private const string Path = "/counters/faults";
 
-    private readonly FakeWorld _world = new();
+    private readonly FakeFixture _fixture = new();
 
-    public ValueTask DisposeAsync() => _world.DisposeAsync();
+    public ValueTask DisposeAsync() => _fixture.DisposeAsync();
 
     [Fact]
     public async Task A_request_lost_before_it_reached_the_server_is_sent_again()
     {
-        FakeClient client = _world.NewClient();
+        FakeClient client = _fixture.NewClient();
         IDistributedCounter counter = client.CreateCounter(Path);
         int writes = 0;
         client.Before = (step, path, _) => step is "set" or "create" && writes++ % 2 == 0
@@ -32,7 +32,7 @@ public sealed class CounterFaultTests : IAsyncDisposable
     [InlineData("set")]
     public async Task A_lost_reply_is_an_unknown_result_and_never_a_second_addition(string step)
     {
-        FakeClient client = _world.NewClient();
+        FakeClient client = _fixture.NewClient();
         IDistributedCounter counter = client.CreateCounter(Path);
         if (step == "set")
             await counter.SetAsync(0);
@@ -48,7 +48,7 @@ public sealed class CounterFaultTests : IAsyncDisposable
     [Fact]
     public async Task An_addition_is_retried_when_another_clients_write_proves_that_it_failed()
     {
-        FakeClient client = _world.NewClient();
+        FakeClient client = _fixture.NewClient();
         IDistributedCounter counter = client.CreateCounter(Path);
         await counter.SetAsync(0);
         bool lost = false;
@@ -57,7 +57,7 @@ public sealed class CounterFaultTests : IAsyncDisposable
             if (step != "set" || lost)
                 return Task.CompletedTask;
             lost = true;
-            _world.Tree.Set(Path, new byte[] { 0, 0, 0, 0, 0, 0, 0, 100 }, version: null);
+            _fixture.Tree.Set(Path, new byte[] { 0, 0, 0, 0, 0, 0, 0, 100 }, version: null);
             throw new OutcomeUnknownException("The connection broke.", path);
         };
 
@@ -67,7 +67,7 @@ public sealed class CounterFaultTests : IAsyncDisposable
     [Fact]
     public async Task An_outage_throws_before_the_write_is_sent_and_returns_Unknown_after()
     {
-        FakeClient client = _world.NewClient();
+        FakeClient client = _fixture.NewClient();
         IDistributedCounter counter = client.CreateCounter(Path);
         client.Before = static (_, path, _) => throw new ConnectionUnavailableException("No server answers.", path);
         await Assert.ThrowsAsync<ConnectionUnavailableException>(async () => await counter.AddAsync(1));
@@ -90,7 +90,7 @@ public sealed class CounterFaultTests : IAsyncDisposable
         const int each = 200;
         (int Applied, int Unknown)[] counts = await Task.WhenAll(Enumerable.Range(0, 3).Select(async seed =>
         {
-            FakeClient client = _world.NewClient();
+            FakeClient client = _fixture.NewClient();
             var chance = new Random(seed);
             client.Before = (step, path, _) => Lose(chance, step, path);
             client.After = (step, path, _) => Lose(chance, step, path);
@@ -101,7 +101,7 @@ public sealed class CounterFaultTests : IAsyncDisposable
             return (applied, each - applied);
         }));
 
-        long sum = await _world.NewClient().CreateCounter(Path).GetAsync();
+        long sum = await _fixture.NewClient().CreateCounter(Path).GetAsync();
         int certain = counts.Sum(static c => c.Applied);
         Assert.InRange(sum, certain, certain + counts.Sum(static c => c.Unknown));
         Assert.All(counts, static c => Assert.True(c.Applied > 0 && c.Unknown > 0, $"{c}"));

@@ -8,18 +8,18 @@ namespace Coordination.Recipes.Tests;
 /// <summary>Recipes resume watching after a server has temporarily denied reads.</summary>
 public sealed class RefusedStreamTests : IAsyncDisposable
 {
-    private readonly FakeWorld _world = new();
+    private readonly FakeFixture _fixture = new();
     private readonly ObservedTimeProvider _time = new();
     private readonly FakeClient _client;
     private readonly RecipeContext _context;
 
     public RefusedStreamTests()
     {
-        _client = _world.NewClient();
+        _client = _fixture.NewClient();
         _context = new(_client, NullLogger.Instance, RecipeMetrics.Shared, _time);
     }
 
-    public ValueTask DisposeAsync() => _world.DisposeAsync();
+    public ValueTask DisposeAsync() => _fixture.DisposeAsync();
 
     [Fact]
     public async Task A_shared_value_is_suspended_while_reads_are_denied_and_then_resumes()
@@ -29,7 +29,7 @@ public sealed class RefusedStreamTests : IAsyncDisposable
         await UntilAsync(() => value.Current is { Value: 1, Freshness: Freshness.Live });
 
         _client.IsDenied = true;
-        _world.Tree.Delete("/value");
+        _fixture.Tree.Delete("/value");
         await UntilAsync(() => value.Current.Freshness == Freshness.Suspended);
         _client.IsDenied = false;
 
@@ -44,7 +44,7 @@ public sealed class RefusedStreamTests : IAsyncDisposable
         using var limit = new CancellationTokenSource(Hang.Limit);
         await using var value = new SharedValue<int>(_context, "/value", new Int32Format(), 0);
         await value.SetAsync(1);
-        Znode backup = _world.Tree.Find("/value")!;
+        Znode backup = _fixture.Tree.Find("/value")!;
         await value.SetAsync(2);
         await value.SetAsync(3);
         await UntilAsync(() => value.Current.Value == 3);
@@ -62,8 +62,8 @@ public sealed class RefusedStreamTests : IAsyncDisposable
         using var limit = new CancellationTokenSource(Hang.Limit);
         await using var value = new SharedValue<int>(_context, "/value", new Int32Format(), 0);
         await value.SetAsync(1);
-        _world.Tree.Set("/value", "rubbish"u8.ToArray(), version: null);
-        Znode backup = _world.Tree.Find("/value")!;
+        _fixture.Tree.Set("/value", "rubbish"u8.ToArray(), version: null);
+        Znode backup = _fixture.Tree.Find("/value")!;
         foreach (int newer in new[] { 2, 3, 4 })
             await value.SetAsync(newer);
         await UntilAsync(() => value.Current.Value == 4);
@@ -71,7 +71,7 @@ public sealed class RefusedStreamTests : IAsyncDisposable
         Restore(backup);
         await UntilAsync(() => value.Current.Freshness == Freshness.Resynced);
         _client.Freshness = Freshness.Live;
-        _world.Tree.Set("/value", new byte[] { 0, 0, 0, 5 }, version: null);
+        _fixture.Tree.Set("/value", new byte[] { 0, 0, 0, 5 }, version: null);
 
         Assert.Equal(6, (await value.UpdateAsync(static old => old + 1, limit.Token)).Value);
         await UntilAsync(() => value.Current.Value == 6);
@@ -84,13 +84,13 @@ public sealed class RefusedStreamTests : IAsyncDisposable
         await node.WaitUntilPresentAsync();
 
         _client.IsDenied = true;
-        _world.Tree.Set("/member", default, version: null);
+        _fixture.Tree.Set("/member", default, version: null);
         await node.Status.WaitForAsync(static status => status.Error is AccessDeniedException, CancellationToken.None).WaitAsync(Hang.Limit);
         _client.IsDenied = false;
         await UntilAsync(() => Advance() && node.Status.WaitForAsync(static s => s.State == PersistentNodeState.Present, CancellationToken.None).IsCompleted);
-        _world.Tree.Delete("/member");
+        _fixture.Tree.Delete("/member");
 
-        await UntilAsync(() => Advance() && _world.Tree.Find("/member") is not null);
+        await UntilAsync(() => Advance() && _fixture.Tree.Find("/member") is not null);
     }
 
     [Fact]
@@ -101,7 +101,7 @@ public sealed class RefusedStreamTests : IAsyncDisposable
         Assert.Equal("a", (await picker.PickAsync()).Id);
 
         _client.IsDenied = true;
-        _world.Tree.Delete("/services/s/a");
+        _fixture.Tree.Delete("/services/s/a");
         await _time.WaitForTimerAsync(TimeSpan.FromSeconds(1));
         Assert.Equal("a", picker.Pick()!.Id);
         _client.IsDenied = false;
@@ -112,7 +112,7 @@ public sealed class RefusedStreamTests : IAsyncDisposable
         Assert.Equal("b", (await waiting.WaitAsync(Hang.Limit)).Id);
     }
 
-    private static Task UntilAsync(Func<bool> condition) => RecipeWorld.UntilAsync(condition, "the change is seen");
+    private static Task UntilAsync(Func<bool> condition) => RecipeFixture.UntilAsync(condition, "the change is seen");
 
     private bool Advance()
     {
@@ -121,12 +121,12 @@ public sealed class RefusedStreamTests : IAsyncDisposable
     }
 
     /// <summary>Changes the data and the freshness in one step, so that no stream reports the old data as resynced.</summary>
-    private void Restore(Znode backup) => _world.Tree.AtOnce(() =>
+    private void Restore(Znode backup) => _fixture.Tree.AtOnce(() =>
     {
-        _world.Tree.Restore(backup);
+        _fixture.Tree.Restore(backup);
         return _client.Freshness = Freshness.Resynced;
     });
 
-    private void Register(string id) => _world.Tree.Create(
+    private void Register(string id) => _fixture.Tree.Create(
         (ZnodePath)"/services/s" / id, ServiceInstanceJson.Write(new() { Name = "s", Id = id }), new() { CreateParents = true }, session: 0);
 }

@@ -7,7 +7,7 @@ using Coordination.Testing;
 namespace Coordination.Recipes.Tests;
 
 /// <summary>The behavior of shared values and counters, tested against every kind of server.</summary>
-public abstract class SharedValueContract(RecipeWorld world) : RecipeContract(world)
+public abstract class SharedValueContract(RecipeFixture fixture) : RecipeContract(fixture)
 {
     private const string Path = "/values/one";
 
@@ -72,10 +72,10 @@ public abstract class SharedValueContract(RecipeWorld world) : RecipeContract(wo
             await ours.SetAsync(value);
 
         await last;
-        await RecipeWorld.UntilAsync(
+        await RecipeFixture.UntilAsync(
             () => Task.FromResult(theirs.Current.Value == "three" && ours.Current.Value == "three"), "both know it");
         await _one.DeleteAsync(Path);
-        await RecipeWorld.UntilAsync(() => theirs.Current is { Value: "seed", IsWritten: false }, "the seed is back");
+        await RecipeFixture.UntilAsync(() => theirs.Current is { Value: "seed", IsWritten: false }, "the seed is back");
     }
 
     [Fact]
@@ -86,9 +86,9 @@ public abstract class SharedValueContract(RecipeWorld world) : RecipeContract(wo
         await using IAsyncEnumerator<Versioned<int>> values = count.WatchAsync().GetAsyncEnumerator();
         await UntilAsync(values, 7);
 
-        await World.EndSessionAsync(_one);
+        await Fixture.EndSessionAsync(_one);
         await _two.SetAsync(Path, "no count"u8.ToArray());
-        await RecipeWorld.UntilAsync(
+        await RecipeFixture.UntilAsync(
             async () => await Record.ExceptionAsync(async () => await count.GetAsync()) is UnreadableValueException,
             "rubbish is told to who asks");
         await _two.SetAsync(Path, new byte[] { 0, 0, 0, 8 });
@@ -111,7 +111,7 @@ public abstract class SharedValueContract(RecipeWorld world) : RecipeContract(wo
         await _two.SetAsync(Path, """{"Amount":5}"""u8.ToArray());
 
         await good;
-        await RecipeWorld.UntilAsync(() => stock.Current.Value.Amount == 5, "the good value is known");
+        await RecipeFixture.UntilAsync(() => stock.Current.Value.Amount == 5, "the good value is known");
     }
 
     [Fact]
@@ -193,6 +193,6 @@ internal sealed record Stock
 [JsonSerializable(typeof(Stock))]
 internal sealed partial class Prices : JsonSerializerContext;
 
-public sealed class SharedValueInMemoryTests() : SharedValueContract(new FakeWorld());
+public sealed class SharedValueInMemoryTests() : SharedValueContract(new FakeFixture());
 
-public sealed class SharedValueOnEmbeddedServerTests() : SharedValueContract(new EmbeddedWorld());
+public sealed class SharedValueOnEmbeddedServerTests() : SharedValueContract(new EmbeddedFixture());

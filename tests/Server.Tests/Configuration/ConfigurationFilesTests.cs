@@ -23,10 +23,10 @@ public sealed class ConfigurationFilesTests
         EnsembleOptions options = Started(Three, 0);
         Assert.Equal(First + 7, ConfigurationFiles.ProposedOf(options, state)?.Version);
 
-        options.HasNoPast = true;
+        options.OverridesStoredList = true;
         Assert.Null(ConfigurationFiles.ProposedOf(options, state));
 
-        options.HasNoPast = false;
+        options.OverridesStoredList = false;
         options.ConfigurationFile = "zoo.cfg";
         Assert.Null(ConfigurationFiles.ProposedOf(options, state));
         Assert.Null(ConfigurationFiles.ProposedOf(Started(Five, First + 7), state));

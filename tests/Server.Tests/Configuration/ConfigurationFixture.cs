@@ -34,7 +34,7 @@ internal sealed class ConfigurationFixture : IDisposable
         return ServerConfiguration.Read(text is null ? null : Write("zoo.cfg", text), [], environment);
     }
 
-    public string Refusal(string? text, params string[] variables) =>
+    public string ErrorOf(string? text, params string[] variables) =>
         Assert.Throws<ServerConfigurationException>(() => Read(text, variables)).Message;
 
     /// <summary>Asserts the effective settings, given as <c>key=value</c> pairs separated by <c>|</c>.</summary>

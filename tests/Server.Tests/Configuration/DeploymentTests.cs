@@ -105,12 +105,12 @@ public sealed class DeploymentTests : IDisposable
     [InlineData("enforce.auth.enabled=ture", "enforce.auth.enabled=ture is not allowed")]
     [InlineData("emulate353TTLNodes=true\nextendedTypesEnabled=true", "emulate353TTLNodes cannot be used")]
     public void Setting_is_refused_if_ignoring_it_would_leave_the_server_unprotected_or_risk_data(string lines, string expected) =>
-        Assert.Contains(expected, _files.Refusal($"{Single}{lines}\n"), StringComparison.Ordinal);
+        Assert.Contains(expected, _files.ErrorOf($"{Single}{lines}\n"), StringComparison.Ordinal);
 
     [Fact]
     public void One_start_reports_all_problems()
     {
-        string message = _files.Refusal(
+        string message = _files.ErrorOf(
             $"dataDir={{home}}/data\ntickTime=soon\nclientPort=70000\nauthProvider.9=x.Y\nsecureClientPort=2281\n{ConfigurationFixture.Members}",
             $"JVMFLAGS={Jaas}{{home}}/missing.jaas",
             "ZOOKEEPER_MAXCLIENTCNXNS=many");

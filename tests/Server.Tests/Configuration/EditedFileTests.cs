@@ -111,14 +111,14 @@ public sealed class EditedFileTests : IDisposable
 
     [Fact]
     public void Windows_path_that_swallows_the_next_line_is_refused() =>
-        Assert.Contains("ends with a backslash", _files.Refusal("dataDir=C:\\zk\\\nclientPort=2182\n"), StringComparison.Ordinal);
+        Assert.Contains("ends with a backslash", _files.ErrorOf("dataDir=C:\\zk\\\nclientPort=2182\n"), StringComparison.Ordinal);
 
     [Fact]
     public void File_with_a_nul_byte_in_a_number_is_not_mistaken_for_UTF16() => Assert.Equal("5\0", EditedText.Decode("5\0"u8));
 
     [Fact]
     public void Oversized_file_is_refused() =>
-        Assert.Contains("larger than the limit", _files.Refusal("dataDir=/d\n#" + new string('x', 1 << 20)), StringComparison.Ordinal);
+        Assert.Contains("larger than the limit", _files.ErrorOf("dataDir=/d\n#" + new string('x', 1 << 20)), StringComparison.Ordinal);
 
     [Fact]
     public void Jaas_option_can_refer_to_a_flag()

@@ -192,9 +192,9 @@ public sealed class EnsembleConfigurationTests : IDisposable
     public async Task Member_with_a_non_local_address_fails_to_start_and_names_its_server_line()
     {
         CoordinationServerOptions options = Read($"{Limits}clientPort=0\n{Three.Replace("=b:", "=192.0.2.1:", StringComparison.Ordinal)}").Options;
-        ServerConfigurationException refusal = await Assert.ThrowsAsync<ServerConfigurationException>(
+        ServerConfigurationException rejection = await Assert.ThrowsAsync<ServerConfigurationException>(
             () => ServerHost.StartAsync(options, new ServerEnvironment(), TestContext.Current.CancellationToken));
-        Assert.Contains("this server (server.2)", refusal.Message, StringComparison.Ordinal);
+        Assert.Contains("this server (server.2)", rejection.Message, StringComparison.Ordinal);
 
         // The failed start must have released the directory and the ports.
         options.Ensemble.Members = null;
@@ -210,8 +210,8 @@ public sealed class EnsembleConfigurationTests : IDisposable
 
     private void Refuses(string lines, string expected)
     {
-        ServerConfigurationException refusal = Assert.Throws<ServerConfigurationException>(() => Read(lines));
-        Assert.Contains(expected, refusal.Message, StringComparison.Ordinal);
-        Assert.Contains(_directory.Path, refusal.Message, StringComparison.Ordinal);
+        ServerConfigurationException rejection = Assert.Throws<ServerConfigurationException>(() => Read(lines));
+        Assert.Contains(expected, rejection.Message, StringComparison.Ordinal);
+        Assert.Contains(_directory.Path, rejection.Message, StringComparison.Ordinal);
     }
 }

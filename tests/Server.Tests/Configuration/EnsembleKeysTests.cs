@@ -21,7 +21,7 @@ public sealed class EnsembleKeysTests
         + "enableEagerACLCheck=true syncEnabled=false observer.syncEnabled=no leader.nodelay=false follower.nodelay=false closeSessionTxn.enabled=false "
         + "multiAddress.enabled=true oraclePath=/o testingonly.initialZxid=3";
 
-    private const string AsItIsAnyway =
+    private const string MatchesBehavior =
         "syncEnabled=true observer.syncEnabled=true leader.nodelay=true follower.nodelay=true learner.asyncSending=true learner.closeSocketAsync=true "
         + "leader.closeSocketAsync=true multiAddress.enabled=false closeSessionTxn.enabled=true "
         + "learner.asyncSending=false learner.closeSocketAsync=false leader.closeSocketAsync=false enableEagerACLCheck=false "
@@ -30,7 +30,7 @@ public sealed class EnsembleKeysTests
     private const string Refused = "electionAlg=1 cnxTimeout=soon standaloneEnabled=perhaps zookeeper.server.4=d:1:2 authProvider.2=x.Y";
 
     public static TheoryData<string, string> Cases => new(
-        Each(nameof(Works), Works).Concat(Each(nameof(Harmless), Harmless)).Concat(Each(nameof(AsItIsAnyway), AsItIsAnyway)).Concat(Each(nameof(Refused), Refused)));
+        Each(nameof(Works), Works).Concat(Each(nameof(Harmless), Harmless)).Concat(Each(nameof(MatchesBehavior), MatchesBehavior)).Concat(Each(nameof(Refused), Refused)));
 
     [Theory]
     [MemberData(nameof(Cases))]

@@ -72,8 +72,8 @@ public sealed class HostedOptionsTests : IDisposable
     {
         CoordinationServerOptions options = Read(Three + " myid=1");
         options.Ensemble.Servers[2] = new EnsembleMemberOptions();
-        string refusal = Assert.Throws<ServerConfigurationException>(() => Resolve(options)).Message;
-        Assert.Contains("'server.2=:2888:3888:participant' is not valid", refusal, StringComparison.Ordinal);
+        string rejection = Assert.Throws<ServerConfigurationException>(() => Resolve(options)).Message;
+        Assert.Contains("'server.2=:2888:3888:participant' is not valid", rejection, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -114,11 +114,11 @@ public sealed class HostedOptionsTests : IDisposable
 
         Directory.CreateDirectory(_directory.Combine("version-2"));
         File.WriteAllText(_directory.Combine("version-2/currentEpoch"), "1");
-        Assert.Contains("contains the data of an ensemble member", Refusal(options), StringComparison.Ordinal);
+        Assert.Contains("contains the data of an ensemble member", ErrorOf(options), StringComparison.Ordinal);
 
         new EnsembleFile(PhysicalDisk.Instance, _directory.Path).KeepCommitted(QuorumConfiguration.Parse("server.1=a:1:2\nversion=100000000"));
         File.Delete(_directory.Combine("myid"));
-        Assert.Contains("delete 'myid', 'ensemble.dynamic' and 'ensemble.dynamic.next' in that directory", Refusal(options), StringComparison.Ordinal);
+        Assert.Contains("delete 'myid', 'ensemble.dynamic' and 'ensemble.dynamic.next' in that directory", ErrorOf(options), StringComparison.Ordinal);
 
         // An operator deletes these files to take the server out of the ensemble on purpose.
         File.Delete(_directory.Combine("ensemble.dynamic"));
@@ -126,7 +126,7 @@ public sealed class HostedOptionsTests : IDisposable
         Assert.Null(options.Ensemble.Members);
 
         options.Ensemble.MyId = 1;
-        Assert.Contains("myid is 1, but no members are listed", Refusal(options), StringComparison.Ordinal);
+        Assert.Contains("myid is 1, but no members are listed", ErrorOf(options), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -153,14 +153,14 @@ public sealed class HostedOptionsTests : IDisposable
         // An empty file resets the membership. A missing file does not.
         File.Delete(file.Path);
         Assert.Contains(Resolve(options), static warning => warning.Contains("2 voters", StringComparison.Ordinal));
-        Assert.Equal((0, false), (options.Ensemble.Members!.Version, options.Ensemble.HasNoPast));
+        Assert.Equal((0, false), (options.Ensemble.Members!.Version, options.Ensemble.OverridesStoredList));
         File.WriteAllText(file.Path, "");
         Resolve(options);
-        Assert.Equal((0, true), (options.Ensemble.Members!.Version, options.Ensemble.HasNoPast));
+        Assert.Equal((0, true), (options.Ensemble.Members!.Version, options.Ensemble.OverridesStoredList));
         file.KeepCommitted(next);
         options.Ensemble.MyId = 1;
         Resolve(options);
-        Assert.Equal((next.Version, false), (options.Ensemble.Members!.Version, options.Ensemble.HasNoPast));
+        Assert.Equal((next.Version, false), (options.Ensemble.Members!.Version, options.Ensemble.OverridesStoredList));
     }
 
     /// <summary>Reads options from space-separated <c>key=value</c> pairs.</summary>
@@ -176,7 +176,7 @@ public sealed class HostedOptionsTests : IDisposable
         return options;
     }
 
-    private static string Refusal(CoordinationServerOptions options) => Assert.Throws<ServerConfigurationException>(() => Resolve(options)).Message;
+    private static string ErrorOf(CoordinationServerOptions options) => Assert.Throws<ServerConfigurationException>(() => Resolve(options)).Message;
 
     private static IReadOnlyList<string> Resolve(CoordinationServerOptions options) => new EnsembleResolver(options, PhysicalDisk.Instance).Resolve();
 }

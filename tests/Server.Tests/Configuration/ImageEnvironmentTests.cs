@@ -20,7 +20,7 @@ public sealed class ImageEnvironmentTests : IDisposable
         _files.AssertValues(
             configuration,
             "dataDir={home}/data|dataLogDir={home}/log|tickTime=2000|initLimit=5|syncLimit=2|autopurge.purgeInterval=0|maxClientCnxns=7|"
-            + $"4lw.commands.whitelist=mntr,ruok,srvr|snapCount=500|maxCnxns=9|clientPort=2181|clientPortAddress={EveryInterface.Address}|members=0");
+            + $"4lw.commands.whitelist=mntr,ruok,srvr|snapCount=500|maxCnxns=9|clientPort=2181|clientPortAddress={WildcardAddress.Address}|members=0");
         Assert.Empty(configuration.Warnings);
         Assert.Null(configuration.Options.Security.EnsembleSecretFile);
     }

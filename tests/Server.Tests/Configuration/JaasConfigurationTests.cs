@@ -45,9 +45,9 @@ public sealed class JaasConfigurationTests
     [InlineData("/* canary /", "unterminated comment")]
     public void Invalid_file_is_refused_without_revealing_its_secrets(string text, string expected)
     {
-        ServerConfigurationException refusal = Assert.Throws<ServerConfigurationException>(() => Users(text));
-        Assert.Contains(expected, refusal.Message, StringComparison.Ordinal);
-        Assert.DoesNotContain("canary", refusal.Message, StringComparison.Ordinal);
+        ServerConfigurationException rejection = Assert.Throws<ServerConfigurationException>(() => Users(text));
+        Assert.Contains(expected, rejection.Message, StringComparison.Ordinal);
+        Assert.DoesNotContain("canary", rejection.Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -55,8 +55,8 @@ public sealed class JaasConfigurationTests
     {
         var options = new CoordinationServerOptions();
         options.Security.JaasFile = Path.Combine(Path.GetTempPath(), Path.GetRandomFileName());
-        ServerConfigurationException refusal = Assert.Throws<ServerConfigurationException>(() => options.Security.ToRules(false));
-        Assert.Contains("java.security.auth.login.config", refusal.Message, StringComparison.Ordinal);
+        ServerConfigurationException rejection = Assert.Throws<ServerConfigurationException>(() => options.Security.ToRules(false));
+        Assert.Contains("java.security.auth.login.config", rejection.Message, StringComparison.Ordinal);
     }
 
     [Theory]

@@ -61,8 +61,8 @@ public sealed class KerberosNameRulesTests
     {
         using ConfigurationFixture files = new();
         string path = files.Write("keytab", "", _ => content);
-        ServerConfigurationException refusal = Assert.Throws<ServerConfigurationException>(() => KerberosFiles.PrincipalsIn(path));
-        Assert.Contains(expected, refusal.Message, StringComparison.Ordinal);
+        ServerConfigurationException rejection = Assert.Throws<ServerConfigurationException>(() => KerberosFiles.PrincipalsIn(path));
+        Assert.Contains(expected, rejection.Message, StringComparison.Ordinal);
     }
 
     private static KerberosNameRules Create(string rules, bool removeHost, bool removeRealm) =>

@@ -38,9 +38,9 @@ public sealed class QuorumSecuritySettingsTests : IDisposable
     [InlineData(Stores + "sslQuorum=true\nssl.quorum.clientAuth=none", "any host can join")]
     public void Ineffective_security_settings_cause_a_warning(string lines, string warning)
     {
-        string said = Assert.Single(Read(lines).Warnings);
-        Assert.Contains(warning, said, StringComparison.Ordinal);
-        Assert.DoesNotContain("canary", said, StringComparison.Ordinal);
+        string output = Assert.Single(Read(lines).Warnings);
+        Assert.Contains(warning, output, StringComparison.Ordinal);
+        Assert.DoesNotContain("canary", output, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -118,8 +118,8 @@ public sealed class ServerConfigurationTests : IDisposable
     [InlineData("minSessionTimeout=90000", "zoo.cfg: Invalid server configuration: minSessionTimeout (90000 ms) must not exceed maxSessionTimeout (60000 ms)")]
     public void Invalid_line_prevents_the_start_and_names_the_file_line_and_range(string line, string expected)
     {
-        ServerConfigurationException refusal = Assert.Throws<ServerConfigurationException>(() => Read($"dataDir=/d\n{line}\n"));
-        Assert.Contains(expected, refusal.Message, StringComparison.Ordinal);
+        ServerConfigurationException rejection = Assert.Throws<ServerConfigurationException>(() => Read($"dataDir=/d\n{line}\n"));
+        Assert.Contains(expected, rejection.Message, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -169,8 +169,8 @@ public sealed class ServerConfigurationTests : IDisposable
     public void Environment_variable_with_an_unusable_setting_prevents_the_start(string name, string value)
     {
         Hashtable environment = new() { [name] = value };
-        ServerConfigurationException refusal = Assert.Throws<ServerConfigurationException>(() => Read("dataDir=/d\n", null, environment));
-        Assert.StartsWith($"environment {name}: this setting cannot be used: ", refusal.Message, StringComparison.Ordinal);
+        ServerConfigurationException rejection = Assert.Throws<ServerConfigurationException>(() => Read("dataDir=/d\n", null, environment));
+        Assert.StartsWith($"environment {name}: this setting cannot be used: ", rejection.Message, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -226,8 +226,8 @@ public sealed class ServerConfigurationTests : IDisposable
     public void Options_set_in_code_are_validated_against_the_same_ranges()
     {
         CoordinationServerOptions options = new() { TickTime = TimeSpan.FromHours(2) };
-        ServerConfigurationException refusal = Assert.Throws<ServerConfigurationException>(options.Validate);
-        Assert.Contains("tickTime is 7200000 but must be a whole number from 1 to 3600000", refusal.Message, StringComparison.Ordinal);
+        ServerConfigurationException rejection = Assert.Throws<ServerConfigurationException>(options.Validate);
+        Assert.Contains("tickTime is 7200000 but must be a whole number from 1 to 3600000", rejection.Message, StringComparison.Ordinal);
     }
 
     private ServerConfiguration Read(string text, string[]? arguments = null, IDictionary? environment = null)

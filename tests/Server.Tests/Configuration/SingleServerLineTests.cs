@@ -27,7 +27,7 @@ public sealed class SingleServerLineTests : IDisposable
         ServerConfiguration configuration = Read(lines);
 
         Assert.Null(configuration.Options.Ensemble.Members);
-        Assert.Equal(new IPEndPoint(address is null ? EveryInterface.Address : IPAddress.Parse(address), 15730), EndpointOf(configuration));
+        Assert.Equal(new IPEndPoint(address is null ? WildcardAddress.Address : IPAddress.Parse(address), 15730), EndpointOf(configuration));
         Assert.Contains("only one voter", Assert.Single(configuration.Warnings), StringComparison.Ordinal);
     }
 

@@ -21,13 +21,13 @@ public sealed class UnexpandedPathTests : IDisposable
     [InlineData("java.security.auth.login.config=~/jaas.conf", "~")]
     [InlineData("coordination.ensembleSecretFile=${SECRETS}/zk", "${SECRETS}")]
     public void Path_with_an_unexpanded_variable_is_refused(string line, string variable) => Assert.Single(
-        _files.Refusal($"dataDir=/d\n{line}\n").Split('\n'),
+        _files.ErrorOf($"dataDir=/d\n{line}\n").Split('\n'),
         problem => problem.Contains($"{line.Split('=')[0]} contains '{variable}', which the server does not expand", StringComparison.Ordinal));
 
     [Fact]
     public void Variable_is_refused_in_the_environment_and_in_code_too()
     {
-        Assert.Contains("does not expand", _files.Refusal(null, "ZOO_DATA_DIR=$DATA/zk"), StringComparison.Ordinal);
+        Assert.Contains("does not expand", _files.ErrorOf(null, "ZOO_DATA_DIR=$DATA/zk"), StringComparison.Ordinal);
         CoordinationServerOptions options = new() { DataDirectory = "~/zk" };
         Assert.Contains("does not expand", Assert.Throws<ServerConfigurationException>(options.Validate).Message, StringComparison.Ordinal);
     }

@@ -1,7 +1,7 @@
 using Coordination.Protocol;
 using Coordination.Server.Consensus;
 using Coordination.Server.Operations;
-using Coordination.Server.Tests.Consensus.World;
+using Coordination.Server.Tests.Consensus.Cluster;
 
 namespace Coordination.Server.Tests.Consensus;
 
@@ -15,18 +15,18 @@ public sealed class ApacheSizeLimitTests
     public void Leader_accepts_large_writes_only_while_every_member_is_known_to_be_Coordination()
     {
         CoreScript script = Lead();
-        script.Comes(isOwn: true, sid: 2, accepted: 0);
+        script.AcceptLearner(isOwn: true, sid: 2, accepted: 0);
         Assert.Equal(ErrorCode.BadArguments, Write(script));
         Assert.StartsWith("server 1 may be Apache", script.Notes[^1].Detail, StringComparison.Ordinal);
 
-        ScriptLink first = script.Comes(isOwn: true, sid: 1, accepted: 0);
+        ScriptLink first = script.AcceptLearner(isOwn: true, sid: 1, accepted: 0);
         Assert.Equal(ErrorCode.Ok, Write(script));
-        script.Turn(core => core.Lost(first.Link));
+        script.RunIteration(core => core.Lost(first.Link));
         Assert.Equal(ErrorCode.Ok, Write(script));
 
-        ScriptLink replacement = script.Comes(isOwn: false, sid: 1, accepted: 0);
+        ScriptLink replacement = script.AcceptLearner(isOwn: false, sid: 1, accepted: 0);
         Assert.Equal(ErrorCode.BadArguments, Write(script));
-        script.Turn(core => core.Lost(replacement.Link));
+        script.RunIteration(core => core.Lost(replacement.Link));
         Assert.Equal(ErrorCode.BadArguments, Write(script));
     }
 
@@ -34,13 +34,13 @@ public sealed class ApacheSizeLimitTests
     public void Apache_observer_limits_the_write_size_but_an_Apache_server_outside_the_member_list_does_not()
     {
         CoreScript script = Lead(observers: 1);
-        script.Comes(isOwn: true, sid: 1, accepted: 0);
-        script.Comes(isOwn: true, sid: 2, accepted: 0);
-        script.Comes(isOwn: false, sid: 4, accepted: 0, isObserver: true);
+        script.AcceptLearner(isOwn: true, sid: 1, accepted: 0);
+        script.AcceptLearner(isOwn: true, sid: 2, accepted: 0);
+        script.AcceptLearner(isOwn: false, sid: 4, accepted: 0, isObserver: true);
         Assert.Equal(ErrorCode.BadArguments, Write(script));
 
-        script.Comes(isOwn: true, sid: 4, accepted: 0, isObserver: true);
-        script.Comes(isOwn: false, sid: 99, accepted: 0, isObserver: true);
+        script.AcceptLearner(isOwn: true, sid: 4, accepted: 0, isObserver: true);
+        script.AcceptLearner(isOwn: false, sid: 99, accepted: 0, isObserver: true);
         Assert.Equal(ErrorCode.Ok, Write(script));
     }
 
@@ -49,11 +49,11 @@ public sealed class ApacheSizeLimitTests
     {
         CoreScript script = Lead();
         var vote = new ElectionNotification(PeerState.Looking, 3, default, 1, 0, ElectionNotification.CurrentVersion, "version=0");
-        script.Turn(core => core.Receive(1, vote with { HeartbeatTimeout = 1500 }));
-        script.Turn(core => core.Receive(2, vote with { HeartbeatTimeout = 1500 }));
+        script.RunIteration(core => core.Receive(1, vote with { HeartbeatTimeout = 1500 }));
+        script.RunIteration(core => core.Receive(2, vote with { HeartbeatTimeout = 1500 }));
         Assert.Equal(ErrorCode.Ok, Write(script));
 
-        script.Turn(core => core.Receive(2, vote));
+        script.RunIteration(core => core.Receive(2, vote));
         Assert.Equal(ErrorCode.BadArguments, Write(script));
     }
 
@@ -61,7 +61,7 @@ public sealed class ApacheSizeLimitTests
     public void Size_limit_that_Apache_also_honors_applies_with_an_Apache_follower()
     {
         CoreScript script = Lead(limitsSize: false);
-        script.Comes(isOwn: false, sid: 1, accepted: 0);
+        script.AcceptLearner(isOwn: false, sid: 1, accepted: 0);
         Assert.Equal(ErrorCode.Ok, Write(script));
     }
 
@@ -72,7 +72,7 @@ public sealed class ApacheSizeLimitTests
     {
         var script = new CoreScript(sid: 1, options: static options => options with { LimitsSizeForApache = true });
         script.Vote(from: 2, leader: 2);
-        script.Reaches().Hears($"LeaderInfo 0x100000000 {version:X8}", "Diff 0x0", "NewLeader 0x100000000", "UpToDate -1");
+        script.ConnectToLeader().Receive($"LeaderInfo 0x100000000 {version:X8}", "Diff 0x0", "NewLeader 0x100000000", "UpToDate -1");
 
         Assert.True(script.Core.SizeLimit.MayForward(ApacheSizeLimit.MaxRequestBytes));
         Assert.Equal(forwards, script.Core.SizeLimit.MayForward(ApacheSizeLimit.MaxRequestBytes + 1));
@@ -89,9 +89,9 @@ public sealed class ApacheSizeLimitTests
     private static ErrorCode Write(CoreScript script)
     {
         ErrorCode result = default;
-        script.Turn(core =>
+        script.RunIteration(core =>
         {
-            var room = new EntryRoom(Limit, core.SizeLimit);
+            var room = new EntryBudget(Limit, core.SizeLimit);
             room.Clear();
             result = room.TakeChange("/large", Large);
         });

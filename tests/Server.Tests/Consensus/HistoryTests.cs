@@ -118,25 +118,25 @@ public sealed class HistoryTests
     [Fact]
     public void Entries_of_random_sizes_are_read_back_unchanged()
     {
-        var chance = new Random(5);
+        var random = new Random(5);
         var history = new History(Z(1, 0), maxBytes: 300_000);
         Dictionary<Zxid, byte[]> all = [];
         for (uint i = 1; i <= 20_000; i++)
         {
-            byte[] entry = new byte[1 + chance.Next(chance.Next(50) == 0 ? 30_000 : 100)];
-            chance.NextBytes(entry);
+            byte[] entry = new byte[1 + random.Next(random.Next(50) == 0 ? 30_000 : 100)];
+            random.NextBytes(entry);
             all[Z(1, i)] = entry;
             history.Append(Z(1, i), entry);
-            if (chance.Next(3) == 0)
+            if (random.Next(3) == 0)
             {
                 history.Persist(Z(1, i));
-                Zxid upTo = Z(1, i - (uint)chance.Next((int)Math.Min(i, 5)));
+                Zxid upTo = Z(1, i - (uint)random.Next((int)Math.Min(i, 5)));
                 history.Commit(upTo > history.Committed ? upTo : history.Committed);
             }
 
-            while (chance.Next(4) > 0 && history.TryDeliver(out Zxid zxid, out ReadOnlySpan<byte> delivered))
+            while (random.Next(4) > 0 && history.TryDeliver(out Zxid zxid, out ReadOnlySpan<byte> delivered))
                 Assert.True(delivered.SequenceEqual(all[zxid]));
-            if (chance.Next(200) == 0)
+            if (random.Next(200) == 0)
             {
                 for (long number = history.FindAfter(history.Base); number < history.End; number++)
                     Assert.True(history.At(number).SequenceEqual(all[history.ZxidAt(number)]));

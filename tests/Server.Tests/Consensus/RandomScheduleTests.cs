@@ -1,30 +1,30 @@
 using Coordination.Server.Consensus;
-using Coordination.Server.Tests.Consensus.World;
+using Coordination.Server.Tests.Consensus.Cluster;
 using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Consensus;
 
 /// <summary>
-/// Runs <see cref="SmallWorld"/> under random schedules of messages, disk writes, crashes and partitions, and checks the invariants at each
+/// Runs <see cref="SimulatedEnsemble"/> under random schedules of messages, disk writes, crashes and partitions, and checks the invariants at each
 /// step.
 /// </summary>
 public sealed class RandomScheduleTests(ITestOutputHelper output)
 {
-    private static int Seeds => ProofScale.Of("ZAB_SEEDS", 30, 300, 300);
+    private static int Seeds => TestScale.Of("ZAB_SEEDS", 30, 300, 300);
 
     private static int FirstSeed => int.TryParse(Environment.GetEnvironmentVariable("ZAB_FIRST"), out int first) ? first : 1;
 
     [Fact]
     public void Three_servers_elect_a_leader_and_agree()
     {
-        var world = new SmallWorld(voters: 3, seed: 1);
-        world.StartAll();
-        world.Settle();
+        var cluster = new SimulatedEnsemble(voters: 3, seed: 1);
+        cluster.StartAll();
+        cluster.Settle();
         for (int i = 1; i <= 10; i++)
-            world.Leader!.Propose(i);
-        world.Settle();
-        Assert.Equal(10, world.Check.CommittedCount);
-        Assert.All(world.Peers, static peer => Assert.Equal(10, peer.Tree.Count));
+            cluster.Leader!.Propose(i);
+        cluster.Settle();
+        Assert.Equal(10, cluster.Check.CommittedCount);
+        Assert.All(cluster.Peers, static peer => Assert.Equal(10, peer.Tree.Count));
     }
 
     [Fact]
@@ -42,15 +42,15 @@ public sealed class RandomScheduleTests(ITestOutputHelper output)
             }
             catch (Exception failure)
             {
-                output.WriteLine($"seed {seed}: {string.Join("; ", run.World.Peers)}");
-                foreach (WorldPeer peer in run.World.Peers)
+                output.WriteLine($"seed {seed}: {string.Join("; ", run.Cluster.Peers)}");
+                foreach (SimulatedPeer peer in run.Cluster.Peers)
                     output.WriteLine($"--- {peer.Sid}{Environment.NewLine}{string.Join(Environment.NewLine, peer.Trace.TakeLast(40))}");
                 Assert.Fail($"seed {seed}: {failure}");
             }
 
-            committed += run.World.Check.CommittedCount;
-            epochs += run.World.Check.Epochs;
-            foreach (string probe in run.World.Check.Probes)
+            committed += run.Cluster.Check.CommittedCount;
+            epochs += run.Cluster.Check.Epochs;
+            foreach (string probe in run.Cluster.Check.Probes)
                 probes[probe] = probes.GetValueOrDefault(probe) + 1;
         }
 

@@ -2,7 +2,7 @@ using Coordination.Protocol;
 using Coordination.Server.Consensus;
 using Coordination.Server.Consensus.Roles;
 using Coordination.Server.Diagnostics;
-using Coordination.Server.Tests.Consensus.World;
+using Coordination.Server.Tests.Consensus.Cluster;
 using Coordination.Server.Threading;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Testing;
@@ -57,12 +57,12 @@ public sealed class ReplicationLagTests
     public void Leader_keeps_a_lagging_follower_that_the_quorum_needs()
     {
         (CoreScript leader, ScriptLink gone, ScriptLink slow) = Leader();
-        leader.Turn(core => core.Lost(gone.Link));
+        leader.RunIteration(core => core.Lost(gone.Link));
         slow.Link.Unsent = 2 * Lag;
         Zxid zxid = leader.Propose();
 
         Assert.False(slow.IsClosed);
-        slow.Hears($"Ack {zxid}");
+        slow.Receive($"Ack {zxid}");
         Assert.Equal(zxid, leader.Core.LastCommitted);
     }
 
@@ -70,14 +70,14 @@ public sealed class ReplicationLagTests
     public void Follower_stops_reading_only_when_committed_entries_wait_for_its_disk()
     {
         (CoreScript follower, ScriptLink leader) = Follower();
-        leader.Hears("Diff 0x0", "NewLeader 0x100000000", "UpToDate -1");
+        leader.Receive("Diff 0x0", "NewLeader 0x100000000", "UpToDate -1");
         follower.HoldsDisk = true;
         Zxid[] zxids = [.. Enumerable.Range(1, (Lag / EntryBytes) + 1).Select(static i => Zxid.Create(1, (uint)i))];
-        leader.Hears([.. zxids.Select(static zxid => CoreScript.Packet("Proposal", zxid))]);
-        leader.Hears([.. zxids[..^1].Select(static zxid => $"Commit {zxid}")]);
+        leader.Receive([.. zxids.Select(static zxid => CoreScript.Packet("Proposal", zxid))]);
+        leader.Receive([.. zxids[..^1].Select(static zxid => $"Commit {zxid}")]);
         Assert.False(follower.Core.IsDiskBehind(leader.Link));
 
-        leader.Hears($"Commit {zxids[^1]}");
+        leader.Receive($"Commit {zxids[^1]}");
         Assert.True(follower.Core.IsDiskBehind(leader.Link));
         follower.Release();
         Assert.False(follower.Core.IsDiskBehind(leader.Link));
@@ -87,11 +87,11 @@ public sealed class ReplicationLagTests
     public void Follower_requests_a_snapshot_when_the_missed_transactions_exceed_its_memory_limit()
     {
         (CoreScript follower, ScriptLink leader) = Follower();
-        leader.Hears("Diff 0x0");
+        leader.Receive("Diff 0x0");
         for (uint i = 1; i <= (Backlog / EntryBytes) + 1; i++)
         {
             Assert.False(leader.IsClosed);
-            leader.Hears(CoreScript.Packet("Proposal", Zxid.Create(1, i)), $"Commit {Zxid.Create(1, i)}");
+            leader.Receive(CoreScript.Packet("Proposal", Zxid.Create(1, i)), $"Commit {Zxid.Create(1, i)}");
         }
 
         Assert.Equal((true, 1), (leader.IsClosed, follower.Core.Guard.SnapshotWantedIn));
@@ -103,23 +103,23 @@ public sealed class ReplicationLagTests
     public void Follower_applies_later_commits_while_it_waits_for_UPTODATE(string method)
     {
         (CoreScript follower, ScriptLink leader) = Follower();
-        leader.Hears(method);
-        follower.Turn(core => core.SnapshotLoaded(leader.Link));
-        leader.Hears("NewLeader 0x100000000");
-        leader.Says();
+        leader.Receive(method);
+        follower.RunIteration(core => core.SnapshotLoaded(leader.Link));
+        leader.Receive("NewLeader 0x100000000");
+        leader.TakeSent();
 
         // One proposal is always uncommitted, as under pipelined writes.
         Zxid[] zxids = [.. Enumerable.Range(1, 3 * PendingEntries.MaxTakenBytes / EntryBytes).Select(static i => Zxid.Create(1, (uint)i))];
-        leader.Hears(CoreScript.Packet("Proposal", zxids[0]));
+        leader.Receive(CoreScript.Packet("Proposal", zxids[0]));
         for (int i = 1; i < zxids.Length; i++)
-            leader.Hears(CoreScript.Packet("Proposal", zxids[i]), $"Commit {zxids[i - 1]}");
+            leader.Receive(CoreScript.Packet("Proposal", zxids[i]), $"Commit {zxids[i - 1]}");
         Assert.Equal(zxids[..^1], follower.Delivered.Select(static entry => entry.Zxid));
         Assert.InRange(leader.Link.Pending!.Bytes, EntryBytes, PendingEntries.MaxTakenBytes + (2 * EntryBytes));
-        Assert.Equal(zxids[..^1].Select(static zxid => $"Ack {zxid}"), leader.Says());
+        Assert.Equal(zxids[..^1].Select(static zxid => $"Ack {zxid}"), leader.TakeSent());
         Assert.False(follower.Core.Status.IsEstablished);
 
-        leader.Hears("UpToDate -1");
-        Assert.Equal(["Ack 0x100000000", $"Ack {zxids[^1]}"], leader.Says());
+        leader.Receive("UpToDate -1");
+        Assert.Equal(["Ack 0x100000000", $"Ack {zxids[^1]}"], leader.TakeSent());
     }
 
     [Fact]
@@ -147,8 +147,8 @@ public sealed class ReplicationLagTests
     private static Zxid Commit(CoreScript leader, ScriptLink follower)
     {
         Zxid zxid = leader.Propose();
-        follower.Says();
-        follower.Hears($"Ack {zxid}");
+        follower.TakeSent();
+        follower.Receive($"Ack {zxid}");
         return zxid;
     }
 
@@ -157,10 +157,10 @@ public sealed class ReplicationLagTests
         CoreScript script = new(sid: 3, voters: 3, options: Limited);
         script.Vote(from: 1, leader: 3);
         script.Vote(from: 2, leader: 3);
-        ScriptLink[] links = [script.Comes(isOwn: true, sid: 1, accepted: 0), script.Comes(isOwn: true, sid: 2, accepted: 0)];
-        Array.ForEach(links, static link => link.Hears("AckEpoch 0x0 00000000"));
-        Array.ForEach(links, static link => link.Hears("Ack 0x100000000"));
-        Array.ForEach(links, static link => link.Says());
+        ScriptLink[] links = [script.AcceptLearner(isOwn: true, sid: 1, accepted: 0), script.AcceptLearner(isOwn: true, sid: 2, accepted: 0)];
+        Array.ForEach(links, static link => link.Receive("AckEpoch 0x0 00000000"));
+        Array.ForEach(links, static link => link.Receive("Ack 0x100000000"));
+        Array.ForEach(links, static link => link.TakeSent());
         return (script, links[0], links[1]);
     }
 
@@ -168,8 +168,8 @@ public sealed class ReplicationLagTests
     {
         CoreScript script = new(sid: 1, options: Limited);
         script.Vote(from: 2, leader: 2);
-        ScriptLink link = script.Reaches();
-        link.Hears("LeaderInfo 0x100000000 00010000");
+        ScriptLink link = script.ConnectToLeader();
+        link.Receive("LeaderInfo 0x100000000 00010000");
         return (script, link);
     }
 }

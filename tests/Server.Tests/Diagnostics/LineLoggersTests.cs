@@ -76,7 +76,7 @@ public sealed class LineLoggersTests
             TestContext.Current.CancellationToken);
         await logged.WaitAsync(Hang.Limit, TestContext.Current.CancellationToken);
 
-        output.HasRoom.Set();
+        output.HasFreeSpace.Set();
         string[] lines = (await output.LastWrite.WaitAsync(Hang.Limit, TestContext.Current.CancellationToken))
             .Split('\n', StringSplitOptions.RemoveEmptyEntries);
         Assert.Contains($" Dropped {Count - lines.Length} log messages", lines[^1], StringComparison.Ordinal);
@@ -96,7 +96,7 @@ public sealed class LineLoggersTests
         for (int i = 0; i < Small + Large; i++)
             log.Log(LogLevel.Information, new EventId(i), i < Small ? "x" : large, null, static (text, _) => text);
 
-        output.HasRoom.Set();
+        output.HasFreeSpace.Set();
         string[] lines = (await output.LastWrite.WaitAsync(Hang.Limit, TestContext.Current.CancellationToken))
             .Split('\n', StringSplitOptions.RemoveEmptyEntries);
         int kept = lines.Length - 1;
@@ -119,14 +119,14 @@ public sealed class LineLoggersTests
 
         public ManualResetEventSlim IsWritten { get; } = new();
 
-        public ManualResetEventSlim HasRoom { get; } = new();
+        public ManualResetEventSlim HasFreeSpace { get; } = new();
 
         public Task<string> LastWrite => _last.Task;
 
         public override void Write(ReadOnlySpan<byte> buffer)
         {
             IsWritten.Set();
-            HasRoom.Wait();
+            HasFreeSpace.Wait();
             if (++_writes == 2)
                 _last.SetResult(Encoding.UTF8.GetString(buffer));
         }

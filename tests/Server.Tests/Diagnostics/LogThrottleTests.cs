@@ -15,8 +15,8 @@ public sealed class LogThrottleTests
     [Fact]
     public void Ten_thousand_messages_produce_one_line_and_one_summary()
     {
-        int said = Enumerable.Range(0, 10_000).Count(_ => _throttle.MaySay("silent"));
-        Assert.Equal(1, said);
+        int output = Enumerable.Range(0, 10_000).Count(_ => _throttle.ShouldLog("silent"));
+        Assert.Equal(1, output);
         Assert.Empty(_summaries);
 
         _time.Advance(LogThrottle.Interval);
@@ -26,19 +26,19 @@ public sealed class LogThrottleTests
     [Fact]
     public void Single_message_has_no_summary_and_the_next_interval_logs_again()
     {
-        Assert.True(_throttle.MaySay("silent"));
+        Assert.True(_throttle.ShouldLog("silent"));
         _time.Advance(LogThrottle.Interval);
         Assert.Empty(_summaries);
-        Assert.True(_throttle.MaySay("silent"));
+        Assert.True(_throttle.ShouldLog("silent"));
     }
 
     [Fact]
     public void Each_kind_of_message_has_its_own_count_and_limit()
     {
-        Assert.True(_throttle.MaySay("silent"));
-        Assert.True(_throttle.MaySay("expired", perInterval: 2));
-        Assert.True(_throttle.MaySay("expired", perInterval: 2));
-        Assert.False(_throttle.MaySay("expired", perInterval: 2));
+        Assert.True(_throttle.ShouldLog("silent"));
+        Assert.True(_throttle.ShouldLog("expired", perInterval: 2));
+        Assert.True(_throttle.ShouldLog("expired", perInterval: 2));
+        Assert.False(_throttle.ShouldLog("expired", perInterval: 2));
 
         _throttle.Flush();
         Assert.Equal([("expired", 1L)], _summaries);
@@ -54,11 +54,11 @@ public sealed class LogThrottleTests
             tried++;
             throw new InvalidOperationException("the test is over");
         });
-        throttle.MaySay("silent");
-        throttle.MaySay("silent");
+        throttle.ShouldLog("silent");
+        throttle.ShouldLog("silent");
         _time.Advance(LogThrottle.Interval);
-        throttle.MaySay("silent");
-        throttle.MaySay("silent");
+        throttle.ShouldLog("silent");
+        throttle.ShouldLog("silent");
         throttle.Flush();
         Assert.Equal(2, tried);
     }

@@ -40,13 +40,13 @@ public sealed class ThrowingLoggerTests : IDisposable
         {
             await DialAsync(second, throughTls ? host.SecureEndpoint! : host.Endpoint);
             Exception reason = await host.Faulted.WaitAsync(Hang.Limit, TestContext.Current.CancellationToken);
-            Assert.Contains(ThrowingLogger.Complaint, reason.ToString(), StringComparison.Ordinal);
+            Assert.Contains(ThrowingLogger.FailureMessage, reason.ToString(), StringComparison.Ordinal);
             Assert.Null(await first.ReadFrameAsync());
         }
 
         await host.StopAsync(CancellationToken.None).WaitAsync(Hang.Limit, TestContext.Current.CancellationToken);
         await using TestServer next = await TestServer.StartAsync(TestServer.Options(_directory.Combine("data")));
-        await next.ServesOthersAsync();
+        await next.AssertServesNewClientAsync();
     }
 
     private static async Task DialAsync(TcpClient client, IPEndPoint endpoint)
@@ -67,7 +67,7 @@ public sealed class ThrowingLoggerTests : IDisposable
     /// <summary>Throws on warnings and errors.</summary>
     private sealed class ThrowingLogger : ILoggerFactory, ILogger
     {
-        public const string Complaint = "the host's logger is broken";
+        public const string FailureMessage = "the host's logger is broken";
 
         public ILogger CreateLogger(string categoryName) => this;
 
@@ -84,7 +84,7 @@ public sealed class ThrowingLoggerTests : IDisposable
             LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
         {
             if (logLevel >= LogLevel.Warning)
-                throw new InvalidOperationException(Complaint);
+                throw new InvalidOperationException(FailureMessage);
         }
 
         public void Dispose()

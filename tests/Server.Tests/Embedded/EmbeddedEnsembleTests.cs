@@ -91,7 +91,7 @@ public sealed class EmbeddedEnsembleTests(ITestOutputHelper output) : IDisposabl
     {
         await using EmbeddedEnsemble ensemble = await StartAsync();
         foreach (long id in new long[] { 1, 2, 3, 1 })
-            await ensemble.GiveLeadershipAsync(id, Hang.Limit, TestContext.Current.CancellationToken);
+            await ensemble.MakeLeaderAsync(id, Hang.Limit, TestContext.Current.CancellationToken);
     }
 
     /// <summary>The paused member's connections stay open, and its silence has not been detected yet.</summary>

@@ -111,8 +111,8 @@ public sealed class EmbeddedLinkTests
 
         await link.RefuseAsync();
         Assert.Null(await client.ReadFrameAsync());
-        SocketException refusal = await Assert.ThrowsAnyAsync<SocketException>(() => RawClient.DialAsync(endpoint));
-        Assert.Equal(SocketError.ConnectionRefused, refusal.SocketErrorCode);
+        SocketException rejection = await Assert.ThrowsAnyAsync<SocketException>(() => RawClient.DialAsync(endpoint));
+        Assert.Equal(SocketError.ConnectionRefused, rejection.SocketErrorCode);
 
         link.Restore();
         using RawClient back = await RawClient.ConnectAsync(endpoint);

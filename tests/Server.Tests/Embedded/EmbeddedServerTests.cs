@@ -32,17 +32,17 @@ public sealed class EmbeddedServerTests
     public async Task Expiring_a_session_deletes_its_ephemerals()
     {
         await using EmbeddedServer server = await StartAsync();
-        using RawClient doomed = await RawClient.ConnectAsync(IPEndPoint.Parse(server.ConnectionString));
-        using RawClient witness = await RawClient.ConnectAsync(IPEndPoint.Parse(server.ConnectionString));
-        await doomed.CreateAsync("/e", [], CreateMode.Ephemeral);
+        using RawClient toExpire = await RawClient.ConnectAsync(IPEndPoint.Parse(server.ConnectionString));
+        using RawClient bystander = await RawClient.ConnectAsync(IPEndPoint.Parse(server.ConnectionString));
+        await toExpire.CreateAsync("/e", [], CreateMode.Ephemeral);
 
-        Assert.True(await server.ExpireSessionAsync(doomed.Session.SessionId, TestContext.Current.CancellationToken));
+        Assert.True(await server.ExpireSessionAsync(toExpire.Session.SessionId, TestContext.Current.CancellationToken));
 
-        Assert.Null(await doomed.ReadFrameAsync());
-        Assert.Null(await witness.ReadAsync("/e"));
-        Assert.False(await server.ExpireSessionAsync(doomed.Session.SessionId, TestContext.Current.CancellationToken));
+        Assert.Null(await toExpire.ReadFrameAsync());
+        Assert.Null(await bystander.ReadAsync("/e"));
+        Assert.False(await server.ExpireSessionAsync(toExpire.Session.SessionId, TestContext.Current.CancellationToken));
         using RawClient back = await RawClient.ConnectAsync(
-            IPEndPoint.Parse(server.ConnectionString), 10_000, doomed.Session.SessionId, doomed.Session.Password);
+            IPEndPoint.Parse(server.ConnectionString), 10_000, toExpire.Session.SessionId, toExpire.Session.Password);
         Assert.Equal(0, back.Session.SessionId);
     }
 

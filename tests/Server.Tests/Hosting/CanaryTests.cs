@@ -14,7 +14,7 @@ public sealed class CanaryTests
     public async Task No_secret_appears_in_the_log_or_a_four_letter_response()
     {
         string digest = DigestIdentity.Create("admin", Canary);
-        await using TlsWorld world = await TlsWorld.StartAsync((options, w) =>
+        await using TlsFixture fixture = await TlsFixture.StartAsync((options, w) =>
         {
             options.FourLetterWords = new HashSet<string>(StringComparer.Ordinal) { "*" };
             options.Security.SuperDigest = digest;
@@ -29,31 +29,31 @@ public sealed class CanaryTests
             TestAuthority.WritePem(options.Tls.KeyStore.Location, w.Authority.Issue("CN=server"), Canary);
         });
 
-        using RawClient admin = await world.ConnectAsync(world.Authority.Issue("CN=bob"));
+        using RawClient admin = await fixture.ConnectAsync(fixture.Authority.Issue("CN=bob"));
         await admin.CallAsync(OpCode.Auth, new AuthPacket(0, "digest", Encoding.UTF8.GetBytes($"admin:{Canary}")));
         await admin.CallAsync(OpCode.Create, new CreateRequest($"/{Guid.NewGuid():n}", Encoding.UTF8.GetBytes(Canary), Acl.Creator, CreateMode.Ephemeral));
         await admin.CallAsync(OpCode.GetChildren, new GetChildrenRequest("/", true));
 
         // Error paths are the likeliest to leak: refused credentials, a wrong session password, and a key that cannot be decrypted.
-        using RawClient refused = await world.Server.ConnectAsync();
+        using RawClient refused = await fixture.Server.ConnectAsync();
         await refused.CallAsync(OpCode.Auth, new AuthPacket(0, Canary, Encoding.UTF8.GetBytes(Canary)));
         using RawClient thief = await RawClient.ConnectAsync(
-            world.Server.Endpoint, 10_000, admin.Session.SessionId, Encoding.UTF8.GetBytes(Canary.PadRight(16)[..16]));
-        TestAuthority.WritePem(world.Directory.Combine("server.pem"), world.Authority.Issue("CN=server"), "another");
-        world.Server.Time.Advance(TimeSpan.FromSeconds(1));
+            fixture.Server.Endpoint, 10_000, admin.Session.SessionId, Encoding.UTF8.GetBytes(Canary.PadRight(16)[..16]));
+        TestAuthority.WritePem(fixture.Directory.Combine("server.pem"), fixture.Authority.Issue("CN=server"), "another");
+        fixture.Server.Time.Advance(TimeSpan.FromSeconds(1));
         await Eventually.HoldsAsync(
-            () => world.Server.Log.Any(static line => line.StartsWith("502 ", StringComparison.Ordinal)), Hang.Limit, () => "not reloaded");
+            () => fixture.Server.Log.Any(static line => line.StartsWith("502 ", StringComparison.Ordinal)), Hang.Limit, () => "not reloaded");
 
-        StringBuilder said = new();
+        StringBuilder output = new();
         foreach (string word in (string[])["conf", "cons", "dirs", "dump", "envi", "hash", "mntr", "srvr", "stat", "wchc", "wchp", "wchs"])
-            said.AppendLine(await FourLetterWord.AskAsync(world.Server.Endpoint.Port, word, TestContext.Current.CancellationToken));
-        said.AppendJoin('\n', world.Server.Log);
+            output.AppendLine(await FourLetterWord.SendCommandAsync(fixture.Server.Endpoint.Port, word, TestContext.Current.CancellationToken));
+        output.AppendJoin('\n', fixture.Server.Log);
 
         string[] secrets =
         [
             Canary, digest.Split(':')[1], Convert.ToHexString(admin.Session.Password!), Convert.ToBase64String(admin.Session.Password!),
         ];
-        Assert.All(secrets, secret => Assert.DoesNotContain(secret, said.ToString(), StringComparison.OrdinalIgnoreCase));
-        Assert.Contains("secureClientPort=" + world.Secure.Port, said.ToString(), StringComparison.Ordinal);
+        Assert.All(secrets, secret => Assert.DoesNotContain(secret, output.ToString(), StringComparison.OrdinalIgnoreCase));
+        Assert.Contains("secureClientPort=" + fixture.Secure.Port, output.ToString(), StringComparison.Ordinal);
     }
 }

@@ -34,8 +34,8 @@ public sealed class StartTests : IDisposable
                     given.Cancel();
             },
         };
-        Server.Hosting.ServerEnvironment surroundings = new() { Disk = disk };
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => Server.Hosting.ServerHost.StartAsync(options, surroundings, given.Token));
+        Server.Hosting.ServerEnvironment environment = new() { Disk = disk };
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => Server.Hosting.ServerHost.StartAsync(options, environment, given.Token));
         Assert.Equal(0, after);
 
         await using TestServer second = await TestServer.StartAsync(options);
@@ -52,8 +52,8 @@ public sealed class StartTests : IDisposable
         Directory.CreateDirectory(data);
         File.CreateSymbolicLink(Path.Combine(data, "coordination.lock"), target);
 
-        DataDirectoryException refusal = await Assert.ThrowsAsync<DataDirectoryException>(() => TestServer.StartAsync(TestServer.Options(data)));
-        Assert.Contains("coordination.lock", refusal.Message, StringComparison.Ordinal);
+        DataDirectoryException rejection = await Assert.ThrowsAsync<DataDirectoryException>(() => TestServer.StartAsync(TestServer.Options(data)));
+        Assert.Contains("coordination.lock", rejection.Message, StringComparison.Ordinal);
         Assert.Equal("precious", await File.ReadAllTextAsync(target, TestContext.Current.CancellationToken));
     }
 
@@ -63,9 +63,9 @@ public sealed class StartTests : IDisposable
         CoordinationServerOptions options = TestServer.Options(_directory.Path);
         options.FourLetterWords = new HashSet<string> { "ruok", "rouk", "status", "*" };
         await using TestServer server = await TestServer.StartAsync(options);
-        string[] said = [.. server.Log.Where(static line => line.Contains("4lw.commands.whitelist", StringComparison.Ordinal))];
-        Assert.Equal(2, said.Length);
-        Assert.Contains("'rouk'", said[0], StringComparison.Ordinal);
-        Assert.Contains("'status'", said[1], StringComparison.Ordinal);
+        string[] output = [.. server.Log.Where(static line => line.Contains("4lw.commands.whitelist", StringComparison.Ordinal))];
+        Assert.Equal(2, output.Length);
+        Assert.Contains("'rouk'", output[0], StringComparison.Ordinal);
+        Assert.Contains("'status'", output[1], StringComparison.Ordinal);
     }
 }

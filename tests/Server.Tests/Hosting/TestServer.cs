@@ -42,14 +42,14 @@ internal sealed class TestServer : IAsyncDisposable
         TestServer server = new(null!);
         time ??= server.Time;
         using ILoggerFactory loggers = LoggerFactory.Create(logging => logging.AddProvider(server._logger));
-        ServerEnvironment surroundings = new()
+        ServerEnvironment environment = new()
         {
             Loggers = loggers,
             Disk = disk ?? PhysicalDisk.Instance,
             Time = time,
-            TimeIsGiven = time is FakeTimeProvider,
+            UsesManualTime = time is FakeTimeProvider,
         };
-        server.Host = await ServerHost.StartAsync(options, surroundings, TestContext.Current.CancellationToken);
+        server.Host = await ServerHost.StartAsync(options, environment, TestContext.Current.CancellationToken);
         return server;
     }
 
@@ -82,7 +82,7 @@ internal static class RawRequests
     }
 
     /// <summary>Asserts that a new session can write and read.</summary>
-    public static async Task ServesOthersAsync(this TestServer server)
+    public static async Task AssertServesNewClientAsync(this TestServer server)
     {
         using RawClient other = await server.ConnectAsync();
         string path = $"/alive-{Guid.NewGuid():n}";

@@ -29,16 +29,16 @@ public sealed class ArrivalTests : IDisposable
         // The first ping makes the server pause reading from this connection.
         for (int i = 0; i < 3; i++)
         {
-            long before = await AskAsync(static client => client.Connection.Arrivals);
+            long before = await SendCommandAsync(static client => client.Connection.Arrivals);
             await client.SendAsync(OpCode.Ping, default(EmptyRecord));
             await WaitForAsync(client => client.Connection.Arrivals > before);
         }
 
-        Assert.True(await AskAsync(static client => client.IsStalled));
+        Assert.True(await SendCommandAsync(static client => client.IsStalled));
 
-        Task<T> AskAsync<T>(Func<ConnectedClient, T> ask) => server.Host.CallAsync((_, traffic) => ask(traffic.Clients.Single()));
+        Task<T> SendCommandAsync<T>(Func<ConnectedClient, T> ask) => server.Host.CallAsync((_, traffic) => ask(traffic.Clients.Single()));
 
         Task WaitForAsync(Func<ConnectedClient, bool> condition) => Eventually.HoldsAsync(
-            () => AskAsync(condition), Hang.Limit, () => string.Join('\n', server.Log), TestContext.Current.CancellationToken);
+            () => SendCommandAsync(condition), Hang.Limit, () => string.Join('\n', server.Log), TestContext.Current.CancellationToken);
     }
 }

@@ -103,8 +103,8 @@ public sealed class HandshakeTests : IDisposable
 
         byte[] wrong = [.. session.Password!];
         wrong[0] ^= 1;
-        using RawClient stranger = await RawClient.ConnectAsync(second.Endpoint, 30_000, session.SessionId, wrong);
-        Assert.Equal(0, stranger.Session.SessionId);
-        Assert.Null(await stranger.ReadFrameAsync());
+        using RawClient outsider = await RawClient.ConnectAsync(second.Endpoint, 30_000, session.SessionId, wrong);
+        Assert.Equal(0, outsider.Session.SessionId);
+        Assert.Null(await outsider.ReadFrameAsync());
     }
 }

@@ -33,7 +33,7 @@ public sealed class HostileInputTests : IDisposable
         await client.SendBytesAsync(bytes);
 
         Assert.Empty(await client.ReadToEndAsync());
-        await server.ServesOthersAsync();
+        await server.AssertServesNewClientAsync();
         Assert.Single(server.Log, line => line.StartsWith("200 ", StringComparison.Ordinal));
     }
 
@@ -58,7 +58,7 @@ public sealed class HostileInputTests : IDisposable
     internal async Task Random_bytes_do_not_affect_other_clients(TransportKind transport)
     {
         await using TestServer server = await TestServer.StartAsync(TestServer.Options(_directory.Path, transport));
-        using RawClient witness = await server.ConnectAsync();
+        using RawClient bystander = await server.ConnectAsync();
         Random random = new(20261120);
         for (int i = 0; i < 200; i++)
         {
@@ -70,8 +70,8 @@ public sealed class HostileInputTests : IDisposable
             await client.SendBytesAsync(bytes);
         }
 
-        Assert.Equal(ErrorCode.Ok, (await witness.CreateAsync("/undisturbed", [])).Header.Error);
-        await server.ServesOthersAsync();
+        Assert.Equal(ErrorCode.Ok, (await bystander.CreateAsync("/undisturbed", [])).Header.Error);
+        await server.AssertServesNewClientAsync();
         Assert.False(server.Host.Faulted.IsCompleted);
     }
 
@@ -88,7 +88,7 @@ public sealed class HostileInputTests : IDisposable
             Assert.Empty(await client.ReadToEndAsync());
         }
 
-        await server.ServesOthersAsync();
+        await server.AssertServesNewClientAsync();
     }
 
     [Theory]

@@ -9,8 +9,8 @@ namespace Coordination.Server.Tests.Network;
 
 public sealed class LimitTests : IDisposable
 {
-    private static readonly int Writes = ProofScale.Of(200, 1000, 1000);
-    private static readonly int Reads = ProofScale.Of(80, 400, 400);
+    private static readonly int Writes = TestScale.Of(200, 1000, 1000);
+    private static readonly int Reads = TestScale.Of(80, 400, 400);
 
     private readonly TempDirectory _directory = new();
 
@@ -47,13 +47,13 @@ public sealed class LimitTests : IDisposable
 
         // Try ten times as many connections as the limit allows.
         for (int i = 0; i < 10 * 3; i++)
-            Assert.True(await IsTurnedAwayAsync(server));
+            Assert.True(await IsRejectedAsync(server));
         Assert.Equal(ErrorCode.Ok, (await first.CreateAsync("/first", [])).Header.Error);
 
         await third.CallAsync(OpCode.CloseSession, default(EmptyRecord));
         Assert.Null(await third.ReadFrameAsync());
         third.Dispose();
-        await ConnectWhenThereIsRoomAsync(server);
+        await ConnectWhenSlotIsFreeAsync(server);
     }
 
     [Theory]
@@ -106,7 +106,7 @@ public sealed class LimitTests : IDisposable
             Assert.Equal(ErrorCode.Ok, (await writer.CallAsync(OpCode.SetData, new SetDataRequest(path, [], -1))).Header.Error);
         }
 
-        await server.ServesOthersAsync();
+        await server.AssertServesNewClientAsync();
     }
 
     [Theory]
@@ -122,7 +122,7 @@ public sealed class LimitTests : IDisposable
         for (int xid = 10; xid < 10 + Reads; xid++)
             RawClient.WriteFrame(bytes, xid, OpCode.GetData, new GetDataRequest("/large", false));
         await slow.SendBytesAsync(bytes.WrittenMemory);
-        await server.ServesOthersAsync();
+        await server.AssertServesNewClientAsync();
 
         int pending = await server.Host.CallAsync((_, traffic) => traffic.Clients.Max(client => client.Link.Output.Length));
         Assert.InRange(pending, 0, 4 << 20);
@@ -131,7 +131,7 @@ public sealed class LimitTests : IDisposable
     }
 
     /// <summary>The reset may arrive during the connect or just after it.</summary>
-    private static async Task<bool> IsTurnedAwayAsync(TestServer server)
+    private static async Task<bool> IsRejectedAsync(TestServer server)
     {
         try
         {
@@ -145,7 +145,7 @@ public sealed class LimitTests : IDisposable
     }
 
     /// <summary>Retries, because a closed connection frees its slot shortly after its socket closes.</summary>
-    private static async Task ConnectWhenThereIsRoomAsync(TestServer server)
+    private static async Task ConnectWhenSlotIsFreeAsync(TestServer server)
     {
         long start = Stopwatch.GetTimestamp();
         while (true)

@@ -14,7 +14,7 @@ public sealed class AclMatrixTests
     private const string Subject = "CN=bob,O=Example";
     private const Permissions Free = Permissions.None;
 
-    private static readonly Permissions[] Rights =
+    private static readonly Permissions[] PermissionCases =
         [Permissions.None, Permissions.Read, Permissions.Write, Permissions.Create, Permissions.Delete, Permissions.Admin, Permissions.All];
 
     /// <summary>The operation, its required permission, whether that is checked on the parent, and the request for <c>/p/n</c>.</summary>
@@ -52,7 +52,7 @@ public sealed class AclMatrixTests
     ];
 
     /// <summary>For each scheme: an ACL entry, a client that matches it, and one that does not (null if all clients match).</summary>
-    private static readonly Dictionary<string, (Acl Entry, Func<ReplicaDriver, TestClient> Meant, Func<ReplicaDriver, TestClient>? Other)> Schemes = new()
+    private static readonly Dictionary<string, (Acl Entry, Func<ReplicaDriver, TestClient> Matching, Func<ReplicaDriver, TestClient>? Other)> Schemes = new()
     {
         ["world"] = (new(Free, "world", "anyone"), static d => d.Connect(), null),
         ["auth"] = (new(Free, "auth", ""), static d => WithDigest(d, "u:p"), static d => WithDigest(d, "u:q")),
@@ -70,19 +70,19 @@ public sealed class AclMatrixTests
     {
         foreach ((string name, Permissions needed, bool ofParent, Func<TestClient, ErrorCode> call) in Table)
         {
-            foreach (Permissions right in Rights)
+            foreach (Permissions right in PermissionCases)
             {
-                foreach (bool isMeant in (bool[])[true, false])
+                foreach (bool isMatching in (bool[])[true, false])
                 {
-                    if (!isMeant && Schemes[scheme].Other is null)
+                    if (!isMatching && Schemes[scheme].Other is null)
                         continue;
 
                     ReplicaDriver driver = Prepare(scheme, right, ofParent);
-                    bool allowed = needed == Free || (isMeant && (scheme == "super" || (right & needed) != Permissions.None));
-                    ErrorCode answer = call((isMeant ? Schemes[scheme].Meant : Schemes[scheme].Other!)(driver));
+                    bool allowed = needed == Free || (isMatching && (scheme == "super" || (right & needed) != Permissions.None));
+                    ErrorCode answer = call((isMatching ? Schemes[scheme].Matching : Schemes[scheme].Other!)(driver));
                     Assert.True(
                         answer == (allowed ? ErrorCode.Ok : ErrorCode.NoAuth),
-                        $"{name}, {scheme}:{right}, {(isMeant ? "meant" : "another")}: {answer}");
+                        $"{name}, {scheme}:{right}, {(isMatching ? "meant" : "another")}: {answer}");
                 }
             }
         }
@@ -104,10 +104,10 @@ public sealed class AclMatrixTests
         ];
         foreach (Action<TestClient> leave in ways)
         {
-            foreach (Permissions right in Rights)
+            foreach (Permissions right in PermissionCases)
             {
                 ReplicaDriver driver = Prepare(scheme, right, ofParent: false);
-                TestClient meant = Schemes[scheme].Meant(driver);
+                TestClient meant = Schemes[scheme].Matching(driver);
                 TestClient? other = Schemes[scheme].Other?.Invoke(driver);
                 leave(meant);
                 if (other is not null)
@@ -128,7 +128,7 @@ public sealed class AclMatrixTests
         foreach (Permissions right in (Permissions[])[Permissions.Read, Permissions.Admin, Permissions.All])
         {
             ReplicaDriver driver = Prepare(scheme, right, ofParent: false, new Acl(Permissions.Write, "digest", "secret:hash"));
-            GetAclResponse acl = Schemes[scheme].Meant(driver).Call(OpCode.GetAcl, new GetAclRequest("/p/n")).Read<GetAclResponse>();
+            GetAclResponse acl = Schemes[scheme].Matching(driver).Call(OpCode.GetAcl, new GetAclRequest("/p/n")).Read<GetAclResponse>();
             bool shown = scheme == "super" || right.HasFlag(Permissions.Admin);
             Assert.Equal(shown ? "secret:hash" : "secret:x", acl.Acl![^1].Id);
         }

@@ -7,7 +7,7 @@ namespace Coordination.Server.Tests.Operations;
 
 public sealed class CreateOperationTests
 {
-    private static readonly IReadOnlyList<Acl> NobodyCreates = [new(Permissions.Read, "world", "anyone")];
+    private static readonly IReadOnlyList<Acl> NoCreatePermission = [new(Permissions.Read, "world", "anyone")];
 
     private readonly ReplicaDriver _driver = new();
     private readonly TestClient _client;
@@ -27,7 +27,7 @@ public sealed class CreateOperationTests
     [Fact]
     public void Create_changes_only_the_parents_cversion_pzxid_and_child_count()
     {
-        _client.Made("/p");
+        _client.CreateOrFail("/p");
         ZnodeStat before = _client.Stat("/p");
         _driver.Now += 50;
         Reply reply = _client.Create("/p/c");
@@ -39,7 +39,7 @@ public sealed class CreateOperationTests
     [InlineData(CreateMode.EphemeralSequential)]
     public void An_ephemeral_belongs_to_the_session(CreateMode mode)
     {
-        Assert.Equal(_client.SessionId, _client.Stat(_client.Made("/e", mode)).EphemeralOwner);
+        Assert.Equal(_client.SessionId, _client.Stat(_client.CreateOrFail("/e", mode)).EphemeralOwner);
         Assert.Equal(1, _driver.Replica.Statistics.EphemeralCount);
     }
 
@@ -72,9 +72,9 @@ public sealed class CreateOperationTests
     [InlineData("", 0, true, ErrorCode.BadArguments)]
     public void Invalid_create_returns_the_error_of_the_first_failed_check(string path, int mode, bool validAcl, ErrorCode expected)
     {
-        _client.Made("/open");
-        _client.Made("/e", CreateMode.Ephemeral);
-        _client.Create("/locked", acl: NobodyCreates);
+        _client.CreateOrFail("/open");
+        _client.CreateOrFail("/e", CreateMode.Ephemeral);
+        _client.Create("/locked", acl: NoCreatePermission);
         Zxid before = _driver.Replica.LastProcessed;
         Reply reply = _client.Call(OpCode.Create, new CreateRequest(path, [], validAcl ? Acl.Open : [], (CreateMode)mode));
         Assert.Equal(expected, reply.Error);
@@ -91,7 +91,7 @@ public sealed class CreateOperationTests
     [InlineData(OpCode.Create2, 4, "/c", false)]
     public void Opcode_and_not_the_mode_flag_creates_a_container(OpCode code, int mode, string path, bool container)
     {
-        _client.Made("/other");
+        _client.CreateOrFail("/other");
         Reply reply = _client.Call(code, new CreateRequest("/c", [], Acl.Open, (CreateMode)mode));
         Create2Response made = reply.Read<Create2Response>();
         Assert.Equal(path, made.Path);
@@ -103,20 +103,20 @@ public sealed class CreateOperationTests
     [Fact]
     public void Sequential_names_count_the_children_ever_created()
     {
-        _client.Made("/s");
-        Assert.Equal("/s/n0000000000", _client.Made("/s/n", CreateMode.PersistentSequential));
-        _client.Made("/s/plain");
-        Assert.Equal("/s/m0000000002", _client.Made("/s/m", CreateMode.EphemeralSequential));
+        _client.CreateOrFail("/s");
+        Assert.Equal("/s/n0000000000", _client.CreateOrFail("/s/n", CreateMode.PersistentSequential));
+        _client.CreateOrFail("/s/plain");
+        Assert.Equal("/s/m0000000002", _client.CreateOrFail("/s/m", CreateMode.EphemeralSequential));
         _client.Delete("/s/plain");
-        Assert.Equal("/s/n0000000003", _client.Made("/s/n", CreateMode.PersistentSequential));
+        Assert.Equal("/s/n0000000003", _client.CreateOrFail("/s/n", CreateMode.PersistentSequential));
         Assert.Equal(ErrorCode.NodeExists, _client.Create("/s/n0000000003").Error);
-        Assert.Equal("/s/0000000004", _client.Made("/s/", CreateMode.PersistentSequential));
+        Assert.Equal("/s/0000000004", _client.CreateOrFail("/s/", CreateMode.PersistentSequential));
     }
 
     [Fact]
     public void Pipelined_sequential_creates_get_distinct_numbers()
     {
-        _client.Made("/s");
+        _client.CreateOrFail("/s");
         _driver.AutoPersist = false;
         for (int i = 0; i < 5; i++)
             _client.Send(OpCode.Create, new CreateRequest("/s/n", [], Acl.Open, CreateMode.PersistentSequential));
@@ -129,36 +129,36 @@ public sealed class CreateOperationTests
     [Fact]
     public void Exhausted_sequence_is_refused_after_a_single_warning()
     {
-        _client.Made("/s");
+        _client.CreateOrFail("/s");
         DataTree tree = _driver.Replica.State.Tree;
         tree.RaiseParent("/s/n", int.MaxValue - 10_000_001, new Zxid(1));
-        _client.Made("/s/n", CreateMode.PersistentSequential);
-        Assert.Empty(Told(TraceKind.SequenceNearlyExhausted));
-        _client.Made("/s/n", CreateMode.PersistentSequential);
-        _client.Made("/s/n", CreateMode.EphemeralSequential);
-        Assert.Contains(" /s before", Assert.Single(Told(TraceKind.SequenceNearlyExhausted)).Detail, StringComparison.Ordinal);
+        _client.CreateOrFail("/s/n", CreateMode.PersistentSequential);
+        Assert.Empty(Reported(TraceKind.SequenceNearlyExhausted));
+        _client.CreateOrFail("/s/n", CreateMode.PersistentSequential);
+        _client.CreateOrFail("/s/n", CreateMode.EphemeralSequential);
+        Assert.Contains(" /s before", Assert.Single(Reported(TraceKind.SequenceNearlyExhausted)).Detail, StringComparison.Ordinal);
 
         tree.RaiseParent("/s/n", int.MaxValue - 1, new Zxid(1));
-        Assert.Equal("/s/n2147483646", _client.Made("/s/n", CreateMode.PersistentSequential));
+        Assert.Equal("/s/n2147483646", _client.CreateOrFail("/s/n", CreateMode.PersistentSequential));
         Assert.Equal(ErrorCode.NodeExists, _client.Create("/s/n", mode: CreateMode.PersistentSequential).Error);
-        Assert.Equal("/s/plain", _client.Made("/s/plain"));
+        Assert.Equal("/s/plain", _client.CreateOrFail("/s/plain"));
         Assert.Equal(int.MaxValue, tree.Find("/s")!.Value.Stat.Cversion);
         Assert.Equal(ErrorCode.NodeExists, _client.Create("/s/n", mode: CreateMode.EphemeralSequential).Error);
-        Assert.Single(Told(TraceKind.SequenceNearlyExhausted));
-        Assert.Contains(" /s ", Assert.Single(Told(TraceKind.SequenceExhausted)).Detail, StringComparison.Ordinal);
+        Assert.Single(Reported(TraceKind.SequenceNearlyExhausted));
+        Assert.Contains(" /s ", Assert.Single(Reported(TraceKind.SequenceExhausted)).Detail, StringComparison.Ordinal);
     }
 
     [Fact]
     public void Exhausted_sequence_number_fails_the_whole_multi()
     {
-        _client.Made("/s");
+        _client.CreateOrFail("/s");
         _driver.Replica.State.Tree.RaiseParent("/s/n", int.MaxValue - 1, new Zxid(1));
         MultiOperation create = new(OpCode.Create, "/s/n", [], Acl.Open, CreateMode.PersistentSequential);
         Assert.Equal([ErrorCode.Ok, ErrorCode.NodeExists], _client.MultiResults(create, create).Select(result => result.Error));
-        Assert.Equal("/s/n2147483646", _client.Made("/s/n", CreateMode.PersistentSequential));
+        Assert.Equal("/s/n2147483646", _client.CreateOrFail("/s/n", CreateMode.PersistentSequential));
     }
 
-    private List<TraceEvent> Told(TraceKind kind) => _driver.Trace.FindAll(trace => trace.Kind == kind);
+    private List<TraceEvent> Reported(TraceKind kind) => _driver.Trace.FindAll(trace => trace.Kind == kind);
 
     [Theory]
     [InlineData("/./a")]
@@ -168,7 +168,7 @@ public sealed class CreateOperationTests
     [InlineData("/\uD83D\uDE00")]
     public void Paths_are_validated_as_by_Apache(string path)
     {
-        _client.Made("/a");
+        _client.CreateOrFail("/a");
         Assert.Contains(_client.Create(path).Error, new[] { ErrorCode.BadArguments, ErrorCode.NoNode });
     }
 
@@ -177,5 +177,5 @@ public sealed class CreateOperationTests
     [InlineData("/...")]
     [InlineData("/ä")]
     [InlineData("/with space")]
-    public void Unusual_names_are_accepted(string path) => Assert.Equal(path, _client.Made(path));
+    public void Unusual_names_are_accepted(string path) => Assert.Equal(path, _client.CreateOrFail(path));
 }

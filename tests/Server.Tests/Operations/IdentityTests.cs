@@ -180,7 +180,7 @@ public sealed class IdentityTests
     [InlineData(false)]
     public void Forwarded_ip_identity_is_matched_at_any_position(bool isGranted, params string[] schemes)
     {
-        var proved = Identities.Proved(
+        var proved = Identities.Forwarded(
             AccessRules.Default, [.. schemes.Select(static scheme => new AuthId(scheme, scheme == "ip" ? "10.1.2.3" : "u:hash"))]);
         Assert.Equal(isGranted, AccessControl.Allows([new(Permissions.All, "ip", "10.0.0.0/8")], Permissions.Write, proved));
         Assert.False(AccessControl.Allows([new(Permissions.All, "ip", "10.2.0.0/16")], Permissions.Write, proved));

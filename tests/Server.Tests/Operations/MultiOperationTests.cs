@@ -54,7 +54,7 @@ public sealed class MultiOperationTests
     [Fact]
     public void Failed_operation_rolls_back_the_multi_which_still_consumes_a_zxid()
     {
-        _client.Made("/p");
+        _client.CreateOrFail("/p");
         List<string> before = Tree.SnapshotBytes.Describe(_driver.Replica.State.Tree);
         Reply reply = _client.Multi(
             Create("/p/n", CreateMode.PersistentSequential), new(OpCode.SetData, "/p", [1]), new(OpCode.Check, "/p", Version: 7), new(OpCode.Delete, "/p"));
@@ -64,7 +64,7 @@ public sealed class MultiOperationTests
         Assert.Equal([ErrorCode.Ok, ErrorCode.Ok, ErrorCode.BadVersion, ErrorCode.RuntimeInconsistency], results.Select(result => result.Error));
         Assert.Equal(before, Tree.SnapshotBytes.Describe(_driver.Replica.State.Tree));
         Assert.Equal(reply.Zxid, _driver.Replica.LastProcessed.Value);
-        Assert.Equal("/p/n0000000000", _client.Made("/p/n", CreateMode.PersistentSequential));
+        Assert.Equal("/p/n0000000000", _client.CreateOrFail("/p/n", CreateMode.PersistentSequential));
     }
 
     [Fact]
@@ -89,7 +89,7 @@ public sealed class MultiOperationTests
     [Fact]
     public void Rolled_back_multi_does_not_affect_other_pipelined_requests()
     {
-        _client.Made("/p");
+        _client.CreateOrFail("/p");
         _driver.AutoPersist = false;
         _client.Send(OpCode.Create, new CreateRequest("/p/a", [], Acl.Open, CreateMode.EphemeralSequential));
         _client.Send(OpCode.Multi, new MultiRequest([Create("/p/b", CreateMode.EphemeralSequential), new(OpCode.Delete, "/p/a0000000000"), new(OpCode.Check, "/no", Version: 0)]));
@@ -142,7 +142,7 @@ public sealed class MultiOperationTests
     [InlineData("/a", ErrorCode.BadVersion)]
     public void Invalid_check_operation_returns_the_error_of_the_first_failed_rule(string path, ErrorCode expected)
     {
-        _client.Made("/a");
+        _client.CreateOrFail("/a");
         _client.Create("/hidden", acl: [new(Permissions.Write, "world", "anyone")]);
         Assert.Equal(expected, _client.MultiResults(new MultiOperation(OpCode.Check, path, Version: 4)).Single().Error);
     }
@@ -159,8 +159,8 @@ public sealed class MultiOperationTests
     [Fact]
     public void Watches_fire_in_operation_order_before_the_multi_reply()
     {
-        _client.Made("/w");
-        _client.Made("/w/c");
+        _client.CreateOrFail("/w");
+        _client.CreateOrFail("/w/c");
         _client.AddWatch("/w", AddWatchMode.Persistent);
         _client.AddWatch("/", AddWatchMode.PersistentRecursive);
         _client.Send(OpCode.Multi, new MultiRequest([new(OpCode.SetData, "/w", []), new(OpCode.Delete, "/w/c"), new(OpCode.Delete, "/w")]));

@@ -16,9 +16,9 @@ public sealed class QuotaTests
     public QuotaTests()
     {
         _client = _driver.Connect();
-        _client.Made("/a", data: [1, 2, 3]);
-        _client.Made("/a/b", data: [1, 2, 3, 4]);
-        _client.Made("/a/b/c");
+        _client.CreateOrFail("/a", data: [1, 2, 3]);
+        _client.CreateOrFail("/a/b", data: [1, 2, 3, 4]);
+        _client.CreateOrFail("/a/b/c");
     }
 
     private static ReplicaOptions Enforcing => new() { TickMilliseconds = 200_000, Rules = new WriteRules { EnforceQuota = true } };
@@ -28,7 +28,7 @@ public sealed class QuotaTests
     {
         Limit("/a", "count=-1,bytes=-1");
         Assert.Equal("count=3,bytes=7", Text(Usage));
-        _client.Made("/a/d", data: [1, 2]);
+        _client.CreateOrFail("/a/d", data: [1, 2]);
         Assert.Equal("count=4,bytes=9", Text(Usage));
         _client.SetData("/a/b", [1]);
         Assert.Equal("count=4,bytes=6", Text(Usage));
@@ -37,8 +37,8 @@ public sealed class QuotaTests
         _client.Delete("/a/d");
         _client.Delete("/a/b/c");
         Assert.Equal("count=2,bytes=3", Text(Usage));
-        _client.Made("/other", data: [1]);
-        _client.Made("/ab", data: [1]);
+        _client.CreateOrFail("/other", data: [1]);
+        _client.CreateOrFail("/ab", data: [1]);
         Assert.Equal("count=2,bytes=3", Text(Usage));
     }
 
@@ -64,17 +64,17 @@ public sealed class QuotaTests
     {
         const int Depth = 300;
         string deep = "/deep";
-        _client.Made(deep);
-        _client.Made("/zookeeper/quota/deep");
+        _client.CreateOrFail(deep);
+        _client.CreateOrFail("/zookeeper/quota/deep");
         for (int i = 1; i < Depth; i++)
         {
             deep += "/d";
-            _client.Made(deep);
-            _client.Made("/zookeeper/quota" + deep);
+            _client.CreateOrFail(deep);
+            _client.CreateOrFail("/zookeeper/quota" + deep);
         }
 
         for (int i = 0; i < 3000; i++)
-            _client.Made($"{deep}/{i}");
+            _client.CreateOrFail($"{deep}/{i}");
         List<MultiOperation> usages = [];
         for (string path = deep; path.Length > 0; path = path[..path.LastIndexOf('/')])
             usages.Add(new MultiOperation(OpCode.Create, $"/zookeeper/quota{path}/zookeeper_stats", null, Acl.Open));
@@ -90,9 +90,9 @@ public sealed class QuotaTests
     {
         Limit("/a", "count=-1,bytes=-1");
         TestClient other = _driver.Connect();
-        other.Made("/a/e", CreateMode.Ephemeral, [1, 2]);
+        other.CreateOrFail("/a/e", CreateMode.Ephemeral, [1, 2]);
         _client.Call(OpCode.CreateContainer, new CreateRequest("/a/k", [5], Acl.Open, CreateMode.Container)).Read<Create2Response>();
-        _client.Made("/a/k/x");
+        _client.CreateOrFail("/a/k/x");
         _client.Delete("/a/k/x");
         Assert.Equal("count=5,bytes=10", Text(Usage));
         other.Call(OpCode.CloseSession, default(EmptyRecord));
@@ -113,7 +113,7 @@ public sealed class QuotaTests
         _client.Exists(Usage, watch: true);
         _driver.Now += 500;
         for (int i = 0; i < 10; i++)
-            _client.Made($"/a/x{i}");
+            _client.CreateOrFail($"/a/x{i}");
         Assert.Equal("count=13,bytes=7", Text(Usage));
         Assert.Equal(before with { DataLength = before.DataLength + 1 }, _client.Stat(Usage));
         Assert.Empty(_client.Events());
@@ -184,7 +184,7 @@ public sealed class QuotaTests
         Limit("/a", "count=-1,bytes=-1");
         Limit("/a/b", "count=-1,bytes=-1=;countHardLimit=2");
         Assert.Equal(ErrorCode.QuotaExceeded, _client.Create("/a/b/x").Error);
-        _client.Made("/a/y");
+        _client.CreateOrFail("/a/y");
         Assert.Equal("count=4,bytes=7", Text(Usage));
         _client.SetData("/a/b", [1, 2, 3, 4, 5]);
         Assert.Equal("count=4,bytes=7", Text(Usage));
@@ -196,7 +196,7 @@ public sealed class QuotaTests
     {
         Limit("/a", "count=-1,bytes=-1=;countHardLimit=1");
         _client.Delete(Limits);
-        _client.Made("/a/x");
+        _client.CreateOrFail("/a/x");
         Assert.Equal("count=3,bytes=7", Text(Usage));
         _client.Delete(Usage);
         Assert.True(_driver.Replica.State.Quotas.IsEmpty);
@@ -213,7 +213,7 @@ public sealed class QuotaTests
     {
         Limit("/a", "count=-1,bytes=-1");
         _client.SetData(Usage, Encoding.UTF8.GetBytes(written)).Read<SetDataResponse>();
-        _client.Made("/a/x", data: [1, 2]);
+        _client.CreateOrFail("/a/x", data: [1, 2]);
         Assert.Equal(after, Text(Usage));
     }
 
@@ -226,19 +226,19 @@ public sealed class QuotaTests
     public void Limits_znode_outside_a_valid_quota_path_has_no_effect(string path)
     {
         if (path.Contains("quotax", StringComparison.Ordinal))
-            _client.Made("/zookeeper/quotax");
-        _client.Made(path, data: "count=-1,bytes=-1=;countHardLimit=1"u8.ToArray());
+            _client.CreateOrFail("/zookeeper/quotax");
+        _client.CreateOrFail(path, data: "count=-1,bytes=-1=;countHardLimit=1"u8.ToArray());
         Assert.True(_driver.Replica.State.Quotas.IsEmpty);
-        _client.Made("/x");
+        _client.CreateOrFail("/x");
         Assert.Equal(ErrorCode.Ok, _client.Delete(path).Error);
     }
 
     [Fact]
     public void Quota_without_a_stats_znode_or_a_subtree_causes_no_error()
     {
-        _client.Made("/zookeeper/quota/a");
-        _client.Made(Limits, data: "count=-1,bytes=-1=;countHardLimit=1"u8.ToArray());
-        _client.Made("/a/x");
+        _client.CreateOrFail("/zookeeper/quota/a");
+        _client.CreateOrFail(Limits, data: "count=-1,bytes=-1=;countHardLimit=1"u8.ToArray());
+        _client.CreateOrFail("/a/x");
         _client.Call(OpCode.Create, new CreateRequest(Usage, null, Acl.Open, CreateMode.Persistent)).Read<CreateResponse>();
         Assert.Equal("count=4,bytes=7", Text(Usage));
         Limit("/none", "count=-1,bytes=-1");
@@ -250,12 +250,12 @@ public sealed class QuotaTests
     public void Exceeded_quota_is_logged_once_per_minute()
     {
         Limit("/a", "count=3,bytes=-1");
-        _client.Made("/a/x");
-        _client.Made("/a/y");
-        TraceEvent told = Assert.Single(_driver.Trace, trace => trace.Kind == TraceKind.QuotaExceeded);
-        Assert.Equal("/a [current count=4, softCountLimit=3]", told.Detail);
+        _client.CreateOrFail("/a/x");
+        _client.CreateOrFail("/a/y");
+        TraceEvent reported = Assert.Single(_driver.Trace, trace => trace.Kind == TraceKind.QuotaExceeded);
+        Assert.Equal("/a [current count=4, softCountLimit=3]", reported.Detail);
         _driver.Now += 60_000;
-        _client.Made("/a/z");
+        _client.CreateOrFail("/a/z");
         Assert.Equal(2, _driver.Trace.Count(trace => trace.Kind == TraceKind.QuotaExceeded));
     }
 
@@ -264,7 +264,7 @@ public sealed class QuotaTests
     {
         var driver = new ReplicaDriver();
         TestClient client = driver.Connect();
-        client.Made("/a");
+        client.CreateOrFail("/a");
         Limit(client, "/a", "count=-1,bytes=-1=;byteHardLimit=1");
         Assert.Equal(ErrorCode.Ok, client.SetData("/a", [1, 2]).Error);
         Assert.Equal("/a [current bytes=2, hardByteLimit=1]", Assert.Single(driver.Trace, trace => trace.Kind == TraceKind.QuotaExceeded).Detail);
@@ -276,7 +276,7 @@ public sealed class QuotaTests
         Limit("/a", "count=-1,bytes=-1=;countHardLimit=4");
         Limit("/a/b", "count=-1,bytes=-1");
         _client.SetData(Usage, "count=1,bytes=77"u8.ToArray());
-        _client.Made("/a/x", data: [9]);
+        _client.CreateOrFail("/a/x", data: [9]);
         Assert.Equal("count=2,bytes=78", Text(Usage));
 
         // Replaying the log reproduces the usage. Loading a snapshot recounts it, including subtrees with their own quota.
@@ -300,11 +300,11 @@ public sealed class QuotaTests
         {
             at += "/" + name;
             if (client.Exists(at).Error == ErrorCode.NoNode)
-                client.Made(at);
+                client.CreateOrFail(at);
         }
 
-        client.Made(at + "/zookeeper_limits", data: Encoding.UTF8.GetBytes(limits));
-        client.Made(at + "/zookeeper_stats", data: "count=0,bytes=0"u8.ToArray());
+        client.CreateOrFail(at + "/zookeeper_limits", data: Encoding.UTF8.GetBytes(limits));
+        client.CreateOrFail(at + "/zookeeper_stats", data: "count=0,bytes=0"u8.ToArray());
     }
 
     private static string Text(TestClient client, string path) =>

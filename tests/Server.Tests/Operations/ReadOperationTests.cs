@@ -10,9 +10,9 @@ public sealed class ReadOperationTests
     public ReadOperationTests()
     {
         _client = _driver.Connect();
-        _client.Made("/a", data: [1, 2]);
-        _client.Made("/a/x");
-        _client.Made("/a/y");
+        _client.CreateOrFail("/a", data: [1, 2]);
+        _client.CreateOrFail("/a/x");
+        _client.CreateOrFail("/a/y");
         _client.Create("/hidden", acl: [new(Permissions.Write | Permissions.Create, "world", "anyone")]);
     }
 
@@ -76,9 +76,9 @@ public sealed class ReadOperationTests
     [InlineData("/ae", 0)]
     public void Ephemerals_of_the_session_are_filtered_by_string_prefix(string? prefix, int expected)
     {
-        _client.Made("/a/e1", CreateMode.Ephemeral);
-        _client.Made("/e2", CreateMode.Ephemeral);
-        _driver.Connect().Made("/foreign", CreateMode.Ephemeral);
+        _client.CreateOrFail("/a/e1", CreateMode.Ephemeral);
+        _client.CreateOrFail("/e2", CreateMode.Ephemeral);
+        _driver.Connect().CreateOrFail("/foreign", CreateMode.Ephemeral);
         Assert.Equal(expected, _client.Call(OpCode.GetEphemerals, new GetEphemeralsRequest(prefix)).Read<GetEphemeralsResponse>().Paths!.Count);
     }
 

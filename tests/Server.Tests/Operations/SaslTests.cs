@@ -55,12 +55,12 @@ public sealed class SaslTests
     [InlineData("authzid=\"golden\"", "authzid=\"golden\" x")]
     [InlineData("maxbuf=65536", "maxbuf")]
     [InlineData("maxbuf=65536", "=65536")]
-    public void Altered_response_is_refused(string said, string instead)
+    public void Altered_response_is_refused(string output, string instead)
     {
-        Assert.Contains(said, Recorded, StringComparison.Ordinal);
+        Assert.Contains(output, Recorded, StringComparison.Ordinal);
         var exchange = new DigestExchange(Users, Nonce);
         exchange.Take([]);
-        byte[] altered = Encoding.ASCII.GetBytes(Recorded.Replace(said, instead, StringComparison.Ordinal));
+        byte[] altered = Encoding.ASCII.GetBytes(Recorded.Replace(output, instead, StringComparison.Ordinal));
         Assert.Equal(default, exchange.Take(altered));
         Assert.Equal(default, exchange.Take(Encoding.ASCII.GetBytes(Recorded)));
     }

@@ -33,7 +33,7 @@ public sealed class TimeToLiveTests
     {
         TestClient client = new ReplicaDriver().Connect();
         Assert.Equal(expected, Create(client, code, path, mode, timeToLive).Error);
-        Assert.Equal("/after", client.Made("/after"));
+        Assert.Equal("/after", client.CreateOrFail("/after"));
     }
 
     [Theory]
@@ -59,7 +59,7 @@ public sealed class TimeToLiveTests
         Reply reply = Create(_client, code, "/absent/t", mode, timeToLive);
         Assert.Equal((ErrorCode.BadArguments, before.Next.Value), (reply.Error, reply.Zxid));
         Assert.IsType<ErrorTransaction>(_driver.Transactions.Last().Record);
-        Assert.Equal("/after", _client.Made("/after"));
+        Assert.Equal("/after", _client.CreateOrFail("/after"));
     }
 
     [Theory]
@@ -88,7 +88,7 @@ public sealed class TimeToLiveTests
         Create(_client, OpCode.CreateTtl, "/set", 5, 90_000).Read<Create2Response>();
         Create(_client, OpCode.CreateTtl, "/parent", 5, 1000).Read<Create2Response>();
         Create(_client, OpCode.CreateTtl, "/short", 5, 1000).Read<Create2Response>();
-        _client.Made("/parent/child");
+        _client.CreateOrFail("/parent/child");
         _client.Exists("/short", watch: true);
         _driver.Advance(59_000);
         _client.SetData("/set", [1]);
@@ -116,9 +116,9 @@ public sealed class TimeToLiveTests
         Create(_client, OpCode.CreateTtl, "/t", 5, 1000).Read<Create2Response>();
         _driver.AutoPersist = false;
         _driver.Now += 60_000;
-        _driver.Turn(() => { });
+        _driver.RunIteration(() => { });
         _client.Send(OpCode.SetData, new SetDataRequest("/t", [1], -1));
-        _driver.Turn(_driver.Replica.Tick);
+        _driver.RunIteration(_driver.Replica.Tick);
         _driver.Persist();
         Assert.NotNull(Find("/t"));
         Assert.IsType<ErrorTransaction>(_driver.Transactions.Last().Record);

@@ -12,8 +12,8 @@ public sealed class WriteOperationTests
     public WriteOperationTests()
     {
         _client = _driver.Connect();
-        _client.Made("/a");
-        _client.Made("/a/b");
+        _client.CreateOrFail("/a");
+        _client.CreateOrFail("/a/b");
         _client.Create("/locked", acl: ReadOnly);
     }
 
@@ -117,7 +117,7 @@ public sealed class WriteOperationTests
     public void Reserved_znodes_accept_writes_according_to_their_ACLs()
     {
         Assert.Equal(ErrorCode.Ok, _client.SetData("/zookeeper", [1]).Error);
-        Assert.Equal("/zookeeper/quota/x", _client.Made("/zookeeper/quota/x"));
+        Assert.Equal("/zookeeper/quota/x", _client.CreateOrFail("/zookeeper/quota/x"));
         Assert.Equal(ErrorCode.NoAuth, _client.SetData("/zookeeper/config", [1]).Error);
     }
 }

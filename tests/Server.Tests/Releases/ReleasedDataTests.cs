@@ -212,13 +212,13 @@ public sealed partial class ReleasedDataTests
             for (int id = 1; id <= 3; id++)
             {
                 TaskCompletionSource serves = new(TaskCreationOptions.RunContinuationsAsynchronously);
-                ServerEnvironment surroundings = new()
+                ServerEnvironment environment = new()
                 {
                     Time = StoppedClock(),
-                    TimeIsGiven = true,
+                    UsesManualTime = true,
                     StatusChanged = (status, isServing) => _ = isServing && serves.TrySetResult(),
                 };
-                members.Add(await ServerHost.StartAsync(optionsOf(id), surroundings, TestContext.Current.CancellationToken));
+                members.Add(await ServerHost.StartAsync(optionsOf(id), environment, TestContext.Current.CancellationToken));
                 serving.Add(serves.Task);
             }
 

@@ -19,7 +19,7 @@ public sealed class AuditTests
     {
         TestClient client = _driver.Connect(address: "10.1.2.3");
         client.AddDigest("alice:secret");
-        client.Made("/e", CreateMode.Ephemeral);
+        client.CreateOrFail("/e", CreateMode.Ephemeral);
         client.GetData("/e");
         client.Call(OpCode.CloseSession, default(EmptyRecord));
 
@@ -36,7 +36,7 @@ public sealed class AuditTests
     public void Successful_and_failed_writes_are_logged_with_their_arguments()
     {
         TestClient client = _driver.Connect();
-        client.Made("/s", CreateMode.PersistentSequential);
+        client.CreateOrFail("/s", CreateMode.PersistentSequential);
         client.Call(OpCode.CreateTtl, new CreateTtlRequest("/t", [], Acl.Open, CreateMode.PersistentWithTtl, 60_000));
         client.Create("/none/a", mode: CreateMode.EphemeralSequential);
         client.SetData("/t", [1]);
@@ -95,7 +95,7 @@ public sealed class AuditTests
     public void Write_rejected_for_a_full_disk_is_logged_as_a_failure()
     {
         TestClient client = _driver.Connect();
-        _driver.Turn(() => _driver.Replica.SetDiskReserve(isReached: true));
+        _driver.RunIteration(() => _driver.Replica.SetDiskReserve(isReached: true));
         client.Delete("/a");
         Assert.Equal(["delete znode=/a result=failure"], Operations);
     }
@@ -106,7 +106,7 @@ public sealed class AuditTests
         TestClient client = _driver.Connect();
         _driver.AutoPersist = false;
         client.Send(OpCode.SetData, new SetDataRequest("/", [1], -1));
-        _driver.Turn(() => _driver.Replica.Restore(new RecoveredState()));
+        _driver.RunIteration(() => _driver.Replica.Restore(new RecoveredState()));
         Assert.Equal(["setData znode=/ result=invoked"], Operations);
     }
 
@@ -150,7 +150,7 @@ public sealed class AuditTests
     {
         var driver = new ReplicaDriver();
         TestClient client = driver.Connect();
-        client.Made("/e", CreateMode.Ephemeral);
+        client.CreateOrFail("/e", CreateMode.Ephemeral);
         client.Delete("/none");
         client.Call(OpCode.CloseSession, default(EmptyRecord));
         Assert.Empty(driver.Audit);

@@ -18,8 +18,8 @@ public sealed class ContainerReaperTests
         Container("/never");
         Container("/full");
         Container("/empty");
-        _client.Made("/full/c");
-        _client.Made("/empty/c");
+        _client.CreateOrFail("/full/c");
+        _client.CreateOrFail("/empty/c");
         _client.Delete("/empty/c");
         _client.Exists("/empty", watch: true);
         _driver.Advance(59_000);
@@ -38,7 +38,7 @@ public sealed class ContainerReaperTests
     public void Container_with_an_uncommitted_child_is_not_deleted()
     {
         Container("/c");
-        _client.Made("/c/x");
+        _client.CreateOrFail("/c/x");
         _client.Delete("/c/x");
         _driver.AutoPersist = false;
         _client.Send(OpCode.Create, new CreateRequest("/c/y", [], Acl.Open, CreateMode.Persistent));
@@ -54,14 +54,14 @@ public sealed class ContainerReaperTests
         for (int i = 0; i < 10; i++)
         {
             Container($"/c{i}");
-            _client.Made($"/c{i}/x");
+            _client.CreateOrFail($"/c{i}/x");
             _client.Delete($"/c{i}/x");
         }
 
         _driver.Now = _driver.Replica.NextTickAt;
         for (int left = 9; left >= 0; left--)
         {
-            _driver.Turn(_driver.Replica.Tick);
+            _driver.RunIteration(_driver.Replica.Tick);
             Assert.Equal(left, _driver.Replica.State.Tree.Indexes.Containers.Count);
             Assert.True(left == 0 || _driver.Replica.NextTickAt == _driver.Now + 100);
             _driver.Now += 100;
@@ -71,30 +71,30 @@ public sealed class ContainerReaperTests
     [Fact]
     public void Many_expired_znodes_are_scanned_in_slices_while_clients_delete_some()
     {
-        const int Crowd = 30_000;
+        const int ZnodeCount = 30_000;
         var tree = new DataTree();
-        for (int i = 0; i < Crowd; i++)
+        for (int i = 0; i < ZnodeCount; i++)
             tree.Create($"/t{i}", [], AclTable.OpenList, ZnodeOwner.WithTimeToLive(1), 1, new Zxid(i + 1), 0, out _);
         var driver = new ReplicaDriver(
-            new ReplicaOptions { TickMilliseconds = 200_000, ContainerMaxPerMinute = 60_000 }, new RecoveredState(tree, [], new Zxid(Crowd)));
+            new ReplicaOptions { TickMilliseconds = 200_000, ContainerMaxPerMinute = 60_000 }, new RecoveredState(tree, [], new Zxid(ZnodeCount)));
         TestClient client = driver.Connect(int.MaxValue);
         driver.Now += 60_001;
-        driver.Turn(driver.Replica.Tick);
+        driver.RunIteration(driver.Replica.Tick);
         Assert.Equal(driver.Now, driver.Replica.NextTickAt);
 
         // Delete znodes at, before and after the scan position.
-        foreach (int gone in (int[])[4095, 4096, 4097, 10, Crowd - 1])
+        foreach (int gone in (int[])[4095, 4096, 4097, 10, ZnodeCount - 1])
             Assert.Equal(ErrorCode.Ok, client.Delete($"/t{gone}").Error);
         int slices = 1;
         for (; driver.Replica.NextTickAt == driver.Now; slices++)
-            driver.Turn(driver.Replica.Tick);
+            driver.RunIteration(driver.Replica.Tick);
         Assert.InRange(slices, 3, 4);
-        Assert.InRange(tree.Indexes.TimesToLive.Count, Crowd - 8, Crowd - 5);
+        Assert.InRange(tree.Indexes.TimesToLive.Count, ZnodeCount - 8, ZnodeCount - 5);
 
-        for (int i = 0; i < 2 * Crowd && tree.Indexes.TimesToLive.Count > 0; i++)
+        for (int i = 0; i < 2 * ZnodeCount && tree.Indexes.TimesToLive.Count > 0; i++)
         {
             driver.Now = Math.Max(driver.Now, driver.Replica.NextTickAt);
-            driver.Turn(driver.Replica.Tick);
+            driver.RunIteration(driver.Replica.Tick);
         }
 
         Assert.Equal(0, tree.Indexes.TimesToLive.Count);
@@ -200,9 +200,9 @@ public sealed class ContainerReaperTests
     private static void RunFor(ReplicaDriver driver, long milliseconds)
     {
         long end = driver.Now + milliseconds;
-        for (int turns = 0; driver.Replica.NextTickAt <= end; turns++)
+        for (int iterations = 0; driver.Replica.NextTickAt <= end; iterations++)
         {
-            Assert.True(turns < 10_000, "The replica keeps asking for a tick.");
+            Assert.True(iterations < 10_000, "The replica keeps asking for a tick.");
             driver.Advance(Math.Max(0, driver.Replica.NextTickAt - driver.Now));
         }
 

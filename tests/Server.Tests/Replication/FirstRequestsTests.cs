@@ -10,8 +10,8 @@ public sealed class FirstRequestsTests
     public void Client_can_create_read_set_list_and_delete_znodes()
     {
         TestClient client = _driver.Connect();
-        Assert.Equal("/a", client.Made("/a", data: "one"u8.ToArray()));
-        Assert.Equal("/a/b", client.Made("/a/b"));
+        Assert.Equal("/a", client.CreateOrFail("/a", data: "one"u8.ToArray()));
+        Assert.Equal("/a/b", client.CreateOrFail("/a/b"));
         GetDataResponse read = client.GetData("/a").Read<GetDataResponse>();
         Assert.Equal("one"u8.ToArray(), read.Data);
         Assert.Equal(1, read.Stat.NumChildren);
@@ -37,9 +37,9 @@ public sealed class FirstRequestsTests
     public void Replaying_the_log_recovers_the_same_tree_and_sessions()
     {
         TestClient client = _driver.Connect();
-        client.Made("/a");
-        client.Made("/a/e", CreateMode.Ephemeral);
-        client.Made("/a/s", CreateMode.PersistentSequential);
+        client.CreateOrFail("/a");
+        client.CreateOrFail("/a/e", CreateMode.Ephemeral);
+        client.CreateOrFail("/a/s", CreateMode.PersistentSequential);
         client.SetData("/a", [1, 2, 3]);
         var recovered = _driver.Recover();
         Assert.Equal(_driver.Replica.LastProcessed, recovered.LastZxid);

@@ -13,22 +13,22 @@ public sealed class HostileFramesTests
     [Fact]
     public void Random_frames_neither_throw_nor_affect_other_clients()
     {
-        TestClient witness = _driver.Connect(40_000);
-        witness.Made("/witness", data: [42]);
+        TestClient bystander = _driver.Connect(40_000);
+        bystander.CreateOrFail("/witness", data: [42]);
         int[] codes = [.. Enumerable.Range(-12, 130)];
         Gen<byte[]> frame =
             from code in Gen.Elements(codes)
             from body in Gen.Choose(0, 255).Select(value => value < 128 ? (byte)(value % 4) : (byte)value).ArrayOf()
             select (byte[])[0, 0, 0, 9, (byte)(code >> 24), (byte)(code >> 16), (byte)(code >> 8), (byte)code, .. body];
-        Prop.ForAll(frame.ToArbitrary(), bytes => Survives(witness, bytes)).Check(PropertyConfig.Of(5000));
+        Prop.ForAll(frame.ToArbitrary(), bytes => Survives(bystander, bytes)).Check(PropertyConfig.Of(5000));
         Assert.Equal(0, _driver.Recover().DigestMismatches);
     }
 
     [Fact]
     public void Requests_with_one_byte_changed_neither_throw_nor_affect_other_clients()
     {
-        TestClient witness = _driver.Connect(40_000);
-        witness.Made("/witness", data: [42]);
+        TestClient bystander = _driver.Connect(40_000);
+        bystander.CreateOrFail("/witness", data: [42]);
         byte[][] requests =
         [
             Frame(OpCode.Create, new CreateRequest("/f", [1], [new(Permissions.All, "world", "anyone"), new(Permissions.All, "ip", "1.2.3.4/9")], CreateMode.EphemeralSequential)),
@@ -46,10 +46,10 @@ public sealed class HostileFramesTests
                 {
                     byte[] changed = [.. request];
                     changed[at] = value;
-                    Survives(witness, changed);
+                    Survives(bystander, changed);
                 }
 
-                Survives(witness, request[..at]);
+                Survives(bystander, request[..at]);
             }
         }
 
@@ -106,7 +106,7 @@ public sealed class HostileFramesTests
     public void DeleteContainer_from_a_client_is_refused_without_a_zxid_and_the_connection_stays_open()
     {
         TestClient client = _driver.Connect();
-        client.Made("/x");
+        client.CreateOrFail("/x");
         Zxid last = _driver.Replica.LastProcessed;
         Assert.Equal(ErrorCode.Unimplemented, client.Error(OpCode.DeleteContainer, new SyncRequest("/x")));
         Assert.Equal(CloseReason.None, client.Closed);
@@ -182,14 +182,14 @@ public sealed class HostileFramesTests
         return buffer.WrittenSpan.ToArray();
     }
 
-    private bool Survives(TestClient witness, byte[] bytes)
+    private bool Survives(TestClient bystander, byte[] bytes)
     {
         TestClient hostile = _driver.Connect();
         hostile.SendFrame(bytes);
         Assert.True(hostile.Waiting <= 8);
         hostile.Disconnect();
-        Assert.Equal([42], witness.GetData("/witness").Read<GetDataResponse>().Data!);
-        Assert.Equal(CloseReason.None, witness.Closed);
+        Assert.Equal([42], bystander.GetData("/witness").Read<GetDataResponse>().Data!);
+        Assert.Equal(CloseReason.None, bystander.Closed);
         return true;
     }
 }

@@ -18,7 +18,7 @@ public sealed class HostileSizeTests
     public void Many_reads_of_one_large_znode_in_one_request_are_refused()
     {
         TestClient client = _driver.Connect();
-        client.Made("/large", data: new byte[900_000]);
+        client.CreateOrFail("/large", data: new byte[900_000]);
         var reads = new MultiRequest([.. Enumerable.Repeat(new MultiOperation(OpCode.GetData, "/large"), 5000)]);
 
         Assert.Equal(ErrorCode.BadArguments, client.Error(OpCode.MultiRead, reads));
@@ -29,9 +29,9 @@ public sealed class HostileSizeTests
     public void Child_names_count_toward_the_size_limit_of_a_multi_read()
     {
         TestClient client = _driver.Connect();
-        client.Made("/parent");
+        client.CreateOrFail("/parent");
         for (int i = 0; i < 10; i++)
-            client.Made($"/parent/{i}{new string('n', 90_000)}");
+            client.CreateOrFail($"/parent/{i}{new string('n', 90_000)}");
         var reads = new MultiRequest([.. Enumerable.Repeat(new MultiOperation(OpCode.GetChildren, "/parent"), 5000)]);
 
         Assert.Equal(ErrorCode.BadArguments, client.Error(OpCode.MultiRead, reads));
@@ -42,13 +42,13 @@ public sealed class HostileSizeTests
     {
         var driver = new ReplicaDriver(_driver.Options with { MaxOutputBytes = 10_000 });
         TestClient client = driver.Connect();
-        client.Made("/parent");
-        client.Made("/data", data: new byte[10_001]);
+        client.CreateOrFail("/parent");
+        client.CreateOrFail("/data", data: new byte[10_001]);
         for (int i = 0; i < 9; i++)
-            client.Made($"/parent/{i}{new string('n', 1000)}");
+            client.CreateOrFail($"/parent/{i}{new string('n', 1000)}");
         Assert.Equal(9, client.Children("/parent").Count);
 
-        client.Made($"/parent/9{new string('n', 1000)}");
+        client.CreateOrFail($"/parent/9{new string('n', 1000)}");
         Assert.Equal(ErrorCode.BadArguments, client.GetChildren("/parent", watch: true).Error);
         Assert.Equal(ErrorCode.BadArguments, client.Error(OpCode.GetChildren2, new GetChildren2Request("/parent", true)));
         Assert.Equal(ErrorCode.BadArguments, client.Error(OpCode.MultiRead, new MultiRequest([new(OpCode.GetChildren, "/parent")])));
@@ -63,7 +63,7 @@ public sealed class HostileSizeTests
         var driver = new ReplicaDriver(_driver.Options with { MaxPileBytes = 4 * Megabyte });
         TestClient other = driver.Connect();
         TestClient client = driver.Connect();
-        client.Made("/large", data: new byte[10_000]);
+        client.CreateOrFail("/large", data: new byte[10_000]);
         var reads = new MultiRequest([.. Enumerable.Repeat(new MultiOperation(OpCode.GetData, "/large"), 100)]);
         driver.AutoPersist = false;
         client.Send(OpCode.SetData, new SetDataRequest("/large", new byte[10_000], -1));
@@ -84,7 +84,7 @@ public sealed class HostileSizeTests
     public void Single_large_reply_after_a_write_does_not_close_the_connection()
     {
         TestClient client = _driver.Connect();
-        client.Made("/large", data: new byte[900_000]);
+        client.CreateOrFail("/large", data: new byte[900_000]);
         _driver.AutoPersist = false;
         client.Send(OpCode.SetData, new SetDataRequest("/large", new byte[900_000], -1));
         client.Send(OpCode.MultiRead, new MultiRequest([.. Enumerable.Repeat(new MultiOperation(OpCode.GetData, "/large"), 70)]));
@@ -102,7 +102,7 @@ public sealed class HostileSizeTests
         var lenient = new ReplicaDriver(_driver.Options with { MaxEphemeralBytes = long.MaxValue });
         TestClient client = lenient.Connect();
         for (int i = 0; i < 12; i++)
-            client.Made($"/{i}{new string('n', 900_000)}", CreateMode.Ephemeral);
+            client.CreateOrFail($"/{i}{new string('n', 900_000)}", CreateMode.Ephemeral);
         client.Send(OpCode.CloseSession, default(EmptyRecord));
 
         Assert.InRange(lenient.Log[^1].Length, 0, LongestEntry);

@@ -23,7 +23,7 @@ public sealed class LongTransactionTests
     public void Identity_with_invalid_UTF8_counts_at_its_encoded_length(OpCode code)
     {
         TestClient client = _driver.Connect();
-        client.Made("/there");
+        client.CreateOrFail("/there");
         Acl[] list = [new(Permissions.All, "digest", new string('x', 700_000) + ":p")];
         byte[] frame = code switch
         {
@@ -36,7 +36,7 @@ public sealed class LongTransactionTests
 
         Reply reply = client.Next();
         Assert.Equal(ErrorCode.InvalidAcl, code == OpCode.Multi ? reply.Read<MultiResponse>().Results.Single().Error : reply.Error);
-        EverybodyReadsTheLog();
+        AssertLogIsReadable();
         Assert.Equal(ErrorCode.NoNode, client.Exists("/new").Error);
     }
 
@@ -50,7 +50,7 @@ public sealed class LongTransactionTests
         Assert.InRange(refused, 30, 35);
         Assert.Equal(ErrorCode.InvalidAcl, results[refused].Error);
         Assert.All(results.Skip(refused + 1), static result => Assert.Equal(ErrorCode.RuntimeInconsistency, result.Error));
-        EverybodyReadsTheLog();
+        AssertLogIsReadable();
         Assert.Equal(ErrorCode.NoNode, client.Exists("/n0").Error);
         Assert.Equal(ErrorCode.Ok, client.Create("/n0", acl: Own).Error);
         Assert.Equal(0, _driver.Recover().DigestMismatches);
@@ -67,7 +67,7 @@ public sealed class LongTransactionTests
         // The error is also InvalidAcl if the ACLs leave too little space for another operation.
         IReadOnlyList<MultiResult> results = client.MultiResults(Create("/m", list), new MultiOperation(OpCode.SetData, "/n", new byte[1_000_000]));
         Assert.Equal([ErrorCode.Ok, ErrorCode.InvalidAcl], results.Select(static result => result.Error));
-        EverybodyReadsTheLog();
+        AssertLogIsReadable();
     }
 
     [Fact]
@@ -80,7 +80,7 @@ public sealed class LongTransactionTests
         Assert.All(
             client.MultiResults([.. Enumerable.Range(0, 20_000).Select(static i => Create($"/{i}", Acl.Open))]),
             static result => Assert.Equal(ErrorCode.Ok, result.Error));
-        EverybodyReadsTheLog();
+        AssertLogIsReadable();
     }
 
     [Fact]
@@ -90,7 +90,7 @@ public sealed class LongTransactionTests
         MultiRequest checks = new([.. Enumerable.Repeat(new MultiOperation(OpCode.Check, "/", Version: -1), 58_000)]);
         Assert.InRange(Frame(OpCode.Multi, checks).Length, 1_000_000, JuteReader.DefaultMaxBuffer);
         Assert.All(client.Call(OpCode.Multi, checks).Read<MultiResponse>().Results, static result => Assert.Equal(ErrorCode.Ok, result.Error));
-        EverybodyReadsTheLog();
+        AssertLogIsReadable();
     }
 
     [Fact]
@@ -106,7 +106,7 @@ public sealed class LongTransactionTests
             ]);
         }
 
-        EverybodyReadsTheLog();
+        AssertLogIsReadable();
     }
 
     [Fact]
@@ -129,7 +129,7 @@ public sealed class LongTransactionTests
         Assert.InRange(length, Longest - 32, Longest);
     }
 
-    private void EverybodyReadsTheLog() => Assert.All(_driver.Log, static entry => Assert.InRange(entry.Length, 0, LongestEntry));
+    private void AssertLogIsReadable() => Assert.All(_driver.Log, static entry => Assert.InRange(entry.Length, 0, LongestEntry));
 
     private TestClient LongNamed(int length)
     {

@@ -13,7 +13,7 @@ public sealed class OrderingTests
     {
         _client = _driver.Connect();
         _other = _driver.Connect();
-        _client.Made("/a");
+        _client.CreateOrFail("/a");
         _driver.AutoPersist = false;
     }
 

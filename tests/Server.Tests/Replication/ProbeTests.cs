@@ -16,17 +16,17 @@ public sealed class ProbeTests
     {
         TestClient client = _driver.Connect(timeout: 12_000);
         TestClient other = _driver.Connect(timeout: 12_000);
-        Assert.Equal(ErrorCode.BadVersion, Answer(client));
+        Assert.Equal(ErrorCode.BadVersion, ProbeResult(client));
         _driver.Replica.SetDiskReserve(true);
-        Assert.Equal(ErrorCode.BadVersion, Answer(client));
+        Assert.Equal(ErrorCode.BadVersion, ProbeResult(client));
 
         int logged = _driver.Log.Count;
         _driver.Now += 1999;
         Assert.Equal(ErrorCode.NotReadOnly, client.Multi(NeverMatches).Error);
         Assert.Equal(logged, _driver.Log.Count);
-        Assert.Equal(ErrorCode.BadVersion, Answer(other));
+        Assert.Equal(ErrorCode.BadVersion, ProbeResult(other));
         _driver.Now++;
-        Assert.Equal(ErrorCode.BadVersion, Answer(client));
+        Assert.Equal(ErrorCode.BadVersion, ProbeResult(client));
     }
 
     [Theory]
@@ -38,7 +38,7 @@ public sealed class ProbeTests
         _driver.Replica.SetDiskReserve(true);
         for (int i = 0; i < 10; i++)
         {
-            Assert.Equal(ErrorCode.BadVersion, Answer(client));
+            Assert.Equal(ErrorCode.BadVersion, ProbeResult(client));
             _driver.Now += timeout / 5;
         }
     }
@@ -52,9 +52,9 @@ public sealed class ProbeTests
         Assert.Equal(40_000, again.ReadConnectResponse().TimeoutMilliseconds);
         _driver.Replica.SetDiskReserve(true);
 
-        Assert.Equal(ErrorCode.BadVersion, Answer(again));
+        Assert.Equal(ErrorCode.BadVersion, ProbeResult(again));
         _driver.Now += 4_000 / 5;
-        Assert.Equal(ErrorCode.BadVersion, Answer(again));
+        Assert.Equal(ErrorCode.BadVersion, ProbeResult(again));
     }
 
     [Fact]
@@ -68,8 +68,8 @@ public sealed class ProbeTests
         Assert.Equal(logged, _driver.Log.Count);
 
         // The refused requests do not count toward the rate limit.
-        Assert.Equal(ErrorCode.BadVersion, Answer(client));
+        Assert.Equal(ErrorCode.BadVersion, ProbeResult(client));
     }
 
-    private static ErrorCode Answer(TestClient client) => Assert.Single(client.MultiResults(NeverMatches)).Error;
+    private static ErrorCode ProbeResult(TestClient client) => Assert.Single(client.MultiResults(NeverMatches)).Error;
 }

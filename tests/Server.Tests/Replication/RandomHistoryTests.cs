@@ -69,7 +69,7 @@ public sealed class RandomHistoryTests
                 driver.Advance(random.Next(3000));
                 break;
             case 3:
-                ComeBack(driver, clients, client);
+                Reconnect(driver, clients, client);
                 break;
             case < 12:
                 client.Send(OpCode.Multi, new MultiRequest([.. Enumerable.Range(0, random.Next(1, 5)).Select(_ => Operation(random))]));
@@ -85,7 +85,7 @@ public sealed class RandomHistoryTests
         client.Link.Output.Clear();
     }
 
-    private static void ComeBack(ReplicaDriver driver, List<TestClient> clients, TestClient client)
+    private static void Reconnect(ReplicaDriver driver, List<TestClient> clients, TestClient client)
     {
         TestClient again = driver.Accept();
         again.SendConnect(new ConnectRequest(0, 0, 4000, client.SessionId, client.Handshake.Password, false));

@@ -15,14 +15,14 @@ public sealed class RecoveryTests
     public void Replaying_the_whole_log_over_any_later_snapshot_gives_the_same_tree()
     {
         Gen<(int, int)> step = from kind in Gen.Choose(0, 11) from target in Gen.Choose(0, 7) select (kind, target);
-        Prop.ForAll(step.ListOf(60).ToArbitrary(), Converges).Check(PropertyConfig.Of(ProofScale.Of(50, 150, 150)));
+        Prop.ForAll(step.ListOf(60).ToArbitrary(), Converges).Check(PropertyConfig.Of(TestScale.Of(50, 150, 150)));
     }
 
     [Fact]
     public void Digests_planned_for_pipelined_writes_match_the_applied_tree()
     {
         Gen<(int, int)> step = from kind in Gen.Choose(0, 11) from target in Gen.Choose(0, 7) select (kind, target);
-        Prop.ForAll(step.ListOf(80).ToArbitrary(), PlannedIsApplied).Check(PropertyConfig.Of(ProofScale.Of(50, 150, 150)));
+        Prop.ForAll(step.ListOf(80).ToArbitrary(), PlannedIsApplied).Check(PropertyConfig.Of(TestScale.Of(50, 150, 150)));
     }
 
     [Fact]
@@ -30,7 +30,7 @@ public sealed class RecoveryTests
     {
         var driver = new ReplicaDriver();
         TestClient client = driver.Connect(timeout: 8000);
-        client.Made("/e", CreateMode.Ephemeral);
+        client.CreateOrFail("/e", CreateMode.Ephemeral);
         var next = new ReplicaDriver(state: driver.Recover());
         next.Advance(7900);
         TestClient again = next.Accept();
@@ -69,8 +69,8 @@ public sealed class RecoveryTests
     {
         var driver = new ReplicaDriver();
         TestClient client = driver.Connect();
-        client.Made("/e1", CreateMode.Ephemeral);
-        client.Made("/e2", CreateMode.Ephemeral);
+        client.CreateOrFail("/e1", CreateMode.Ephemeral);
+        client.CreateOrFail("/e2", CreateMode.Ephemeral);
         RecoveredState state = driver.Recover();
         var close = new Transaction(new TransactionHeader(client.SessionId, 0, state.LastZxid.Next, 1), new CloseSessionTransaction(null), null);
         state.Replay(TransactionCodecBytes(close));
@@ -96,7 +96,7 @@ public sealed class RecoveryTests
     public void Log_entries_that_the_snapshot_contains_are_skipped()
     {
         var driver = new ReplicaDriver();
-        driver.Connect().Made("/a");
+        driver.Connect().CreateOrFail("/a");
         RecoveredState state = driver.Recover();
         ulong digest = state.Tree.Digest;
         state.Replay(driver.Log[0]);
@@ -122,13 +122,13 @@ public sealed class RecoveryTests
             RecoveredState state = SnapshotBytes.Load(snapshot, new Zxid(cut));
             foreach (byte[] entry in driver.Log)
                 state.Replay(entry);
-            Assert.Equal(Essence(expected), Essence(SnapshotBytes.Describe(state.Tree)));
+            Assert.Equal(WithoutCounters(expected), WithoutCounters(SnapshotBytes.Describe(state.Tree)));
         }
 
         return true;
 
         // Replaying a delete and a create can change a znode's child counters, but not its path, data or ACL.
-        static List<string> Essence(List<string> lines) => lines.ConvertAll(line => string.Join(' ', line.Split(' ').Take(3)));
+        static List<string> WithoutCounters(List<string> lines) => lines.ConvertAll(line => string.Join(' ', line.Split(' ').Take(3)));
     }
 
     private static bool PlannedIsApplied(IList<(int Kind, int Target)> steps)

@@ -24,9 +24,9 @@ public sealed class SessionEndTests
     public void A_restore_ends_all_sessions_and_continues_after_the_restored_zxid()
     {
         TestClient before = _driver.Connect();
-        before.Made("/old");
+        before.CreateOrFail("/old");
         _driver.AutoPersist = false;
-        _driver.Turn(() => _driver.Replica.Restore(new RecoveredState(new DataTree(), [], Zxid.Create(9, 0))));
+        _driver.RunIteration(() => _driver.Replica.Restore(new RecoveredState(new DataTree(), [], Zxid.Create(9, 0))));
 
         Assert.Equal(CloseReason.StateReplaced, before.Closed);
         Assert.Equal(before.SessionId, Assert.Single(_driver.ClosedSessions).Id);

@@ -20,7 +20,7 @@ public sealed class StatisticsTests
     public void Packet_counts_include_handshakes_and_events()
     {
         TestClient client = _driver.Connect();
-        client.Made("/a");
+        client.CreateOrFail("/a");
         client.GetData("/a", watch: true);
         client.Send(OpCode.SetData, new SetDataRequest("/a", [1], -1));
         ReplicaStatistics statistics = _driver.Replica.Statistics;
@@ -54,7 +54,7 @@ public sealed class StatisticsTests
     public void Auth_and_SASL_frames_count_as_packets_but_not_as_requests()
     {
         TestClient client = _driver.Connect();
-        client.Made("/a");
+        client.CreateOrFail("/a");
         ReplicaStatistics statistics = _driver.Replica.Statistics;
         LinkStatistics link = client.Link.Statistics;
         (long, long, OpCode?, int, long) before = (statistics.Latency.Count, statistics.ResponseBytes, link.LastOperation, link.LastXid, link.LastZxid);

@@ -122,7 +122,7 @@ public sealed class TreeMemoryLimitTests
         MemoryMonitor watch = new(
             _server.Replica.Statistics, new ServerLog(loggers.CreateLogger("test"), new MonotonicClock(new FakeTimeProvider())));
         TestClient client = _server.Connect();
-        client.Made("/a");
+        client.CreateOrFail("/a");
 
         foreach ((int percent, string events) in ((int, string)[])
             [(73, ""), (76, "420"), (72, "420"), (96, "420 421"), (101, "420 421 422"), (60, "420 421 422 423")])
@@ -145,8 +145,8 @@ public sealed class TreeMemoryLimitTests
     private TestClient Full()
     {
         TestClient client = _server.Connect();
-        client.Made("/a", data: new byte[Value]);
-        client.Made("/rest", data: new byte[Limit - TreeBytes - DataTree.MemoryOf("/rest", 0)]);
+        client.CreateOrFail("/a", data: new byte[Value]);
+        client.CreateOrFail("/rest", data: new byte[Limit - TreeBytes - DataTree.MemoryOf("/rest", 0)]);
         return client;
     }
 }

@@ -18,7 +18,7 @@ public sealed class TreeReserveTests
     public TreeReserveTests()
     {
         _client = _server.Connect();
-        _client.Made("/rest", data: new byte[Limit - TreeBytes - DataTree.MemoryOf("/rest", 0)]);
+        _client.CreateOrFail("/rest", data: new byte[Limit - TreeBytes - DataTree.MemoryOf("/rest", 0)]);
     }
 
     private long TreeBytes => _server.Replica.State.Tree.MemoryBytes;

@@ -7,7 +7,7 @@ namespace Coordination.Server.Tests.Hosting;
 
 /// <summary>Memory is collected after many connections have closed, and only then.</summary>
 /// <remarks>A collection that another test causes would hide a broken trimmer, so these tests run alone.</remarks>
-[Collection(nameof(Alone))]
+[Collection(nameof(NonParallel))]
 public sealed class MemoryTrimmerTests
 {
     [Fact]
@@ -49,7 +49,7 @@ public sealed class MemoryTrimmerTests
         bool isDue = false;
 
         // An unrelated full collection between the two checks resets the count, so retry with another batch of connections.
-        for (int crowd = 0; crowd < 100 && !isDue; crowd++)
+        for (int batch = 0; batch < 100 && !isDue; batch++)
         {
             GC.Collect();
             ended += MemoryTrimmer.Crowd;

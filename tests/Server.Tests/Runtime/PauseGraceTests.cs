@@ -58,7 +58,7 @@ public sealed class PauseGraceTests
     {
         long now = 1_000;
         int ticks = 0;
-        for (int turn = 0; turn < 100; turn++)
+        for (int iteration = 0; iteration < 100; iteration++)
         {
             long dueAt = _grace.Plan(now);
             now = dueAt + 2_000;

@@ -92,7 +92,7 @@ public sealed class HandshakeTests
     public void Session_does_not_expire_while_its_resume_waits_for_the_disk()
     {
         TestClient first = _driver.Connect(4000);
-        first.Made("/e", CreateMode.Ephemeral);
+        first.CreateOrFail("/e", CreateMode.Ephemeral);
         _driver.AutoPersist = false;
         first.Send(OpCode.SetData, new SetDataRequest("/e", [1], -1));
         first.Disconnect();
@@ -133,10 +133,10 @@ public sealed class HandshakeTests
             Passwords = new SessionPasswords([1, 2, 3], keyedFrom: 1L << 56),
         });
         TestClient victim = driver.Connect();
-        TestClient stranger = driver.Accept();
-        stranger.SendConnect(new ConnectRequest(0, 0, 6000, victim.SessionId, SessionPassword.For(victim.SessionId), false));
-        Assert.Equal(0, stranger.ReadConnectResponse().SessionId);
-        Assert.Equal(CloseReason.HandshakeRefused, stranger.Closed);
+        TestClient outsider = driver.Accept();
+        outsider.SendConnect(new ConnectRequest(0, 0, 6000, victim.SessionId, SessionPassword.For(victim.SessionId), false));
+        Assert.Equal(0, outsider.ReadConnectResponse().SessionId);
+        Assert.Equal(CloseReason.HandshakeRefused, outsider.Closed);
         Assert.Equal(CloseReason.None, victim.Closed);
         Assert.Equal(ErrorCode.Ok, victim.Exists("/").Error);
 
@@ -150,7 +150,7 @@ public sealed class HandshakeTests
     public void A_moved_session_keeps_its_ephemerals_and_loses_its_watches()
     {
         TestClient first = _driver.Connect();
-        first.Made("/e", CreateMode.Ephemeral);
+        first.CreateOrFail("/e", CreateMode.Ephemeral);
         first.GetData("/e", watch: true);
         TestClient second = Reattach(first);
         Assert.Equal(0, _driver.Replica.Statistics.WatchCount);
@@ -175,7 +175,7 @@ public sealed class HandshakeTests
     {
         TestClient client = _driver.Connect();
         _driver.AutoPersist = false;
-        _driver.Turn(() => Assert.True(_driver.Replica.ExpireSession(client.SessionId)));
+        _driver.RunIteration(() => Assert.True(_driver.Replica.ExpireSession(client.SessionId)));
         Assert.Equal(0, Reattach(client).SessionId);
     }
 

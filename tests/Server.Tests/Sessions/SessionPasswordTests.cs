@@ -97,20 +97,20 @@ public sealed class SessionPasswordTests
     [Fact]
     public void A_member_that_rejects_Apaches_password_reports_expiry_only_after_the_session_has_ended()
     {
-        ScriptedEnsemble world = new(options: static options => options with
+        ScriptedEnsemble cluster = new(options: static options => options with
         {
             Passwords = options.ServerId == 3 ? new SessionPasswords(Secret, 0) { AreShared = true } : SessionPasswords.AsApache,
         });
-        TestClient owner = world[1].Connect(timeout: 2000);
-        world.Settle();
+        TestClient owner = cluster[1].Connect(timeout: 2000);
+        cluster.Settle();
 
-        TestClient moved = world[3].Accept();
+        TestClient moved = cluster[3].Accept();
         moved.SendConnect(new ConnectRequest(0, 0, 2000, owner.SessionId, owner.Handshake.Password, false));
         Assert.Equal((CloseReason.HandshakeRefused, 0), (moved.Closed, moved.Waiting));
         Assert.Equal(ErrorCode.Ok, owner.Create("/still-open").Error);
 
-        world.Pass(3000);
-        Assert.Equal(0, world[3].Reattach(owner).SessionId);
+        cluster.Pass(3000);
+        Assert.Equal(0, cluster[3].Reattach(owner).SessionId);
     }
 
     [Fact]
@@ -125,11 +125,11 @@ public sealed class SessionPasswordTests
     public void Random_passwords_never_match()
     {
         SessionPasswords keyed = new(Secret, Since);
-        Random chance = new(20261120);
+        Random random = new(20261120);
         var guess = new byte[SessionPassword.Size];
-        for (int i = ProofScale.Of(200_000, 2_000_000, 10_000_000); i > 0; i--)
+        for (int i = TestScale.Of(200_000, 2_000_000, 10_000_000); i > 0; i--)
         {
-            chance.NextBytes(guess);
+            random.NextBytes(guess);
             Assert.False(keyed.Matches(Since + (i % 16), guess));
         }
     }

@@ -13,7 +13,7 @@ namespace Coordination.Server.Tests.Storage;
 /// </summary>
 public sealed class CrashTests
 {
-    private static readonly double[] Survivals = [0, 1, 0.5, 0.9, 0.1, 0.5, 0.5, 0.8];
+    private static readonly double[] SurvivalRates = [0, 1, 0.5, 0.9, 0.1, 0.5, 0.5, 0.8];
 
     private static StorageOptions Options => new() { DataDirectory = "/data", PreAllocSizeKiB = 64, SnapRetainCount = 2, Random = new Random(1) };
 
@@ -22,18 +22,18 @@ public sealed class CrashTests
     {
         int last = Count(new SimulatedDisk());
         Assert.InRange(last, 100, 1000);
-        int rounds = ProofScale.Of(4, 32, 256);
-        int most = ProofScale.Of(16, 64, 4096);
+        int rounds = TestScale.Of(4, 32, 256);
+        int most = TestScale.Of(16, 64, 4096);
         int states = 0;
         int whole = 0;
         int ambiguous = 0;
         for (int crashAt = 1; crashAt <= last; crashAt++)
         {
             SimulatedDisk disk = new() { CrashAt = crashAt };
-            Life life = new(disk);
-            Assert.Throws<SimulatedCrashException>(life.Run);
+            Workload workload = new(disk);
+            Assert.Throws<SimulatedCrashException>(workload.Run);
             for (int round = 0; round < rounds; round++, states++)
-                ambiguous += IsRecovered(() => Recover(disk, life, crashAt, round)) ? 0 : 1;
+                ambiguous += IsRecovered(() => Recover(disk, workload, crashAt, round)) ? 0 : 1;
             if (CountOutcomes(disk, most) > most)
                 continue;
 
@@ -42,10 +42,10 @@ public sealed class CrashTests
             do
             {
                 SimulatedDisk left = disk.AfterCrash(outcome, 0.5);
-                ambiguous += IsRecovered(() => GoOn(left, life, $"crash at operation {crashAt}, outcome {states}")) ? 0 : 1;
+                ambiguous += IsRecovered(() => AssertContinues(left, workload, $"crash at operation {crashAt}, outcome {states}")) ? 0 : 1;
                 states++;
             }
-            while (outcome.MoveOn());
+            while (outcome.MoveNext());
         }
 
         TestContext.Current.SendDiagnosticMessage($"{states} states after a crash at {last} operations, all there are at {whole} of them; {ambiguous} refused");
@@ -61,12 +61,12 @@ public sealed class CrashTests
         for (int failAt = 1; failAt <= whole.Syncs; failAt++)
         {
             SimulatedDisk disk = new() { FailSyncAt = failAt };
-            Life life = new(disk);
-            Assert.Throws<DiskSyncException>(life.Run);
-            if (life.Engine is { } engine && life.Attempted > life.Acknowledged)
-                Assert.Throws<InvalidOperationException>(() => engine.AppendAndFlush(Entries.Batch(life.Attempted + 1, 1)));
+            Workload workload = new(disk);
+            Assert.Throws<DiskSyncException>(workload.Run);
+            if (workload.Engine is { } engine && workload.Attempted > workload.Acknowledged)
+                Assert.Throws<InvalidOperationException>(() => engine.AppendAndFlush(Entries.Batch(workload.Attempted + 1, 1)));
             for (int round = 0; round < 4; round++)
-                Recover(disk, life, -failAt, round);
+                Recover(disk, workload, -failAt, round);
         }
     }
 
@@ -79,18 +79,18 @@ public sealed class CrashTests
         for (int failAt = 1; failAt <= whole.Writes; failAt++)
         {
             SimulatedDisk disk = new() { FailWriteAt = failAt };
-            Life life = new(disk);
-            Assert.Equal(28, Assert.Throws<DiskException>(life.Run).Errno);
-            if (life.Engine is { } engine && life.Attempted > life.Acknowledged)
-                Assert.Throws<InvalidOperationException>(() => engine.AppendAndFlush(Entries.Batch(life.Attempted + 1, 1)));
+            Workload workload = new(disk);
+            Assert.Equal(28, Assert.Throws<DiskException>(workload.Run).Errno);
+            if (workload.Engine is { } engine && workload.Attempted > workload.Acknowledged)
+                Assert.Throws<InvalidOperationException>(() => engine.AppendAndFlush(Entries.Batch(workload.Attempted + 1, 1)));
             for (int round = 0; round < 4; round++)
-                Recover(disk, life, -failAt, round);
+                Recover(disk, workload, -failAt, round);
         }
     }
 
     private static int Count(SimulatedDisk disk)
     {
-        new Life(disk).Run();
+        new Workload(disk).Run();
         return disk.Operations;
     }
 
@@ -104,7 +104,7 @@ public sealed class CrashTests
             crashed.AfterCrash(outcome, 0.5);
             count++;
         }
-        while (count <= most && outcome.MoveOn());
+        while (count <= most && outcome.MoveNext());
         return count;
     }
 
@@ -121,10 +121,10 @@ public sealed class CrashTests
         }
     }
 
-    private static void Recover(SimulatedDisk crashed, Life life, int crashAt, int round)
+    private static void Recover(SimulatedDisk crashed, Workload workload, int crashAt, int round)
     {
         Random random = new((crashAt * 1000) + round);
-        SimulatedDisk disk = crashed.AfterCrash(random, Survivals[round % Survivals.Length]);
+        SimulatedDisk disk = crashed.AfterCrash(random, SurvivalRates[round % SurvivalRates.Length]);
         string where = $"crash at operation {crashAt}, round {round}";
 
         // Every other round the power fails again while the directory is being repaired.
@@ -137,19 +137,19 @@ public sealed class CrashTests
             }
             catch (SimulatedCrashException)
             {
-                disk = disk.AfterCrash(random, Survivals[random.Next(Survivals.Length)]);
+                disk = disk.AfterCrash(random, SurvivalRates[random.Next(SurvivalRates.Length)]);
             }
 
             disk.CrashAt = 0;
         }
 
-        GoOn(disk, life, where);
+        AssertContinues(disk, workload, where);
     }
 
     /// <summary>Asserts that the recovered state is correct, accepts appends, and keeps them through another crash.</summary>
-    private static void GoOn(SimulatedDisk disk, Life life, string where)
+    private static void AssertContinues(SimulatedDisk disk, Workload workload, string where)
     {
-        long last = Check(disk, life, where);
+        long last = Check(disk, workload, where);
         using (StorageEngine engine = StorageEngine.Open(disk, Options))
         {
             Assert.Empty(engine.Recovery.Notes);
@@ -162,17 +162,17 @@ public sealed class CrashTests
         Assert.Equal(new Zxid(last + 2), again.Recovery.Last);
     }
 
-    private static long Check(SimulatedDisk disk, Life life, string where)
+    private static long Check(SimulatedDisk disk, Workload workload, string where)
     {
         using StorageEngine engine = Open(disk, where);
         long last = engine.Recovery.Last.Value;
-        Assert.True(last >= life.Acknowledged && last <= life.Attempted, $"{where}: {last} is not in {life.Acknowledged}..{life.Attempted}");
-        Assert.True(engine.Recovery.Snapshot is not null || life.Acknowledged == 0, $"{where}: no snapshot");
+        Assert.True(last >= workload.Acknowledged && last <= workload.Attempted, $"{where}: {last} is not in {workload.Acknowledged}..{workload.Attempted}");
+        Assert.True(engine.Recovery.Snapshot is not null || workload.Acknowledged == 0, $"{where}: no snapshot");
         long expected = engine.Recovery.Snapshot?.Last.Value ?? 0;
         engine.Recovery.Replay((zxid, entry) =>
         {
             Assert.Equal(++expected, zxid.Value);
-            Assert.True(entry.SequenceEqual(Life.Entry(zxid.Value)), $"{where}: the entry of {zxid} differs");
+            Assert.True(entry.SequenceEqual(Workload.Entry(zxid.Value)), $"{where}: the entry of {zxid} differs");
         });
         Assert.Equal(last, expected);
         return last;
@@ -191,7 +191,7 @@ public sealed class CrashTests
     }
 
     /// <summary>A workload that starts the engine three times, appends batches of various sizes, rolls, snapshots and purges.</summary>
-    private sealed class Life(SimulatedDisk disk)
+    private sealed class Workload(SimulatedDisk disk)
     {
         public StorageEngine? Engine { get; private set; }
 

@@ -9,7 +9,7 @@ public sealed class DynamicConfigurationFilesTests
     private const string Static = "/etc/zk/zoo.cfg";
     private const string Members = "server.1=a:2888:3888:participant;0.0.0.0:2181\nserver.2=b:2888:3888:observer;0.0.0.0:2181";
 
-    private static readonly double[] Survivals = [0, 1, 0.5, 0.9, 0.1];
+    private static readonly double[] SurvivalRates = [0, 1, 0.5, 0.9, 0.1];
 
     [Fact]
     public void Rewrite_replaces_the_members_in_the_static_file_with_the_path_of_the_dynamic_file()
@@ -98,7 +98,7 @@ public sealed class DynamicConfigurationFilesTests
             Assert.Throws<SimulatedCrashException>(() => Run(disk));
             for (int round = 0; round < 100; round++)
             {
-                SimulatedDisk after = disk.AfterCrash(new Random((crashAt * 1000) + round), Survivals[round % Survivals.Length]);
+                SimulatedDisk after = disk.AfterCrash(new Random((crashAt * 1000) + round), SurvivalRates[round % SurvivalRates.Length]);
                 DynamicConfigurationFiles files = new(after, Static);
                 string? dynamic = JavaProperties.Parse(Text(after, Static)).FirstOrDefault(entry => entry.Key == DynamicConfigurationFiles.Key).Value;
                 long committed = dynamic is null ? 0 : files.ReadCommitted(dynamic).Version;

@@ -9,7 +9,7 @@ public sealed class EpochFilesTests
 {
     private const string Directory = "/data/version-2";
 
-    private static readonly double[] Survivals = [0, 1, 0.5, 0.9, 0.1];
+    private static readonly double[] SurvivalRates = [0, 1, 0.5, 0.9, 0.1];
 
     [Fact]
     public void Missing_files_are_created_with_the_epoch_of_the_log()
@@ -78,22 +78,22 @@ public sealed class EpochFilesTests
     public void Crash_at_any_point_leaves_the_saved_epochs_or_those_being_saved()
     {
         SimulatedDisk whole = new();
-        new Life(whole).Run();
+        new Workload(whole).Run();
         Assert.InRange(whole.Operations, 30, 200);
         for (int crashAt = 1; crashAt <= whole.Operations; crashAt++)
         {
             SimulatedDisk disk = new() { CrashAt = crashAt };
-            Life life = new(disk);
-            Assert.Throws<SimulatedCrashException>(life.Run);
+            Workload workload = new(disk);
+            Assert.Throws<SimulatedCrashException>(workload.Run);
             for (int round = 0; round < 100; round++)
             {
-                SimulatedDisk after = disk.AfterCrash(new Random((crashAt * 1000) + round), Survivals[round % Survivals.Length]);
-                (int accepted, int current) = Opened(after, life.LastEntry);
+                SimulatedDisk after = disk.AfterCrash(new Random((crashAt * 1000) + round), SurvivalRates[round % SurvivalRates.Length]);
+                (int accepted, int current) = Opened(after, workload.LastEntry);
                 Assert.True(
-                    (accepted == life.Accepted || accepted == life.NextAccepted) && current >= life.Current && current <= accepted
-                    && (current == life.Current || current == life.NextCurrent || current == life.LastEntry.Epoch),
+                    (accepted == workload.Accepted || accepted == workload.NextAccepted) && current >= workload.Current && current <= accepted
+                    && (current == workload.Current || current == workload.NextCurrent || current == workload.LastEntry.Epoch),
                     $"crash at {crashAt}, round {round}: {accepted} and {current}");
-                Assert.Equal((accepted, current), Opened(after.AfterCrash(new Random(round), 0), life.LastEntry));
+                Assert.Equal((accepted, current), Opened(after.AfterCrash(new Random(round), 0), workload.LastEntry));
             }
         }
     }
@@ -162,7 +162,7 @@ public sealed class EpochFilesTests
     /// <summary>
     /// Follows the leaders of several epochs. Some leaders are lost after their entries are logged but before their epoch is saved.
     /// </summary>
-    private sealed class Life(SimulatedDisk disk)
+    private sealed class Workload(SimulatedDisk disk)
     {
         public int Accepted { get; private set; }
 

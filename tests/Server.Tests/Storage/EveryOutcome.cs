@@ -19,7 +19,7 @@ internal sealed class EveryOutcome : Random
 
     /// <summary>Advances to the next outcome.</summary>
     /// <returns>False if no outcome remains.</returns>
-    public bool MoveOn()
+    public bool MoveNext()
     {
         _asked = 0;
         while (_answers.Count > 0 && !_answers[^1])

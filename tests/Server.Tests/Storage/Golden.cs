@@ -4,7 +4,7 @@ using Coordination.Server.Storage;
 namespace Coordination.Server.Tests.Storage;
 
 /// <summary>The result of opening a directory: the snapshot's zxid and all later entries, or the exception.</summary>
-internal sealed record Outcome(Zxid Snapshot, IReadOnlyList<(Zxid Zxid, byte[] Entry)> Entries, IReadOnlyList<string> Notes, StorageException? Refusal)
+internal sealed record Outcome(Zxid Snapshot, IReadOnlyList<(Zxid Zxid, byte[] Entry)> Entries, IReadOnlyList<string> Notes, StorageException? Error)
 {
     public long Last => Entries.Count > 0 ? Entries[^1].Zxid.Value : Snapshot.Value;
 
@@ -21,15 +21,15 @@ internal sealed record Outcome(Zxid Snapshot, IReadOnlyList<(Zxid Zxid, byte[] E
             engine.Recovery.Replay((zxid, entry) => entries.Add((zxid, entry.ToArray())));
             return new Outcome(snapshot.Last, entries, engine.Recovery.Notes, null);
         }
-        catch (StorageException refusal)
+        catch (StorageException rejection)
         {
-            return new Outcome(new Zxid(-1), [], [], refusal);
+            return new Outcome(new Zxid(-1), [], [], rejection);
         }
     }
 
     /// <summary>Whether this is <paramref name="whole"/> without its last <paramref name="count"/> entries.</summary>
     public bool IsWithoutLast(int count, Outcome whole) =>
-        Refusal is null && Snapshot == whole.Snapshot && Entries.Count == whole.Entries.Count - count
+        Error is null && Snapshot == whole.Snapshot && Entries.Count == whole.Entries.Count - count
         && Entries.Zip(whole.Entries).All(pair => pair.First.Zxid == pair.Second.Zxid && pair.First.Entry.AsSpan().SequenceEqual(pair.Second.Entry));
 }
 

@@ -19,7 +19,7 @@ public sealed class GoldenTests
     public void Apache_directory_is_recovered(string name, long snapshot, long last)
     {
         Outcome outcome = Outcome.Of(Golden.Load(name));
-        Assert.Null(outcome.Refusal);
+        Assert.Null(outcome.Error);
         Assert.Empty(outcome.Notes);
         Assert.Equal((snapshot, last), (outcome.Snapshot.Value, outcome.Last));
         Assert.Equal(last - snapshot, outcome.Entries.Count);
@@ -32,14 +32,14 @@ public sealed class GoldenTests
         byte[] log = golden.Get(Golden.File(Log));
         List<int> records = Golden.Records(log);
         Outcome whole = Outcome.Of(golden.Copy());
-        int step = ProofScale.Of(5, 1, 1);
+        int step = TestScale.Of(5, 1, 1);
         for (int length = 0; length < log.Length; length += length < 200 ? 1 : length < records[^1] + 40 ? step : 4999)
         {
             SimulatedDisk disk = golden.Copy();
             disk.Put(Golden.File(Log), log[..length]);
             int missing = records.Skip(1).Count(end => end > length);
             Assert.True(Outcome.Of(disk).IsWithoutLast(missing, whole), $"cut at {length}");
-            Assert.True(Outcome.Of(disk) is { Refusal: null, Notes: [] }, $"cut at {length}: repaired once, nothing is left to repair");
+            Assert.True(Outcome.Of(disk) is { Error: null, Notes: [] }, $"cut at {length}: repaired once, nothing is left to repair");
         }
     }
 
@@ -51,7 +51,7 @@ public sealed class GoldenTests
         List<int> records = Golden.Records(log);
         Outcome whole = Outcome.Of(golden.Copy());
         int[] outcomes = new int[3];
-        int step = ProofScale.Of(3, 1, 1);
+        int step = TestScale.Of(3, 1, 1);
         for (int offset = 0; offset < records[^1] + 600; offset += offset < FileHeader.Length ? 1 : step)
         {
             foreach (byte mask in (byte[])[0xFF, 0x01, 0x80, log[offset]])
@@ -86,7 +86,7 @@ public sealed class GoldenTests
             if (record == records.Count - 1)
                 Assert.True(outcome.IsWithoutLast(1, whole));
             else
-                Assert.Equal(records[record - 1], Assert.IsType<CorruptLogException>(outcome.Refusal).Offset);
+                Assert.Equal(records[record - 1], Assert.IsType<CorruptLogException>(outcome.Error).Offset);
         }
     }
 
@@ -104,7 +104,7 @@ public sealed class GoldenTests
             changed[end - 1] = 0x43;
             disk.Put(Golden.File(Log), changed);
             Outcome outcome = Outcome.Of(disk);
-            Assert.True(outcome.IsWithoutLast(0, whole), $"{end}: {outcome.Refusal?.Message}");
+            Assert.True(outcome.IsWithoutLast(0, whole), $"{end}: {outcome.Error?.Message}");
             Assert.Single(outcome.Notes);
             Assert.Equal(log, disk.Get(Golden.File(Log)));
         }
@@ -125,7 +125,7 @@ public sealed class GoldenTests
         int offset = Golden.Records(log)[record];
         log[offset + LogRecord.PrefixLength + 2] ^= 0x10;
         disk.Put(path, log);
-        string advice = Assert.IsType<CorruptLogException>(Outcome.Of(disk).Refusal).Message;
+        string advice = Assert.IsType<CorruptLogException>(Outcome.Of(disk).Error).Message;
 
         Assert.Contains("all later logs away", advice, StringComparison.Ordinal);
         if (name == "log.10")
@@ -138,7 +138,7 @@ public sealed class GoldenTests
         Outcome left = Outcome.Of(disk);
         Assert.Empty(left.Notes);
         int before = name == "log.10" ? record : Golden.Records(disk.Get(Golden.File("log.10"))).Count - 1 + record;
-        Assert.True(left.IsWithoutLast(whole.Entries.Count - before, whole), $"{left.Last}: {left.Refusal?.Message}");
+        Assert.True(left.IsWithoutLast(whole.Entries.Count - before, whole), $"{left.Last}: {left.Error?.Message}");
     }
 
     [Fact]
@@ -147,7 +147,7 @@ public sealed class GoldenTests
         SimulatedDisk golden = Golden.Load("restarted");
         Outcome older = Older(golden);
         byte[] snapshot = golden.Get(Golden.File("snapshot.25"));
-        for (int offset = 0; offset < snapshot.Length; offset += ProofScale.Of(97, 11, 1))
+        for (int offset = 0; offset < snapshot.Length; offset += TestScale.Of(97, 11, 1))
         {
             // The checksum also covers the version and database ID in the header.
             SimulatedDisk disk = golden.Copy();
@@ -155,7 +155,7 @@ public sealed class GoldenTests
             changed[offset] ^= 0x10;
             disk.Put(Golden.File("snapshot.25"), changed);
             Outcome outcome = Outcome.Of(disk);
-            Assert.True(outcome.IsWithoutLast(0, older), $"byte {offset}: {outcome.Refusal?.Message}");
+            Assert.True(outcome.IsWithoutLast(0, older), $"byte {offset}: {outcome.Error?.Message}");
             Assert.Contains("snapshot.25", Assert.Single(outcome.Notes), StringComparison.Ordinal);
         }
     }
@@ -167,7 +167,7 @@ public sealed class GoldenTests
         Outcome older = Older(golden);
         byte[] snapshot = golden.Get(Golden.File("snapshot.25"));
         int digestAndSeal = 33;
-        for (int length = 0; length < snapshot.Length; length += length < snapshot.Length - 100 ? ProofScale.Of(211, 13, 1) : 1)
+        for (int length = 0; length < snapshot.Length; length += length < snapshot.Length - 100 ? TestScale.Of(211, 13, 1) : 1)
         {
             SimulatedDisk disk = golden.Copy();
             disk.Put(Golden.File("snapshot.25"), snapshot[..length]);
@@ -187,9 +187,9 @@ public sealed class GoldenTests
         disk.Delete(Golden.File("log.26"));
         disk.Delete(Golden.File("log.10"));
         Outcome outcome = Outcome.Of(disk);
-        Assert.IsType<DataDirectoryException>(outcome.Refusal);
-        Assert.Contains("snapshot.25", outcome.Refusal.Message, StringComparison.Ordinal);
-        Assert.Contains("0x25", outcome.Refusal.Message, StringComparison.Ordinal);
+        Assert.IsType<DataDirectoryException>(outcome.Error);
+        Assert.Contains("snapshot.25", outcome.Error.Message, StringComparison.Ordinal);
+        Assert.Contains("0x25", outcome.Error.Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -198,7 +198,7 @@ public sealed class GoldenTests
         SimulatedDisk disk = Golden.Load("restarted");
         disk.Delete(Golden.File("snapshot.25"));
         disk.Delete(Golden.File("log.10"));
-        CorruptLogException error = Assert.IsType<CorruptLogException>(Outcome.Of(disk).Refusal);
+        CorruptLogException error = Assert.IsType<CorruptLogException>(Outcome.Of(disk).Error);
         Assert.Equal((Golden.File("log.26"), 16L), (error.Path, error.Offset));
         Assert.Contains("0x26 follows 0xf", error.Message, StringComparison.Ordinal);
     }
@@ -208,7 +208,7 @@ public sealed class GoldenTests
     {
         SimulatedDisk disk = Golden.Load("plain");
         disk.Delete(Golden.File("snapshot.0"));
-        Assert.Contains("no snapshot", Assert.IsType<DataDirectoryException>(Outcome.Of(disk).Refusal).Message, StringComparison.Ordinal);
+        Assert.Contains("no snapshot", Assert.IsType<DataDirectoryException>(Outcome.Of(disk).Error).Message, StringComparison.Ordinal);
     }
 
     private static Outcome Older(SimulatedDisk golden)
@@ -222,9 +222,9 @@ public sealed class GoldenTests
 
     private static int Classify(Outcome outcome, Outcome whole, bool isLastRecord, string what)
     {
-        if (outcome.Refusal is not null)
+        if (outcome.Error is not null)
         {
-            Assert.True(outcome.Refusal is CorruptLogException { Path: var path, Offset: >= 0 } && path == Golden.File(Log), $"{what}: {outcome.Refusal}");
+            Assert.True(outcome.Error is CorruptLogException { Path: var path, Offset: >= 0 } && path == Golden.File(Log), $"{what}: {outcome.Error}");
             return 2;
         }
 

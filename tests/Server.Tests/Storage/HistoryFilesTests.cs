@@ -128,7 +128,7 @@ public sealed class HistoryFilesTests
         Assert.Equal(Zxid.Zero, engine.LocateHistory(Zxid.Zero, last));
         Assert.NotEmpty(engine.Purge());
         using (HistoryReader reader = engine.OpenHistory(Zxid.Zero, last))
-            Assert.Throws<HistoryGoneException>(() => reader.Read(new LogBatch(), 100));
+            Assert.Throws<HistoryPurgedException>(() => reader.Read(new LogBatch(), 100));
         Assert.Null(engine.LocateHistory(Zxid.Zero, last));
         Assert.Null(engine.LocateHistory(Zxid.Create(1, 5), last));
         Assert.Equal(Zxid.Create(3, 2), engine.LocateHistory(Zxid.Create(3, 2), last));
@@ -152,7 +152,7 @@ public sealed class HistoryFilesTests
 
         // The third-newest snapshot (160) needs the log from 141. The budget allows three earlier logs, from 81 on.
         engine.Purge();
-        Assert.Throws<HistoryGoneException>(() => last.Read(new LogBatch(), 100));
+        Assert.Throws<HistoryPurgedException>(() => last.Read(new LogBatch(), 100));
         Assert.True(middle!.Read(new LogBatch(), 100));
         Assert.Equal(new Zxid(120), engine.LocateHistory(new Zxid(120), new Zxid(200)));
         Assert.Null(engine.LocateHistory(new Zxid(50), new Zxid(200)));
@@ -241,7 +241,7 @@ public sealed class HistoryFilesTests
         using HistoryReader reader = engine.OpenHistory(new Zxid(5), new Zxid(40));
         Assert.True(reader.Read(new LogBatch(), 1));
         Assert.NotNull(engine.Truncate(new Zxid(20)));
-        Assert.Throws<HistoryGoneException>(() => reader.Read(new LogBatch(), 1));
+        Assert.Throws<HistoryPurgedException>(() => reader.Read(new LogBatch(), 1));
 
         engine.AppendAndFlush(Batch(Epoch(4, 3)));
         Assert.Equal(new Zxid(20), engine.LocateHistory(new Zxid(33), Zxid.Create(4, 3)));
@@ -258,7 +258,7 @@ public sealed class HistoryFilesTests
         disk.Put(path, bytes);
         Assert.Null(engine.LocateHistory(Zxid.Create(1, 5), Zxid.Create(1, 30)));
         using HistoryReader reader = engine.OpenHistory(Zxid.Create(1, 5), Zxid.Create(1, 30));
-        Assert.Throws<HistoryGoneException>(() => reader.Read(new LogBatch(), 1 << 20));
+        Assert.Throws<HistoryPurgedException>(() => reader.Read(new LogBatch(), 1 << 20));
         Assert.Equal(Zxid.Create(1, 21), engine.LocateHistory(Zxid.Create(1, 21), Zxid.Create(1, 30)));
     }
 

@@ -10,7 +10,7 @@ namespace Coordination.Server.Tests.Storage;
 /// </summary>
 public sealed class MemberCrashTests
 {
-    private static readonly double[] Survivals = [0, 1, 0.5, 0.9, 0.1, 0.5, 0.5, 0.8];
+    private static readonly double[] SurvivalRates = [0, 1, 0.5, 0.9, 0.1, 0.5, 0.5, 0.8];
 
     private static StorageOptions Options => new()
     {
@@ -40,9 +40,9 @@ public sealed class MemberCrashTests
             SimulatedDisk disk = Member(kept);
             disk.CrashAt = crashAt;
             Assert.Throws<SimulatedCrashException>(() => Truncate(disk, cut));
-            for (int round = 0; round < ProofScale.Of(15, 100, 400); round++)
+            for (int round = 0; round < TestScale.Of(15, 100, 400); round++)
             {
-                SimulatedDisk after = disk.AfterCrash(new Random((crashAt * 1000) + round), Survivals[round % Survivals.Length]);
+                SimulatedDisk after = disk.AfterCrash(new Random((crashAt * 1000) + round), SurvivalRates[round % SurvivalRates.Length]);
                 long last = Check(after, Old, $"crash at {crashAt}, round {round}");
                 Assert.InRange(last, cut, old);
                 Truncate(after, cut);
@@ -71,10 +71,10 @@ public sealed class MemberCrashTests
             SimulatedDisk disk = Member(5);
             disk.CrashAt = crashAt;
             Assert.Throws<SimulatedCrashException>(() => Install(disk, installed));
-            for (int round = 0; round < ProofScale.Of(21, 100, 400); round++)
+            for (int round = 0; round < TestScale.Of(21, 100, 400); round++)
             {
                 string where = $"crash at {crashAt}, round {round}";
-                SimulatedDisk after = disk.AfterCrash(new Random((crashAt * 1000) + round), Survivals[round % Survivals.Length]);
+                SimulatedDisk after = disk.AfterCrash(new Random((crashAt * 1000) + round), SurvivalRates[round % SurvivalRates.Length]);
 
                 // The power fails again during recovery.
                 if (round % 3 == 1)
@@ -82,7 +82,7 @@ public sealed class MemberCrashTests
                     after.CrashAt = 1 + (round % 7);
                     if (Record.Exception(() => OpenMember(after).Dispose()) is { } crash)
                         Assert.IsType<SimulatedCrashException>(crash);
-                    after = after.AfterCrash(new Random(round), Survivals[(round + 1) % Survivals.Length]);
+                    after = after.AfterCrash(new Random(round), SurvivalRates[(round + 1) % SurvivalRates.Length]);
                 }
 
                 OpenMember(after).Dispose();

@@ -29,7 +29,7 @@ public sealed class PurgeTests : IDisposable
     public void Interrupted_purge_deletes_one_batch_and_leaves_the_rest_for_the_next_purge()
     {
         using StorageEngine engine = OpenWithOldSnapshots();
-        string[] first = [.. engine.Purge(isHurried: static () => true)];
+        string[] first = [.. engine.Purge(shouldAbandon: static () => true)];
         Assert.Equal(Enumerable.Range(1, AtOnce).Select(static zxid => $"snapshot.{zxid:x}"), first.Select(Path.GetFileName));
         Assert.All(first, static path => Assert.False(File.Exists(path)));
         Assert.Equal(Old - AtOnce, engine.Purge().Count);
@@ -58,7 +58,7 @@ public sealed class PurgeTests : IDisposable
         using (StorageEngine engine = OpenWithThreeSnapshots(whole))
         {
             operations = whole.Operations;
-            Assert.Empty(engine.PurgeToNewest(isHurried: static () => true));
+            Assert.Empty(engine.PurgeToNewest(shouldAbandon: static () => true));
             Assert.Equal(["snapshot.0", "snapshot.a", "log.1", "log.b"], engine.PurgeToNewest().Select(Path.GetFileName));
             Assert.Empty(engine.PurgeToNewest());
             Assert.Equal(engine.SnapshotBytes(), engine.BytesNeeded());
@@ -91,7 +91,7 @@ public sealed class PurgeTests : IDisposable
         Assert.Equal(["snapshot.0", "log.1"], engine.PurgeToNewest().Select(Path.GetFileName));
 
         // A repeated purge must not reread the snapshots. A new snapshot could still free the log that follows the intact snapshot.
-        Assert.Empty(engine.PurgeToNewest(isHurried: static () => throw new InvalidOperationException("A snapshot is read again.")));
+        Assert.Empty(engine.PurgeToNewest(shouldAbandon: static () => throw new InvalidOperationException("A snapshot is read again.")));
         Assert.InRange(engine.BytesNeeded() - engine.SnapshotBytes(), 10 * Entries.Session(11).Length, engine.LogBytes());
     }
 

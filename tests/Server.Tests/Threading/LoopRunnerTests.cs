@@ -16,17 +16,17 @@ public sealed class LoopRunnerTests
         LinuxOnly.Require();
         MonotonicClock clock = new(TimeProvider.System);
         TaskCompletionSource again = new(TaskCreationOptions.RunContinuationsAsynchronously);
-        int turns = 0;
+        int iterations = 0;
         PollingThread runner = new(clock, TimeSpan.FromMicroseconds(spin));
-        runner.Start(Turn, () => { });
+        runner.Start(RunIteration, () => { });
         runner.Wake(brief: false);
         await again.Task.WaitAsync(Hang.Limit, TestContext.Current.CancellationToken);
         runner.Dispose();
 
-        bool Turn()
+        bool RunIteration()
         {
             // The iteration releases the loop, and another thread posts an input before the runner sees the release.
-            if (++turns == 1)
+            if (++iterations == 1)
             {
                 Thread poster = new(() => runner.Wake(brief: false));
                 poster.Start();
@@ -46,32 +46,32 @@ public sealed class LoopRunnerTests
     {
         LinuxOnly.Require();
         MonotonicClock clock = new(TimeProvider.System);
-        using ManualResetEventSlim goesOn = new();
-        Channel<Thread> turns = Channel.CreateUnbounded<Thread>();
+        using ManualResetEventSlim continues = new();
+        Channel<Thread> iterations = Channel.CreateUnbounded<Thread>();
         PollingThread runner = new(clock);
         int count = 0;
-        runner.Start(Turn, () => { });
+        runner.Start(RunIteration, () => { });
         runner.Wake(brief: false);
         Thread first = await NextAsync();
-        runner.GoOnElsewhere();
+        runner.ReplaceThread();
         Thread second = await NextAsync();
         Assert.NotSame(first, second);
 
-        goesOn.Set();
+        continues.Set();
         Assert.True(first.Join(Hang.Limit));
         runner.Wake(brief: false);
         Assert.Same(second, await NextAsync());
         runner.Dispose();
 
-        bool Turn()
+        bool RunIteration()
         {
-            turns.Writer.TryWrite(Thread.CurrentThread);
+            iterations.Writer.TryWrite(Thread.CurrentThread);
             if (Interlocked.Increment(ref count) == 1)
-                goesOn.Wait(Hang.Limit);
+                continues.Wait(Hang.Limit);
             return false;
         }
 
-        Task<Thread> NextAsync() => turns.Reader.ReadAsync(TestContext.Current.CancellationToken).AsTask().WaitAsync(Hang.Limit);
+        Task<Thread> NextAsync() => iterations.Reader.ReadAsync(TestContext.Current.CancellationToken).AsTask().WaitAsync(Hang.Limit);
     }
 
     [Fact]
@@ -79,34 +79,34 @@ public sealed class LoopRunnerTests
     {
         LinuxOnly.Require();
         using PollingThread thread = new(new MonotonicClock(TimeProvider.System));
-        Channel<string> heard = Channel.CreateUnbounded<string>();
-        thread.Attach((_, _) => { }, failure => heard.Writer.TryWrite(failure.Message));
+        Channel<string> received = Channel.CreateUnbounded<string>();
+        thread.Attach((_, _) => { }, failure => received.Writer.TryWrite(failure.Message));
         thread.Run(() => throw new IOException("command"));
         thread.Run(() => thread.RunLater(0, () => throw new IOException("timer")));
         thread.Start(() => false, () => { });
         Assert.Equal("command", await NextAsync());
         Assert.Equal("timer", await NextAsync());
-        thread.Run(() => heard.Writer.TryWrite("alive"));
+        thread.Run(() => received.Writer.TryWrite("alive"));
         Assert.Equal("alive", await NextAsync());
 
-        Task<string> NextAsync() => heard.Reader.ReadAsync(TestContext.Current.CancellationToken).AsTask().WaitAsync(Hang.Limit);
+        Task<string> NextAsync() => received.Reader.ReadAsync(TestContext.Current.CancellationToken).AsTask().WaitAsync(Hang.Limit);
     }
 
     [Fact]
     public void Timer_that_fires_early_is_set_again()
     {
-        EarlyTime time = new();
+        ManualTimerTime time = new();
         PostingThreadRunner runner = new(new MonotonicClock(time));
-        runner.Start(Turn, () => runner.Wake(brief: false));
+        runner.Start(RunIteration, () => runner.Wake(brief: false));
         runner.Wake(brief: false);
         Assert.Equal(1, time.TimesSet);
 
         time.Milliseconds = 996;
-        time.Ring();
+        time.Fire();
         Assert.Equal(2, time.TimesSet);
         runner.Dispose();
 
-        bool Turn()
+        bool RunIteration()
         {
             runner.WakeAt(1000);
             return false;
@@ -114,7 +114,7 @@ public sealed class LoopRunnerTests
     }
 
     /// <summary>A clock with one timer, which the test fires manually.</summary>
-    private sealed class EarlyTime : TimeProvider, ITimer
+    private sealed class ManualTimerTime : TimeProvider, ITimer
     {
         private Action? _ring;
 
@@ -132,7 +132,7 @@ public sealed class LoopRunnerTests
             return this;
         }
 
-        public void Ring() => _ring!();
+        public void Fire() => _ring!();
 
         public bool Change(TimeSpan dueTime, TimeSpan period)
         {

@@ -109,8 +109,8 @@ public sealed class ReadAheadTests
         }
 
         using StorageEngine reopened = StorageEngine.Open(PhysicalDisk.Instance, options);
-        CorruptLogException refusal = Assert.Throws<CorruptLogException>(
+        CorruptLogException rejection = Assert.Throws<CorruptLogException>(
             () => StateRebuild.Run(reopened.Recovery, loadAhead: ahead, replayAhead: ahead, out _));
-        Assert.Contains("transaction 0x2bc cannot be decoded", refusal.Message, StringComparison.Ordinal);
+        Assert.Contains("transaction 0x2bc cannot be decoded", rejection.Message, StringComparison.Ordinal);
     }
 }

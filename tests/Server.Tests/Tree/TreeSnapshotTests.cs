@@ -22,8 +22,8 @@ public sealed class TreeSnapshotTests
     {
         var driver = new ReplicaDriver();
         TestClient client = driver.Connect();
-        client.Made("/a", data: [1, 2]);
-        client.Made("/a/e", CreateMode.Ephemeral);
+        client.CreateOrFail("/a", data: [1, 2]);
+        client.CreateOrFail("/a/e", CreateMode.Ephemeral);
         client.Create("/a/acl", acl: Acl.ReadOnly);
         client.Call(OpCode.CreateContainer, new CreateRequest("/c", [], Acl.Open, CreateMode.Container));
         TreeSnapshot snapshot = driver.Replica.BeginSnapshot();
@@ -105,7 +105,7 @@ public sealed class TreeSnapshotTests
             from slice in Gen.Choose(0, 3)
             select ((byte)kind, (byte)target, (byte)slice);
         Prop.ForAll(step.ListOf(60).ToArbitrary(), step.ListOf(80).ToArbitrary(), Exact)
-            .Check(PropertyConfig.Of(ProofScale.Of(100, 300, 300)));
+            .Check(PropertyConfig.Of(TestScale.Of(100, 300, 300)));
     }
 
     [Theory]

@@ -15,9 +15,9 @@ public sealed class SiblingEventTests
     {
         ReplicaDriver driver = new();
         (_holder, _waiter) = (driver.Connect(), driver.Connect());
-        _holder.Made("/lock");
-        _holder.Made(Holder, CreateMode.Ephemeral);
-        _waiter.Made("/lock/waiter", CreateMode.Ephemeral);
+        _holder.CreateOrFail("/lock");
+        _holder.CreateOrFail(Holder, CreateMode.Ephemeral);
+        _waiter.CreateOrFail("/lock/waiter", CreateMode.Ephemeral);
         _waiter.GetData(Holder, watch: true);
     }
 
@@ -75,7 +75,7 @@ public sealed class SiblingEventTests
     {
         _waiter.Exists(OptInPath);
         for (int i = 1; i < remaining; i++)
-            _holder.Made($"/lock/{i}");
+            _holder.CreateOrFail($"/lock/{i}");
 
         _holder.Delete(Holder);
 

@@ -14,7 +14,7 @@ public sealed class WatchMatrixTests
     {
         _client = _driver.Connect();
         _other = _driver.Connect();
-        _other.Made("/w");
+        _other.CreateOrFail("/w");
     }
 
     // Columns: watch modes, changes, expected events. An event is its path after C (created), D (deleted), M (data changed) or K (children
@@ -51,7 +51,7 @@ public sealed class WatchMatrixTests
     public void Each_watch_mode_receives_the_same_events_as_in_Apache(string modes, string changes, string expected)
     {
         if (!modes.StartsWith("exists", StringComparison.Ordinal))
-            _other.Made(P);
+            _other.CreateOrFail(P);
         foreach (string mode in modes.Split(' '))
             Register(mode);
         foreach (string change in changes.Split(' '))
@@ -62,7 +62,7 @@ public sealed class WatchMatrixTests
     [Fact]
     public void Registering_twice_gives_one_event()
     {
-        _other.Made(P);
+        _other.CreateOrFail(P);
         for (int i = 0; i < 2; i++)
         {
             Register("data");
@@ -78,7 +78,7 @@ public sealed class WatchMatrixTests
     [Fact]
     public void Event_carries_the_zxid_of_its_transaction()
     {
-        _other.Made(P);
+        _other.CreateOrFail(P);
         Register("data");
         long zxid = _other.SetData(P, [1]).Zxid;
         Assert.Equal(new ReplyHeader(WellKnownXid.Notification, zxid, ErrorCode.Ok), _client.Next().Header);
@@ -87,7 +87,7 @@ public sealed class WatchMatrixTests
     [Fact]
     public void Event_for_a_clients_own_write_precedes_the_reply()
     {
-        _client.Made("/mine");
+        _client.CreateOrFail("/mine");
         _client.GetData("/mine", watch: true);
         _client.Send(OpCode.SetData, new SetDataRequest("/mine", [1], -1));
         Assert.Equal((WatchEventType.NodeDataChanged, "/mine"), _client.NextEvent());
@@ -97,7 +97,7 @@ public sealed class WatchMatrixTests
     [Fact]
     public void No_read_shows_a_change_before_its_event()
     {
-        _other.Made(P);
+        _other.CreateOrFail(P);
         Register("data");
         _driver.AutoPersist = false;
         _other.Send(OpCode.SetData, new SetDataRequest(P, [7], -1));
@@ -119,7 +119,7 @@ public sealed class WatchMatrixTests
     [Fact]
     public void Watches_are_removed_when_their_connection_closes()
     {
-        _other.Made(P);
+        _other.CreateOrFail(P);
         Register("data");
         Register("persistent");
         Register("recursive");
@@ -133,7 +133,7 @@ public sealed class WatchMatrixTests
     [Fact]
     public void Watcher_without_read_permission_gets_no_event_and_loses_its_one_shot_watch()
     {
-        _other.Made(P);
+        _other.CreateOrFail(P);
         Register("data");
         Register("recursive");
         _other.Call(OpCode.SetAcl, new SetAclRequest(P, [new(Permissions.Write | Permissions.Admin | Permissions.Delete, "world", "anyone")], -1));
@@ -148,7 +148,7 @@ public sealed class WatchMatrixTests
     [Fact]
     public void Children_event_uses_the_parents_ACL_and_delete_event_uses_the_deleted_znodes_ACL()
     {
-        _other.Made(P);
+        _other.CreateOrFail(P);
         _other.Create(P + "/secret", acl: [new(Permissions.None, "world", "anyone")]).Read<CreateResponse>();
         Register("persistent");
         _client.AddWatch(P + "/secret", AddWatchMode.Persistent);
@@ -159,7 +159,7 @@ public sealed class WatchMatrixTests
     [Fact]
     public void Every_watcher_of_a_path_is_notified_once()
     {
-        _other.Made(P);
+        _other.CreateOrFail(P);
         TestClient[] crowd = [.. Enumerable.Range(0, 50).Select(_ => _driver.Connect())];
         foreach (TestClient one in crowd)
         {
@@ -201,7 +201,7 @@ public sealed class WatchMatrixTests
         switch (change)
         {
             case "create":
-                _other.Made(P);
+                _other.CreateOrFail(P);
                 break;
             case "set":
                 _other.SetData(P, [1]).Read<SetDataResponse>();
@@ -210,11 +210,11 @@ public sealed class WatchMatrixTests
                 _other.Call(OpCode.SetAcl, new SetAclRequest(P, Acl.Open, -1)).Read<SetAclResponse>();
                 break;
             case "child":
-                _other.Made(P + "/c");
+                _other.CreateOrFail(P + "/c");
                 break;
             case "grandchild":
-                _other.Made(P + "/c");
-                _other.Made(P + "/c/g");
+                _other.CreateOrFail(P + "/c");
+                _other.CreateOrFail(P + "/c/g");
                 break;
             case "unchild":
                 _other.Delete(P + "/c").Read<EmptyRecord>();

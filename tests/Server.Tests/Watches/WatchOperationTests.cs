@@ -24,11 +24,11 @@ public sealed class WatchOperationTests
     public void Persistent_watch_can_be_set_on_a_missing_znode()
     {
         Assert.Equal(ErrorCode.Ok, _client.AddWatch("/absent", AddWatchMode.Persistent).Read<ErrorResponse>().Error);
-        _other.Made("/absent");
+        _other.CreateOrFail("/absent");
         Assert.Equal([(WatchEventType.NodeCreated, "/absent")], _client.Events());
     }
 
-    public static TheoryData<string, WatcherType, bool> Holdings => new()
+    public static TheoryData<string, WatcherType, bool> WatchSets => new()
     {
         { "data", WatcherType.Data, true },
         { "data", WatcherType.Children, false },
@@ -46,7 +46,7 @@ public sealed class WatchOperationTests
     };
 
     [Theory]
-    [MemberData(nameof(Holdings))]
+    [MemberData(nameof(WatchSets))]
     public void Watches_are_checked_and_removed_by_their_type(string held, WatcherType type, bool found)
     {
         _other.GetData("/", watch: true);
@@ -109,7 +109,7 @@ public sealed class WatchOperationTests
     [MemberData(nameof(Reconnects))]
     public void Watches_are_restored_after_a_reconnect(string list, string meanwhile, string atOnce, string later)
     {
-        _other.Made("/p");
+        _other.CreateOrFail("/p");
         long seen = _driver.Replica.LastProcessed.Value;
         switch (meanwhile)
         {
@@ -117,14 +117,14 @@ public sealed class WatchOperationTests
                 _other.SetData("/p", [1]);
                 break;
             case "child":
-                _other.Made("/p/x");
+                _other.CreateOrFail("/p/x");
                 break;
             case "delete":
                 _other.Delete("/p");
                 break;
             case "recreate":
                 _other.Delete("/p");
-                _other.Made("/p");
+                _other.CreateOrFail("/p");
                 break;
         }
 
@@ -132,7 +132,7 @@ public sealed class WatchOperationTests
         int xid = _client.Send(
             OpCode.SetWatches2,
             new SetWatches2(seen, Only("data"), Only("exist"), Only("child"), Only("persistent"), Only("recursive")));
-        var told = new List<Reply>();
+        var reported = new List<Reply>();
         for (Reply next = _client.Next(); ; next = _client.Next())
         {
             if (!next.IsEvent)
@@ -143,18 +143,18 @@ public sealed class WatchOperationTests
             }
 
             Assert.Equal(-1, next.Zxid);
-            told.Add(next);
+            reported.Add(next);
         }
 
-        Assert.Equal(atOnce, string.Concat(told.Select(one => Letter(one.Event().Type))));
+        Assert.Equal(atOnce, string.Concat(reported.Select(one => Letter(one.Event().Type))));
         if (_other.Exists("/p").Error == ErrorCode.Ok)
         {
             _other.SetData("/p", [2]);
-            _other.Made("/p/y");
+            _other.CreateOrFail("/p/y");
         }
         else
         {
-            _other.Made("/p");
+            _other.CreateOrFail("/p");
         }
 
         Assert.Equal(later, string.Concat(_client.Events().Select(one => Letter(one.Type))));
@@ -165,7 +165,7 @@ public sealed class WatchOperationTests
     {
         _client.Send(OpCode.SetWatches, new SetWatches(long.MaxValue, ["/"], ["/absent"], ["/"]), WellKnownXid.SetWatches);
         Assert.Equal(WellKnownXid.SetWatches, _client.Next().Header.Xid);
-        _other.Made("/absent");
+        _other.CreateOrFail("/absent");
         Assert.Equal([(WatchEventType.NodeCreated, "/absent"), (WatchEventType.NodeChildrenChanged, "/")], _client.Events());
     }
 
@@ -236,7 +236,7 @@ public sealed class WatchOperationTests
         _client.Create("/d", acl: hidden);
         _client.Create("/c", acl: hidden);
         _client.Create("/e", acl: hidden);
-        _client.Made("/open");
+        _client.CreateOrFail("/open");
         string[] all = ["/d", "/c", "/e", "/open", "/none"];
         Assert.Equal(ErrorCode.Ok, Last(new SetWatches2(0, all, all, all, [], []), out List<(WatchEventType, string)> events));
         Assert.Equal(

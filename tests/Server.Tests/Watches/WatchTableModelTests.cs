@@ -53,17 +53,17 @@ public sealed class WatchTableModelTests
     [Fact]
     public void Watchers_of_one_path_are_notified_in_registration_order()
     {
-        var heard = new List<Listener>();
+        var received = new List<Listener>();
         foreach (Listener listener in _listeners)
         {
-            listener.Heard = heard.Add;
+            listener.OnEvent = received.Add;
             _table.AddData(listener, "/a");
         }
 
         _table.RemoveAll(_listeners[2]);
         _table.AddData(_listeners[2], "/a");
         _table.DataChanged("/a", AclTable.OpenList, 1);
-        Assert.Equal([_listeners[0], _listeners[1], .. _listeners[3..], _listeners[2]], heard);
+        Assert.Equal([_listeners[0], _listeners[1], .. _listeners[3..], _listeners[2]], received);
         Assert.Equal(0, _table.Count);
     }
 
@@ -71,14 +71,14 @@ public sealed class WatchTableModelTests
     public void Cost_per_watch_stays_constant_with_many_watchers_or_many_paths()
     {
         // With this many watchers, a quadratic algorithm would take minutes.
-        Listener[] crowd = [.. Enumerable.Range(0, 200_000).Select(static _ => new Listener())];
-        foreach (Listener listener in crowd)
+        Listener[] watchers = [.. Enumerable.Range(0, 200_000).Select(static _ => new Listener())];
+        foreach (Listener listener in watchers)
             _table.AddData(listener, "/a");
         for (int i = 0; i < 200_000; i++)
-            _table.AddChild(crowd[0], $"/c/{i}");
+            _table.AddChild(watchers[0], $"/c/{i}");
         for (int i = 0; i < 100_000; i++)
-            Assert.True(_table.Remove(crowd[0], $"/c/{i}", WatcherType.Children));
-        foreach (Listener listener in crowd)
+            Assert.True(_table.Remove(watchers[0], $"/c/{i}", WatcherType.Children));
+        foreach (Listener listener in watchers)
             _table.RemoveAll(listener);
         Assert.Equal(0, _table.Count);
     }
@@ -143,17 +143,17 @@ public sealed class WatchTableModelTests
         switch (kind)
         {
             case 0:
-                Tell(expected, [(_data, path)], path, WatchEventType.NodeDataChanged);
+                Predict(expected, [(_data, path)], path, WatchEventType.NodeDataChanged);
                 _table.DataChanged(path, AclTable.OpenList, 1);
                 break;
             case 1:
-                Tell(expected, [(_data, path)], path, WatchEventType.NodeCreated);
-                Tell(expected, [(_child, parent)], parent, WatchEventType.NodeChildrenChanged);
+                Predict(expected, [(_data, path)], path, WatchEventType.NodeCreated);
+                Predict(expected, [(_child, parent)], parent, WatchEventType.NodeChildrenChanged);
                 _table.Created(path, AclTable.OpenList, parent, AclTable.OpenList, 1);
                 break;
             default:
-                Tell(expected, [(_data, path), (_child, path)], path, WatchEventType.NodeDeleted);
-                Tell(expected, [(_child, parent)], parent, WatchEventType.NodeChildrenChanged);
+                Predict(expected, [(_data, path), (_child, path)], path, WatchEventType.NodeDeleted);
+                Predict(expected, [(_child, parent)], parent, WatchEventType.NodeChildrenChanged);
                 _table.Deleted(path, AclTable.OpenList, parent, AclTable.OpenList, 1);
                 break;
         }
@@ -162,7 +162,7 @@ public sealed class WatchTableModelTests
             Assert.Equal(expected[listener], listener.Events);
     }
 
-    private void Tell(
+    private void Predict(
         Dictionary<Listener, List<string>> expected,
         (Dictionary<(Listener, string), WatchModes> Table, string Path)[] tables,
         string path,
@@ -212,12 +212,12 @@ public sealed class WatchTableModelTests
     {
         public List<string> Events { get; } = [];
 
-        public Action<Listener>? Heard { get; set; }
+        public Action<Listener>? OnEvent { get; set; }
 
         public override void Notify(WatchEventType type, string path, long zxid)
         {
             Events.Add($"{type} {path}");
-            Heard?.Invoke(this);
+            OnEvent?.Invoke(this);
         }
 
         public override bool MayRead(Acl[] acl) => true;

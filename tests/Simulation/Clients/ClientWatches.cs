@@ -50,10 +50,10 @@ internal sealed class ClientWatch(string path, WatchKind kind, long since)
 /// <summary>
 /// Checks a client's watches. Even across reconnects, each event must arrive once, and before any response that shows the change.
 /// </summary>
-internal sealed class ClientWatches(SimulatedWorld world, int number, long traceId)
+internal sealed class ClientWatches(SimulatedCluster world, int number, long traceId)
 {
     private readonly List<ClientWatch> _watches = [];
-    private readonly HashSet<(long Zxid, string Path, NodeChange Change)> _told = [];
+    private readonly HashSet<(long Zxid, string Path, NodeChange Change)> _notified = [];
     private readonly List<(ClientWatch Watch, NodeChange Change)> _missed = [];
     private long _lastEvent;
     private long _askedFrom;
@@ -69,20 +69,20 @@ internal sealed class ClientWatches(SimulatedWorld world, int number, long trace
 
     public void Connected() => (AreSet, _lastEvent) = (_watches.Count == 0, 0);
 
-    public void LeavesWatch(Request request, bool exists, long zxid)
+    public void AddOneTimeWatch(Request request, bool exists, long zxid)
     {
         if (!exists && request.Code != OpCode.Exists)
             return;
 
         // A change that the ACL hid from the client may have consumed an earlier watch on this path.
-        SpendInSilence(zxid);
+        RemoveHiddenTriggers(zxid);
         WatchKind kind = request.Code == OpCode.GetChildren2 ? WatchKind.Children : exists ? WatchKind.Data : WatchKind.Absence;
         bool isSame(ClientWatch watch) => watch.Path == request.Path && watch.IsOnce && (watch.Kind == WatchKind.Children) == (kind == WatchKind.Children);
         if (!_watches.Exists(isSame))
             _watches.Add(new ClientWatch(request.Path, kind, zxid));
     }
 
-    public void WatchesFromNowOn(Request request, long zxid)
+    public void AddPersistentWatch(Request request, long zxid)
     {
         WatchKind kind = (AddWatchMode)request.Version == AddWatchMode.Persistent ? WatchKind.Persistent : WatchKind.Recursive;
         if (!_watches.Exists(watch => watch.Path == request.Path && watch.Kind == kind))
@@ -133,8 +133,8 @@ internal sealed class ClientWatches(SimulatedWorld world, int number, long trace
             throw new ViolationException("W1", $"client {number} is told of {change} of {path} by {new Zxid(zxid)}, which did nothing like it");
         if (state.Visibility == Visibility.Hidden)
             throw new ViolationException("W4", $"client {number} is told of {change} of {path} by {new Zxid(zxid)}, and may not read it");
-        SpendInSilence(zxid - 1);
-        bool isKnown = !_told.Add((zxid, path, change));
+        RemoveHiddenTriggers(zxid - 1);
+        bool isKnown = !_notified.Add((zxid, path, change));
         bool wanted = Consume(path, change, zxid);
         if (!wanted || (isKnown && state.Times == 1))
             throw new ViolationException("W1", $"client {number} is told of {change} of {path} by {new Zxid(zxid)} {(wanted ? "twice" : "and has no watch")}");
@@ -213,7 +213,7 @@ internal sealed class ClientWatches(SimulatedWorld world, int number, long trace
             watch.Since = header.Zxid;
         }
 
-        _told.Clear();
+        _notified.Clear();
         AreSet = true;
         world.Probes.Hit("watches-set-again");
     }
@@ -236,7 +236,7 @@ internal sealed class ClientWatches(SimulatedWorld world, int number, long trace
     {
         if (!AreSet)
             return;
-        SpendInSilence(zxid);
+        RemoveHiddenTriggers(zxid);
         foreach (ClientWatch watch in _watches)
         {
             if (watch.IsOnce)
@@ -252,11 +252,11 @@ internal sealed class ClientWatches(SimulatedWorld world, int number, long trace
             }
         }
 
-        _told.RemoveWhere(told => told.Zxid <= zxid);
+        _notified.RemoveWhere(told => told.Zxid <= zxid);
     }
 
     /// <summary>Removes the one-time watches that fired without an event because the client may not read the znode.</summary>
-    private void SpendInSilence(long upTo)
+    private void RemoveHiddenTriggers(long upTo)
     {
         if (!world.Plan.HidesZnodes)
             return;
@@ -272,7 +272,7 @@ internal sealed class ClientWatches(SimulatedWorld world, int number, long trace
     {
         foreach ((long at, string path, NodeChange change) in world.Model.Tree.ChangesBetween(watch.Since, zxid))
         {
-            if (watch.Covers(path) && (watch.Mask & change) != NodeChange.None && !_told.Contains((at, path, change))
+            if (watch.Covers(path) && (watch.Mask & change) != NodeChange.None && !_notified.Contains((at, path, change))
                 && world.Model.Tree.History(path).At(at).Visibility == Visibility.Open)
                 throw new ViolationException("W1", $"client {number} sees {new Zxid(zxid)} and was not told of {change} of {path} by {new Zxid(at)}");
         }

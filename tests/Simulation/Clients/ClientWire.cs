@@ -39,10 +39,10 @@ internal sealed class ClientWire(SimulatedClient client, SimulatedServer server,
     public bool IsStuck { get; set; }
 
     /// <summary>Whether the server's end is closed.</summary>
-    public bool IsOverAtServer { get; set; }
+    public bool IsClosedAtServer { get; set; }
 
     /// <summary>Whether the client's end is closed.</summary>
-    public bool IsOverAtClient { get; set; }
+    public bool IsClosedAtClient { get; set; }
 
     /// <summary>Bytes at the client that do not form a complete frame yet.</summary>
     public FrameBuffer Received { get; } = new(256);

@@ -4,7 +4,7 @@ using Coordination.Simulation.Rules;
 namespace Coordination.Simulation.Clients;
 
 /// <summary>The kinds of operations that a client performs.</summary>
-internal enum Deed
+internal enum OperationKind
 {
     Create,
     CreateSequential,
@@ -31,11 +31,11 @@ internal enum Deed
     ChangeQuota,
 }
 
-internal static class Deeds
+internal static class OperationKinds
 {
-    public const int Count = (int)Deed.ChangeQuota + 1;
+    public const int Count = (int)OperationKind.ChangeQuota + 1;
 
-    public static readonly string[] Names = Enum.GetNames<Deed>();
+    public static readonly string[] Names = Enum.GetNames<OperationKind>();
 }
 
 /// <summary>A client request and its expected outcome.</summary>

@@ -14,8 +14,8 @@ internal sealed class SimulatedClient
     private const int MaxWatches = 8;
     private const string MembersPath = "/zookeeper/config";
 
-    private readonly SimulatedWorld _world;
-    private Chance _chance;
+    private readonly SimulatedCluster _world;
+    private RandomSource _random;
     private readonly Queue<Request> _sent = new();
     private ClientWire? _wire;
     private bool _isConnected;
@@ -33,7 +33,7 @@ internal sealed class SimulatedClient
     private bool _isReadOnly;
 
     // Whether this connection imitates another client that presents the session id with a wrong password.
-    private bool _isStranger;
+    private bool _usesWrongPassword;
 
     // The last connection on which a reconnect handshake got no response.
     private ClientWire? _unanswered;
@@ -47,14 +47,14 @@ internal sealed class SimulatedClient
     private readonly ClientWatches _watches;
     private int _decisions;
 
-    public SimulatedClient(SimulatedWorld world, int number, Chance chance)
+    public SimulatedClient(SimulatedCluster world, int number, RandomSource random)
     {
         _world = world;
         Number = number;
         _watches = new ClientWatches(world, number, Self);
-        _chance = chance;
-        if (chance.Happens(world.Plan.Workload.Readers))
-            Weights = WorkloadRates.Only(Deed.Exists, Deed.GetData, Deed.GetChildren, Deed.Sync, Deed.WatchPersistently);
+        _random = random;
+        if (random.NextBool(world.Plan.Workload.Readers))
+            Weights = WorkloadRates.Only(OperationKind.Exists, OperationKind.GetData, OperationKind.GetChildren, OperationKind.Sync, OperationKind.WatchPersistently);
     }
 
     public int Number { get; }
@@ -82,7 +82,7 @@ internal sealed class SimulatedClient
 
     private long Self => 100 + Number;
 
-    public void Start() => ActLater(_chance.Exponential(_world.Plan.ThinkTime) + 1);
+    public void Start() => ActLater(_random.Exponential(_world.Plan.ThinkTime) + 1);
 
     public void ExpectProgress() => Progress = 0;
 
@@ -108,12 +108,12 @@ internal sealed class SimulatedClient
         if (number != _acts)
             return;
 
-        long pause = _chance.Exponential(_world.Plan.ThinkTime) + 1;
+        long pause = _random.Exponential(_world.Plan.ThinkTime) + 1;
         if (IsSuspended)
             pause = long.MaxValue;
         else if (_wire is null)
             pause += Connect() ? 0 : _world.Plan.Tick * 100L;
-        else if (_world.Now - _lastHeard > Patience)
+        else if (_world.Now - _lastHeard > ReadTimeout)
             GiveUp();
         else if (_isConnected)
             Ask();
@@ -126,7 +126,7 @@ internal sealed class SimulatedClient
         if (_wire is not { } wire)
             return;
 
-        if (_chance.Happens(500))
+        if (_random.NextBool(500))
         {
             // The connection becomes half-open, so neither end notices the loss.
             wire.IsDead = true;
@@ -134,7 +134,7 @@ internal sealed class SimulatedClient
             return;
         }
 
-        Disconnect(tells: _chance.Happens(700));
+        Disconnect(tells: _random.NextBool(700));
     }
 
     /// <summary>Handles the crash of a server.</summary>
@@ -143,8 +143,8 @@ internal sealed class SimulatedClient
         if (_wire is not { } wire || wire.Server != server)
             return;
 
-        wire.IsOverAtServer = true;
-        if (_chance.Happens(800))
+        wire.IsClosedAtServer = true;
+        if (_random.NextBool(800))
             SendEndToSelf(wire);
         else
             wire.IsDead = true;
@@ -169,7 +169,7 @@ internal sealed class SimulatedClient
             return;
         }
 
-        if (!wire.ToClient.TryDequeue(out byte[]? bytes) || wire.IsOverAtClient)
+        if (!wire.ToClient.TryDequeue(out byte[]? bytes) || wire.IsClosedAtClient)
             return;
 
         if (bytes is null)
@@ -182,7 +182,7 @@ internal sealed class SimulatedClient
         bytes.CopyTo(wire.Received.GetSpan(bytes.Length));
         wire.Received.Advance(bytes.Length);
         ReadOnlySpan<byte> rest = wire.Received.WrittenSpan;
-        while (rest.Length >= sizeof(int) && !wire.IsOverAtClient)
+        while (rest.Length >= sizeof(int) && !wire.IsClosedAtClient)
         {
             int length = System.Buffers.Binary.BinaryPrimitives.ReadInt32BigEndian(rest);
             if (rest.Length - sizeof(int) < length)
@@ -202,17 +202,17 @@ internal sealed class SimulatedClient
         $"client {Number} of server {_server}, session 0x{Session:x}, {(_wire is null ? "no connection" : _isConnected ? "connected" : "connecting")}, "
         + $"{_sent.Count} sent, {Progress} answered{(_watches.AreSet ? "" : ", watches not set")}";
 
-    private long Patience => (_isConnected ? _timeout : _world.Plan.Tick * 10) * 1000L * 2 / 3;
+    private long ReadTimeout => (_isConnected ? _timeout : _world.Plan.Tick * 10) * 1000L * 2 / 3;
 
     private bool Connect()
     {
         // Retry the same server half of the time.
-        if (_server == 0 || _chance.Happens(500))
-            _server = Home != 0 ? Home : 1 + _chance.Below(_world.Servers.Length);
+        if (_server == 0 || _random.NextBool(500))
+            _server = Home != 0 ? Home : 1 + _random.Below(_world.Servers.Length);
         SimulatedServer server = _world.Server(_server);
 
         // In read-only mode, a member with foreign data serves a tree that the model does not know.
-        if (!server.IsUp || server.PausedUntil > _world.Now || (server.Condition.IsStranger && _world.Plan.LocalSessions))
+        if (!server.IsUp || server.PausedUntil > _world.Now || (server.Condition.IsForeign && _world.Plan.LocalSessions))
         {
             _server = 0;
             return false;
@@ -222,22 +222,22 @@ internal sealed class SimulatedClient
         if (!server.IsUp)
             return false;
         _wire = wire;
-        ComesTo(server);
+        NoteReconnect(server);
         _isConnected = false;
         _lastHeard = _world.Now;
         _mustSee = 0;
         if (Session == 0)
         {
-            _timeout = _world.Plan.Tick * _chance.Between(2, 20);
+            _timeout = _world.Plan.Tick * _random.Between(2, 20);
             _password = new byte[16];
             _lastXid = 0;
         }
 
-        _isStranger = Session != 0 && _world.Plan.Besides.WrongPasswords is > 0 and var often && _chance.Happens(often);
-        byte[] password = _isStranger ? WrongPassword() : _password;
+        _usesWrongPassword = Session != 0 && _world.Plan.Features.WrongPasswords is > 0 and var often && _random.NextBool(often);
+        byte[] password = _usesWrongPassword ? WrongPassword() : _password;
         using FrameBuffer frame = new();
         var writer = new JuteWriter(frame);
-        new ConnectRequest(0, _seen, _timeout, Session, password, ReadOnly: _world.Plan.LocalSessions && _chance.Happens(500)).Write(ref writer);
+        new ConnectRequest(0, _seen, _timeout, Session, password, ReadOnly: _world.Plan.LocalSessions && _random.NextBool(500)).Write(ref writer);
         writer.Flush();
         Send(frame.WrittenSpan.ToArray());
         return true;
@@ -247,17 +247,17 @@ internal sealed class SimulatedClient
     {
         _world.Probes.Hit("client-gave-up");
         _server = 0;
-        Disconnect(tells: _chance.Happens(500));
+        Disconnect(tells: _random.NextBool(500));
     }
 
     private void Disconnect(bool tells)
     {
         ClientWire wire = _wire!;
         _wire = null;
-        if (!_isConnected && !_isStranger && Session != 0)
+        if (!_isConnected && !_usesWrongPassword && Session != 0)
             _unanswered = wire;
         _isConnected = _isReadOnly = false;
-        wire.IsOverAtClient = true;
+        wire.IsClosedAtClient = true;
         if (_sent.Count > 0)
             _world.Probes.Hit("outcome-unknown");
         _sent.Clear();
@@ -312,9 +312,9 @@ internal sealed class SimulatedClient
     {
         var reader = new JuteReader(frame);
         ConnectResponse response = ConnectResponse.Read(ref reader);
-        if (_isStranger)
+        if (_usesWrongPassword)
         {
-            TurnAwayStranger(response);
+            CheckWrongPassword(response);
             return;
         }
 
@@ -349,7 +349,7 @@ internal sealed class SimulatedClient
         _watches.Connected();
         _world.Trace.Add(_world.Now, Self, "is connected", Session, _server, _isReadOnly ? "to read only" : null);
         if (!_isReadOnly)
-            ProveToBeOperator();
+            AuthenticateAsOperator();
         if (!_watches.AreSet && !_isReadOnly)
             Send(new RequestHeader(WellKnownXid.SetWatches, OpCode.SetWatches2), _watches.ToRequest(_seen));
     }
@@ -359,13 +359,13 @@ internal sealed class SimulatedClient
     /// repeat forever. The check does not apply to observer masters, which give several routes to the leader, or to local sessions and
     /// Apache leaders, which have their own rules.
     /// </summary>
-    public void TakenForGone(ClientWire wire)
+    public void CheckMovedDisconnect(ClientWire wire)
     {
         if (wire == _wire && !_mayBeElsewhere && _world.Plan is { ObserverMasters: false, LocalSessions: false, Kinds.Apache: 0 })
             throw new ViolationException("L4", $"client {Number} is cut off by server {_server}, as if session 0x{Session:x} had gone on elsewhere");
     }
 
-    private void ComesTo(SimulatedServer server)
+    private void NoteReconnect(SimulatedServer server)
     {
         _mayBeElsewhere |= _unanswered is { } earlier && (earlier.Server != server || earlier.IsDead || earlier.ToServer.Count > 0);
         _unanswered = null;
@@ -374,14 +374,14 @@ internal sealed class SimulatedClient
     private byte[] WrongPassword()
     {
         byte[] wrong = [.. _password];
-        wrong[_chance.Below(wrong.Length)] ^= (byte)(1 << _chance.Below(8));
+        wrong[_random.Below(wrong.Length)] ^= (byte)(1 << _random.Below(8));
         return wrong;
     }
 
     /// <summary>
     /// Checks that a handshake with a wrong password is rejected. The session stays valid, and its client reconnects later.
     /// </summary>
-    private void TurnAwayStranger(in ConnectResponse response)
+    private void CheckWrongPassword(in ConnectResponse response)
     {
         if (response.SessionId != 0)
             throw new ViolationException("N4", $"session 0x{Session:x} of client {Number} is given to somebody who does not know its password");
@@ -397,21 +397,21 @@ internal sealed class SimulatedClient
         _localTo is { } home && known.OpenedBy > _seen && !ReferenceEquals(_world.Server(_server).Replica, home);
 
     /// <summary>Sends a request to a read-only server, which serves reads and rejects writes.</summary>
-    private void AskWithoutLeader()
+    private void SendReadOnlyRequest()
     {
         if (_sent.Count > 0 || _isStopping)
             return;
-        if (_chance.Happens(200))
+        if (_random.NextBool(200))
             Send(NewRequest(OpCode.SetData, Path(), Value()));
         else
-            Send(NewRequest(_chance.Of(OpCode.Exists, OpCode.GetData, OpCode.GetChildren2), Path()));
+            Send(NewRequest(_random.Of(OpCode.Exists, OpCode.GetData, OpCode.GetChildren2), Path()));
     }
 
     /// <summary>
     /// Checks a read-only server's response. After a restart, its tree may contain uncommitted entries, so reads cannot be checked then.
     /// The client does not remember the zxids that it sees here.
     /// </summary>
-    private void ReceiveWithoutLeader(in ReplyHeader header, ref JuteReader reader)
+    private void ReceiveReadOnlyResponse(in ReplyHeader header, ref JuteReader reader)
     {
         if (header.Xid == WellKnownXid.Ping)
             return;
@@ -435,7 +435,7 @@ internal sealed class SimulatedClient
     {
         if (_isReadOnly)
         {
-            AskWithoutLeader();
+            SendReadOnlyRequest();
             return;
         }
 
@@ -448,19 +448,19 @@ internal sealed class SimulatedClient
         AskForWanted();
 
         // Pipeline a random number of requests.
-        int count = _world.Plan.Workload.Depth > 1 ? 1 + _chance.Below(_world.Plan.Workload.Depth) : 1;
+        int count = _world.Plan.Workload.Depth > 1 ? 1 + _random.Below(_world.Plan.Workload.Depth) : 1;
         for (; count > 0 && _wire is not null && _isConnected && _sent.Count < _world.Plan.Workload.Depth; count--)
             Decide(Draw());
     }
 
-    private void Decide(Deed deed)
+    private void Decide(OperationKind operation)
     {
         // Fork the random source, so that the draws for one request do not affect the next.
-        Chance all = _chance;
-        _chance = all.Fork();
-        if (_world.Decisions.Allow(new Decision(Number, ++_decisions, Deeds.Names[(int)deed])))
-            Do(deed);
-        _chance = all;
+        RandomSource all = _random;
+        _random = all.Fork();
+        if (_world.Decisions.Allow(new Decision(Number, ++_decisions, OperationKinds.Names[(int)operation])))
+            Do(operation);
+        _random = all;
     }
 
     private void Ping()
@@ -470,87 +470,87 @@ internal sealed class SimulatedClient
         Send(new RequestHeader(WellKnownXid.Ping, OpCode.Ping), default(EmptyRecord));
     }
 
-    private Deed Draw()
+    private OperationKind Draw()
     {
         int[] weights = Weights ?? _world.Plan.Workload.Weights;
         int sum = 0;
         foreach (int weight in weights)
             sum += weight;
-        int at = _chance.Below(sum);
+        int at = _random.Below(sum);
         for (int i = 0; i < weights.Length; i++)
         {
             at -= weights[i];
             if (at < 0)
-                return (Deed)i;
+                return (OperationKind)i;
         }
 
-        return Deed.Create;
+        return OperationKind.Create;
     }
 
-    private void Do(Deed deed)
+    private void Do(OperationKind operation)
     {
-        switch (deed)
+        switch (operation)
         {
-            case Deed.Create:
-                Write(New(_chance.Happens(500) ? OpCode.Create : OpCode.Create2, CreateMode.Persistent));
+            case OperationKind.Create:
+                Write(New(_random.NextBool(500) ? OpCode.Create : OpCode.Create2, CreateMode.Persistent));
                 break;
-            case Deed.CreateSequential:
-                Write(New(OpCode.Create2, _chance.Happens(300) ? CreateMode.EphemeralSequential : CreateMode.PersistentSequential));
+            case OperationKind.CreateSequential:
+                Write(New(OpCode.Create2, _random.NextBool(300) ? CreateMode.EphemeralSequential : CreateMode.PersistentSequential));
                 break;
-            case Deed.CreateEphemeral:
+            case OperationKind.CreateEphemeral:
                 Write(New(OpCode.Create, CreateMode.Ephemeral));
                 break;
-            case Deed.CreateContainer:
+            case OperationKind.CreateContainer:
                 Write(New(OpCode.CreateContainer, CreateMode.Container));
                 break;
-            case Deed.CreateTtl:
-                Write(New(OpCode.CreateTtl, CreateMode.PersistentWithTtl, _chance.Between(1, _world.Plan.Tick * 10)));
+            case OperationKind.CreateTtl:
+                Write(New(OpCode.CreateTtl, CreateMode.PersistentWithTtl, _random.Between(1, _world.Plan.Tick * 10)));
                 break;
-            case Deed.SetData:
+            case OperationKind.SetData:
                 Write(NewRequest(OpCode.SetData, Path(), Value(), version: Version()));
                 break;
-            case Deed.Delete:
+            case OperationKind.Delete:
                 Write(NewRequest(OpCode.Delete, Path(), version: Version()));
                 break;
-            case Deed.SetAcl:
-                Write(NewRequest(OpCode.SetAcl, Path(), version: Version(), hides: _world.Plan.HidesZnodes && _chance.Happens(500)));
+            case OperationKind.SetAcl:
+                Write(NewRequest(OpCode.SetAcl, Path(), version: Version(), hides: _world.Plan.HidesZnodes && _random.NextBool(500)));
                 break;
-            case Deed.Multi:
+            case OperationKind.Multi:
                 Write(NewRequest(OpCode.Multi, "/", parts: Parts()));
                 break;
-            case Deed.Exists or Deed.GetData or Deed.GetChildren:
-                Read(deed);
+            case OperationKind.Exists or OperationKind.GetData or OperationKind.GetChildren:
+                Read(operation);
                 break;
-            case Deed.GetAcl:
+            case OperationKind.GetAcl:
                 Send(NewRequest(OpCode.GetAcl, Path()));
                 break;
-            case Deed.MultiRead:
+            case OperationKind.MultiRead:
                 Send(NewRequest(OpCode.MultiRead, "/", parts: Reads()));
                 break;
-            case Deed.RemoveWatches:
+            case OperationKind.RemoveWatches:
                 RemoveWatches();
                 break;
-            case Deed.ChangeMembers:
+            case OperationKind.ChangeMembers:
                 ChangeMembers();
                 break;
-            case Deed.ReadMembers:
+            case OperationKind.ReadMembers:
                 Send(NewRequest(OpCode.GetData, MembersPath));
                 break;
-            case Deed.Sync:
+            case OperationKind.Sync:
                 Sync();
                 break;
-            case Deed.WatchPersistently or Deed.WatchRecursively:
-                AddWatch(deed == Deed.WatchRecursively ? AddWatchMode.PersistentRecursive : AddWatchMode.Persistent);
+            case OperationKind.WatchPersistently or OperationKind.WatchRecursively:
+                AddWatch(operation == OperationKind.WatchRecursively ? AddWatchMode.PersistentRecursive : AddWatchMode.Persistent);
                 break;
-            case Deed.CloseSession:
+            case OperationKind.CloseSession:
                 Write(NewRequest(OpCode.CloseSession, "/"));
                 break;
-            case Deed.Move:
+            case OperationKind.Move:
                 _world.Probes.Hit("client-moves");
                 _server = 0;
-                Disconnect(tells: _chance.Happens(500));
+                Disconnect(tells: _random.NextBool(500));
                 break;
-            case Deed.ChangeQuota:
+            case OperationKind.ChangeQuota:
                 ChangeQuota();
                 break;
         }
@@ -562,10 +562,10 @@ internal sealed class SimulatedClient
         Send(request);
     }
 
-    private void Read(Deed deed)
+    private void Read(OperationKind operation)
     {
-        OpCode code = deed switch { Deed.Exists => OpCode.Exists, Deed.GetData => OpCode.GetData, _ => OpCode.GetChildren2 };
-        Send(NewRequest(code, Path(), watch: _chance.Happens(300) && _watches.Count < MaxWatches));
+        OpCode code = operation switch { OperationKind.Exists => OpCode.Exists, OperationKind.GetData => OpCode.GetData, _ => OpCode.GetChildren2 };
+        Send(NewRequest(code, Path(), watch: _random.NextBool(300) && _watches.Count < MaxWatches));
     }
 
     /// <summary>Sends a <c>sync</c>, and a read after it if the pipeline has room.</summary>
@@ -573,14 +573,14 @@ internal sealed class SimulatedClient
     {
         Send(NewRequest(OpCode.Sync, "/"));
         if (_wire is not null && _sent.Count < _world.Plan.Workload.Depth)
-            Read(_chance.Of(Deed.Exists, Deed.GetData, Deed.GetChildren));
+            Read(_random.Of(OperationKind.Exists, OperationKind.GetData, OperationKind.GetChildren));
     }
 
     private void RemoveWatches()
     {
         // Usually pick a watched path.
-        string path = _watches.Count > 0 && _chance.Happens(800) ? _watches.PathAt(_chance.Below(_watches.Count)) : Path();
-        WatcherType type = _chance.Of(WatcherType.Children, WatcherType.Data, WatcherType.Any, WatcherType.Persistent, WatcherType.PersistentRecursive);
+        string path = _watches.Count > 0 && _random.NextBool(800) ? _watches.PathAt(_random.Below(_watches.Count)) : Path();
+        WatcherType type = _random.Of(WatcherType.Children, WatcherType.Data, WatcherType.Any, WatcherType.Persistent, WatcherType.PersistentRecursive);
         Send(NewRequest(OpCode.RemoveWatches, path, version: (int)type));
     }
 
@@ -609,15 +609,15 @@ internal sealed class SimulatedClient
             Hides = hides,
             Change = change,
             SentAt = _world.Now,
-            After = _world.Model.LastTold,
+            After = _world.Model.LastSeenZxid,
         };
 
     private MultiOperation[] Parts()
     {
-        var parts = new MultiOperation[_chance.Between(1, 4)];
+        var parts = new MultiOperation[_random.Between(1, 4)];
         for (int i = 0; i < parts.Length; i++)
         {
-            parts[i] = _chance.Below(6) switch
+            parts[i] = _random.Below(6) switch
             {
                 0 => new MultiOperation(OpCode.Create, Path(), Value(), Acl.Open, CreateMode.Persistent),
                 1 => new MultiOperation(OpCode.Create2, Path(), Value(), Acl.Open, CreateMode.EphemeralSequential),
@@ -632,30 +632,30 @@ internal sealed class SimulatedClient
 
     private MultiOperation[] Reads()
     {
-        var parts = new MultiOperation[_chance.Between(1, 4)];
+        var parts = new MultiOperation[_random.Between(1, 4)];
         for (int i = 0; i < parts.Length; i++)
-            parts[i] = new MultiOperation(_chance.Of(OpCode.GetData, OpCode.GetChildren), Path());
+            parts[i] = new MultiOperation(_random.Of(OpCode.GetData, OpCode.GetChildren), Path());
         return parts;
     }
 
     private string Path()
     {
         int names = _world.Plan.Workload.Names;
-        string path = $"/{(char)('a' + _chance.Below(names))}";
-        while (_chance.Happens(400))
-            path += $"/{(char)('a' + _chance.Below(names))}";
+        string path = $"/{(char)('a' + _random.Below(names))}";
+        while (_random.NextBool(400))
+            path += $"/{(char)('a' + _random.Below(names))}";
         return path;
     }
 
     private byte[] Value()
     {
-        byte[] value = new byte[_chance.Happens(_world.Plan.Workload.LargeValues) ? _chance.Below(3000) : 8 + _chance.Below(24)];
+        byte[] value = new byte[_random.NextBool(_world.Plan.Workload.LargeValues) ? _random.Below(3000) : 8 + _random.Below(24)];
         for (int i = 0; i < value.Length; i += 8)
-            BitConverter.TryWriteBytes(value.AsSpan(i), _chance.Next());
+            BitConverter.TryWriteBytes(value.AsSpan(i), _random.Next());
         return value;
     }
 
-    private int Version() => _chance.Happens(700) ? -1 : _chance.Below(4);
+    private int Version() => _random.NextBool(700) ? -1 : _random.Below(4);
 
     private void Send(Request request)
     {
@@ -677,7 +677,7 @@ internal sealed class SimulatedClient
                 Send(header, new DeleteRequest(request.Path, request.Version));
                 break;
             case OpCode.SetAcl:
-                Send(header, new SetAclRequest(request.Path, ModelNode.AccessListOf(request.Hides), request.Version));
+                Send(header, new SetAclRequest(request.Path, ModelNode.AclOf(request.Hides), request.Version));
                 break;
             case OpCode.Multi or OpCode.MultiRead:
                 Send(header, new MultiRequest(request.Parts!));
@@ -731,7 +731,7 @@ internal sealed class SimulatedClient
 
     private MemberHistory Members => _world.Rules.Members;
 
-    private void ProveToBeOperator()
+    private void AuthenticateAsOperator()
     {
         if (_world.Plan.Reconfigures)
             Send(new RequestHeader(WellKnownXid.Auth, OpCode.Auth), new AuthPacket(0, "digest", Operator.ToArray()));
@@ -743,7 +743,7 @@ internal sealed class SimulatedClient
         if (_world.Faults.IsOver || !_world.Plan.Reconfigures)
             return;
 
-        long expected = _chance.Below(20) switch { 0 => 1, < 6 => Members.Present.Since.Value is not 0 and var known ? known : -1, _ => -1 };
+        long expected = _random.Below(20) switch { 0 => 1, < 6 => Members.Present.Since.Value is not 0 and var known ? known : -1, _ => -1 };
         Write(NewRequest(OpCode.Reconfig, MembersPath, change: DrawChange() with { Expected = expected }));
     }
 
@@ -756,21 +756,21 @@ internal sealed class SimulatedClient
     private MemberChange DrawChange()
     {
         MemberList present = Members.Present;
-        long sid = _chance.Happens(200) && _world.Leader is { } leader ? leader.Sid : 1 + _chance.Below(_world.Servers.Length);
-        QuorumRole role = _chance.Happens(700) ? QuorumRole.Participant : QuorumRole.Observer;
-        bool isFew = present.Voters.Length < 3 && _chance.Happens(800);
-        switch (_chance.Below(10))
+        long sid = _random.NextBool(200) && _world.Leader is { } leader ? leader.Sid : 1 + _random.Below(_world.Servers.Length);
+        QuorumRole role = _random.NextBool(700) ? QuorumRole.Participant : QuorumRole.Observer;
+        bool isFew = present.Voters.Length < 3 && _random.NextBool(800);
+        switch (_random.Below(10))
         {
             case 0:
                 // Replace the whole member list, with random roles.
-                QuorumRole AnyRole() => isFew || _chance.Happens(700) ? QuorumRole.Participant : QuorumRole.Observer;
-                var chosen = _world.Servers.Where(_ => isFew || _chance.Happens(700)).Select(server => (server.Sid, AnyRole()));
+                QuorumRole AnyRole() => isFew || _random.NextBool(700) ? QuorumRole.Participant : QuorumRole.Observer;
+                var chosen = _world.Servers.Where(_ => isFew || _random.NextBool(700)).Select(server => (server.Sid, AnyRole()));
                 return new MemberChange([.. chosen], [], ReplacesAll: true, -1);
             case < 5 when !isFew && present.RoleOf(sid) is not null:
                 return new MemberChange([], [sid], ReplacesAll: false, -1);
             case 5 when !isFew:
                 // Swap one member for another.
-                return new MemberChange([(1 + _chance.Below(_world.Servers.Length), role)], [sid], ReplacesAll: false, -1);
+                return new MemberChange([(1 + _random.Below(_world.Servers.Length), role)], [sid], ReplacesAll: false, -1);
             default:
                 return new MemberChange([(sid, isFew ? QuorumRole.Participant : role)], [], ReplacesAll: false, -1);
         }
@@ -779,7 +779,7 @@ internal sealed class SimulatedClient
     private static ReconfigRequest ToRequest(MemberChange change)
     {
         string joining = string.Join(',', change.Joining.Select(
-            static member => $"server.{member.Sid}={SimulatedWorld.MemberOf(member.Sid, member.Role)}"));
+            static member => $"server.{member.Sid}={SimulatedCluster.MemberOf(member.Sid, member.Role)}"));
         return change.ReplacesAll
             ? new ReconfigRequest(null, null, joining, change.Expected)
             : new ReconfigRequest(joining, string.Join(',', change.Leaving), null, change.Expected);
@@ -805,11 +805,11 @@ internal sealed class SimulatedClient
     /// </summary>
     private void ChangeQuota()
     {
-        string subtree = $"/{(char)('a' + _chance.Below(_world.Plan.Workload.Names))}";
+        string subtree = $"/{(char)('a' + _random.Below(_world.Plan.Workload.Names))}";
         string limits = ModelQuotas.LimitsOf(subtree);
         string usage = ModelQuotas.UsageOf(subtree);
-        byte[] text = ModelQuotas.ToText(_chance.Between(2, 30), _chance.Between(50, 2000));
-        switch (_chance.Below(10))
+        byte[] text = ModelQuotas.ToText(_random.Between(2, 30), _random.Between(50, 2000));
+        switch (_random.Below(10))
         {
             case 0 or 1:
                 Write(NewRequest(OpCode.Create, ModelQuotas.Root + subtree));
@@ -857,7 +857,7 @@ internal sealed class SimulatedClient
 
         if (_isReadOnly)
         {
-            ReceiveWithoutLeader(header, ref reader);
+            ReceiveReadOnlyResponse(header, ref reader);
             return;
         }
 
@@ -894,7 +894,7 @@ internal sealed class SimulatedClient
         else
             CheckRead(request, header, ref reader);
 
-        _world.Model.LastTold = Math.Max(_world.Model.LastTold, header.Zxid);
+        _world.Model.LastSeenZxid = Math.Max(_world.Model.LastSeenZxid, header.Zxid);
         if (request.Code == OpCode.CloseSession)
         {
             Forget();
@@ -985,7 +985,7 @@ internal sealed class SimulatedClient
                 return;
             case OpCode.AddWatch:
                 if (header.Error == ErrorCode.Ok)
-                    _watches.WatchesFromNowOn(request, header.Zxid);
+                    _watches.AddPersistentWatch(request, header.Zxid);
                 return;
             case OpCode.RemoveWatches:
                 _watches.WatchesAreRemoved(request, header);
@@ -1009,7 +1009,7 @@ internal sealed class SimulatedClient
         }
 
         if (request.Watch)
-            _watches.LeavesWatch(request, node.Exists, header.Zxid);
+            _watches.AddOneTimeWatch(request, node.Exists, header.Zxid);
         if (!node.Exists)
             return;
 
@@ -1028,7 +1028,7 @@ internal sealed class SimulatedClient
                 break;
             case OpCode.GetAcl:
                 // The admin permission also allows reading the ACL.
-                IReadOnlyList<Acl> expected = ModelNode.AccessListOf(node.IsHidden);
+                IReadOnlyList<Acl> expected = ModelNode.AclOf(node.IsHidden);
                 if (!reader.ReadAcls()!.SequenceEqual(expected))
                     throw new ViolationException("D2", $"{request} at {new Zxid(header.Zxid)} is shown another access list than that of the history");
                 _world.Probes.Hit(node.IsHidden ? "hiding-list-shown" : "open-list-shown");

@@ -14,17 +14,17 @@ internal static class BitRot
     private const int TimeByte = 8 + 4 + 8 + 7;
 
     /// <summary>Flips a bit in any snapshot or log, mostly in the newest log, and often in its last records.</summary>
-    public static void FlipAny(SimulatedServer server, Chance chance)
+    public static void FlipAny(SimulatedServer server, RandomSource random)
     {
         string[] logs = Files(server, SimulatedServer.LogFiles);
         string[] all = [.. logs, .. Files(server, SimulatedServer.SnapshotFiles)];
         if (all.Length == 0)
             return;
 
-        string path = logs.Length > 0 && chance.Happens(600) ? logs[^1] : chance.Of<string>(all);
+        string path = logs.Length > 0 && random.NextBool(600) ? logs[^1] : random.Of<string>(all);
         int length = server.Disk.Get(path).AsSpan().TrimEnd((byte)0).Length;
         if (length > 0)
-            Flip(server, path, length - 1 - chance.Below(chance.Happens(200) ? Math.Min(length, TailBytes) : length), chance.Below(8));
+            Flip(server, path, length - 1 - random.Below(random.NextBool(200) ? Math.Min(length, TailBytes) : length), random.Below(8));
     }
 
     /// <summary>Flips a bit in the first transaction of the newest log.</summary>

@@ -13,16 +13,16 @@ internal static class ForeignDisk
     /// <summary>
     /// Returns a disk whose epoch is usually higher than the given epoch. Some disks come from release 0.1.0 and have no identity.
     /// </summary>
-    public static DiskCopy Create(Chance chance, int epoch)
+    public static DiskCopy Create(RandomSource random, int epoch)
     {
-        MemberKinds kinds = chance.Happens(300) ? new MemberKinds { Released = ~0 } : MemberKinds.Alike;
-        Stage stage = new(new SimulatedWorld(RunPlan.Calm(chance.Next()) with { Clients = 1, Kinds = kinds }));
-        stage.Cast(0, 1, 0, Deed.Create, Deed.SetData);
+        MemberKinds kinds = random.NextBool(300) ? new MemberKinds { Released = ~0 } : MemberKinds.Alike;
+        ScenarioContext stage = new(new SimulatedCluster(RunPlan.Calm(random.Next()) with { Clients = 1, Kinds = kinds }));
+        stage.Cast(0, 1, 0, OperationKind.Create, OperationKind.SetData);
         stage.Begin();
-        int wanted = Math.Min(HighestEpoch, chance.Happens(700) ? epoch + chance.Between(1, 3) : chance.Between(1, epoch));
+        int wanted = Math.Min(HighestEpoch, random.NextBool(700) ? epoch + random.Between(1, 3) : random.Between(1, epoch));
         while (stage.PromisedBy(stage.Leader) < wanted)
             stage.RestartLeader();
-        stage.Commit(chance.Between(3, 60));
+        stage.Commit(random.Between(3, 60));
         return stage.CopyDisk(1);
     }
 }

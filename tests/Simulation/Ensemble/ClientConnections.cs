@@ -6,15 +6,15 @@ using Coordination.Simulation.Clients;
 namespace Coordination.Simulation.Ensemble;
 
 /// <summary>A simulated server's client connections.</summary>
-internal sealed class ClientConnections(SimulatedServer server, SimulatedWorld world)
+internal sealed class ClientConnections(SimulatedServer server, SimulatedCluster world)
 {
     // A client that does not read is disconnected when its unsent output exceeds this many bytes.
-    private const int MostUnread = 1000;
+    private const int MaxUnreadBytes = 1000;
 
     // A client with no request in flight may send this much while the writers are slowed.
     private const int SmallRequest = 256;
 
-    private static readonly IPEndPoint Somewhere = new(IPAddress.Loopback, 40_000);
+    private static readonly IPEndPoint ClientEndPoint = new(IPAddress.Loopback, 40_000);
 
     private readonly List<ClientWire> _clients = [];
     private long _lastClient;
@@ -24,16 +24,16 @@ internal sealed class ClientConnections(SimulatedServer server, SimulatedWorld w
 
     public ClientWire Accept(SimulatedClient client)
     {
-        ClientWire wire = new(client, server, new ClientLink(++_lastClient, Somewhere));
+        ClientWire wire = new(client, server, new ClientLink(++_lastClient, ClientEndPoint));
         _clients.Add(wire);
-        server.Turn(replica => replica.Accept(wire.Link));
+        server.RunIteration(replica => replica.Accept(wire.Link));
         return wire;
     }
 
     /// <summary>Handles a client's frame or the end of its stream.</summary>
     public void Arrived(ClientWire wire)
     {
-        if (!wire.ToServer.TryDequeue(out byte[]? frame) || wire.IsOverAtServer || !server.IsUp)
+        if (!wire.ToServer.TryDequeue(out byte[]? frame) || wire.IsClosedAtServer || !server.IsUp)
             return;
 
         // The end of the stream is queued after the frames, so the server sees it only after reading them.
@@ -42,7 +42,7 @@ internal sealed class ClientConnections(SimulatedServer server, SimulatedWorld w
     }
 
     /// <summary>Delivers the frames that clients have sent over half-open connections.</summary>
-    public void HearLate()
+    public void DeliverLateFrames()
     {
         foreach (ClientWire wire in _clients)
             wire.Client.SendLate(wire);
@@ -52,7 +52,7 @@ internal sealed class ClientConnections(SimulatedServer server, SimulatedWorld w
     public void Clear()
     {
         foreach (ClientWire wire in _clients)
-            wire.IsOverAtServer = true;
+            wire.IsClosedAtServer = true;
         _clients.Clear();
     }
 
@@ -75,7 +75,7 @@ internal sealed class ClientConnections(SimulatedServer server, SimulatedWorld w
                     Take(replica, wire);
             }
 
-            _clients.RemoveAll(static wire => wire.IsOverAtServer);
+            _clients.RemoveAll(static wire => wire.IsClosedAtServer);
             server.End();
         }
     }
@@ -88,12 +88,12 @@ internal sealed class ClientConnections(SimulatedServer server, SimulatedWorld w
             return;
         }
 
-        wire.IsOverAtServer = true;
+        wire.IsClosedAtServer = true;
         replica.Disconnected(wire.Link);
     }
 
     private bool CanTake(ClientWire wire) =>
-        wire.Pipe.Count > 0 && !wire.IsOverAtServer && wire.Link is { AwaitsSession: false, IsHeld: false, Close: CloseReason.None }
+        wire.Pipe.Count > 0 && !wire.IsClosedAtServer && wire.Link is { AwaitsSession: false, IsHeld: false, Close: CloseReason.None }
         && (!HasTooMuchInFlight || (wire.Link.Outstanding == 0 && wire.Pipe.Peek() is not { Length: > SmallRequest }));
 
     public void ResumeWriters()
@@ -122,7 +122,7 @@ internal sealed class ClientConnections(SimulatedServer server, SimulatedWorld w
             ClientWire wire = _clients[at];
             mayTake |= wire.Pipe.Count > 0;
             bool isUnread = link is { Close: CloseReason.None, Output.Length: > 0 } && wire.Client.ReadsFrom > world.Now;
-            if (isUnread && link.Output.Length <= MostUnread)
+            if (isUnread && link.Output.Length <= MaxUnreadBytes)
             {
                 SendWhenRead(wire);
                 continue;
@@ -138,8 +138,8 @@ internal sealed class ClientConnections(SimulatedServer server, SimulatedWorld w
 
             world.Trace.Add(world.Now, server.Sid, "closes client", link.SessionId, 0, link.Close.ToString());
             if (link.Close == CloseReason.SessionMovedAway)
-                wire.Client.TakenForGone(wire);
-            wire.IsOverAtServer = true;
+                wire.Client.CheckMovedDisconnect(wire);
+            wire.IsClosedAtServer = true;
             _clients.RemoveAt(at);
             Send(wire, null);
             replica.Disconnected(link);
@@ -161,13 +161,13 @@ internal sealed class ClientConnections(SimulatedServer server, SimulatedWorld w
         {
             wire.IsStuck = false;
             world.Probes.Hit("scenario-slow-reader-served");
-            server.Turn(replica => replica.Outbox.MarkDirty(wire.Link));
+            server.RunIteration(replica => replica.Outbox.MarkDirty(wire.Link));
         });
     }
 
     private void Send(ClientWire wire, byte[]? bytes)
     {
-        if (wire.IsDead || wire.IsOverAtClient)
+        if (wire.IsDead || wire.IsClosedAtClient)
             return;
         wire.ToClient.Enqueue(bytes);
         wire.LastAtClient = Math.Max(wire.LastAtClient + 1, world.Now + world.Network.Latency());

@@ -12,7 +12,7 @@ internal sealed class DiskJob
     /// <summary>The entries to append; null for a command.</summary>
     public LogBatch? Entries { get; init; }
 
-    public DiskOrder Order { get; init; }
+    public DiskCommand Order { get; init; }
 
     public RecoveredState? Received { get; init; }
 
@@ -30,7 +30,7 @@ internal sealed class DiskJob
 /// A server's queue of disk jobs. Like the real log thread, it runs jobs in order and batches those that have accumulated. A batch takes
 /// effect when its duration ends. A crash before then applies only some of its operations.
 /// </summary>
-internal sealed class DiskQueue(SimulatedServer server, SimulatedWorld world, Chance chance)
+internal sealed class DiskQueue(SimulatedServer server, SimulatedCluster world, RandomSource random)
 {
     private readonly Queue<DiskJob> _completed = new();
     private List<DiskJob> _waiting = [];
@@ -41,7 +41,7 @@ internal sealed class DiskQueue(SimulatedServer server, SimulatedWorld world, Ch
     private bool _isRunning;
 
     /// <summary>Whether the machine loses power during the next batch.</summary>
-    public bool IsDoomed { get; set; }
+    public bool IsPowerLossScheduled { get; set; }
 
     /// <summary>Whether the disk completes nothing, not even the jobs that it has begun.</summary>
     public bool IsHeld
@@ -95,7 +95,7 @@ internal sealed class DiskQueue(SimulatedServer server, SimulatedWorld world, Ch
         _isRunning = false;
         _running.Clear();
         while (_completed.TryDequeue(out DiskJob? job))
-            server.DiskDid(job);
+            server.ReportDiskJob(job);
         if (!_isRunning && _waiting.Count > 0)
             BeginNext();
     }
@@ -131,7 +131,7 @@ internal sealed class DiskQueue(SimulatedServer server, SimulatedWorld world, Ch
         _completed.Clear();
         _isRunning = false;
         _busyUntil = 0;
-        IsDoomed = false;
+        IsPowerLossScheduled = false;
         _number++;
     }
 
@@ -142,21 +142,21 @@ internal sealed class DiskQueue(SimulatedServer server, SimulatedWorld world, Ch
 
         (_waiting, _running) = (_running, _waiting);
         _isRunning = true;
-        long duration = (world.Plan.SyncLatency / 2) + chance.Exponential(world.Plan.SyncLatency);
+        long duration = (world.Plan.SyncLatency / 2) + random.Exponential(world.Plan.SyncLatency);
         _runningUntil = Math.Max(world.Now, _busyUntil) + duration;
         world.Events.Add(_runningUntil, new SimulatedEvent(EventKind.DiskDone, server, null, ++_number));
-        if (!IsDoomed)
+        if (!IsPowerLossScheduled)
             return;
 
         // The event has no server, because power also fails while the server is paused.
-        IsDoomed = false;
+        IsPowerLossScheduled = false;
         int incarnation = server.Incarnation;
         Action stop = () =>
         {
             if (incarnation == server.Incarnation)
-                world.Faults.StopDoomed(server);
+                world.Faults.ExecutePowerLoss(server);
         };
-        world.Events.Add(world.Now + chance.Below((int)duration), new SimulatedEvent(EventKind.Call, null, stop));
+        world.Events.Add(world.Now + random.Below((int)duration), new SimulatedEvent(EventKind.Call, null, stop));
     }
 
     private void Run(List<DiskJob> jobs, bool hasCompletions)
@@ -202,31 +202,31 @@ internal sealed class DiskQueue(SimulatedServer server, SimulatedWorld world, Ch
 
     private void Execute(DiskJob job, bool hasCompletions)
     {
-        DiskOrder order = job.Order;
+        DiskCommand order = job.Order;
         switch (order.Kind)
         {
-            case DiskOrderKind.SaveEpochs:
+            case DiskCommandKind.SaveEpochs:
                 server.Store!.SaveEpochs(order.AcceptedEpoch, order.CurrentEpoch);
                 if (hasCompletions)
                     world.Rules.EpochsSaved(server);
                 break;
-            case DiskOrderKind.Truncate:
+            case DiskCommandKind.Truncate:
                 job.IsDone = server.Store!.TryTruncate(order.Zxid, job.MustRebuild, out RecoveredState? rebuilt);
                 job.Rebuilt = rebuilt;
                 world.Probes.Hit(job.IsDone ? "log-cut" : "log-cut-failed");
                 if (hasCompletions && job.IsDone)
                     world.Rules.Truncated(server, order.Zxid);
                 break;
-            case DiskOrderKind.KeepProposed:
+            case DiskCommandKind.KeepProposed:
                 server.Configurations?.KeepProposed(order.Configuration!);
                 break;
-            case DiskOrderKind.KeepCommitted:
+            case DiskCommandKind.KeepCommitted:
                 server.Configurations?.KeepCommitted(order.Configuration!);
                 break;
-            case DiskOrderKind.ForgetProposed:
+            case DiskCommandKind.ForgetProposed:
                 server.Configurations?.ForgetProposed();
                 break;
-            case DiskOrderKind.Suspect:
+            case DiskCommandKind.Suspect:
                 server.Store!.MarkUnusable(order.Reason!);
                 break;
             default:

@@ -8,8 +8,8 @@ namespace Coordination.Simulation.Ensemble;
 /// </summary>
 internal sealed class Network
 {
-    private readonly SimulatedWorld _world;
-    private readonly Chance _chance;
+    private readonly SimulatedCluster _world;
+    private readonly RandomSource _random;
     private readonly bool[,] _cuts;
     private readonly HashSet<long> _blockedQuorumPorts = [];
     private readonly ElectionPair[,] _pairs;
@@ -17,10 +17,10 @@ internal sealed class Network
     private long _lastWire;
     private int _heals;
 
-    public Network(SimulatedWorld world, int servers, Chance chance)
+    public Network(SimulatedCluster world, int servers, RandomSource random)
     {
         _world = world;
-        _chance = chance;
+        _random = random;
         _cuts = new bool[servers + 1, servers + 1];
         _pairs = new ElectionPair[servers + 1, servers + 1];
         for (int from = 1; from <= servers; from++)
@@ -69,8 +69,8 @@ internal sealed class Network
     public long Latency()
     {
         int typical = _world.Plan.LinkLatency;
-        long latency = (typical / 2) + _chance.Exponential(typical / 2);
-        long delay = _chance.Happens(20) ? _chance.Exponential(typical * 20) : 0;
+        long latency = (typical / 2) + _random.Exponential(typical / 2);
+        long delay = _random.NextBool(20) ? _random.Exponential(typical * 20) : 0;
 
         // A healed network must not delay a packet beyond syncLimit.
         return latency + (_world.Faults.IsOver ? Math.Min(delay, _world.Plan.Tick * 1000L) : delay);
@@ -98,7 +98,7 @@ internal sealed class Network
         foreach (PeerWire wire in _wires.ToArray())
         {
             // A long partition can break a connection that has undelivered data.
-            bool breaks = _world.Plan.Script is null && _chance.Happens(200)
+            bool breaks = _world.Plan.Script is null && _random.NextBool(200)
                 && (wire.AtLearner.Incoming.Count > 0 || wire.AtLeader.Incoming.Count > 0);
             if (breaks)
                 Break(wire);
@@ -117,7 +117,7 @@ internal sealed class Network
         }
 
         foreach (SimulatedServer server in _world.Servers)
-            server.Connections.HearLate();
+            server.Connections.DeliverLateFrames();
     }
 
     /// <summary>Resets the election connections of a server that has started, and notifies both ends of their reachability.</summary>
@@ -152,7 +152,7 @@ internal sealed class Network
 
             // Some data in flight is lost with the connection.
             Piece[] pieces = [.. own.Other.Incoming];
-            int kept = _chance.Happens(500) ? pieces.Length : _chance.Below(pieces.Length + 1);
+            int kept = _random.NextBool(500) ? pieces.Length : _random.Below(pieces.Length + 1);
             own.Other.Incoming.Clear();
             foreach (Piece piece in pieces.AsSpan(0, kept))
                 own.Other.Incoming.Enqueue(piece);
@@ -182,9 +182,9 @@ internal sealed class Network
         _world.Probes.Hit("connection-broken");
         wire.AtLeader.Incoming.Clear();
         wire.AtLearner.Incoming.Clear();
-        if (_chance.Happens(800))
+        if (_random.NextBool(800))
             SendEnd(wire.AtLeader);
-        if (_chance.Happens(800))
+        if (_random.NextBool(800))
             SendEnd(wire.AtLearner);
         wire.AtLeader.LastArrival = wire.AtLearner.LastArrival = _world.Now;
         wire.IsDead = true;
@@ -219,9 +219,9 @@ internal sealed class Network
 
         if (to.Wire.IsDead || to.IsOver)
             return;
-        if (_world.Plan.CutsPieces && bytes.Length > 1 && _chance.Happens(300))
+        if (_world.Plan.CutsPieces && bytes.Length > 1 && _random.NextBool(300))
         {
-            int at = 1 + _chance.Below(bytes.Length - 1);
+            int at = 1 + _random.Below(bytes.Length - 1);
             Enqueue(to, bytes[..at].ToArray());
             Enqueue(to, bytes[at..].ToArray());
             return;
@@ -267,7 +267,7 @@ internal sealed class Network
         Schedule(pair, message);
 
         // After a reconnect, the real transport resends its last notification, even if it was delivered.
-        if (_world.Plan.Besides.DoubledVotes is > 0 and var often && _chance.Happens(often))
+        if (_world.Plan.Features.DuplicateVotes is > 0 and var often && _random.NextBool(often))
         {
             _world.Probes.Hit("vote-doubled");
             Schedule(pair, message);
@@ -294,7 +294,7 @@ internal sealed class Network
         if (!ElectionStream.TryRead(message, out ReadOnlySpan<byte> body, out _))
             throw new ViolationException("host", "a notification is not whole");
         var notification = ElectionNotification.Read(body);
-        to.Turn(replica => replica.Ensemble!.Receive(from, notification));
+        to.RunIteration(replica => replica.Ensemble!.Receive(from, notification));
     }
 
     private bool CanConnect(ElectionPair pair) => _world.Server(pair.To).IsUp && IsConnected(pair.From, pair.To) && !pair.IsBlocked;
@@ -307,7 +307,7 @@ internal sealed class Network
         int heals = _heals;
         long delay = CanConnect(pair) ? Latency() * 4
             : _world.Plan.Script is not null ? 1
-            : _chance.Happens(500) ? Latency() : _chance.Exponential(2_000_000);
+            : _random.NextBool(500) ? Latency() : _random.Exponential(2_000_000);
         server.Later(delay, () =>
         {
             bool isReachable = CanConnect(pair);
@@ -320,7 +320,7 @@ internal sealed class Network
             else if (pair.Unsent is { } message)
                 Schedule(pair, message);
             pair.Unsent = null;
-            server.Turn(replica => replica.Ensemble!.SetReachable(target, isReachable));
+            server.RunIteration(replica => replica.Ensemble!.SetReachable(target, isReachable));
         });
     }
 
@@ -331,7 +331,7 @@ internal sealed class Network
             return;
 
         pair.IsReachable = false;
-        observer.Turn(replica => replica.Ensemble!.SetReachable(pair.To, isReachable: false));
+        observer.RunIteration(replica => replica.Ensemble!.SetReachable(pair.To, isReachable: false));
         NoticeLater(pair.From, pair.To);
     });
 

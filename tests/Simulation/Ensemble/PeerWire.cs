@@ -16,7 +16,7 @@ internal readonly record struct Piece(long ArrivesAt, byte[]? Bytes);
 internal sealed class PeerWire
 {
     /// <summary>The packet state that the invariant checks track for this connection.</summary>
-    public SentPackets Said { get; } = new();
+    public SentPackets Packets { get; } = new();
 
     public PeerWire(SimulatedServer learner, SimulatedServer leader, long id, bool isForObservers)
     {

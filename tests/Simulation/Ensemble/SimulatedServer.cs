@@ -34,7 +34,7 @@ internal sealed class SimulatedServer : IMemberState
     private static readonly Server.Operations.AccessRules Operator = new() { SuperDigest = DigestIdentity.Create(Clients.SimulatedClient.Operator) };
 
     /// <summary>How long an inline fsync can block the loop before another thread takes over, in microseconds.</summary>
-    private const long LongestInPlace = 2 * LogPipeline.LookInterval * 1000;
+    private const long LongestInPlace = 2 * LogPipeline.WatchdogInterval * 1000;
 
     public const string LogFiles = Log + "/version-2";
 
@@ -46,9 +46,9 @@ internal sealed class SimulatedServer : IMemberState
     private const int RecordDelay = 5000;
     private const string ConfigurationFile = "/conf/zoo.cfg";
 
-    private readonly SimulatedWorld _world;
+    private readonly SimulatedCluster _world;
     private readonly double _rate;
-    private readonly Chance _chance;
+    private readonly RandomSource _random;
     private long _wallOffset;
     private int _lastTimer;
     private long _timerAt = long.MaxValue;
@@ -59,22 +59,22 @@ internal sealed class SimulatedServer : IMemberState
     private PeerEnd? _received;
     private int _connecting;
     private bool _isBarred;
-    private SnapshotOnItsWay? _snapshot;
+    private PendingSnapshot? _snapshot;
     private CommitRecord _record;
     private (Guid Id, HistoryTraits Traits) _synced;
     private bool _isRecordDue;
 
-    public SimulatedServer(SimulatedWorld world, long sid, Chance chance)
+    public SimulatedServer(SimulatedCluster world, long sid, RandomSource random)
     {
         _world = world;
         Sid = sid;
-        _chance = chance;
-        _rate = 1 + ((chance.Fraction() - 0.5) * 2 * world.Plan.Drift / 1000);
-        _orders = new DiskQueue(this, world, chance.Fork());
+        _random = random;
+        _rate = 1 + ((random.Fraction() - 0.5) * 2 * world.Plan.Drift / 1000);
+        _orders = new DiskQueue(this, world, random.Fork());
         Connections = new ClientConnections(this, world);
     }
 
-    public SimulatedWorld World => _world;
+    public SimulatedCluster World => _world;
 
     public long Sid { get; }
 
@@ -130,7 +130,7 @@ internal sealed class SimulatedServer : IMemberState
 
     private bool HasHeartbeats => IsCurrent && _world.Plan.HasHeartbeats;
 
-    private ReplicaTime Time => new(LocalTime, SimulatedWorld.Epoch + (_world.Now / 1000) + _wallOffset);
+    private ReplicaTime Time => new(LocalTime, SimulatedCluster.Epoch + (_world.Now / 1000) + _wallOffset);
 
     private StorageOptions StorageOptions => new()
     {
@@ -149,7 +149,7 @@ internal sealed class SimulatedServer : IMemberState
     };
 
     /// <summary>A hash of the server's state.</summary>
-    public ulong StateMark => Replica is null
+    public ulong StateHash => Replica is null
         ? 0
         : (ulong)Replica.LastProcessed.Value ^ (Replica.State.Tree.Digest << 1) ^ ((ulong)Replica.Status.State << 40) ^ (ulong)Shadow.DurableCount;
 
@@ -178,19 +178,19 @@ internal sealed class SimulatedServer : IMemberState
         Begin();
         End();
         if (IsDiskFull)
-            Later(1, TellRoom);
+            Later(1, ReportDiskSpace);
     }
 
     /// <summary>Kills the process. The machine keeps running, so unsynced writes survive.</summary>
     public void Kill()
     {
-        bool hasFailed = _chance.Happens(400) && _orders.BreakOff(_chance.Below(12));
+        bool hasFailed = _random.NextBool(400) && _orders.BreakOff(_random.Below(12));
         Gone();
         Disk.ProcessEnded();
 
         // After a failed fsync, the page cache still shows the dropped data, so the machine must reboot.
         if (hasFailed)
-            Disk = Disk.AfterCrash(_chance.ToRandom(), 0);
+            Disk = Disk.AfterCrash(_random.ToRandom(), 0);
     }
 
     /// <summary>Cuts the machine's power, possibly during a disk operation.</summary>
@@ -198,19 +198,19 @@ internal sealed class SimulatedServer : IMemberState
     public void LosePower(PowerLoss? loss = null)
     {
         // Most batches are one write and one fsync, so prefer the first operations.
-        if (loss is null && IsUp && _chance.Happens(800))
-            _orders.BreakOff(_chance.Below(_chance.Of(2, 12)));
+        if (loss is null && IsUp && _random.NextBool(800))
+            _orders.BreakOff(_random.Below(_random.Of(2, 12)));
         else if (loss is { Operations: { } operations } && IsUp)
             _orders.BreakOff(operations);
         Gone();
-        Disk = Disk.AfterCrash(_chance.ToRandom(), loss?.Survival ?? _chance.Of(0, 1, 0.5, 0.5, 0.9, 0.1));
+        Disk = Disk.AfterCrash(_random.ToRandom(), loss?.Survival ?? _random.Of(0, 1, 0.5, 0.5, 0.9, 0.1));
     }
 
     /// <summary>Schedules a power loss for the disk's next batch.</summary>
-    public void Doom() => _orders.IsDoomed = true;
+    public void SchedulePowerLoss() => _orders.IsPowerLossScheduled = true;
 
     /// <summary>Cancels the scheduled power loss.</summary>
-    public void Undoom() => _orders.IsDoomed = false;
+    public void CancelPowerLoss() => _orders.IsPowerLossScheduled = false;
 
     /// <summary>Pauses the process. Its events accumulate and arrive together when it resumes.</summary>
     public void Pause(long until, bool readsClientsFirst = false)
@@ -229,7 +229,7 @@ internal sealed class SimulatedServer : IMemberState
         if (IsDiskFull == isFull)
             return;
         IsDiskFull = isFull;
-        Later(1, TellRoom);
+        Later(1, ReportDiskSpace);
     }
 
     /// <summary>Stalls the disk.</summary>
@@ -272,7 +272,7 @@ internal sealed class SimulatedServer : IMemberState
     }
 
     /// <summary>Runs a loop iteration with one input.</summary>
-    public void Turn(Action<Replica> input)
+    public void RunIteration(Action<Replica> input)
     {
         input(Begin());
         End();
@@ -317,13 +317,13 @@ internal sealed class SimulatedServer : IMemberState
 
     TreeSnapshot? IMemberState.TryBeginSnapshot() => Replica!.State.Tree.HasSnapshot ? null : Replica.BeginSnapshot();
 
-    private void TellRoom() => Turn(replica => replica.SetDiskReserve(IsDiskFull));
+    private void ReportDiskSpace() => RunIteration(replica => replica.SetDiskReserve(IsDiskFull));
 
     private MemberStore Open()
     {
         try
         {
-            return MemberStore.Open(Disk, StorageOptions with { Random = _chance.ToRandom() });
+            return MemberStore.Open(Disk, StorageOptions with { Random = _random.ToRandom() });
         }
         catch (StorageException refused)
         {
@@ -364,18 +364,18 @@ internal sealed class SimulatedServer : IMemberState
     {
         TickMilliseconds = _world.Plan.Tick,
         ServerId = (byte)Sid,
-        SessionIdSeedMilliseconds = SimulatedWorld.Epoch + (_world.Now / 1000),
+        SessionIdSeedMilliseconds = SimulatedCluster.Epoch + (_world.Now / 1000),
         ContainerCheckIntervalMilliseconds = _world.Plan.Tick * 5,
         Rules = new Server.Operations.WriteRules
         {
             ExtendedTypes = true,
-            EnforceQuota = _world.Plan.Besides.HasQuotas,
+            EnforceQuota = _world.Plan.Features.HasQuotas,
             ReconfigEnabled = _world.Plan.Reconfigures,
             MinVoters = 1,
         },
         Access = _world.Plan.Reconfigures ? Operator : Server.Operations.AccessRules.Default,
-        MaxEphemeralBytes = _world.Plan.Besides.MaxEphemeralBytes,
-        StopOnDigestMismatch = !_world.Plan.Besides.Diverges,
+        MaxEphemeralBytes = _world.Plan.Features.MaxEphemeralBytes,
+        StopOnDigestMismatch = !_world.Plan.Features.Diverges,
         NewEnsembleId = IsCurrent ? new Guid(Incarnation, (short)Sid, 1, BitConverter.GetBytes(_world.Plan.Seed)) : null,
         LocalSessions = _world.Plan.LocalSessions,
         UpgradesLocalSessions = _world.Plan.LocalSessions,
@@ -417,7 +417,7 @@ internal sealed class SimulatedServer : IMemberState
     private void AnswerWaiting()
     {
         _isAnswerDue = false;
-        Turn(static replica => replica.AnswerWaiting());
+        RunIteration(static replica => replica.AnswerWaiting());
     }
 
     /// <summary>Completes the disk's running batch. A disk error stops the server.</summary>
@@ -441,7 +441,7 @@ internal sealed class SimulatedServer : IMemberState
     }
 
     /// <summary>Reports a completed disk job to the replica.</summary>
-    public void DiskDid(DiskJob job)
+    public void ReportDiskJob(DiskJob job)
     {
         Replica replica = Begin();
         ZabPeer peer = replica.Ensemble!;
@@ -451,12 +451,12 @@ internal sealed class SimulatedServer : IMemberState
                 replica.LogPersisted(entries.Entries[^1].Zxid);
                 entries.Bytes.Dispose();
                 break;
-            case { Order.Kind: DiskOrderKind.SaveEpochs }:
+            case { Order.Kind: DiskCommandKind.SaveEpochs }:
                 peer.EpochsSaved(job.Order.AcceptedEpoch, job.Order.CurrentEpoch);
                 break;
             case { Order.IsAnswered: false }:
                 break;
-            case { Order.Kind: DiskOrderKind.Truncate }:
+            case { Order.Kind: DiskCommandKind.Truncate }:
                 AllowSnapshots();
                 if (job.Rebuilt is { } rebuilt)
                     Replace(rebuilt);
@@ -486,11 +486,11 @@ internal sealed class SimulatedServer : IMemberState
     public void BeginSnapshot()
     {
         // Never snapshot a tree whose data may be lost: the next start would trust that snapshot.
-        if (_isBarred || HasLostData || Condition.IsStranger || _snapshot is not null || Replica!.State.Tree.HasSnapshot)
+        if (_isBarred || HasLostData || Condition.IsForeign || _snapshot is not null || Replica!.State.Tree.HasSnapshot)
             return;
 
         TreeSnapshot snapshot = Replica.BeginSnapshot();
-        _snapshot = new SnapshotOnItsWay(snapshot, Store!.Engine.BeginSnapshot(snapshot.Zxid));
+        _snapshot = new PendingSnapshot(snapshot, Store!.Engine.BeginSnapshot(snapshot.Zxid));
         Later(_world.Plan.SyncLatency, ContinueSnapshot);
     }
 
@@ -562,19 +562,19 @@ internal sealed class SimulatedServer : IMemberState
             Note(trace.Kind.ToString(), trace.Id, trace.Detail);
         foreach (PeerLink link in outbox.Dirty)
             Flush((PeerEnd)link.Owner!);
-        foreach (TransferOrder order in outbox.Transfers)
+        foreach (TransferCommand order in outbox.Transfers)
             BeginTransfer(order);
-        foreach (NetworkOrder order in outbox.Network)
+        foreach (NetworkCommand order in outbox.Network)
             CarryOut(order);
         Connections.FlushClients(replica);
         outbox.Clear();
         replica.Outbox.Clear();
         if (inPlace)
-            StandStill();
+            PauseForInlineSync();
     }
 
     /// <summary>Pauses the server during an inline fsync. If the fsync takes too long, the server resumes without it.</summary>
-    private void StandStill()
+    private void PauseForInlineSync()
     {
         long limit = _world.Now + LongestInPlace;
         if (_orders.BusyUntil > limit)
@@ -591,17 +591,17 @@ internal sealed class SimulatedServer : IMemberState
     private void Submit(ZabOutbox outbox)
     {
         int done = 0;
-        foreach (DiskOrder order in outbox.Disk)
+        foreach (DiskCommand order in outbox.Disk)
         {
             SubmitEntries(outbox.Log, done, order.AfterEntries);
             done = order.AfterEntries;
-            if (order.Kind is DiskOrderKind.Truncate or DiskOrderKind.InstallSnapshot)
+            if (order.Kind is DiskCommandKind.Truncate or DiskCommandKind.InstallSnapshot)
                 BarSnapshots();
             _orders.Submit(new DiskJob
             {
                 Order = order,
-                MustRebuild = order.Kind == DiskOrderKind.Truncate && order.Zxid < Replica!.LastProcessed,
-                Received = order.Kind == DiskOrderKind.InstallSnapshot ? TakeReceived() : null,
+                MustRebuild = order.Kind == DiskCommandKind.Truncate && order.Zxid < Replica!.LastProcessed,
+                Received = order.Kind == DiskCommandKind.InstallSnapshot ? TakeReceived() : null,
             });
         }
 
@@ -627,14 +627,14 @@ internal sealed class SimulatedServer : IMemberState
         return state;
     }
 
-    private void BeginTransfer(TransferOrder order)
+    private void BeginTransfer(TransferCommand order)
     {
         var end = (PeerEnd)order.Link.Owner!;
         switch (order.Kind)
         {
             case TransferKind.LocateHistory:
                 _world.Probes.Hit("history-looked-for");
-                Later(_world.Plan.SyncLatency, () => Turn(replica => replica.Ensemble!.HistoryLocated(order.Link, Locate(order))));
+                Later(_world.Plan.SyncLatency, () => RunIteration(replica => replica.Ensemble!.HistoryLocated(order.Link, Locate(order))));
                 break;
             case TransferKind.SendHistory or TransferKind.SendSnapshot when !end.IsOver:
                 _world.Probes.Hit(order.Kind.ToString());
@@ -653,7 +653,7 @@ internal sealed class SimulatedServer : IMemberState
         }
     }
 
-    private Zxid? Locate(in TransferOrder order)
+    private Zxid? Locate(in TransferCommand order)
     {
         try
         {
@@ -698,7 +698,7 @@ internal sealed class SimulatedServer : IMemberState
     }
 
     /// <summary>The file and the tree of a snapshot that is being written.</summary>
-    private sealed class SnapshotOnItsWay(TreeSnapshot tree, SnapshotFileWriter file)
+    private sealed class PendingSnapshot(TreeSnapshot tree, SnapshotFileWriter file)
     {
         private const int SliceBytes = 2000;
 
@@ -730,14 +730,14 @@ internal sealed class SimulatedServer : IMemberState
     public void Accept(PeerEnd end)
     {
         end.IsOpen = true;
-        Turn(replica => replica.Ensemble!.LearnerArrived(end.Link));
+        RunIteration(replica => replica.Ensemble!.LearnerArrived(end.Link));
     }
 
     /// <summary>Reports that the connection to the leader is established.</summary>
     public void Reach(PeerEnd end)
     {
         end.IsOpen = true;
-        Turn(replica => replica.Ensemble!.LeaderReached(end.Link));
+        RunIteration(replica => replica.Ensemble!.LeaderReached(end.Link));
     }
 
     /// <summary>Handles bytes from a peer, or the end of the stream.</summary>
@@ -763,7 +763,7 @@ internal sealed class SimulatedServer : IMemberState
         if (end.IsOver)
             return;
         Forget(end);
-        Turn(replica => replica.Ensemble!.Lost(end.Link));
+        RunIteration(replica => replica.Ensemble!.Lost(end.Link));
     }
 
     /// <summary>Processes complete packets and snapshot bytes until the link closes.</summary>
@@ -777,7 +777,7 @@ internal sealed class SimulatedServer : IMemberState
                 rest = rest[reception.Take(rest)..];
                 reception.ProgressAt = _world.Now;
                 if (reception.HasAll)
-                    Later(1 + _chance.Below(_world.Plan.SyncLatency), () => Load(end, reception));
+                    Later(1 + _random.Below(_world.Plan.SyncLatency), () => Load(end, reception));
                 continue;
             }
 
@@ -830,7 +830,7 @@ internal sealed class SimulatedServer : IMemberState
         if (end.IsOver || end.Link.Close != LinkCloseReason.None || !ReferenceEquals(end.Reception, reception))
             return;
         reception.Load();
-        Turn(replica => replica.Ensemble!.SnapshotLoaded(end.Link, reception.Identity));
+        RunIteration(replica => replica.Ensemble!.SnapshotLoaded(end.Link, reception.Identity));
     }
 
     private void Flush(PeerEnd end)
@@ -878,7 +878,7 @@ internal sealed class SimulatedServer : IMemberState
             return;
         Forget(end);
         _world.Network.SendEnd(end.Other);
-        Later(1, () => Turn(replica => replica.Ensemble!.Lost(end.Link)));
+        Later(1, () => RunIteration(replica => replica.Ensemble!.Lost(end.Link)));
     }
 
     private void Forget(PeerEnd end)
@@ -891,16 +891,16 @@ internal sealed class SimulatedServer : IMemberState
             end.Reception = null;
     }
 
-    private void CarryOut(in NetworkOrder order)
+    private void CarryOut(in NetworkCommand order)
     {
-        if (order.Kind == NetworkOrderKind.Notify)
+        if (order.Kind == NetworkCommandKind.Notify)
         {
             _world.Rules.Packets.VoteSent(this, order.Notification);
             _world.Network.Notify(this, order.Sid, order.Notification);
             return;
         }
 
-        TryConnect(order.Sid, ++_connecting, 0, order.Kind == NetworkOrderKind.ConnectAsObserver);
+        TryConnect(order.Sid, ++_connecting, 0, order.Kind == NetworkCommandKind.ConnectAsObserver);
     }
 
     /// <summary>Whether the committed or the latest configuration has a server's address.</summary>
@@ -924,7 +924,7 @@ internal sealed class SimulatedServer : IMemberState
             else if (tries < Tries)
                 Later(_world.Plan.Tick * 200L, () => TryConnect(sid, attempt, tries + 1, asObserver));
             else
-                Turn(replica => replica.Ensemble!.LeaderUnreachable(sid));
+                RunIteration(replica => replica.Ensemble!.LeaderUnreachable(sid));
         });
     }
 
@@ -966,7 +966,7 @@ internal sealed class SimulatedServer : IMemberState
     public void SetBack(DiskCopy copy) => Exchange("disk-set-back", copy, new DiskCondition());
 
     /// <summary>Gives the stopped server a disk with committed transactions that its ensemble lacks.</summary>
-    public void BecomeStranger(DiskCopy copy) => Exchange("disk-foreign", copy, new DiskCondition { IsStranger = true });
+    public void UseForeignDisk(DiskCopy copy) => Exchange("disk-foreign", copy, new DiskCondition { IsForeign = true });
 
     /// <summary>Empties the stopped server's quarantine folder, as an operator would.</summary>
     public void EmptyQuarantine()
@@ -995,8 +995,8 @@ internal sealed class SimulatedServer : IMemberState
     private void StartWithoutFiles(string reason, bool hasAcceptedLoss)
     {
         // A discarded history no longer makes the member foreign. Its files must still reach the quarantine folder.
-        if (hasAcceptedLoss && Condition.IsStranger)
-            (Shadow, Condition) = (new ShadowLog(), new DiskCondition { IsDoubted = true });
+        if (hasAcceptedLoss && Condition.IsForeign)
+            (Shadow, Condition) = (new ShadowLog(), new DiskCondition { IsSuspect = true });
         _world.Rules.StartedWithoutFiles(this, reason);
     }
 
@@ -1042,7 +1042,7 @@ internal sealed class SimulatedServer : IMemberState
     public IConfigurationStore? Configurations { get; private set; }
 
     // The role that an operator writes into the configuration of a non-member.
-    private QuorumRole RoleOfStranger => _world.Plan.Script is not null || _chance.Happens(700) ? QuorumRole.Participant : QuorumRole.Observer;
+    private QuorumRole RoleOfNonMember => _world.Plan.Script is not null || _random.NextBool(700) ? QuorumRole.Participant : QuorumRole.Observer;
 
     private ZabStart StartFrom(RecoveredMember member)
     {
@@ -1051,7 +1051,7 @@ internal sealed class SimulatedServer : IMemberState
 
         DynamicConfigurationFiles files = new(Disk, ConfigurationFile);
         QuorumConfiguration? next = files.ReadNext();
-        QuorumConfiguration members = ReadMembers(files) is { } known && IsToGoBy(known, next) ? known : WriteMembers();
+        QuorumConfiguration members = ReadMembers(files) is { } known && IsUsableMemberList(known, next) ? known : WriteMembers();
 
         // Servers with odd ids act as embedded servers, which prefer the membership in their data if it is newer.
         string? file = Sid % 2 == 0 ? ConfigurationFile : null;
@@ -1069,8 +1069,8 @@ internal sealed class SimulatedServer : IMemberState
     }
 
     // A joining server can start with its existing files, but half of the operators add it to the member list anyway.
-    private bool IsToGoBy(QuorumConfiguration known, QuorumConfiguration? next) =>
-        known.Find(Sid) is not null || (ConfigurationFiles.FindOwn(known, next, Sid) is not null && _chance.Happens(500));
+    private bool IsUsableMemberList(QuorumConfiguration known, QuorumConfiguration? next) =>
+        known.Find(Sid) is not null || (ConfigurationFiles.FindOwn(known, next, Sid) is not null && _random.NextBool(500));
 
     private string DescribeMembers()
     {
@@ -1096,10 +1096,10 @@ internal sealed class SimulatedServer : IMemberState
     private QuorumConfiguration WriteMembers()
     {
         MemberList present = _world.Rules.Members.Present;
-        List<QuorumMember> members = [.. present.Roles.Where(member => member.Key != Sid).Select(static member => SimulatedWorld.MemberOf(member.Key, member.Value))];
+        List<QuorumMember> members = [.. present.Roles.Where(member => member.Key != Sid).Select(static member => SimulatedCluster.MemberOf(member.Key, member.Value))];
         if (present.RoleOf(Sid) is null)
             _world.Probes.Hit("stranger-started");
-        members.Add(SimulatedWorld.MemberOf(Sid, present.RoleOf(Sid) ?? RoleOfStranger));
+        members.Add(SimulatedCluster.MemberOf(Sid, present.RoleOf(Sid) ?? RoleOfNonMember));
         QuorumConfiguration written = new(members, 0);
         Disk.CreateDirectory(Path.GetDirectoryName(ConfigurationFile)!);
         Disk.Put(ConfigurationFile, Encoding.UTF8.GetBytes(written.ToFileText(withVersion: false) + "\n"));

@@ -7,33 +7,33 @@ namespace Coordination.Simulation.Episodes;
 internal static class DiskEpisodes
 {
     /// <summary>Fails if the data of another ensemble replaces this ensemble's, or is deleted, or keeps a quorum from electing a leader.</summary>
-    public static readonly Episode Foreign = new("A member starts on the disk of another ensemble, and elections follow", StartStranger)
+    public static readonly Episode Foreign = new("A member starts on the disk of another ensemble, and elections follow", StartOnForeignDisk)
     {
         Fits = static plan => plan.Kinds.AreAllCurrent,
-        Marks = ["disk-foreign", "ForeignMember", "elected-beside-stranger"],
+        CoverageProbes = ["disk-foreign", "ForeignMember", "elected-beside-stranger"],
     };
 
     /// <summary>Fails if a member with a damaged file does not start, votes, or loses that file.</summary>
     public static readonly Episode Damaged = new("A member starts with a flipped bit, and loses power while it repairs itself", Damage)
     {
-        Marks = ["started-without-files", "member-repaired"],
+        CoverageProbes = ["started-without-files", "member-repaired"],
     };
 
-    private static void StartStranger(Stage stage, Chance chance)
+    private static void StartOnForeignDisk(ScenarioContext stage, RandomSource random)
     {
-        SimulatedWorld world = stage.World;
-        SimulatedServer victim = chance.Of<SimulatedServer>(world.Servers);
-        if (!stage.TryUntil(() => world.Faults.Disks.TryMakeStranger(victim, chance), ticks: 10))
+        SimulatedCluster world = stage.World;
+        SimulatedServer victim = random.Of<SimulatedServer>(world.Servers);
+        if (!stage.TryUntil(() => world.Faults.Disks.TryUseForeignDisk(victim, random), ticks: 10))
             return;
 
         stage.Start(victim.Sid);
-        for (int elections = chance.Between(1, 3); elections > 0; elections--)
+        for (int elections = random.Between(1, 3); elections > 0; elections--)
         {
-            stage.Pass(chance.Between(1, 15));
+            stage.Pass(random.Between(1, 15));
             stage.RequireAllToServe();
             long leader = stage.Leader;
             stage.LosePower(leader);
-            stage.Pass(chance.Below(5));
+            stage.Pass(random.Below(5));
             stage.Start(leader);
             stage.RequireAllToServe();
             world.Probes.Hit("elected-beside-stranger");
@@ -43,17 +43,17 @@ internal static class DiskEpisodes
         stage.Start(victim.Sid);
     }
 
-    private static void Damage(Stage stage, Chance chance)
+    private static void Damage(ScenarioContext stage, RandomSource random)
     {
-        SimulatedWorld world = stage.World;
-        SimulatedServer victim = chance.Of<SimulatedServer>(world.Servers);
-        if (!world.Faults.Disks.TryDamage(victim, chance))
+        SimulatedCluster world = stage.World;
+        SimulatedServer victim = random.Of<SimulatedServer>(world.Servers);
+        if (!world.Faults.Disks.TryDamage(victim, random))
             return;
 
         stage.Start(victim.Sid);
         if (stage.TryUntil(() => victim.Shadow.Installing is not null, ticks: 5))
         {
-            stage.LosePower(victim.Sid, chance.Below(30));
+            stage.LosePower(victim.Sid, random.Below(30));
             stage.Start(victim.Sid);
         }
 

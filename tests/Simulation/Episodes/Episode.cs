@@ -8,7 +8,7 @@ namespace Coordination.Simulation.Episodes;
 /// </summary>
 /// <param name="Name">A one-sentence description.</param>
 /// <param name="Play">The script. It starts with every member serving.</param>
-internal sealed record Episode(string Name, Action<Stage, Chance> Play)
+internal sealed record Episode(string Name, Action<ScenarioContext, RandomSource> Play)
 {
     private const ulong Purpose = 0xE915;
 
@@ -28,13 +28,13 @@ internal sealed record Episode(string Name, Action<Stage, Chance> Play)
     public Func<RunPlan, bool> Fits { get; init; } = static _ => true;
 
     /// <summary>The coverage probes that show that the episode reached its state.</summary>
-    public string[] Marks { get; init; } = [];
+    public string[] CoverageProbes { get; init; } = [];
 
     /// <summary>Chooses the episodes of a random run. They need a fixed membership that can lose a voter.</summary>
     public static Episode[] Draw(RunPlan plan)
     {
-        Chance chance = new(plan.Seed ^ Purpose);
-        return plan.Reconfigures || plan.Voters < 3 ? [] : [.. All.Where(episode => chance.Happens(250) && episode.Fits(plan))];
+        RandomSource random = new(plan.Seed ^ Purpose);
+        return plan.Reconfigures || plan.Voters < 3 ? [] : [.. All.Where(episode => random.NextBool(250) && episode.Fits(plan))];
     }
 
     /// <summary>Creates a scenario that runs only this episode, without random faults.</summary>
@@ -42,10 +42,10 @@ internal sealed record Episode(string Name, Action<Stage, Chance> Play)
     {
         stage.Begin();
         stage.Commit(5);
-        Play(stage, new Chance(stage.World.Plan.Seed));
+        Play(stage, new RandomSource(stage.World.Plan.Seed));
     })
     {
-        Marks = Marks,
+        CoverageProbes = CoverageProbes,
     };
 
     /// <inheritdoc/>

@@ -12,7 +12,7 @@ internal static class LeaderEpisodes
     public static readonly Episode Suspended = new("A suspended leader is replaced, and its first input afterwards is a sync", Suspend)
     {
         Fits = static plan => plan.Clients > 1,
-        Marks = ["sync-at-replaced-leader"],
+        CoverageProbes = ["sync-at-replaced-leader"],
     };
 
     /// <summary>
@@ -21,19 +21,19 @@ internal static class LeaderEpisodes
     /// </summary>
     public static readonly Episode Stranded = new("Leaders are cut off as soon as they lead, and each logs entries alone", Strand)
     {
-        Marks = ["entry-stranded", "later-epoch-with-shorter-log"],
+        CoverageProbes = ["entry-stranded", "later-epoch-with-shorter-log"],
     };
 
-    private static void Suspend(Stage stage, Chance chance)
+    private static void Suspend(ScenarioContext stage, RandomSource random)
     {
-        SimulatedWorld world = stage.World;
+        SimulatedCluster world = stage.World;
         SimulatedServer leader = world.Leader!;
         if (!stage.IsQuorumWithout(leader.Sid))
             return;
 
         SimulatedClient reader = world.Clients[0];
         foreach (SimulatedClient client in world.Clients)
-            client.MoveTo(client == reader ? leader.Sid : 1 + ((leader.Sid + chance.Below(world.Plan.Voters - 1)) % world.Plan.Voters));
+            client.MoveTo(client == reader ? leader.Sid : 1 + ((leader.Sid + random.Below(world.Plan.Voters - 1)) % world.Plan.Voters));
         if (stage.TryUntil(() => reader.IsServedBy(leader) && reader.IsQuiet, ticks: 20) && leader.IsLeading)
             SuspendWith(stage, leader, reader);
         foreach (SimulatedClient client in world.Clients)
@@ -41,11 +41,11 @@ internal static class LeaderEpisodes
     }
 
     /// <summary>The client runs on the leader's machine. It resumes after another client has seen a newer write.</summary>
-    private static void SuspendWith(Stage stage, SimulatedServer leader, SimulatedClient reader)
+    private static void SuspendWith(ScenarioContext stage, SimulatedServer leader, SimulatedClient reader)
     {
-        SimulatedWorld world = stage.World;
+        SimulatedCluster world = stage.World;
         int epoch = leader.Replica!.Status.Epoch;
-        bool IsReplaced() => new Zxid(world.Model.LastTold).Epoch > epoch;
+        bool IsReplaced() => new Zxid(world.Model.LastSeenZxid).Epoch > epoch;
         void PassSuspended()
         {
             leader.Pause(world.Now + (world.Plan.Tick * 1001L), readsClientsFirst: true);
@@ -66,12 +66,12 @@ internal static class LeaderEpisodes
         reader.IsSuspended = false;
     }
 
-    private static void Strand(Stage stage, Chance chance)
+    private static void Strand(ScenarioContext stage, RandomSource random)
     {
-        SimulatedWorld world = stage.World;
+        SimulatedCluster world = stage.World;
         Queue<long> down = [];
         SimulatedServer leader = world.Leader!;
-        for (int rounds = chance.Between(4, 6) + world.Plan.Voters - 3; rounds > 0; rounds--)
+        for (int rounds = random.Between(4, 6) + world.Plan.Voters - 3; rounds > 0; rounds--)
         {
             int leaders = world.Rules.Leaders;
             LogAlone(stage, leader, leaders);
@@ -89,9 +89,9 @@ internal static class LeaderEpisodes
             stage.Start(sid);
     }
 
-    private static void LogAlone(Stage stage, SimulatedServer leader, int leaders)
+    private static void LogAlone(ScenarioContext stage, SimulatedServer leader, int leaders)
     {
-        SimulatedWorld world = stage.World;
+        SimulatedCluster world = stage.World;
         stage.Isolate(leader.Sid);
         foreach (PeerWire wire in world.Network.Wires.Where(wire => wire.AtLeader.Server == leader))
             world.Network.Break(wire);
@@ -107,7 +107,7 @@ internal static class LeaderEpisodes
             client.Home = 0;
     }
 
-    private static bool HasLaterEpochWithShorterLog(SimulatedWorld world)
+    private static bool HasLaterEpochWithShorterLog(SimulatedCluster world)
     {
         SimulatedServer[] up = Array.FindAll(world.Servers, static server => server.IsUp);
         return up.Any(one => up.Any(other => one.Record.CurrentEpoch > other.Record.CurrentEpoch && one.Shadow.Last < other.Shadow.Last));

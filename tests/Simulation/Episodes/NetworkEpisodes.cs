@@ -10,17 +10,17 @@ internal static class NetworkEpisodes
     public static readonly Episode BlockedPort = new("One port of the leader is blocked, and the other members go on", Block)
     {
         Fits = static plan => plan.Kinds.AreAllCurrent && plan.HasHeartbeats,
-        Marks = ["served-despite-blocked-quorum-port", "served-despite-blocked-election-port"],
+        CoverageProbes = ["served-despite-blocked-quorum-port", "served-despite-blocked-election-port"],
     };
 
-    private static void Block(Stage stage, Chance chance)
+    private static void Block(ScenarioContext stage, RandomSource random)
     {
-        SimulatedWorld world = stage.World;
+        SimulatedCluster world = stage.World;
         long victim = stage.Leader;
         if (!stage.IsQuorumWithout(victim))
             return;
 
-        if (chance.Happens(500))
+        if (random.NextBool(500))
         {
             // The blocked server has the longest log, so it wins the election again. It can still follow another leader.
             world.Network.BlockQuorumPort(victim);
@@ -30,14 +30,14 @@ internal static class NetworkEpisodes
         }
         else
         {
-            world.Network.BlockElectionPort(victim, alsoOutgoing: chance.Happens(500));
+            world.Network.BlockElectionPort(victim, alsoOutgoing: random.NextBool(500));
             stage.Kill(victim);
             stage.Start(victim);
             stage.RequireNextLeader();
             world.Probes.Hit("served-despite-blocked-election-port");
         }
 
-        stage.Pass(chance.Between(1, 10));
+        stage.Pass(random.Between(1, 10));
         stage.Heal();
     }
 }

@@ -14,7 +14,7 @@ internal readonly record struct CommittedEntry(Zxid Zxid, ulong Hash, ulong? Dig
 /// The committed history, of which every server must serve a prefix. An entry is appended when a server first serves it or becomes leader
 /// with it, and must then be durable on a quorum.
 /// </summary>
-internal sealed class CommittedSequence(SimulatedWorld world)
+internal sealed class CommittedSequence(SimulatedCluster world)
 {
     private readonly List<CommittedEntry> _entries = [];
 

@@ -7,7 +7,7 @@ internal sealed class DiskCondition
     public bool IsWiped { get; set; }
 
     /// <summary>The disk holds committed transactions that the ensemble never had or has lost. The member must not join.</summary>
-    public bool IsStranger { get; init; }
+    public bool IsForeign { get; init; }
 
     /// <summary>A bit was flipped in a file. The member may not have noticed, because it does not read every file.</summary>
     public bool IsDamaged { get; set; }
@@ -16,7 +16,7 @@ internal sealed class DiskCondition
     public bool HasDiverged { get; set; }
 
     /// <summary>The member has requested that its files be quarantined, so a restart may find them marked as unusable.</summary>
-    public bool IsDoubted { get; set; }
+    public bool IsSuspect { get; set; }
 
     /// <summary>The member has marked its files as unusable, and has not installed a snapshot since.</summary>
     public bool IsSetAside { get; set; }
@@ -28,7 +28,7 @@ internal sealed class DiskCondition
     public List<DataFile> Quarantined { get; } = [];
 
     /// <summary>Whether the ensemble can count on this member's vote, also after a restart.</summary>
-    public bool IsReliable => !IsWiped && !IsStranger && !IsDamaged && !IsSetAside;
+    public bool IsReliable => !IsWiped && !IsForeign && !IsDamaged && !IsSetAside;
 }
 
 /// <summary>A snapshot or log file, identified independently of its directory.</summary>

@@ -6,10 +6,10 @@ using Coordination.Simulation.Ensemble;
 namespace Coordination.Simulation.Rules;
 
 /// <summary>The rules for members with foreign, damaged or diverged data.</summary>
-internal sealed class IntegrityRules(SimulatedWorld world)
+internal sealed class IntegrityRules(SimulatedCluster world)
 {
     private Zxid? _identityChosenAt;
-    private bool _hasHadStranger;
+    private bool _hasHadForeignDisk;
 
     /// <summary>Checks that only one committed transaction chooses the ensemble's identity.</summary>
     public void IdentityChosen(Zxid zxid)
@@ -24,7 +24,7 @@ internal sealed class IntegrityRules(SimulatedWorld world)
     public void StartedWithoutFiles(SimulatedServer server, string reason)
     {
         DiskCondition condition = server.Condition;
-        if (condition is { IsDamaged: false, IsDoubted: false })
+        if (condition is { IsDamaged: false, IsSuspect: false })
             throw new ViolationException("I3", $"server {server.Sid} has set healthy files aside: {reason}");
 
         DataFile[] files = Describe(server, SimulatedServer.DataDirectories);
@@ -54,7 +54,7 @@ internal sealed class IntegrityRules(SimulatedWorld world)
             world.Probes.Hit("member-repaired");
         condition.Quarantined.AddRange(condition.SetAsideFiles);
         condition.SetAsideFiles = [];
-        condition.IsDamaged = condition.HasDiverged = condition.IsDoubted = condition.IsSetAside = false;
+        condition.IsDamaged = condition.HasDiverged = condition.IsSuspect = condition.IsSetAside = false;
         CheckQuarantine(server);
     }
 
@@ -62,27 +62,27 @@ internal sealed class IntegrityRules(SimulatedWorld world)
     public void Submitted(SimulatedServer server, ZabOutbox outbox)
     {
         DiskCondition condition = server.Condition;
-        _hasHadStranger |= condition.IsStranger;
-        if (condition.IsStranger && (server.IsServing || outbox.Log.Entries.Count > 0 || outbox.Disk.Exists(ChangesHistory)))
+        _hasHadForeignDisk |= condition.IsForeign;
+        if (condition.IsForeign && (server.IsServing || outbox.Log.Entries.Count > 0 || outbox.Disk.Exists(ChangesHistory)))
             throw new ViolationException("I2", $"{server} has committed data that the ensemble lacks, and does not stay out");
         foreach (PeerTrace trace in outbox.Trace)
         {
-            bool mayDiffer = trace.Kind == PeerTraceKind.Diverged ? condition.HasDiverged : world.Plan.Besides.Diverges;
+            bool mayDiffer = trace.Kind == PeerTraceKind.Diverged ? condition.HasDiverged : world.Plan.Features.Diverges;
             if (trace.Kind is PeerTraceKind.Diverged or PeerTraceKind.DigestsDisagree && !mayDiffer)
                 throw new ViolationException("I3", $"{server} doubts a healthy tree: {trace.Detail}");
-            if (!_hasHadStranger && IsRefusal(trace))
+            if (!_hasHadForeignDisk && IsRefusal(trace))
                 throw new ViolationException("I3", $"{server} refuses the healthy server {trace.Sid}: {trace.Detail}");
             condition.IsSetAside |= trace.Kind == PeerTraceKind.Diverged;
         }
 
-        condition.IsDoubted |= outbox.Disk.Exists(static order => order.Kind == DiskOrderKind.Suspect);
+        condition.IsSuspect |= outbox.Disk.Exists(static order => order.Kind == DiskCommandKind.Suspect);
     }
 
     // A leader that was deposed a moment ago and a member of the next epoch report each other because of their epochs.
     private static bool IsRefusal(PeerTrace trace) => trace.Kind == PeerTraceKind.LeaderRefused
         || (trace.Kind == PeerTraceKind.ForeignMember && !trace.Detail.Contains("epoch", StringComparison.Ordinal));
 
-    private static bool ChangesHistory(DiskOrder order) => order.Kind is DiskOrderKind.Truncate or DiskOrderKind.InstallSnapshot;
+    private static bool ChangesHistory(DiskCommand order) => order.Kind is DiskCommandKind.Truncate or DiskCommandKind.InstallSnapshot;
 
     private static void CheckQuarantine(SimulatedServer server)
     {

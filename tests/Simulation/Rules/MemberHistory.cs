@@ -9,7 +9,7 @@ namespace Coordination.Simulation.Rules;
 /// The history of the membership. A reconfiguration needs a quorum of both the old and the new members. Later entries need a quorum of the
 /// new members.
 /// </summary>
-internal sealed class MemberHistory(SimulatedWorld world)
+internal sealed class MemberHistory(SimulatedCluster world)
 {
     // Every proposed reconfiguration, committed or not.
     private readonly SortedList<long, MemberList> _proposed = [];
@@ -58,7 +58,7 @@ internal sealed class MemberHistory(SimulatedWorld world)
         foreach (long sid in members.Voters)
         {
             SimulatedServer server = world.Server(sid);
-            if (!server.Condition.IsStranger && server.Record.CurrentEpoch >= epoch && server.Shadow.IsDurable(entry.Zxid, entry.Hash))
+            if (!server.Condition.IsForeign && server.Record.CurrentEpoch >= epoch && server.Shadow.IsDurable(entry.Zxid, entry.Hash))
                 holders = holders.Union(members.Quorum.Only(sid));
         }
 

@@ -8,7 +8,7 @@ using Coordination.Simulation.Ensemble;
 namespace Coordination.Simulation.Rules;
 
 /// <summary>The rules of a run with a memory limit: the tree stays within its budget, and only writes that do not fit are refused.</summary>
-internal sealed class MemoryRules(SimulatedWorld world, MemoryBudget budget)
+internal sealed class MemoryRules(SimulatedCluster world, MemoryBudget budget)
 {
     private const int IdentityBytes = 41;
 

@@ -9,7 +9,7 @@ namespace Coordination.Simulation.Rules;
 /// The reference model for responses and trees. It applies client requests in commit order and compares each result with the leader's
 /// transaction.
 /// </summary>
-internal sealed class Model(SimulatedWorld world)
+internal sealed class Model(SimulatedCluster world)
 {
     private readonly Dictionary<(long Session, int Xid), Request> _requests = [];
     private readonly Dictionary<long, ModelSession> _sessions = [];
@@ -18,10 +18,10 @@ internal sealed class Model(SimulatedWorld world)
     // The last applied request of each session.
     private readonly Dictionary<long, Request> _latest = [];
 
-    public ModelTree Tree { get; } = new(world.Plan.Besides, world.Probes);
+    public ModelTree Tree { get; } = new(world.Plan.Features, world.Probes);
 
     /// <summary>The highest zxid that any client has seen in a response.</summary>
-    public long LastTold { get; set; }
+    public long LastSeenZxid { get; set; }
 
     /// <summary>Records a write before its client sends it.</summary>
     public void Register(Request request) => _requests.Add((request.Session, request.Xid), request);
@@ -180,7 +180,7 @@ internal sealed class Model(SimulatedWorld world)
 
     private void Reap(in TransactionHeader header, string path)
     {
-        if (!Tree.History(path).Present.MayGo)
+        if (!Tree.History(path).Present.MayExpire)
             throw new ViolationException("D3", $"{header.Zxid} removes {path}, which is no container and has no time to live");
         Outcome outcome = Tree.Delete(header.Zxid.Value, path, -1);
         if (outcome.Error != ErrorCode.Ok)

@@ -63,10 +63,10 @@ internal sealed record ModelNode
     public string[] Children { get; init; } = [];
 
     /// <summary>Whether this is a container or TTL znode, which the server may delete.</summary>
-    public bool MayGo { get; init; }
+    public bool MayExpire { get; init; }
 
     /// <summary>The ACL of a hidden or a readable znode.</summary>
-    public static IReadOnlyList<Acl> AccessListOf(bool isHidden) => isHidden ? Hidden : Acl.Open;
+    public static IReadOnlyList<Acl> AclOf(bool isHidden) => isHidden ? Hidden : Acl.Open;
 
     /// <summary>The stat as clients see it.</summary>
     public ZnodeStat WireStat => Stat with

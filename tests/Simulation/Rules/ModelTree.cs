@@ -18,7 +18,7 @@ internal sealed class ModelTree
     private readonly int _maxEphemeralBytes;
     private readonly Probes _probes;
 
-    public ModelTree(Oddities besides, Probes probes)
+    public ModelTree(RareFeatures besides, Probes probes)
     {
         History("/").Set(ModelNode.Absent with { Exists = true });
         _probes = probes;
@@ -89,7 +89,7 @@ internal sealed class ModelTree
             return new Outcome(ErrorCode.NoChildrenForEphemerals);
 
         bool isEphemeral = mode is CreateMode.Ephemeral or CreateMode.EphemeralSequential;
-        if (isEphemeral && !HasRoomInItsEnd(session, path))
+        if (isEphemeral && !FitsInCloseTransaction(session, path))
             return new Outcome(ErrorCode.BadArguments);
         if (Quotas?.Refuses(part, path, 1, data?.Length ?? 0) == true)
             return new Outcome(ErrorCode.QuotaExceeded);
@@ -99,7 +99,7 @@ internal sealed class ModelTree
             Change = NodeChange.Created,
             Exists = true,
             Data = data,
-            MayGo = mode is CreateMode.Container or CreateMode.PersistentWithTtl or CreateMode.PersistentSequentialWithTtl,
+            MayExpire = mode is CreateMode.Container or CreateMode.PersistentWithTtl or CreateMode.PersistentSequentialWithTtl,
             Stat = new ZnodeStat(zxid, zxid, time, time, 0, 0, 0, isEphemeral ? session : 0, 0, 0, zxid),
         };
         Set(path, created);
@@ -217,10 +217,10 @@ internal sealed class ModelTree
     /// <summary>
     /// Whether the session's close transaction, which lists each ephemeral path with its length, stays within the size limit.
     /// </summary>
-    private bool HasRoomInItsEnd(long session, string path)
+    private bool FitsInCloseTransaction(long session, string path)
     {
         // No run comes near the default limit, so skip the sum.
-        if (_maxEphemeralBytes == Oddities.None.MaxEphemeralBytes
+        if (_maxEphemeralBytes == RareFeatures.None.MaxEphemeralBytes
             || EphemeralsOf(session).Append(path).Sum(static owned => sizeof(int) + owned.Length) <= _maxEphemeralBytes)
             return true;
         _probes.Hit("scenario-session-full");

@@ -7,7 +7,7 @@ using Coordination.Simulation.Ensemble;
 namespace Coordination.Simulation.Rules;
 
 /// <summary>Checks the packets and votes that servers send against their disks.</summary>
-internal sealed class PacketRules(SimulatedWorld world)
+internal sealed class PacketRules(SimulatedCluster world)
 {
     private readonly HashSet<(long Sid, Zxid Last, long Epoch)> _candidacies = [];
     private readonly HashSet<(long Sid, int Epoch)> _promises = [];
@@ -24,15 +24,15 @@ internal sealed class PacketRules(SimulatedWorld world)
             return;
         int epoch = server.DurableEpoch(EpochFiles.CurrentName);
         bool showsFiles = server.Condition.IsSetAside && epoch == 0 && vote.PeerEpoch == 1;
-        if (vote.Zxid != MayTell(server) || (vote.PeerEpoch != epoch && !showsFiles))
+        if (vote.Zxid != ReportableZxid(server) || (vote.PeerEpoch != epoch && !showsFiles))
         {
             throw new ViolationException(
-                "Z2", $"{server} stands for election with {vote.Zxid} and epoch {vote.PeerEpoch}, its disk has {MayTell(server)} and {epoch}");
+                "Z2", $"{server} stands for election with {vote.Zxid} and epoch {vote.PeerEpoch}, its disk has {ReportableZxid(server)} and {epoch}");
         }
     }
 
     /// <summary>The zxid that a server may report. A possibly lost history is untrusted, which differs from an empty one.</summary>
-    private static Zxid MayTell(SimulatedServer server) => server.HasLostData ? Vote.Untrusted : server.Shadow.Durable;
+    private static Zxid ReportableZxid(SimulatedServer server) => server.HasLostData ? Vote.Untrusted : server.Shadow.Durable;
 
     /// <summary>Adds a received packet to the trace.</summary>
     public void PacketReceived(SimulatedServer server, in QuorumPacketView packet)
@@ -49,7 +49,7 @@ internal sealed class PacketRules(SimulatedWorld world)
         {
             if (!QuorumPacketReader.TryRead(rest, QuorumPacket.DefaultMaxData, out QuorumPacketView packet))
                 throw new ViolationException("wire", $"{server} sends something that is no packet");
-            Sent(server, end.Wire.Said, packet);
+            Sent(server, end.Wire.Packets, packet);
             rest = rest[packet.Length..];
         }
     }
@@ -63,11 +63,11 @@ internal sealed class PacketRules(SimulatedWorld world)
             return;
         }
 
-        if (end.Wire.Said.IsInSnapshot)
+        if (end.Wire.Packets.IsInSnapshot)
             return;
-        end.Wire.Said.IsInSnapshot = true;
+        end.Wire.Packets.IsInSnapshot = true;
         QuorumPacketReader.TryRead(end.Link.Output.WrittenSpan, QuorumPacket.DefaultMaxData, out QuorumPacketView packet);
-        Sent(server, end.Wire.Said, packet);
+        Sent(server, end.Wire.Packets, packet);
     }
 
     private static string Name(QuorumPacketType type) => type switch
@@ -78,115 +78,115 @@ internal sealed class PacketRules(SimulatedWorld world)
         _ => type.ToString(),
     };
 
-    private void Sent(SimulatedServer server, SentPackets said, in QuorumPacketView packet)
+    private void Sent(SimulatedServer server, SentPackets sent, in QuorumPacketView packet)
     {
         switch (packet.Type)
         {
             case QuorumPacketType.AckEpoch:
-                SentPromise(server, said, packet);
+                SentPromise(server, sent, packet);
                 break;
             case QuorumPacketType.LeaderInfo:
                 if (server.DurableEpoch(EpochFiles.AcceptedName) < packet.Zxid.Epoch)
                     throw new ViolationException("Z2", $"{server} proposes epoch {packet.Zxid.Epoch}, which it has not accepted itself");
-                said.Epoch = packet.Zxid.Epoch;
+                sent.Epoch = packet.Zxid.Epoch;
                 break;
             case QuorumPacketType.Ack:
-                SentAck(server, said, packet.Zxid);
+                SentAck(server, sent, packet.Zxid);
                 break;
             case QuorumPacketType.Diff:
                 world.Probes.Hit("sync-diff");
-                said.Given = said.LearnerLast;
+                sent.Given = sent.LearnerLast;
                 break;
             case QuorumPacketType.Truncate:
                 world.Probes.Hit("sync-trunc");
-                said.Given = packet.Zxid;
-                said.CutAt = packet.Zxid;
+                sent.Given = packet.Zxid;
+                sent.CutAt = packet.Zxid;
                 break;
             case QuorumPacketType.Snapshot:
                 world.Probes.Hit("sync-snap");
-                said.Given = packet.Zxid;
+                sent.Given = packet.Zxid;
                 break;
             case QuorumPacketType.Proposal:
-                if (!History.IsSuccessor(said.Given, packet.Zxid))
-                    throw new ViolationException("Z8", $"{server}: {packet.Zxid} follows {said.Given} on a link");
-                said.Given = packet.Zxid;
-                said.Open.Enqueue(packet.Zxid);
+                if (!History.IsSuccessor(sent.Given, packet.Zxid))
+                    throw new ViolationException("Z8", $"{server}: {packet.Zxid} follows {sent.Given} on a link");
+                sent.Given = packet.Zxid;
+                sent.Open.Enqueue(packet.Zxid);
                 break;
             case QuorumPacketType.Commit or QuorumPacketType.CommitAndActivate:
-                SentCommit(server, said, packet.Zxid);
+                SentCommit(server, sent, packet.Zxid);
                 break;
             case QuorumPacketType.Inform or QuorumPacketType.InformAndActivate:
-                if (!History.IsSuccessor(said.Given, packet.Zxid))
-                    throw new ViolationException("Z8", $"{server}: INFORM {packet.Zxid} follows {said.Given} on a link");
-                said.Given = packet.Zxid;
-                MustBeOnQuorum(server, said, packet.Zxid);
+                if (!History.IsSuccessor(sent.Given, packet.Zxid))
+                    throw new ViolationException("Z8", $"{server}: INFORM {packet.Zxid} follows {sent.Given} on a link");
+                sent.Given = packet.Zxid;
+                MustBeOnQuorum(server, sent, packet.Zxid);
                 if (server.Sid != world.Leader?.Sid)
                     world.Probes.Hit("inform-by-follower");
                 break;
             case QuorumPacketType.NewLeader:
-                if (said.Open.Count > 0)
-                    throw new ViolationException("Z8", $"{server}: NEWLEADER before {said.Open.Peek()} is committed on the link");
-                said.IsNewLeaderSent = true;
-                said.History = said.Given;
-                if (said.CutAt is { } cut)
-                    world.Probes.Hit(said.History > cut ? "sync-trunc-diff" : "sync-trunc-alone");
+                if (sent.Open.Count > 0)
+                    throw new ViolationException("Z8", $"{server}: NEWLEADER before {sent.Open.Peek()} is committed on the link");
+                sent.IsNewLeaderSent = true;
+                sent.History = sent.Given;
+                if (sent.CutAt is { } cut)
+                    world.Probes.Hit(sent.History > cut ? "sync-trunc-diff" : "sync-trunc-alone");
                 break;
             default:
                 break;
         }
     }
 
-    private void SentPromise(SimulatedServer server, SentPackets said, in QuorumPacketView packet)
+    private void SentPromise(SimulatedServer server, SentPackets sent, in QuorumPacketView packet)
     {
-        if (packet.Zxid != MayTell(server) && (packet.Zxid != Zxid.Zero || server.HasLostData))
+        if (packet.Zxid != ReportableZxid(server) && (packet.Zxid != Zxid.Zero || server.HasLostData))
             throw new ViolationException("Z4", $"{server} says that it has {packet.Zxid}");
-        if (server.DurableEpoch(EpochFiles.AcceptedName) != said.Epoch)
-            throw new ViolationException("Z2", $"{server} promises epoch {said.Epoch}, which is not durable");
-        said.LearnerLast = packet.Zxid;
-        server.Record.Promised = said.Epoch;
+        if (server.DurableEpoch(EpochFiles.AcceptedName) != sent.Epoch)
+            throw new ViolationException("Z2", $"{server} promises epoch {sent.Epoch}, which is not durable");
+        sent.LearnerLast = packet.Zxid;
+        server.Record.Promised = sent.Epoch;
         EpochPromise promise = packet.ReadData<EpochPromise>();
         if (promise == EpochPromise.MadeBefore)
             world.Probes.Hit("epoch-promised-before");
         else if (promise.CurrentEpoch != server.DurableEpoch(EpochFiles.CurrentName))
             throw new ViolationException("Z2", $"{server} says that it has the history of epoch {promise.CurrentEpoch}");
-        else if (!_promises.Add((server.Sid, said.Epoch)))
-            throw new ViolationException("Z3", $"{server} promises epoch {said.Epoch} twice");
+        else if (!_promises.Add((server.Sid, sent.Epoch)))
+            throw new ViolationException("Z3", $"{server} promises epoch {sent.Epoch} twice");
     }
 
-    private void SentAck(SimulatedServer server, SentPackets said, Zxid zxid)
+    private void SentAck(SimulatedServer server, SentPackets sent, Zxid zxid)
     {
         if (server.Condition.IsSetAside && server.Condition.IsDamaged)
             throw new ViolationException("I4", $"{server} acknowledges {zxid} before it has replaced its damaged files");
-        if (server.Record.Promised > said.Epoch)
-            throw new ViolationException("Z3", $"{server} acknowledges {zxid} of epoch {said.Epoch} and has promised {server.Record.Promised}");
+        if (server.Record.Promised > sent.Epoch)
+            throw new ViolationException("Z3", $"{server} acknowledges {zxid} of epoch {sent.Epoch} and has promised {server.Record.Promised}");
         if (zxid.Counter == 0)
         {
-            if (zxid.Epoch != said.Epoch || server.DurableEpoch(EpochFiles.CurrentName) != said.Epoch)
-                throw new ViolationException("Z4", $"{server} acknowledges NEWLEADER of {said.Epoch}, and that epoch is not durable");
-            if (!server.Shadow.IsDurableUpTo(said.History))
-                throw new ViolationException("Z4", $"{server} acknowledges a history up to {said.History}, which is not durable");
-            said.IsHistoryAcknowledged = true;
+            if (zxid.Epoch != sent.Epoch || server.DurableEpoch(EpochFiles.CurrentName) != sent.Epoch)
+                throw new ViolationException("Z4", $"{server} acknowledges NEWLEADER of {sent.Epoch}, and that epoch is not durable");
+            if (!server.Shadow.IsDurableUpTo(sent.History))
+                throw new ViolationException("Z4", $"{server} acknowledges a history up to {sent.History}, which is not durable");
+            sent.IsHistoryAcknowledged = true;
             return;
         }
 
-        if (!said.IsHistoryAcknowledged)
+        if (!sent.IsHistoryAcknowledged)
             throw new ViolationException("Z4", $"{server}: the first acknowledgement is {zxid}");
         if (!server.Shadow.IsDurableUpTo(zxid))
             throw new ViolationException("Z4", $"{server} acknowledges {zxid}, which is not durable");
     }
 
-    private void SentCommit(SimulatedServer server, SentPackets said, Zxid zxid)
+    private void SentCommit(SimulatedServer server, SentPackets sent, Zxid zxid)
     {
-        if (!said.Open.TryDequeue(out Zxid next) || next != zxid)
+        if (!sent.Open.TryDequeue(out Zxid next) || next != zxid)
             throw new ViolationException("Z8", $"{server}: COMMIT {zxid} in place of {next}");
-        if (said.IsNewLeaderSent && zxid.Epoch == said.Epoch)
-            MustBeOnQuorum(server, said, zxid);
+        if (sent.IsNewLeaderSent && zxid.Epoch == sent.Epoch)
+            MustBeOnQuorum(server, sent, zxid);
     }
 
-    private void MustBeOnQuorum(SimulatedServer server, SentPackets said, Zxid zxid)
+    private void MustBeOnQuorum(SimulatedServer server, SentPackets sent, Zxid zxid)
     {
         int index = server.Shadow.CountUpTo(zxid) - 1;
-        if (index >= 0 && !world.Rules.Members.IsCommittable(server, server.Shadow.Entries[index], said.Epoch))
+        if (index >= 0 && !world.Rules.Members.IsCommittable(server, server.Shadow.Entries[index], sent.Epoch))
             throw new ViolationException("Z5", $"{server}: {zxid} is committed and on no quorum of disks: {world.Describe()}");
     }
 }

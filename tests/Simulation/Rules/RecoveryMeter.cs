@@ -4,7 +4,7 @@ using Coordination.Simulation.Ensemble;
 namespace Coordination.Simulation.Rules;
 
 /// <summary>Measures how long the ensemble takes to recover after the faults end.</summary>
-internal sealed class RecoveryMeter(SimulatedWorld world)
+internal sealed class RecoveryMeter(SimulatedCluster world)
 {
     private long _healedAt;
     private Zxid _proposedBefore;

@@ -6,7 +6,7 @@ using Coordination.Simulation.Ensemble;
 namespace Coordination.Simulation.Rules;
 
 /// <summary>Checks that sessions do not expire early, and that each is either local or global.</summary>
-internal sealed class SessionRules(SimulatedWorld world)
+internal sealed class SessionRules(SimulatedCluster world)
 {
     private readonly Dictionary<long, (int Epoch, long At)> _touched = [];
     private readonly Dictionary<long, long> _silences = [];

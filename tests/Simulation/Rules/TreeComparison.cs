@@ -43,7 +43,7 @@ internal static class TreeComparison
             if (!znode.Data.Span.SequenceEqual(expected.Data))
                 throw new ViolationException("D2", $"{server}: {path} has other data");
             Acl[] list = tree.Acls.Get(znode.AclId);
-            if (!list.SequenceEqual(ModelNode.AccessListOf(expected.IsHidden)))
+            if (!list.SequenceEqual(ModelNode.AclOf(expected.IsHidden)))
                 throw new ViolationException("D2", $"{server}: {path} has the access list {string.Join(", ", list)}");
         }
 

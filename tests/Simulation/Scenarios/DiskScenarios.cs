@@ -24,7 +24,7 @@ internal static class DiskScenarios
     })
     {
         Adapt = static plan => plan with { SnapCount = 4 },
-        Marks = ["scenario-power-lost-at-start"],
+        CoverageProbes = ["scenario-power-lost-at-start"],
     };
 
     /// <summary>Fails if recovery accepts a partly written record.</summary>
@@ -42,7 +42,7 @@ internal static class DiskScenarios
     /// <summary>Fails if a snapshot contains part of a transaction, or a session without its znodes.</summary>
     public static readonly Scenario SnapshotsUnderLoad = new("Members start from snapshots that were written under load", static stage =>
     {
-        stage.Cast(0, 4, 0, Deed.Multi, Deed.CreateEphemeral, Deed.CreateSequential, Deed.SetData, Deed.Delete, Deed.CloseSession);
+        stage.Cast(0, 4, 0, OperationKind.Multi, OperationKind.CreateEphemeral, OperationKind.CreateSequential, OperationKind.SetData, OperationKind.Delete, OperationKind.CloseSession);
         stage.Begin();
         for (int i = 0; i < 12; i++)
         {
@@ -57,7 +57,7 @@ internal static class DiskScenarios
     })
     {
         Adapt = static plan => plan with { SnapCount = 50, ThinkTime = 5_000 },
-        Marks = ["snapshot-written", "files-purged"],
+        CoverageProbes = ["snapshot-written", "files-purged"],
     };
 
     /// <summary>
@@ -76,7 +76,7 @@ internal static class DiskScenarios
             stage.Kill(intact);
             stage.Kill(lost);
             stage.Server(lost).LoseDisk();
-            WorldRules rules = stage.World.Rules;
+            InvariantChecker rules = stage.World.Rules;
             int leaders = rules.Leaders;
             stage.Start(lost);
             stage.Start(away);
@@ -88,7 +88,7 @@ internal static class DiskScenarios
         }
     })
     {
-        Marks = ["disk-lost", "vote-regained"],
+        CoverageProbes = ["disk-lost", "vote-regained"],
     };
 
     /// <summary>Fails if a member counts toward a quorum for entries that it has lost, or does not rejoin.</summary>
@@ -109,13 +109,13 @@ internal static class DiskScenarios
     })
     {
         Adapt = static plan => plan with { HistoryBytes = 1500, SnapCount = 40 },
-        Marks = ["disk-lost", "disk-set-back", "vote-regained"],
+        CoverageProbes = ["disk-lost", "disk-set-back", "vote-regained"],
     };
 
     /// <summary>Fails if a leader's hanging disk blocks commits.</summary>
     public static readonly Scenario HangingLeader = new("The disk of a leader hangs in its turn, and clients of the others write on", static stage =>
     {
-        stage.Cast(0, 4, 1, Deed.Create, Deed.SetData);
+        stage.Cast(0, 4, 1, OperationKind.Create, OperationKind.SetData);
         stage.Begin();
         stage.MakeLead(3);
         SimulatedServer leader = stage.Server(3);
@@ -126,18 +126,18 @@ internal static class DiskScenarios
     })
     {
         Adapt = static plan => plan with { SyncInPlace = true },
-        Marks = ["left-a-hanging-sync"],
+        CoverageProbes = ["left-a-hanging-sync"],
     };
 
-    private static void StartAtLast(Stage stage, long sid)
+    private static void StartAtLast(ScenarioContext stage, long sid)
     {
         for (int operation = 1; stage.TryStartUntil(sid, operation, 0.5); operation++)
             stage.World.Probes.Hit("scenario-power-lost-at-start");
     }
 
-    private static void TearRecords(Stage stage)
+    private static void TearRecords(ScenarioContext stage)
     {
-        stage.Cast(0, 4, 0, Deed.Create, Deed.SetData);
+        stage.Cast(0, 4, 0, OperationKind.Create, OperationKind.SetData);
         stage.Begin();
         for (int i = 0; i < 30; i++)
         {

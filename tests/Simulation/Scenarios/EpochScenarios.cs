@@ -28,11 +28,11 @@ internal static class EpochScenarios
         stage.Commit(5);
     })
     {
-        Marks = ["scenario-promised-more"],
+        CoverageProbes = ["scenario-promised-more"],
     };
 
     /// <summary>Fails if a leader counts itself before its epoch is durable, or if the others wait too long for a crashed winner.</summary>
-    public static readonly Scenario ElectedAndGone = new("Whoever is elected loses its power before it leads", static stage =>
+    public static readonly Scenario WinnerCrashes = new("Whoever is elected loses its power before it leads", static stage =>
     {
         stage.Begin();
         for (int i = 0; i < 12; i++)
@@ -57,7 +57,7 @@ internal static class EpochScenarios
         }
     })
     {
-        Marks = ["scenario-elected-and-gone"],
+        CoverageProbes = ["scenario-elected-and-gone"],
     };
 
     /// <summary>Fails if an observer counts toward the quorum for an epoch, a history or a commit.</summary>
@@ -103,7 +103,7 @@ internal static class EpochScenarios
     };
 
     /// <summary>Fails if a partial partition causes endless elections.</summary>
-    public static readonly Scenario HalfASwitch = new("Two servers do not reach each other, and both reach the third", static stage =>
+    public static readonly Scenario PartialPartition = new("Two servers do not reach each other, and both reach the third", static stage =>
     {
         stage.Begin();
         for (long leader = 1; leader <= 3; leader++)
@@ -143,7 +143,7 @@ internal static class EpochScenarios
         {
             SimulatedServer leader = stage.World.Leader!;
             long successor = 1 + (leader.Sid % 3);
-            leader.Turn(replica => replica.Ensemble!.HandOverTo(successor));
+            leader.RunIteration(replica => replica.Ensemble!.HandOverTo(successor));
             for (int i = 0; i < steps; i++)
                 stage.World.Step();
             stage.Kill(successor);
@@ -153,7 +153,7 @@ internal static class EpochScenarios
         }
     })
     {
-        Marks = ["HandOverFailed"],
+        CoverageProbes = ["HandOverFailed"],
     };
 
     private static bool IsLooking(SimulatedServer server) => server.Replica is { Status.State: PeerState.Looking };

@@ -34,11 +34,11 @@ internal static class FailoverScenarios
     });
 
     /// <summary>The highest id leads. The client only reads, so all logs are equal and the next highest id wins the election.</summary>
-    private static Scenario Timed(string fault, int voters, int seconds, Action<Stage> inject) =>
+    private static Scenario Timed(string fault, int voters, int seconds, Action<ScenarioContext> inject) =>
         new($"{fault}, and another member leads within {seconds} s", stage =>
         {
-            SimulatedWorld world = stage.World;
-            stage.Cast(0, 1, 1, Deed.GetData);
+            SimulatedCluster world = stage.World;
+            stage.Cast(0, 1, 1, OperationKind.GetData);
             stage.Begin();
             stage.MakeLead(voters);
             stage.Pass(2);

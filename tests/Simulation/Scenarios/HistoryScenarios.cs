@@ -7,24 +7,24 @@ namespace Coordination.Simulation.Scenarios;
 internal static class HistoryScenarios
 {
     /// <summary>Synchronizes from the leader's in-memory history.</summary>
-    public static readonly Scenario BroughtUpToDate = new("A member loses its power while it is brought up to date", LosePowerWhileSynchronising)
+    public static readonly Scenario SyncFromMemory = new("A member loses its power while it is brought up to date", LosePowerWhileSynchronising)
     {
-        Marks = ["sync-diff", "scenario-lost-while-synchronising"],
+        CoverageProbes = ["sync-diff", "scenario-lost-while-synchronising"],
     };
 
     /// <summary>Synchronizes from the leader's log files.</summary>
-    public static readonly Scenario BroughtUpToDateFromFiles = new(
+    public static readonly Scenario SyncFromFiles = new(
         "A member loses its power while it is brought up to date from files", LosePowerWhileSynchronising)
     {
         Adapt = static plan => plan with { HistoryBytes = 1, SnapshotSizeFactor = 1000 },
-        Marks = ["SendHistory", "scenario-lost-while-synchronising"],
+        CoverageProbes = ["SendHistory", "scenario-lost-while-synchronising"],
     };
 
     /// <summary>Synchronizes from a snapshot.</summary>
-    public static readonly Scenario GivenASnapshot = new("A member loses its power while it is given a snapshot", LosePowerWhileSynchronising)
+    public static readonly Scenario SyncFromSnapshot = new("A member loses its power while it is given a snapshot", LosePowerWhileSynchronising)
     {
         Adapt = static plan => plan with { ForceSnapshot = true },
-        Marks = ["sync-snap", "scenario-lost-while-synchronising"],
+        CoverageProbes = ["sync-snap", "scenario-lost-while-synchronising"],
     };
 
     /// <summary>Fails if recovery after the crash finds neither the old log nor the snapshot, or mixes both.</summary>
@@ -51,7 +51,7 @@ internal static class HistoryScenarios
     })
     {
         Adapt = static plan => plan with { ForceSnapshot = true },
-        Marks = ["scenario-snapshot-of-less"],
+        CoverageProbes = ["scenario-snapshot-of-less"],
     };
 
     /// <summary>
@@ -60,7 +60,7 @@ internal static class HistoryScenarios
     /// </summary>
     public static readonly Scenario CutForApache = new("One of Apache's servers has to cut its log before anybody leads", static stage =>
     {
-        stage.Cast(0, 4, 3, Deed.Create, Deed.SetData);
+        stage.Cast(0, 4, 3, OperationKind.Create, OperationKind.SetData);
         stage.Begin();
         for (int i = 0; i < 6; i++)
         {
@@ -78,7 +78,7 @@ internal static class HistoryScenarios
     })
     {
         Adapt = static plan => plan with { Kinds = new MemberKinds { Apache = 1 << 3 } },
-        Marks = ["empty-entry-first"],
+        CoverageProbes = ["empty-entry-first"],
     };
 
     /// <summary>Fails if a truncation leaves a newer snapshot, or if truncated entries reappear.</summary>
@@ -114,7 +114,7 @@ internal static class HistoryScenarios
         }
     })
     {
-        Marks = ["sync-trunc", "sync-trunc-diff", "log-cut"],
+        CoverageProbes = ["sync-trunc", "sync-trunc-diff", "log-cut"],
     };
 
     /// <summary>Fails if a leader's in-memory history has a gap, including the part that it received as a follower.</summary>
@@ -133,7 +133,7 @@ internal static class HistoryScenarios
     })
     {
         Adapt = static plan => plan with { HistoryBytes = 1500, SnapCount = 40, ThinkTime = 5_000 },
-        Marks = ["sync-diff", "SendHistory"],
+        CoverageProbes = ["sync-diff", "SendHistory"],
     };
 
     /// <summary>Fails if a member waits forever for the rest of a snapshot.</summary>
@@ -156,12 +156,12 @@ internal static class HistoryScenarios
     {
         // With heartbeats, the learner would give up on the silent leader before it gives up on the snapshot.
         Adapt = static plan => plan with { ForceSnapshot = true, HasHeartbeats = false, Workload = plan.Workload with { LargeValues = 1000 } },
-        Marks = ["snapshot-stopped-coming"],
+        CoverageProbes = ["snapshot-stopped-coming"],
     };
 
-    private static void LosePowerWhileSynchronising(Stage stage)
+    private static void LosePowerWhileSynchronising(ScenarioContext stage)
     {
-        stage.Cast(0, 3, 0, Deed.Create, Deed.CreateSequential, Deed.SetData, Deed.Multi, Deed.CreateEphemeral);
+        stage.Cast(0, 3, 0, OperationKind.Create, OperationKind.CreateSequential, OperationKind.SetData, OperationKind.Multi, OperationKind.CreateEphemeral);
         stage.Begin();
         for (int i = 0; i < 16; i++)
         {

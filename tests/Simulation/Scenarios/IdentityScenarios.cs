@@ -10,7 +10,7 @@ internal static class IdentityScenarios
     /// <summary>Fails if an identity counts before it is committed, because the first leader is then refused as foreign.</summary>
     public static readonly Scenario UncommittedIdentity = new("The first leader logs an identity alone, and the others choose another", static stage =>
     {
-        SimulatedWorld world = stage.World;
+        SimulatedCluster world = stage.World;
         foreach (SimulatedServer server in world.Servers)
             server.Start();
         SimulatedServer first = stage.RequireNextLeader();
@@ -30,7 +30,7 @@ internal static class IdentityScenarios
         stage.RequireAllToServe();
     })
     {
-        Marks = ["scenario-identity-stranded"],
+        CoverageProbes = ["scenario-identity-stranded"],
     };
 
     /// <summary>
@@ -39,8 +39,8 @@ internal static class IdentityScenarios
     /// </summary>
     public static readonly Scenario ReusedEpoch = new("A restored majority uses an epoch number again", static stage =>
     {
-        Stage twin = new(new SimulatedWorld(stage.World.Plan));
-        foreach ((Stage each, int downTicks) in ((Stage, int)[])[(stage, 3), (twin, 1)])
+        ScenarioContext twin = new(new SimulatedCluster(stage.World.Plan));
+        foreach ((ScenarioContext each, int downTicks) in ((ScenarioContext, int)[])[(stage, 3), (twin, 1)])
         {
             each.Begin();
             each.Commit(20);
@@ -62,12 +62,12 @@ internal static class IdentityScenarios
         if (stage.World.Committed.Last.Epoch == last.Epoch)
             stage.World.Probes.Hit("scenario-epoch-reused");
 
-        stage.Server(1).BecomeStranger(disk);
+        stage.Server(1).UseForeignDisk(disk);
         stage.Start(1);
         stage.Pass(20);
         stage.Commit(5);
     })
     {
-        Marks = ["scenario-epoch-reused", "LeaderRefused"],
+        CoverageProbes = ["scenario-epoch-reused", "LeaderRefused"],
     };
 }

@@ -14,7 +14,7 @@ internal static class IntegrityScenarios
         stage.Begin(2, 3);
         stage.Commit(20);
         int leaders = stage.World.Rules.Leaders;
-        stage.Server(1).BecomeStranger(ForeignDisk.Create(new Chance(stage.World.Plan.Seed), epoch: 3));
+        stage.Server(1).UseForeignDisk(ForeignDisk.Create(new RandomSource(stage.World.Plan.Seed), epoch: 3));
         stage.Start(1);
         stage.Pass(40);
         stage.Commit(5);
@@ -22,7 +22,7 @@ internal static class IntegrityScenarios
             throw new ViolationException("I2", $"the stranger has caused an election: {stage.World.Describe()}");
     })
     {
-        Marks = ["ForeignMember"],
+        CoverageProbes = ["ForeignMember"],
     };
 
     /// <summary>
@@ -31,14 +31,14 @@ internal static class IntegrityScenarios
     /// </summary>
     public static readonly Scenario RestoredMajority = new("Two members are restored from backups, and the third has newer writes", static stage =>
     {
-        Stage twin = new(new SimulatedWorld(stage.World.Plan));
-        foreach (Stage each in (Stage[])[stage, twin])
+        ScenarioContext twin = new(new SimulatedCluster(stage.World.Plan));
+        foreach (ScenarioContext each in (ScenarioContext[])[stage, twin])
         {
             each.Begin();
             each.Commit(30);
         }
 
-        Chance chance = new(stage.World.Plan.Seed);
+        RandomSource random = new(stage.World.Plan.Seed);
         twin.Commit(40);
         for (ulong elections = stage.World.Plan.Seed % 3; elections > 0; elections--)
         {
@@ -50,8 +50,8 @@ internal static class IntegrityScenarios
             stage.Kill(sid);
         stage.Start(2);
         stage.Start(3);
-        stage.Commit(chance.Of(15, 100));
-        stage.Server(1).BecomeStranger(twin.CopyDisk(1));
+        stage.Commit(random.Of(15, 100));
+        stage.Server(1).UseForeignDisk(twin.CopyDisk(1));
         stage.Start(1);
         for (int i = 0; i < 3; i++)
         {
@@ -62,7 +62,7 @@ internal static class IntegrityScenarios
     })
     {
         Adapt = static plan => plan.Seed % 2 == 0 ? plan : plan with { HistoryBytes = 1, SnapCount = 10, SnapRetain = 1 },
-        Marks = ["LeaderRefused"],
+        CoverageProbes = ["LeaderRefused"],
     };
 
     /// <summary>Fails if an interrupted repair gives a member its vote back early, or loses the damaged files.</summary>
@@ -82,7 +82,7 @@ internal static class IntegrityScenarios
         }
     })
     {
-        Marks = ["member-repaired", "crash-in-disk-operation"],
+        CoverageProbes = ["member-repaired", "crash-in-disk-operation"],
     };
 
     /// <summary>Fails if a member deletes files from its full quarantine folder.</summary>
@@ -103,7 +103,7 @@ internal static class IntegrityScenarios
         stage.Server(1).EmptyQuarantine();
     })
     {
-        Marks = ["QuarantineFull"],
+        CoverageProbes = ["QuarantineFull"],
     };
 
     /// <summary>Fails if damaged members count in a quorum before an operator has accepted the loss.</summary>
@@ -125,13 +125,13 @@ internal static class IntegrityScenarios
         stage.RequireAllToServe();
     })
     {
-        Marks = ["started-without-files", "member-repaired"],
+        CoverageProbes = ["started-without-files", "member-repaired"],
     };
 
     /// <summary>Fails if a diverged tree stays in service, or if a healthy member discards its tree.</summary>
     public static readonly Scenario Diverged = new("The tree of a follower diverges, and then that of the leader", static stage =>
     {
-        stage.Cast(0, 4, 0, Deed.Create, Deed.SetData, Deed.Delete);
+        stage.Cast(0, 4, 0, OperationKind.Create, OperationKind.SetData, OperationKind.Delete);
         stage.Begin();
         stage.MakeLead(3);
         foreach (SimulatedServer server in (SimulatedServer[])[stage.Server(1), stage.Server(3)])
@@ -146,11 +146,11 @@ internal static class IntegrityScenarios
         }
     })
     {
-        Adapt = static plan => plan with { Besides = new Oddities { Diverges = true } },
-        Marks = ["Diverged", "member-repaired"],
+        Adapt = static plan => plan with { Features = new RareFeatures { Diverges = true } },
+        CoverageProbes = ["Diverged", "member-repaired"],
     };
 
-    private static void StopAndDamage(Stage stage, long sid)
+    private static void StopAndDamage(ScenarioContext stage, long sid)
     {
         stage.Commit(10);
         stage.LosePower(sid);

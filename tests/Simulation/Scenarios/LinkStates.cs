@@ -19,7 +19,7 @@ internal static class LinkStates
         return new Scenario($"{leader} leads, and {Describe(cuts)}", stage => Play(stage, leader, cuts));
     }
 
-    private static void Play(Stage stage, long leader, int cuts)
+    private static void Play(ScenarioContext stage, long leader, int cuts)
     {
         stage.Begin();
         stage.MakeLead(leader);

@@ -25,7 +25,7 @@ internal static class MemberScenarios
     })
     {
         Adapt = Changing,
-        Marks = ["reconfig-Ok"],
+        CoverageProbes = ["reconfig-Ok"],
     };
 
     /// <summary>Fails if a member that was removed while it was down causes an election or leads alone.</summary>
@@ -50,7 +50,7 @@ internal static class MemberScenarios
     })
     {
         Adapt = Changing,
-        Marks = ["reconfig-Ok"],
+        CoverageProbes = ["reconfig-Ok"],
     };
 
     /// <summary>Fails if the former members form a second ensemble.</summary>
@@ -90,13 +90,13 @@ internal static class MemberScenarios
     })
     {
         Adapt = static plan => Changing(plan) with { Spares = 3 },
-        Marks = ["reconfig-Ok", "stranger-started"],
+        CoverageProbes = ["reconfig-Ok", "stranger-started"],
     };
 
     /// <summary>Fails if a reconfiguration that reached only some disks is forgotten or partly applied (ZOOKEEPER-1324).</summary>
     public static readonly Scenario ChangeCutShort = new("The leader loses its power while members change", static stage =>
     {
-        stage.Cast(1, 3, 0, Deed.Create, Deed.SetData);
+        stage.Cast(1, 3, 0, OperationKind.Create, OperationKind.SetData);
         stage.Begin();
         stage.Start(4);
         for (int i = 0; i < 16; i++)
@@ -121,7 +121,7 @@ internal static class MemberScenarios
     })
     {
         Adapt = static plan => Changing(plan) with { Spares = 1 },
-        Marks = ["reconfig-Ok", "scenario-change-cut-short"],
+        CoverageProbes = ["reconfig-Ok", "scenario-change-cut-short"],
     };
 
     /// <summary>Fails if a reconfiguration waits forever for a member that does not know yet that it has become an observer.</summary>
@@ -140,13 +140,13 @@ internal static class MemberScenarios
     })
     {
         Adapt = Changing,
-        Marks = ["reconfig-Ok", "reconfig-NewConfigNoQuorum"],
+        CoverageProbes = ["reconfig-Ok", "reconfig-NewConfigNoQuorum"],
     };
 
     /// <summary>
     /// Fails if an election needs a member that does not know that it has become a voter, and is in another election round.
     /// </summary>
-    public static readonly Scenario VoterUnawares = new("Whoever is to vote helps to elect before it knows", static stage =>
+    public static readonly Scenario UnawareNewVoter = new("Whoever is to vote helps to elect before it knows", static stage =>
     {
         stage.Begin();
         stage.MakeLead(1);
@@ -170,7 +170,7 @@ internal static class MemberScenarios
     })
     {
         Adapt = Changing,
-        Marks = ["reconfig-Ok"],
+        CoverageProbes = ["reconfig-Ok"],
     };
 
     /// <summary>
@@ -178,7 +178,7 @@ internal static class MemberScenarios
     /// </summary>
     public static readonly Scenario NewVotersHaveMore = new("All who are to vote have more than the last old voter", static stage =>
     {
-        stage.Cast(1, 11, 1, Deed.SetData, Deed.Create);
+        stage.Cast(1, 11, 1, OperationKind.SetData, OperationKind.Create);
         stage.Begin();
         stage.MakeLead(1);
         stage.ChangeMembers(leaving: 2);
@@ -202,13 +202,13 @@ internal static class MemberScenarios
     })
     {
         Adapt = static plan => Changing(plan) with { Clients = 12, ThinkTime = 50_000, SyncLatency = 2000 },
-        Marks = ["reconfig-Ok"],
+        CoverageProbes = ["reconfig-Ok"],
     };
 
     /// <summary>Fails if electing a new voter needs an old voter that has missed the reconfiguration.</summary>
-    public static readonly Scenario OldVoterUnawares = new("Who are to vote have more than one old voter, and the other one has missed the change", static stage =>
+    public static readonly Scenario UnawareOldVoter = new("Who are to vote have more than one old voter, and the other one has missed the change", static stage =>
     {
-        stage.Cast(1, 11, 1, Deed.SetData, Deed.Create);
+        stage.Cast(1, 11, 1, OperationKind.SetData, OperationKind.Create);
         stage.Begin(1, 2, 3, 4);
         stage.MakeLead(1);
         stage.ChangeMembers(leaving: 2);
@@ -234,7 +234,7 @@ internal static class MemberScenarios
     })
     {
         Adapt = static plan => Changing(plan) with { Spares = 1, Clients = 12, ThinkTime = 50_000, SyncLatency = 2000 },
-        Marks = ["scenario-new-voters-have-more"],
+        CoverageProbes = ["scenario-new-voters-have-more"],
     };
 
     /// <summary>
@@ -275,7 +275,7 @@ internal static class MemberScenarios
     })
     {
         Adapt = static plan => Changing(plan) with { Voters = 4 },
-        Marks = ["reconfig-Ok", "scenario-established-to-leave"],
+        CoverageProbes = ["reconfig-Ok", "scenario-established-to-leave"],
     };
 
     /// <summary>
@@ -284,7 +284,7 @@ internal static class MemberScenarios
     /// </summary>
     public static readonly Scenario ReturnCutShort = new("Who is to be a member again loses its power, and a former one comes back", static stage =>
     {
-        stage.Cast(0, 4, 0, Deed.Create, Deed.SetData);
+        stage.Cast(0, 4, 0, OperationKind.Create, OperationKind.SetData);
         stage.Begin();
         stage.MakeLead(3);
         stage.Kill(1);
@@ -313,7 +313,7 @@ internal static class MemberScenarios
     })
     {
         Adapt = Changing,
-        Marks = ["reconfig-Ok"],
+        CoverageProbes = ["reconfig-Ok"],
     };
 
     /// <summary>
@@ -323,19 +323,19 @@ internal static class MemberScenarios
     public static readonly Scenario MissedAChange = new("One change is agreed and the next proposed while a member is brought up to date", MissAChange)
     {
         Adapt = static plan => Changing(plan) with { Spares = 2 },
-        Marks = ["scenario-missed-a-change"],
+        CoverageProbes = ["scenario-missed-a-change"],
     };
 
     /// <summary>Like <see cref="MissedAChange"/>, but the first reconfiguration arrives in a snapshot.</summary>
     public static readonly Scenario MissedAChangeInASnapshot = new("One change is agreed and the next proposed while a member waits for a snapshot", MissAChange)
     {
         Adapt = static plan => Changing(plan) with { Spares = 2, ForceSnapshot = true },
-        Marks = ["scenario-missed-a-change"],
+        CoverageProbes = ["scenario-missed-a-change"],
     };
 
-    private static void MissAChange(Stage stage)
+    private static void MissAChange(ScenarioContext stage)
     {
-        stage.Cast(0, 4, 2, Deed.SetData);
+        stage.Cast(0, 4, 2, OperationKind.SetData);
         stage.Begin(1, 2, 3, 4, 5);
         stage.MakeLead(2);
         stage.Kill(3);

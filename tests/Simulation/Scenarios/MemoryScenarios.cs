@@ -10,7 +10,7 @@ internal static class MemoryScenarios
     /// <summary>Fails if pipelined writes or a new leader overshoot the budget, or if a write that frees memory is refused.</summary>
     public static readonly Scenario FullTree = new("The tree fills its memory budget under one leader after another", static stage =>
     {
-        stage.Cast(0, 4, 0, Deed.Create, Deed.CreateSequential, Deed.CreateEphemeral, Deed.SetData, Deed.Multi, Deed.Delete);
+        stage.Cast(0, 4, 0, OperationKind.Create, OperationKind.CreateSequential, OperationKind.CreateEphemeral, OperationKind.SetData, OperationKind.Multi, OperationKind.Delete);
         stage.Begin();
         for (int i = 0; i < 4; i++)
         {
@@ -23,14 +23,14 @@ internal static class MemoryScenarios
     })
     {
         Adapt = static plan => plan with { Memory = RunPlan.BudgetOf(40_000), Workload = plan.Workload with { Depth = 10, LargeValues = 50 } },
-        Marks = ["growth-refused", "multi-growth-refused"],
+        CoverageProbes = ["growth-refused", "multi-growth-refused"],
     };
 
     /// <summary>Fails if a leader buffers without limit for a follower, or disconnects the follower that its quorum needs.</summary>
     public static readonly Scenario PausedFollowers = new("One follower pauses under large writes, and then the other one", static stage =>
     {
-        SimulatedWorld world = stage.World;
-        stage.Cast(0, 4, 3, Deed.Create, Deed.SetData);
+        SimulatedCluster world = stage.World;
+        stage.Cast(0, 4, 3, OperationKind.Create, OperationKind.SetData);
         stage.Begin();
         stage.MakeLead(3);
         stage.Commit(50);
@@ -54,6 +54,6 @@ internal static class MemoryScenarios
             Memory = RunPlan.BudgetOf(400_000),
             Workload = plan.Workload with { Depth = 10, LargeValues = 1000, Names = 2 },
         },
-        Marks = ["slow-learner-dropped", "writer-slowed"],
+        CoverageProbes = ["slow-learner-dropped", "writer-slowed"],
     };
 }

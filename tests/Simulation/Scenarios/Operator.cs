@@ -3,14 +3,14 @@ using Coordination.Simulation.Ensemble;
 namespace Coordination.Simulation.Scenarios;
 
 /// <summary>The steps of the procedures in docs/server/repair.md, for an ensemble of three.</summary>
-internal sealed class Operator(Stage stage)
+internal sealed class Operator(ScenarioContext stage)
 {
     /// <summary>The number of start orders. Consecutive seeds cover them all.</summary>
     public const int Orders = 6;
 
     private static readonly long[][] StartOrders = [[1, 2, 3], [1, 3, 2], [2, 1, 3], [2, 3, 1], [3, 1, 2], [3, 2, 1]];
 
-    private readonly Chance _chance = new(stage.World.Plan.Seed ^ 0x0BE7);
+    private readonly RandomSource _random = new(stage.World.Plan.Seed ^ 0x0BE7);
 
     /// <summary>Stops all members once every serving member has the whole history, so that any member's data can be kept.</summary>
     public void StopAll()
@@ -34,7 +34,7 @@ internal sealed class Operator(Stage stage)
     {
         StopAll();
         SimulatedServer[] others = [.. stage.World.Servers.Where(server => server.Sid != sid)];
-        int initialized = _chance.Below(others.Length);
+        int initialized = _random.Below(others.Length);
         others[initialized].Initialize();
         others[1 - initialized].LoseDisk();
     }
@@ -45,9 +45,9 @@ internal sealed class Operator(Stage stage)
         foreach (long sid in StartOrders[(stage.World.Plan.Seed + Orders - 1) % Orders])
         {
             stage.Start(sid);
-            stage.Pass(_chance.Of(1, 3, 12));
-            if (_chance.Happens(500))
-                Restart(_chance.Of<SimulatedServer>([.. stage.World.Servers.Where(static server => server.IsUp)]).Sid);
+            stage.Pass(_random.Of(1, 3, 12));
+            if (_random.NextBool(500))
+                Restart(_random.Of<SimulatedServer>([.. stage.World.Servers.Where(static server => server.IsUp)]).Sid);
         }
 
         stage.RequireAllToServe();
@@ -56,7 +56,7 @@ internal sealed class Operator(Stage stage)
     /// <summary>Restarts a member's process or its machine.</summary>
     public void Restart(long sid)
     {
-        if (_chance.Happens(500))
+        if (_random.NextBool(500))
             stage.Kill(sid);
         else
             stage.LosePower(sid);

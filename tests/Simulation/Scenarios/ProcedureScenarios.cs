@@ -15,11 +15,11 @@ internal static class ProcedureScenarios
         StartOnFork(stage);
         user.AcceptDataLoss(1);
         user.StartAll();
-        if (stage.Server(1).Condition.IsStranger)
+        if (stage.Server(1).Condition.IsForeign)
             throw new ViolationException("I2", $"{stage.Server(1)} has not given up its history");
     })
     {
-        Marks = ["LeaderRefused", "member-repaired"],
+        CoverageProbes = ["LeaderRefused", "member-repaired"],
     };
 
     /// <summary>Fails if the emptied members form an ensemble without the member that has the data.</summary>
@@ -32,7 +32,7 @@ internal static class ProcedureScenarios
         user.StartAll();
     })
     {
-        Marks = ["vote-regained"],
+        CoverageProbes = ["vote-regained"],
     };
 
     /// <summary>Fails if a salvaged prefix replaces the complete history.</summary>
@@ -53,7 +53,7 @@ internal static class ProcedureScenarios
         user.StartAll();
     })
     {
-        Marks = ["started-without-files", "member-repaired"],
+        CoverageProbes = ["started-without-files", "member-repaired"],
     };
 
     /// <summary>Fails if a member whose tree contradicts its log becomes the leader and copies that tree to the empty member.</summary>
@@ -70,7 +70,7 @@ internal static class ProcedureScenarios
         user.StartAll();
     })
     {
-        Marks = ["started-without-files", "member-repaired"],
+        CoverageProbes = ["started-without-files", "member-repaired"],
     };
 
     /// <summary>
@@ -79,7 +79,7 @@ internal static class ProcedureScenarios
     public static readonly Scenario CopyOfWrongTree = new("An operator decides between two trees after one was copied", static stage =>
     {
         Operator user = new(stage);
-        stage.Cast(0, 4, 0, Deed.Create, Deed.SetData, Deed.Delete);
+        stage.Cast(0, 4, 0, OperationKind.Create, OperationKind.SetData, OperationKind.Delete);
         stage.Begin();
         stage.MakeLead(3);
         stage.Commit(20);
@@ -106,8 +106,8 @@ internal static class ProcedureScenarios
         user.StartAll();
     })
     {
-        Adapt = static plan => plan with { Besides = new Oddities { Diverges = true } },
-        Marks = ["DigestsDisagree"],
+        Adapt = static plan => plan with { Features = new RareFeatures { Diverges = true } },
+        CoverageProbes = ["DigestsDisagree"],
     };
 
     /// <summary>
@@ -138,7 +138,7 @@ internal static class ProcedureScenarios
         stage.RequireAllToServe();
     })
     {
-        Marks = ["HistoryElsewhere"],
+        CoverageProbes = ["HistoryElsewhere"],
     };
 
     /// <summary>Fails if an excluded member serves the data that caused its exclusion, even after an isolated restart.</summary>
@@ -152,7 +152,7 @@ internal static class ProcedureScenarios
         {
             stage.Begin(2, 3);
             stage.Commit(20);
-            stage.Server(1).BecomeStranger(ForeignDisk.Create(new Chance(stage.World.Plan.Seed), epoch: 1));
+            stage.Server(1).UseForeignDisk(ForeignDisk.Create(new RandomSource(stage.World.Plan.Seed), epoch: 1));
             stage.Start(1);
         }
 
@@ -179,10 +179,10 @@ internal static class ProcedureScenarios
     /// Starts server 1 with a history that has diverged from the ensemble's and would win an election against it. A second run with the
     /// same seed writes that history. Its last epoch number equals or exceeds the ensemble's.
     /// </summary>
-    private static void StartOnFork(Stage stage)
+    private static void StartOnFork(ScenarioContext stage)
     {
-        Stage twin = new(new SimulatedWorld(stage.World.Plan));
-        foreach (Stage each in (Stage[])[stage, twin])
+        ScenarioContext twin = new(new SimulatedCluster(stage.World.Plan));
+        foreach (ScenarioContext each in (ScenarioContext[])[stage, twin])
         {
             each.Begin();
             each.Commit(10);
@@ -200,7 +200,7 @@ internal static class ProcedureScenarios
         stage.Start(2);
         stage.Start(3);
         stage.Commit(5);
-        stage.Server(1).BecomeStranger(twin.CopyDisk(1));
+        stage.Server(1).UseForeignDisk(twin.CopyDisk(1));
         stage.Start(1);
         stage.Until("it refuses the leader", () => stage.World.Probes.Hits.ContainsKey("LeaderRefused"));
         stage.Pass(1);

@@ -11,8 +11,8 @@ internal static class ServiceScenarios
     /// <summary>Fails if a deposed leader answers a sync without confirming its quorum.</summary>
     public static readonly Scenario DeposedLeader = new("A leader that is cut off answers no sync", static stage =>
     {
-        stage.Cast(0, 3, 3, Deed.Sync, Deed.GetData);
-        stage.Cast(3, 3, 1, Deed.Create, Deed.SetData);
+        stage.Cast(0, 3, 3, OperationKind.Sync, OperationKind.GetData);
+        stage.Cast(3, 3, 1, OperationKind.Create, OperationKind.SetData);
         stage.Begin();
         for (int i = 0; i < 4; i++)
         {
@@ -29,15 +29,15 @@ internal static class ServiceScenarios
     })
     {
         Adapt = static plan => plan with { Clients = 6, Tick = 2000, SyncLimit = 3 },
-        Marks = ["scenario-two-lead", "sync-answered"],
+        CoverageProbes = ["scenario-two-lead", "sync-answered"],
     };
 
     /// <summary>Fails if a deposed leader reports a session as expired that the new leader has opened.</summary>
     public static readonly Scenario YoungSession = new("A leader that is cut off ends no session that others have opened", static stage =>
     {
         // Server 5 is down, so the clients that connect only to it have no session yet.
-        stage.Cast(0, 8, 5, Deed.GetData);
-        stage.Cast(8, 4, 4, Deed.GetData);
+        stage.Cast(0, 8, 5, OperationKind.GetData);
+        stage.Cast(8, 4, 4, OperationKind.GetData);
         stage.Begin(1, 2, 3, 4);
         stage.MakeLead(3);
         stage.Isolate(3);
@@ -57,14 +57,14 @@ internal static class ServiceScenarios
     })
     {
         Adapt = static plan => plan with { Voters = 5, Observers = 0, Clients = 12, Tick = 2000, SyncLimit = 3, ThinkTime = 20_000, LocalSessions = false },
-        Marks = ["scenario-two-lead", "session-reattached"],
+        CoverageProbes = ["scenario-two-lead", "session-reattached"],
     };
 
     /// <summary>Fails if the leader expires the sessions of clients that only read from other servers.</summary>
     public static readonly Scenario ReadersStay = new("Readers at followers keep their sessions over hand-overs", static stage =>
     {
         for (int sid = 1; sid <= 3; sid++)
-            stage.Cast((sid - 1) * 3, 3, sid, Deed.Exists, Deed.GetData, Deed.GetChildren);
+            stage.Cast((sid - 1) * 3, 3, sid, OperationKind.Exists, OperationKind.GetData, OperationKind.GetChildren);
         stage.Begin();
         stage.Until("all have sessions", () => Array.TrueForAll(stage.World.Clients, static client => client.Session != 0));
 
@@ -90,10 +90,10 @@ internal static class ServiceScenarios
     };
 
     /// <summary>Fails if a client reads stale data from a server that was paused, or receives watch events out of order.</summary>
-    public static readonly Scenario StoodStill = new("Clients move between servers that stand still in turn", static stage =>
+    public static readonly Scenario PausedServer = new("Clients move between servers that stand still in turn", static stage =>
     {
-        stage.Cast(0, 4, 0, Deed.GetData, Deed.GetChildren, Deed.Exists, Deed.WatchPersistently, Deed.WatchRecursively, Deed.Sync, Deed.Move);
-        stage.Cast(4, 2, 0, Deed.Create, Deed.SetData, Deed.Delete);
+        stage.Cast(0, 4, 0, OperationKind.GetData, OperationKind.GetChildren, OperationKind.Exists, OperationKind.WatchPersistently, OperationKind.WatchRecursively, OperationKind.Sync, OperationKind.Move);
+        stage.Cast(4, 2, 0, OperationKind.Create, OperationKind.SetData, OperationKind.Delete);
         stage.Begin();
         for (int i = 0; i < 20; i++)
         {
@@ -104,7 +104,7 @@ internal static class ServiceScenarios
     })
     {
         Adapt = static plan => plan with { Clients = 6 },
-        Marks = ["session-reattached", "watches-set-again", "missed-event-told"],
+        CoverageProbes = ["session-reattached", "watches-set-again", "missed-event-told"],
     };
 
     /// <summary>
@@ -113,7 +113,7 @@ internal static class ServiceScenarios
     /// </summary>
     public static readonly Scenario LaggingFollower = new("Clients open local sessions on a follower whose disk lags", static stage =>
     {
-        stage.Cast(0, 4, 0, Deed.Create, Deed.SetData, Deed.GetData, Deed.Move);
+        stage.Cast(0, 4, 0, OperationKind.Create, OperationKind.SetData, OperationKind.GetData, OperationKind.Move);
         stage.Begin();
         stage.MakeLead(3);
         for (int i = 0; i < 6; i++)
@@ -129,8 +129,8 @@ internal static class ServiceScenarios
     /// <summary>Fails if a watch event is lost during a partition or a move to another server.</summary>
     public static readonly Scenario WatchedOverCuts = new("Watches are kept over cuts of every server", static stage =>
     {
-        stage.Cast(0, 4, 0, Deed.GetData, Deed.GetChildren, Deed.Exists, Deed.WatchPersistently, Deed.WatchRecursively);
-        stage.Cast(4, 2, 0, Deed.Create, Deed.SetData, Deed.Delete, Deed.CreateEphemeral, Deed.CloseSession);
+        stage.Cast(0, 4, 0, OperationKind.GetData, OperationKind.GetChildren, OperationKind.Exists, OperationKind.WatchPersistently, OperationKind.WatchRecursively);
+        stage.Cast(4, 2, 0, OperationKind.Create, OperationKind.SetData, OperationKind.Delete, OperationKind.CreateEphemeral, OperationKind.CloseSession);
         stage.Begin();
         for (int i = 0; i < 9; i++)
         {
@@ -144,7 +144,7 @@ internal static class ServiceScenarios
     })
     {
         Adapt = static plan => plan with { Clients = 6, Workload = plan.Workload with { Names = 2 } },
-        Marks = ["watch-fired", "watches-set-again", "missed-event-told"],
+        CoverageProbes = ["watch-fired", "watches-set-again", "missed-event-told"],
     };
 
     /// <summary>
@@ -152,7 +152,7 @@ internal static class ServiceScenarios
     /// </summary>
     public static readonly Scenario MovedAway = new("What clients have left behind arrives under the next leader", static stage =>
     {
-        stage.Cast(0, 8, 0, Deed.SetData, Deed.Create);
+        stage.Cast(0, 8, 0, OperationKind.SetData, OperationKind.Create);
         stage.Begin();
         for (int i = 0; i < 12; i++)
         {
@@ -163,7 +163,7 @@ internal static class ServiceScenarios
             stage.Pass(15);
             stage.UntilAllServe();
             long former = stage.Leader;
-            stage.Server(former).Turn(static replica => replica.Ensemble!.HandOverTo(null));
+            stage.Server(former).RunIteration(static replica => replica.Ensemble!.HandOverTo(null));
             stage.Until("another one leads", () => stage.Leader != 0 && stage.Leader != former);
             stage.Heal();
             stage.Pass(3);
@@ -171,13 +171,13 @@ internal static class ServiceScenarios
     })
     {
         Adapt = static plan => plan with { Clients = 8 },
-        Marks = ["client-heard-late", "session-moved"],
+        CoverageProbes = ["client-heard-late", "session-moved"],
     };
 
     /// <summary>Fails if a write is applied after its session has closed.</summary>
     public static readonly Scenario LateWrites = new("Sessions that were local end while their writes wait at a server", static stage =>
     {
-        stage.Cast(0, 8, 1, Deed.CreateEphemeral, Deed.SetData);
+        stage.Cast(0, 8, 1, OperationKind.CreateEphemeral, OperationKind.SetData);
         stage.Begin();
         stage.MakeLead(3);
         for (int i = 0; i < 30; i++)
@@ -188,19 +188,19 @@ internal static class ServiceScenarios
     })
     {
         Adapt = static plan => plan with { Clients = 8, LocalSessions = true, ThinkTime = 60_000 },
-        Marks = ["session-upgraded", "session-expired"],
+        CoverageProbes = ["session-upgraded", "session-expired"],
     };
 
     /// <summary>Fails if a request is proposed after its session's upgrade has used the last zxid of the epoch.</summary>
     public static readonly Scenario LastNumber = new("Local sessions become everybody's at the end of epochs", static stage =>
     {
-        stage.Cast(0, 8, 0, Deed.CreateEphemeral, Deed.CloseSession, Deed.SetData);
+        stage.Cast(0, 8, 0, OperationKind.CreateEphemeral, OperationKind.CloseSession, OperationKind.SetData);
         stage.Begin();
         stage.Commit(1500);
     })
     {
         Adapt = static plan => plan with { Clients = 8, LocalSessions = true, CounterLimit = 15 },
-        Marks = ["session-upgraded"],
+        CoverageProbes = ["session-upgraded"],
     };
 
     /// <summary>Fails if a server continues after a failed fsync.</summary>
@@ -217,13 +217,13 @@ internal static class ServiceScenarios
         }
     })
     {
-        Marks = ["stopped-by-its-disk"],
+        CoverageProbes = ["stopped-by-its-disk"],
     };
 
     /// <summary>Fails if quota usage counts uncommitted writes or differs between servers.</summary>
     public static readonly Scenario Quotas = new("Quotas come and go under load, and members start from snapshots", static stage =>
     {
-        stage.Cast(0, 4, 0, Deed.ChangeQuota, Deed.Create, Deed.CreateEphemeral, Deed.SetData, Deed.Delete, Deed.Multi, Deed.CloseSession);
+        stage.Cast(0, 4, 0, OperationKind.ChangeQuota, OperationKind.Create, OperationKind.CreateEphemeral, OperationKind.SetData, OperationKind.Delete, OperationKind.Multi, OperationKind.CloseSession);
         stage.Begin();
         for (int i = 0; i < 9; i++)
         {
@@ -236,15 +236,15 @@ internal static class ServiceScenarios
         }
     })
     {
-        Adapt = static plan => plan with { ThinkTime = 10_000, Besides = new Oddities { HasQuotas = true } },
-        Marks = ["quota-refuses", "snapshot-written"],
+        Adapt = static plan => plan with { ThinkTime = 10_000, Features = new RareFeatures { HasQuotas = true } },
+        CoverageProbes = ["quota-refuses", "snapshot-written"],
     };
 
     /// <summary>
     /// Fails if the final checks require progress from servers that are still paused. The seed chooses whether the leader, all servers or
     /// all disks pause.
     /// </summary>
-    public static readonly Scenario StillAtTheEnd = new("Everything heals while servers or disks stand still for long", static stage =>
+    public static readonly Scenario PausedDuringFinalChecks = new("Everything heals while servers or disks stand still for long", static stage =>
     {
         stage.Begin();
         stage.Commit(5);
@@ -268,6 +268,6 @@ internal static class ServiceScenarios
         }
     })
     {
-        Marks = ["scenario-leader-stands-still", "scenario-all-stand-still", "scenario-disks-stand-still"],
+        CoverageProbes = ["scenario-leader-stands-still", "scenario-all-stand-still", "scenario-disks-stand-still"],
     };
 }

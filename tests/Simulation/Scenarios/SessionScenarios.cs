@@ -15,19 +15,19 @@ internal static class SessionScenarios
         stage.Begin();
         for (int i = 0; i < 6; i++)
         {
-            stage.Cast(0, 4, 0, Deed.CreateEphemeral, Deed.CreateSequential, Deed.Multi);
+            stage.Cast(0, 4, 0, OperationKind.CreateEphemeral, OperationKind.CreateSequential, OperationKind.Multi);
             stage.Commit(60);
             stage.MakeLead(1 + (i % 3));
             stage.Commit(20);
-            stage.Cast(0, 4, 0, Deed.CloseSession);
+            stage.Cast(0, 4, 0, OperationKind.CloseSession);
             stage.Commit(8);
         }
 
-        stage.Cast(0, 4, 0, Deed.Create, Deed.SetData);
+        stage.Cast(0, 4, 0, OperationKind.Create, OperationKind.SetData);
     })
     {
-        Adapt = static plan => plan with { Besides = new Oddities { MaxEphemeralBytes = 60 } },
-        Marks = ["scenario-session-full", "ephemerals-went"],
+        Adapt = static plan => plan with { Features = new RareFeatures { MaxEphemeralBytes = 60 } },
+        CoverageProbes = ["scenario-session-full", "ephemerals-went"],
     };
 
     /// <summary>
@@ -35,9 +35,9 @@ internal static class SessionScenarios
     /// </summary>
     public static readonly Scenario SlowWatchers = new("Watchers read nothing for a while, and some are cut off for it", static stage =>
     {
-        stage.Cast(0, 2, 0, Deed.GetData, Deed.GetChildren, Deed.Exists);
-        stage.Cast(2, 2, 0, Deed.GetData, Deed.WatchPersistently, Deed.WatchRecursively);
-        stage.Cast(4, 4, 0, Deed.Create, Deed.SetData, Deed.Delete);
+        stage.Cast(0, 2, 0, OperationKind.GetData, OperationKind.GetChildren, OperationKind.Exists);
+        stage.Cast(2, 2, 0, OperationKind.GetData, OperationKind.WatchPersistently, OperationKind.WatchRecursively);
+        stage.Cast(4, 4, 0, OperationKind.Create, OperationKind.SetData, OperationKind.Delete);
         stage.Begin();
         for (int i = 0; i < 12; i++)
         {
@@ -54,7 +54,7 @@ internal static class SessionScenarios
     })
     {
         Adapt = static plan => plan with { Clients = 8, ThinkTime = 10_000, Workload = plan.Workload with { Names = 2 } },
-        Marks = ["scenario-slow-reader-served", "scenario-slow-reader-cut", "watches-set-again", "missed-event-told"],
+        CoverageProbes = ["scenario-slow-reader-served", "scenario-slow-reader-cut", "watches-set-again", "missed-event-told"],
     };
 
     /// <summary>Fails if a session id without its password is enough to take over or close the session.</summary>
@@ -69,15 +69,15 @@ internal static class SessionScenarios
         }
     })
     {
-        Adapt = static plan => plan with { Besides = new Oddities { WrongPasswords = 500 } },
-        Marks = ["wrong-password-refused", "session-reattached"],
+        Adapt = static plan => plan with { Features = new RareFeatures { WrongPasswords = 500 } },
+        CoverageProbes = ["wrong-password-refused", "session-reattached"],
     };
 
     /// <summary>Fails if a server treats a session as moved because its client has reconnected to the same server several times.</summary>
-    public static readonly Scenario ImpatientReturns = new("Clients come back to one server again and again while all disks hang", static stage =>
+    public static readonly Scenario RepeatedReconnects = new("Clients come back to one server again and again while all disks hang", static stage =>
     {
-        stage.Cast(0, 4, 1, Deed.SetData, Deed.GetData);
-        stage.Cast(4, 4, 2, Deed.SetData, Deed.GetData);
+        stage.Cast(0, 4, 1, OperationKind.SetData, OperationKind.GetData);
+        stage.Cast(4, 4, 2, OperationKind.SetData, OperationKind.GetData);
         stage.Begin();
         stage.Until("all have sessions", () => Array.TrueForAll(stage.World.Clients, static client => client.Session != 0));
         for (int i = 0; i < 8; i++)
@@ -93,7 +93,7 @@ internal static class SessionScenarios
     })
     {
         Adapt = static plan => plan with { Clients = 8, SyncLimit = 20, ObserverMasters = false },
-        Marks = ["client-gave-up", "session-moved", "session-reattached"],
+        CoverageProbes = ["client-gave-up", "session-moved", "session-reattached"],
     };
 
     /// <summary>
@@ -101,7 +101,7 @@ internal static class SessionScenarios
     /// </summary>
     public static readonly Scenario BehindSyncs = new("Clients come back while what opens their sessions waits behind syncs", static stage =>
     {
-        stage.Cast(0, 12, 1, Deed.CreateEphemeral, Deed.Sync, Deed.Sync, Deed.CloseSession);
+        stage.Cast(0, 12, 1, OperationKind.CreateEphemeral, OperationKind.Sync, OperationKind.Sync, OperationKind.CloseSession);
         stage.Begin();
         stage.MakeLead(3);
         for (int i = 0; i < 200; i++)
@@ -121,10 +121,10 @@ internal static class SessionScenarios
             Kinds = new MemberKinds { Apache = 1 << 1 },
             Workload = plan.Workload with { Depth = 3 },
         },
-        Marks = ["session-upgraded", "session-reattached"],
+        CoverageProbes = ["session-upgraded", "session-reattached"],
     };
 
-    private static void HangDisks(Stage stage, int ticks)
+    private static void HangDisks(ScenarioContext stage, int ticks)
     {
         foreach (SimulatedServer server in stage.World.Servers)
             server.DelayDisk(stage.World.Plan.Tick * 1000L * ticks);

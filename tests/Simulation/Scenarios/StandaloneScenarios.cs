@@ -10,21 +10,21 @@ internal static class StandaloneScenarios
     /// <summary>Fails if the delay of a create reorders the log, outlasts its limit or loses a write.</summary>
     public static readonly Scenario BusyLock = new("A standalone server delays the creates of a busy lock, and stops meanwhile", static stage =>
     {
-        Chance chance = new(stage.World.Plan.Seed);
+        RandomSource random = new(stage.World.Plan.Seed);
         SimulatedDisk disk = new();
         Zxid required = Zxid.Zero;
         int lastClient = 0;
         for (int start = 0; start < 6; start++)
         {
-            using (StandaloneServer server = new(stage.World, disk, chance.Fork()))
+            using (StandaloneServer server = new(stage.World, disk, random.Fork()))
             {
                 if (server.Durable < required)
                     throw new ViolationException("Z6", $"the server recovered {server.Durable}, and had written {required}");
 
                 Queue<LockClient> queue = [];
                 LockClient[] clients =
-                    [.. Enumerable.Range(0, chance.Between(2, LockClient.MaxCount)).Select(_ => new LockClient(server, ++lastClient, queue, chance.Fork()))];
-                stage.World.RunUntil(stage.World.Now + chance.Between(10_000, 60_000));
+                    [.. Enumerable.Range(0, random.Between(2, LockClient.MaxCount)).Select(_ => new LockClient(server, ++lastClient, queue, random.Fork()))];
+                stage.World.RunUntil(stage.World.Now + random.Between(10_000, 60_000));
                 if (stage.TryUntil(() => server.IsDelaying, ticks: 1))
                     stage.World.Probes.Hit("scenario-ended-during-delay");
 
@@ -34,12 +34,12 @@ internal static class StandaloneScenarios
                 required = isGraceful ? server.Proposed : clients.Max(static client => client.Seen);
             }
 
-            disk = disk.AfterCrash(chance.ToRandom(), chance.Of(0, 0.5));
+            disk = disk.AfterCrash(random.ToRandom(), random.Of(0, 0.5));
         }
 
         stage.Begin();
     })
     {
-        Marks = ["scenario-fsync-shared", "scenario-delay-expired", "scenario-ended-during-delay"],
+        CoverageProbes = ["scenario-fsync-shared", "scenario-delay-expired", "scenario-ended-during-delay"],
     };
 }

@@ -18,7 +18,7 @@ internal sealed class LockClient
 
     private readonly StandaloneServer _server;
     private readonly Queue<LockClient> _queue;
-    private readonly Chance _chance;
+    private readonly RandomSource _random;
     private readonly ClientLink _link;
     private Action? _onReply;
     private int _xid;
@@ -28,12 +28,12 @@ internal sealed class LockClient
     /// <param name="server">The server.</param>
     /// <param name="number">Distinguishes the client's znode from those of all other clients.</param>
     /// <param name="queue">The contenders in order. It replaces the watches that real clients use.</param>
-    /// <param name="chance">Decides the network's delays and how long the lock is held.</param>
-    public LockClient(StandaloneServer server, int number, Queue<LockClient> queue, Chance chance)
+    /// <param name="random">Decides the network's delays and how long the lock is held.</param>
+    public LockClient(StandaloneServer server, int number, Queue<LockClient> queue, RandomSource random)
     {
-        (_server, _queue, _chance) = (server, queue, chance);
+        (_server, _queue, _random) = (server, queue, random);
         _link = new ClientLink(number, new IPEndPoint(IPAddress.Loopback, 40_000)) { Owner = this };
-        server.Turn(replica => replica.Accept(_link));
+        server.RunIteration(replica => replica.Accept(_link));
         Send(null, new ConnectRequest(0, 0, 40_000, 0, new byte[16], false), () =>
             Send(OpCode.Create, new CreateRequest(Parent, [], Acl.Open, CreateMode.Persistent), Enqueue));
     }
@@ -75,7 +75,7 @@ internal sealed class LockClient
     });
 
     // Most holders release soon enough to share an fsync with the delayed create. Some outlast the delay.
-    private void Hold() => _server.Later(_chance.Happens(900) ? _chance.Below(300) : _chance.Below(20_000), () =>
+    private void Hold() => _server.Later(_random.NextBool(900) ? _random.Below(300) : _random.Below(20_000), () =>
         Send(OpCode.Delete, new DeleteRequest(Path, -1), () =>
         {
             _queue.Dequeue();
@@ -95,10 +95,10 @@ internal sealed class LockClient
         writer.Flush();
         byte[] frame = buffer.WrittenSpan.ToArray();
         _onReply = onReply;
-        _server.Later(_chance.Between(10, 60), () =>
+        _server.Later(_random.Between(10, 60), () =>
         {
             int replies = _replies;
-            _server.Turn(replica => replica.Receive(_link, frame));
+            _server.RunIteration(replica => replica.Receive(_link, frame));
             _server.Later(ReplyLimit, () =>
             {
                 if (_replies == replies)

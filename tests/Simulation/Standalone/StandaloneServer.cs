@@ -16,8 +16,8 @@ internal sealed class StandaloneServer : IDisposable
     /// <summary>The longest fsync, in microseconds.</summary>
     public const int MaxSyncTime = 400;
 
-    private readonly SimulatedWorld _world;
-    private readonly Chance _chance;
+    private readonly SimulatedCluster _world;
+    private readonly RandomSource _random;
     private readonly MonotonicClock _clock;
     private readonly CommitDelay _delay;
     private readonly StorageEngine _storage;
@@ -27,12 +27,12 @@ internal sealed class StandaloneServer : IDisposable
     private bool _isUp = true;
 
     /// <summary>Recovers from the disk.</summary>
-    public StandaloneServer(SimulatedWorld world, SimulatedDisk disk, Chance chance)
+    public StandaloneServer(SimulatedCluster world, SimulatedDisk disk, RandomSource random)
     {
-        (_world, _chance) = (world, chance);
+        (_world, _random) = (world, random);
         _clock = new MonotonicClock(new SimulatedTime(world));
         _delay = new CommitDelay(_clock);
-        _storage = StorageEngine.Open(disk, new StorageOptions { DataDirectory = "/data", PreAllocSizeKiB = 0, Random = chance.ToRandom() });
+        _storage = StorageEngine.Open(disk, new StorageOptions { DataDirectory = "/data", PreAllocSizeKiB = 0, Random = random.ToRandom() });
         RecoveredState state = StateRebuild.Run(_storage.Recovery, out _);
         if (_storage.Recovery.Snapshot is null)
         {
@@ -61,7 +61,7 @@ internal sealed class StandaloneServer : IDisposable
     }));
 
     /// <summary>Passes an input to the replica and executes its effects.</summary>
-    public void Turn(Action<Replica> input, bool isStopping = false)
+    public void RunIteration(Action<Replica> input, bool isStopping = false)
     {
         _replica.BeginTurn(_clock.Now);
         input(_replica);
@@ -73,7 +73,7 @@ internal sealed class StandaloneServer : IDisposable
         bool wasDelaying = IsDelaying;
         _delay.Apply(outbox.Log, outbox.JoinsQueue, isStopping);
         if (IsDelaying && !wasDelaying)
-            Later((_delay.DueAt * 1000) - _world.Now, () => Turn(static _ => { }));
+            Later((_delay.DueAt * 1000) - _world.Now, () => RunIteration(static _ => { }));
         if (wasDelaying && !IsDelaying)
             _world.Probes.Hit(outbox.Log.Entries.Count > 1 ? "scenario-fsync-shared" : "scenario-delay-expired");
         if (outbox.Log.Entries.Count > 0)
@@ -86,7 +86,7 @@ internal sealed class StandaloneServer : IDisposable
     /// <summary>Stops gracefully, which writes everything that was proposed.</summary>
     public void Stop()
     {
-        Turn(static _ => { }, isStopping: true);
+        RunIteration(static _ => { }, isStopping: true);
         while (_unsynced.Count > 0)
             Sync();
         _storage.Close();
@@ -105,7 +105,7 @@ internal sealed class StandaloneServer : IDisposable
         for (int i = 0; i < log.Entries.Count; i++)
             batch.Add(log.Entries[i].Zxid, log[i]);
         _unsynced.Enqueue(batch);
-        _diskIdleAt = Math.Max(_diskIdleAt, _world.Now) + _chance.Between(20, _chance.Of(100, MaxSyncTime));
+        _diskIdleAt = Math.Max(_diskIdleAt, _world.Now) + _random.Between(20, _random.Of(100, MaxSyncTime));
         Later(_diskIdleAt - _world.Now, Sync);
     }
 
@@ -119,15 +119,15 @@ internal sealed class StandaloneServer : IDisposable
         _storage.AppendAndFlush(batch);
         Durable = last;
         _world.Mix((ulong)last.Value);
-        Turn(replica => replica.LogPersisted(last));
+        RunIteration(replica => replica.LogPersisted(last));
     }
 
-    private sealed class SimulatedTime(SimulatedWorld world) : TimeProvider
+    private sealed class SimulatedTime(SimulatedCluster world) : TimeProvider
     {
         public override long TimestampFrequency => 1_000_000;
 
         public override long GetTimestamp() => world.Now;
 
-        public override DateTimeOffset GetUtcNow() => DateTimeOffset.FromUnixTimeMilliseconds(SimulatedWorld.Epoch + (world.Now / 1000));
+        public override DateTimeOffset GetUtcNow() => DateTimeOffset.FromUnixTimeMilliseconds(SimulatedCluster.Epoch + (world.Now / 1000));
     }
 }

@@ -19,7 +19,7 @@ public sealed class RollingRestartTests(ITestOutputHelper output)
 {
     private const int Replicas = 2;
     private const int Callers = 4;
-    private static readonly int Rounds = ProofScale.Of(1, 1, 5);
+    private static readonly int Rounds = TestScale.Of(1, 1, 5);
 
     private readonly ConcurrentQueue<string> _failures = new();
     private readonly ConcurrentQueue<string> _startupFailures = new();

@@ -11,7 +11,7 @@ public sealed class LostReplyTests(Chromium chromium)
     [Fact]
     public async Task Elected_instance_stays_elected_when_a_write_gets_no_reply()
     {
-        await using OwnServer server = await OwnServer.StartAsync();
+        await using CoordinationProcess server = await CoordinationProcess.StartAsync();
         await using FaultProxy proxy = FaultProxy.Start(server.ConnectionString);
         await using Board leader = await Board.JoinAsync(chromium, proxy.ConnectionString);
         await leader.SeesAsync("leader-badge", Board.Elected);

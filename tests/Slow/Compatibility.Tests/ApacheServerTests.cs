@@ -11,12 +11,12 @@ public sealed class ApacheServerTests
     {
         CancellationToken cancellationToken = TestContext.Current.CancellationToken;
         await using ApacheServer server = await ApacheServer.StartAsync(cancellationToken: cancellationToken);
-        Assert.Equal("imok", await server.AskAsync("ruok", cancellationToken));
-        Assert.Contains("3.8.0", await server.AskAsync("srvr", cancellationToken), StringComparison.Ordinal);
+        Assert.Equal("imok", await server.SendCommandAsync("ruok", cancellationToken));
+        Assert.Contains("3.8.0", await server.SendCommandAsync("srvr", cancellationToken), StringComparison.Ordinal);
 
         await server.KillAsync();
         await server.RestartAsync(cancellationToken);
-        Assert.Equal("imok", await server.AskAsync("ruok", cancellationToken));
+        Assert.Equal("imok", await server.SendCommandAsync("ruok", cancellationToken));
     }
 
     [Fact]
@@ -25,10 +25,10 @@ public sealed class ApacheServerTests
         CancellationToken cancellationToken = TestContext.Current.CancellationToken;
         await using ApacheServer server = await ApacheServer.StartAsync(cancellationToken: cancellationToken);
         await using FaultProxy proxy = FaultProxy.Start(server.ConnectionString);
-        Assert.Equal("imok", await FourLetterWord.AskAsync(proxy.Port, "ruok", cancellationToken));
+        Assert.Equal("imok", await FourLetterWord.SendCommandAsync(proxy.Port, "ruok", cancellationToken));
 
         proxy.RefusesConnections = true;
-        Exception? refusal = await Record.ExceptionAsync(() => FourLetterWord.AskAsync(proxy.Port, "ruok", cancellationToken));
+        Exception? refusal = await Record.ExceptionAsync(() => FourLetterWord.SendCommandAsync(proxy.Port, "ruok", cancellationToken));
         Assert.True(refusal is IOException or SocketException, $"{refusal}");
     }
 }

@@ -12,7 +12,7 @@ public sealed partial class AuditLogComparisonTests
     {
         var options = new ServerProcessOptions { Configuration = new Dictionary<string, string> { ["audit.enable"] = "true" } };
         await using ApacheServer apache = await ApacheServer.StartAsync(options, Cancellation);
-        await using OwnServer own = await OwnServer.StartAsync(options, Cancellation);
+        await using CoordinationProcess own = await CoordinationProcess.StartAsync(options, Cancellation);
 
         string[] expected = await RunAsync(apache);
 

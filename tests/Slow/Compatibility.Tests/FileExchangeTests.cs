@@ -87,7 +87,7 @@ public sealed class FileExchangeTests
             SystemProperties = new Dictionary<string, string> { ["zookeeper.snapCount"] = $"{snapCount}" },
         };
         return own
-            ? await OwnServer.StartAsync(options, Cancellation)
+            ? await CoordinationProcess.StartAsync(options, Cancellation)
             : await ApacheServer.StartAsync(options, Cancellation);
     }
 }

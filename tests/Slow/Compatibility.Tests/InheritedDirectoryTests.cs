@@ -26,7 +26,7 @@ public sealed class InheritedDirectoryTests
         Delete(data, "log.*");
         Assert.All(Directory.GetFiles(Path.Combine(data, "version-2")), static file => Assert.EndsWith(".snappy", file, StringComparison.Ordinal));
         Directory.CreateSymbolicLink(home.Combine("link"), "data");
-        await using OwnServer own = await OwnServer.StartAsync(Options(data, "dataLogDir", home.Combine("link")), Cancellation);
+        await using CoordinationProcess own = await CoordinationProcess.StartAsync(Options(data, "dataLogDir", home.Combine("link")), Cancellation);
         await AssertFilledAsync(own);
     }
 
@@ -40,14 +40,14 @@ public sealed class InheritedDirectoryTests
 
         InvalidOperationException refusal = await Assert.ThrowsAsync<InvalidOperationException>(async () =>
         {
-            await using OwnServer server = await OwnServer.StartAsync(Options(data.Path, "snapshot.trust.empty", "false"), Cancellation);
+            await using CoordinationProcess server = await CoordinationProcess.StartAsync(Options(data.Path, "snapshot.trust.empty", "false"), Cancellation);
         });
         Assert.Contains("snapshot.trust.empty=true", refusal.Message, StringComparison.Ordinal);
 
         // The trusting start writes a snapshot, so the next one does not need the setting.
         foreach (string trusts in (string[])["true", "false"])
         {
-            await using OwnServer own = await OwnServer.StartAsync(Options(data.Path, "snapshot.trust.empty", trusts), Cancellation);
+            await using CoordinationProcess own = await CoordinationProcess.StartAsync(Options(data.Path, "snapshot.trust.empty", trusts), Cancellation);
             await AssertFilledAsync(own);
         }
     }

@@ -40,7 +40,7 @@ public sealed class KerberosNameTests
     {
         Peers.Require(Peer.Apache);
         Random random = new(26);
-        string[] generated = [.. Enumerable.Range(0, ProofScale.Of(60_000, 60_000, 600_000)).Select(_ => Generate(random)).Distinct(StringComparer.Ordinal)];
+        string[] generated = [.. Enumerable.Range(0, TestScale.Of(60_000, 60_000, 600_000)).Select(_ => Generate(random)).Distinct(StringComparer.Ordinal)];
         string[] rules = [.. Common, .. generated.Where(static rule => Record.Exception(() => Create(rule)) is not ServerConfigurationException)];
         Assert.True(rules.Length > generated.Length / 10, $"Only {rules.Length} rules were accepted.");
 

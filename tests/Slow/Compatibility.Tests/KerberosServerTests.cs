@@ -26,7 +26,7 @@ public sealed class KerberosServerTests
         await File.WriteAllTextAsync(home.Combine("jaas"), jaas, Cancellation);
         ServerProcessOptions options = OptionsFor(realm, home.Combine("jaas"));
         await using ServerProcess server = own
-            ? await OwnServer.StartAsync(options, Cancellation)
+            ? await CoordinationProcess.StartAsync(options, Cancellation)
             : await ApacheServer.StartAsync(options, Cancellation);
 
         ProcessResult clients = await ProcessRunner.RunAsync(
@@ -66,7 +66,7 @@ public sealed class KerberosServerTests
 
         InvalidOperationException failure = await Assert.ThrowsAsync<InvalidOperationException>(async () =>
         {
-            await using OwnServer server = await OwnServer.StartAsync(OptionsFor(realm, home.Combine("jaas")), Cancellation);
+            await using CoordinationProcess server = await CoordinationProcess.StartAsync(OptionsFor(realm, home.Combine("jaas")), Cancellation);
         });
 
         Assert.Contains("exit code 2", failure.Message, StringComparison.Ordinal);
@@ -106,8 +106,8 @@ public sealed class KerberosServerTests
             Assert.Equal(ErrorCode.SessionClosedRequireAuth, (await client.CallAsync(OpCode.Sasl, new SaslToken(token))).Header.Error);
         }
 
-        string shown = await server.AskAsync("conf", Cancellation) + await server.AskAsync("envi", Cancellation)
-            + await server.AskAsync("mntr", Cancellation);
+        string shown = await server.SendCommandAsync("conf", Cancellation) + await server.SendCommandAsync("envi", Cancellation)
+            + await server.SendCommandAsync("mntr", Cancellation);
         RunningProcess process = server.Process;
         Assert.True(await process.StopAsync(Hang.Limit));
         shown += process.Output + process.Error;

@@ -32,11 +32,11 @@ public sealed class KillTests
     [Fact]
     public async Task Every_acknowledged_write_survives_a_kill_in_order()
     {
-        int rounds = ProofScale.Of("COORDINATION_KILL_ROUNDS", quick: 5, middle: 6, full: 500);
-        int seed = ProofSeed.Value;
+        int rounds = TestScale.Of("COORDINATION_KILL_ROUNDS", quick: 5, middle: 6, full: 500);
+        int seed = TestSeed.Value;
         var random = new Random(seed);
 
-        await using OwnServer server = await OwnServer.StartAsync(new ServerProcessOptions { SystemProperties = Settings }, TestContext.Current.CancellationToken);
+        await using CoordinationProcess server = await CoordinationProcess.StartAsync(new ServerProcessOptions { SystemProperties = Settings }, TestContext.Current.CancellationToken);
         MixedHistory mixed = new("/mixed", seed);
         using (RawClient client = await ConnectAsync(server))
             await mixed.BeginAsync(client);
@@ -93,11 +93,11 @@ public sealed class KillTests
         await using ApacheServer apache = await ApacheServer.StartAsync(new ServerProcessOptions { DataDirectory = directory }, TestContext.Current.CancellationToken);
         using RawClient client = await ConnectAsync(apache);
         await mixed.VerifyAsync(client, $"Apache's server, {where}");
-        Assert.Contains("zk_digest_mismatches_count\t0\n", await apache.AskAsync("mntr", TestContext.Current.CancellationToken), StringComparison.Ordinal);
+        Assert.Contains("zk_digest_mismatches_count\t0\n", await apache.SendCommandAsync("mntr", TestContext.Current.CancellationToken), StringComparison.Ordinal);
     }
 
     /// <summary>Asserts that old snapshots are purged. A slow machine may need more writes before that happens.</summary>
-    private static async Task RequireRetentionAsync(OwnServer server)
+    private static async Task RequireRetentionAsync(CoordinationProcess server)
     {
         string directory = Path.Combine(server.DataDirectory, "version-2");
         using RawClient client = await ConnectAsync(server);
@@ -111,7 +111,7 @@ public sealed class KillTests
         Assert.InRange(Directory.EnumerateFiles(directory, "snapshot.*").Count(), 2, 6);
     }
 
-    private async Task<int> BeginParentAsync(OwnServer server, int round)
+    private async Task<int> BeginParentAsync(CoordinationProcess server, int round)
     {
         if (_parent.Length > 0)
             _finished.Add((_parent, _acknowledged));
@@ -123,7 +123,7 @@ public sealed class KillTests
     }
 
     /// <summary>Creates znodes one after the other with a full pipeline until the connection breaks.</summary>
-    private async Task WriteAsync(OwnServer server, int first, TaskCompletionSource firstAcknowledged)
+    private async Task WriteAsync(CoordinationProcess server, int first, TaskCompletionSource firstAcknowledged)
     {
         try
         {
@@ -154,7 +154,7 @@ public sealed class KillTests
     /// Asserts that the znodes are a gapless prefix of the writes sent, and include every acknowledged write with its zxid. Writes that
     /// were logged but not acknowledged count as acknowledged from now on.
     /// </summary>
-    private async Task<int> VerifyAsync(OwnServer server, string where)
+    private async Task<int> VerifyAsync(CoordinationProcess server, string where)
     {
         using RawClient client = await ConnectAsync(server);
         RawReply listing = await client.CallAsync(OpCode.GetChildren, new GetChildrenRequest(_parent, Watch: false));

@@ -18,12 +18,12 @@ public sealed class LockParentTests
         // The peers create two parents, and the SDK creates two others in which the peers then queue.
         foreach ((RecipePeer peer, string name) in new[] { (curator, "curator"), (kazoo, "kazoo") })
         {
-            Assert.Equal("taken", await peer.AskAsync($"mutex-take /locks/by-{name}"));
+            Assert.Equal("taken", await peer.SendCommandAsync($"mutex-take /locks/by-{name}"));
             Assert.Null(await client.CreateLock($"/locks/by-{name}").TryAcquireAsync());
-            Assert.Equal("given", await peer.AskAsync($"mutex-give /locks/by-{name}"));
+            Assert.Equal("given", await peer.SendCommandAsync($"mutex-give /locks/by-{name}"));
 
             IDistributedLockHandle held = await client.CreateLock($"/locks/held-by-{name}").AcquireAsync();
-            Task<string> taking = peer.AskAsync($"mutex-take /locks/held-by-{name}");
+            Task<string> taking = peer.SendCommandAsync($"mutex-take /locks/held-by-{name}");
             await UntilAsync(async () => await client.CountDescendantsAsync($"/locks/held-by-{name}") == 2);
             await held.DisposeAsync();
             Assert.Equal("taken", await taking);
@@ -38,17 +38,17 @@ public sealed class LockParentTests
             ["by-kazoo", "held-by-curator", "held-by-kazoo"], (await client.GetChildrenAsync("/locks")).Names.Where(static name => name != "by-curator"));
         foreach (RecipePeer peer in new[] { curator, kazoo })
         {
-            Assert.Equal("taken", await peer.AskAsync("mutex-take /locks/tenants/7/orders/7"));
+            Assert.Equal("taken", await peer.SendCommandAsync("mutex-take /locks/tenants/7/orders/7"));
             Assert.Null(await client.CreateLock("/locks/tenants/7/orders/7").TryAcquireAsync());
-            Assert.Equal("given", await peer.AskAsync("mutex-give /locks/tenants/7/orders/7"));
+            Assert.Equal("given", await peer.SendCommandAsync("mutex-give /locks/tenants/7/orders/7"));
         }
 
         // A kazoo lock object creates its parent only once. After the parent is deleted, only a new object works.
         await using (await client.CreateLock("/locks/reused").AcquireAsync())
-            Assert.Equal("False", await kazoo.AskAsync("mutex-try-again /locks/reused"));
+            Assert.Equal("False", await kazoo.SendCommandAsync("mutex-try-again /locks/reused"));
         await client.DeleteAsync("/locks/reused");
-        Assert.StartsWith("NoNodeError", await kazoo.AskAsync("mutex-try-again /locks/reused"), StringComparison.Ordinal);
-        Assert.Equal("taken", await kazoo.AskAsync("mutex-take /locks/reused"));
+        Assert.StartsWith("NoNodeError", await kazoo.SendCommandAsync("mutex-try-again /locks/reused"), StringComparison.Ordinal);
+        Assert.Equal("taken", await kazoo.SendCommandAsync("mutex-take /locks/reused"));
     }
 
     private static Task UntilAsync(Func<Task<bool>> condition) =>

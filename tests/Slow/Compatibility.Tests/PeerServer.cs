@@ -49,7 +49,7 @@ internal sealed class PeerServer : IAsyncDisposable
             return new(ours, ours.ConnectionString);
         }
 
-        ServerProcess server = kind == PeerServerKind.Apache ? await ApacheServer.StartAsync() : await OwnServer.StartAsync();
+        ServerProcess server = kind == PeerServerKind.Apache ? await ApacheServer.StartAsync() : await CoordinationProcess.StartAsync();
         return new(server, server.ConnectionString);
     }
 

@@ -107,7 +107,7 @@ public sealed class StockClientTests
     }
 
     private static async Task<ServerProcess> StartAsync(bool own) => own
-        ? await OwnServer.StartAsync(cancellationToken: Cancellation)
+        ? await CoordinationProcess.StartAsync(cancellationToken: Cancellation)
         : await ApacheServer.StartAsync(cancellationToken: Cancellation);
 
     private static string Script(string name) => Path.Combine(AppContext.BaseDirectory, "Clients", name);

@@ -21,7 +21,7 @@ public sealed class TlsClientTests : IDisposable
     public async Task Kazoo_speaks_TLS()
     {
         Peers.Require(Peer.Kazoo);
-        await using OwnServer server = await StartAsync();
+        await using CoordinationProcess server = await StartAsync();
         using X509Certificate2 client = _authority.Issue("CN=kazoo,O=Example", use: TestAuthority.ClientUse);
         using ECDsa key = client.GetECDsaPrivateKey()!;
         ProcessResult result = await ProcessRunner.RunAsync(
@@ -42,7 +42,7 @@ public sealed class TlsClientTests : IDisposable
     public async Task Apaches_shell_speaks_TLS(string version)
     {
         Peers.Require(Peer.ZkCli);
-        await using OwnServer server = await StartAsync();
+        await using CoordinationProcess server = await StartAsync();
         string keyStore = _directory.Combine("shell.p12");
         using X509Certificate2 client = _authority.Issue("CN=shell,OU=\"a, b\",O=Example", use: TestAuthority.ClientUse);
         File.WriteAllBytes(keyStore, client.Export(X509ContentType.Pkcs12, "secret"));
@@ -66,11 +66,11 @@ public sealed class TlsClientTests : IDisposable
             text => Assert.True(output.Contains(text, StringComparison.Ordinal), output));
     }
 
-    private async Task<OwnServer> StartAsync()
+    private async Task<CoordinationProcess> StartAsync()
     {
         string keyStore = _directory.Combine("server.pem");
         TestAuthority.WritePem(keyStore, _authority.Issue("CN=localhost", use: TestAuthority.ServerUse));
-        return await OwnServer.StartAsync(
+        return await CoordinationProcess.StartAsync(
             new ServerProcessOptions
             {
                 Configuration = new Dictionary<string, string>

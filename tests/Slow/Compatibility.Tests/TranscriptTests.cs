@@ -128,6 +128,6 @@ public sealed class TranscriptTests
     }
 
     private static async Task<ServerProcess> StartAsync(bool own) => own
-        ? await OwnServer.StartAsync(cancellationToken: Cancellation)
+        ? await CoordinationProcess.StartAsync(cancellationToken: Cancellation)
         : await ApacheServer.StartAsync(cancellationToken: Cancellation);
 }

@@ -29,7 +29,7 @@ public sealed class PlantedTests
         [45] = SessionScenarios.Strangers,
         [46] = ServiceScenarios.Quotas,
         [47] = SessionScenarios.FullSessions,
-        [48] = SessionScenarios.ImpatientReturns,
+        [48] = SessionScenarios.RepeatedReconnects,
         [55] = IntegrityScenarios.RestoredMajority,
         [56] = MemoryScenarios.FullTree,
         [57] = MemoryScenarios.PausedFollowers,
@@ -73,12 +73,12 @@ public sealed class PlantedTests
     [MemberData(nameof(Defects))]
     public void A_planted_defect_is_found_within_its_run_limit(int number, int within, string rules, string what)
     {
-        int budget = ProofScale.Of("COORDINATION_PLANTED_RUNS", within, within, within);
+        int budget = TestScale.Of("COORDINATION_PLANTED_RUNS", within, within, within);
         (int runs, string? found, string others) = Find(number, rules, budget);
         Assert.True(found is not null, $"Defect {number} ({what}) has survived {budget} runs. Other rules that were broken: {others}.");
-        ProofReport.Line($"planted defect {number} ({what}): found in run {runs}: {found}");
+        TestReport.Line($"planted defect {number} ({what}): found in run {runs}: {found}");
         if (others.Length > 0)
-            ProofReport.Line($"planted defect {number}: before that, other rules were broken: {others}");
+            TestReport.Line($"planted defect {number}: before that, other rules were broken: {others}");
     }
 
     [Fact]

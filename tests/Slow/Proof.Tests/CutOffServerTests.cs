@@ -30,8 +30,8 @@ public sealed class CutOffServerTests
     private static readonly TimeSpan RivalTimeout = TimeSpan.FromSeconds(60);
 
     [Theory]
-    [InlineData(MemberKind.Own, false)]
-    [InlineData(MemberKind.Own, true)]
+    [InlineData(MemberKind.Current, false)]
+    [InlineData(MemberKind.Current, true)]
     [InlineData(MemberKind.Apache, false)]
     [InlineData(MemberKind.Apache, true)]
     public async Task The_lost_token_fires_before_another_client_acquires(MemberKind kind, bool leads)
@@ -39,8 +39,8 @@ public sealed class CutOffServerTests
         if (kind == MemberKind.Apache)
             Peers.Require(Peer.Apache);
         await using DividedNetwork network = await DividedNetwork.CreateAsync(3);
-        await using ProgramEnsemble ensemble = await ProgramEnsemble.StartAsync(
-            new ProgramEnsembleOptions
+        await using ProcessEnsemble ensemble = await ProcessEnsemble.StartAsync(
+            new ProcessEnsembleOptions
             {
                 Kinds = [kind, kind, kind],
                 Network = network,
@@ -56,27 +56,27 @@ public sealed class CutOffServerTests
                 },
             },
             Cancellation);
-        ProgramMember leader = await ensemble.ServesAsync(Cancellation);
-        ProgramMember home = leads ? leader : ensemble.Members.First(member => member != leader);
+        MemberProcess leader = await ensemble.ServesAsync(Cancellation);
+        MemberProcess home = leads ? leader : ensemble.Members.First(member => member != leader);
         string others = string.Join(',', ensemble.Members.Where(member => member != home).Select(static member => member.ConnectionString));
         await using CoordinationClient rival = await Clients.ConnectAsync(others, RivalTimeout, Cancellation);
-        await using Scene scene = await SetSceneAsync(rival, home.ConnectionString);
+        await using Trial trial = await PrepareTrialAsync(rival, home.ConnectionString);
         await network.SeparateAsync(home.Id);
 
         // Otherwise the followers would notice the partition no sooner than the leader does.
         if (leads)
-            await network.BreakWithAsync(home.Id);
+            await network.CloseConnectionsToAsync(home.Id);
 
-        TimeSpan[] acquired = await Task.WhenAll(scene.Rivals).WaitAsync(Hang.Limit, Cancellation);
-        await scene.NaiveRival.WaitAsync(Hang.Limit, Cancellation);
-        await scene.Naive.AnswerAsync(Cancellation).WaitAsync(Hang.Limit, Cancellation);
-        bool naiveBelieved = scene.Naive.SafeFor > TimeSpan.Zero;
+        TimeSpan[] acquired = await Task.WhenAll(trial.Rivals).WaitAsync(Hang.Limit, Cancellation);
+        await trial.NaiveRival.WaitAsync(Hang.Limit, Cancellation);
+        await trial.Naive.AnswerAsync(Cancellation).WaitAsync(Hang.Limit, Cancellation);
+        bool naiveBelieved = trial.Naive.SafeFor > TimeSpan.Zero;
 
         // A late token is already a violation. Waiting for it shows how late it was.
-        await Task.WhenAll(scene.Holders.Select(static one => one.FiresAsync()));
-        (Held[] held, TimeSpan cutOff) = (scene.Holders, scene.LookedAt);
+        await Task.WhenAll(trial.Holders.Select(static one => one.FiresAsync()));
+        (Held[] held, TimeSpan cutOff) = (trial.Holders, trial.LookedAt);
         TimeSpan?[] margins = [.. held.Zip(acquired, static (one, at) => at - one.Fired)];
-        ProofReport.Line(
+        TestReport.Line(
             $"local deadline on a {(leads ? "leader" : "follower")} of {kind} without its quorum: {held.Length} holders,"
             + $" token first in {margins.Count(static lead => lead >= TimeSpan.Zero)}; lead min {margins.Min()?.TotalMilliseconds:f0} ms;"
             + $" rivals {acquired.Min(at => at - cutOff).TotalSeconds:f1} to {acquired.Max(at => at - cutOff).TotalSeconds:f1} s after the cut;"
@@ -89,14 +89,14 @@ public sealed class CutOffServerTests
     }
 
     /// <summary>Retries the setup, because a stall of half a second legitimately ends such short sessions before the test begins.</summary>
-    private static async Task<Scene> SetSceneAsync(CoordinationClient rival, string server)
+    private static async Task<Trial> PrepareTrialAsync(CoordinationClient rival, string server)
     {
         for (int number = 1; ; number++)
         {
-            Scene scene = await Scene.SetAsync(rival, server, number);
-            if (scene.IsWhole() || number == MostScenes)
-                return scene;
-            await scene.DisposeAsync();
+            Trial trial = await Trial.SetAsync(rival, server, number);
+            if (trial.IsWhole() || number == MostScenes)
+                return trial;
+            await trial.DisposeAsync();
         }
     }
 
@@ -124,14 +124,14 @@ public sealed class CutOffServerTests
         rival.WaitForChildrenAsync(path, static names => names?.Count == 2, cancellationToken);
 
     /// <summary>The holders on the server that will be partitioned. Each has a waiter that is connected to the other servers.</summary>
-    private sealed record Scene(NaiveHolder Naive, Task<TimeSpan> NaiveRival, Held[] Holders, Task<TimeSpan>[] Rivals) : IAsyncDisposable
+    private sealed record Trial(NaiveHolder Naive, Task<TimeSpan> NaiveRival, Held[] Holders, Task<TimeSpan>[] Rivals) : IAsyncDisposable
     {
         /// <summary>The time of the last check that all holders still hold.</summary>
         public TimeSpan LookedAt { get; private set; }
 
-        public static async Task<Scene> SetAsync(CoordinationClient rival, string server, int number)
+        public static async Task<Trial> SetAsync(CoordinationClient rival, string server, int number)
         {
-            Random random = new(ProofSeed.Value + number);
+            Random random = new(TestSeed.Value + number);
             ZnodePath naivePath = $"/naive-{number}";
             await rival.CreateAsync(naivePath, cancellationToken: Cancellation);
             NaiveHolder naive = await NaiveHolder.AcquireAsync(server, naivePath, TimeSpan.FromSeconds(4));
@@ -148,7 +148,7 @@ public sealed class CutOffServerTests
             }
 
             await Task.Delay(random.Next(1000), Cancellation);
-            return new Scene(naive, naiveRival, held, rivals);
+            return new Trial(naive, naiveRival, held, rivals);
         }
 
         /// <summary>Returns whether all holders still hold.</summary>

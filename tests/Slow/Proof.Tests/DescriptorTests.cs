@@ -13,7 +13,7 @@ public sealed class DescriptorTests
     [Fact]
     public async Task Without_a_free_descriptor_accepting_pauses_and_existing_clients_are_served()
     {
-        await using OwnServer server = await ServerVitals.StartAsync(tickTime: 2000, Cancellation);
+        await using CoordinationProcess server = await ServerVitals.StartAsync(tickTime: 2000, Cancellation);
         var endpoint = new IPEndPoint(IPAddress.Loopback, server.Port);
         using RawClient early = await RawClient.ConnectAsync(endpoint, 30_000);
         Assert.Equal(ErrorCode.Ok, (await early.CallAsync(OpCode.Create, new CreateRequest("/early", [1], Acl.Open, CreateMode.Persistent))).Header.Error);
@@ -39,7 +39,7 @@ public sealed class DescriptorTests
             await LimitAsync(server, "20000:20000");
             ConnectResponse late = await crowd[^1].HandshakeAsync(new ConnectRequest(0, 0, 10_000, 0, new byte[16], false));
             Assert.NotEqual(0, late.SessionId);
-            ProofReport.Line($"descriptors: {10 * Spare} connections for {Spare} descriptors; 50 writes served meanwhile, {used.TotalMilliseconds:f0} ms of processor time");
+            TestReport.Line($"descriptors: {10 * Spare} connections for {Spare} descriptors; 50 writes served meanwhile, {used.TotalMilliseconds:f0} ms of processor time");
         }
         finally
         {
@@ -47,7 +47,7 @@ public sealed class DescriptorTests
         }
     }
 
-    private static async Task WriteAsync(OwnServer server, RawClient client)
+    private static async Task WriteAsync(CoordinationProcess server, RawClient client)
     {
         // Runs for at least a second, so that a busy loop would show in the CPU time.
         using var pace = new PeriodicTimer(TimeSpan.FromMilliseconds(20));
@@ -65,7 +65,7 @@ public sealed class DescriptorTests
         }
     }
 
-    private static async Task LimitAsync(OwnServer server, string limits)
+    private static async Task LimitAsync(CoordinationProcess server, string limits)
     {
         ProcessResult result = await ProcessRunner.RunAsync("prlimit", ["--pid", $"{server.Process.Id}", $"--nofile={limits}"]);
         Assert.True(result.ExitCode == 0, $"{result}");

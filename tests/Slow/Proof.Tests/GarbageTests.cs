@@ -33,7 +33,7 @@ public sealed class GarbageTests
     public async Task Garbage_and_silent_connections_are_closed_without_affecting_other_clients()
     {
         using var machine = new StallGauge();
-        await using OwnServer server = await ServerVitals.StartAsync(tickTime: 2000, Cancellation);
+        await using CoordinationProcess server = await ServerVitals.StartAsync(tickTime: 2000, Cancellation);
         await using WellBehavedClient client = await WellBehavedClient.StartAsync(server.ConnectionString, Cancellation);
         await using var gauge = new MemoryGauge(server);
         await client.IsWarmAsync(Cancellation);
@@ -48,8 +48,8 @@ public sealed class GarbageTests
 
         string[] lines = server.LogLines()[linesBefore..];
         foreach (GarbageWave wave in waves)
-            ProofReport.Line($"garbage: {string.Join("; ", wave.Reports)}; memory {MemoryGauge.MiB(wave.Peak):f0} MiB peak, {MemoryGauge.MiB(wave.After):f0} after");
-        ProofReport.Line($"garbage: client {figures}; server memory {MemoryGauge.MiB(before):f0} MiB before all; {lines.Length} log lines in {waves.Count} waves");
+            TestReport.Line($"garbage: {string.Join("; ", wave.Reports)}; memory {MemoryGauge.MiB(wave.Peak):f0} MiB peak, {MemoryGauge.MiB(wave.After):f0} after");
+        TestReport.Line($"garbage: client {figures}; server memory {MemoryGauge.MiB(before):f0} MiB before all; {lines.Length} log lines in {waves.Count} waves");
         TimeSpan stalled = 2 * machine.Longest;
         Assert.All(waves, wave => AssertCut(wave, stalled));
         AssertClientWasServed(figures, stalled);
@@ -62,7 +62,7 @@ public sealed class GarbageTests
     public async Task Thousands_of_idle_sessions_and_their_expiry_do_not_affect_other_clients()
     {
         using var machine = new StallGauge();
-        await using OwnServer server = await ServerVitals.StartAsync(tickTime: 2000, Cancellation);
+        await using CoordinationProcess server = await ServerVitals.StartAsync(tickTime: 2000, Cancellation);
         await using WellBehavedClient client = await WellBehavedClient.StartAsync(server.ConnectionString, Cancellation);
         await using var gauge = new MemoryGauge(server);
         await client.IsWarmAsync(Cancellation);
@@ -89,26 +89,26 @@ public sealed class GarbageTests
         long after = await SettledMemoryAsync(server, before + SlackBytes);
         ClientFigures figures = await client.StopAsync();
 
-        ProofReport.Line(
+        TestReport.Line(
             $"idle sessions: {alive.Trim()}; client {figures}; server memory {MemoryGauge.MiB(before):f0} MiB before, {MemoryGauge.MiB(peak):f0} with"
             + $" {ProofCounts.IdleSessions} sessions, {MemoryGauge.MiB(stormPeak):f0} while they expired, {MemoryGauge.MiB(after):f0} after");
         AssertClientWasServed(figures, 2 * machine.Longest);
         AssertMemory(before, Math.Max(peak, stormPeak), after, ProofCounts.IdleSessions);
     }
 
-    private static async Task<int> SessionsAsync(OwnServer server)
+    private static async Task<int> SessionsAsync(CoordinationProcess server)
     {
-        string figures = await FourLetterWord.AskAsync(server.Port, "mntr", Cancellation);
+        string figures = await FourLetterWord.SendCommandAsync(server.Port, "mntr", Cancellation);
         return figures.Split('\n').Select(static line => line.Split('\t')).Where(static line => line[0] == "zk_global_sessions")
             .Select(static line => int.Parse(line[1], CultureInfo.InvariantCulture)).Single();
     }
 
-    private static async Task<GarbageWave> WaveAsync(OwnServer server, MemoryGauge gauge, int descriptorsBefore, long before)
+    private static async Task<GarbageWave> WaveAsync(CoordinationProcess server, MemoryGauge gauge, int descriptorsBefore, long before)
     {
         await using var silent = WorkerProcess.Start("silent", $"server={server.ConnectionString}", $"count={ProofCounts.SilentSockets}");
         await using var garbage = WorkerProcess.Start(
             "garbage", $"server={server.ConnectionString}", $"count={ProofCounts.GarbagePeers}", $"dripping={ProofCounts.DrippingPeers}",
-            $"seed={ProofSeed.Value}", $"max-frame={MaxFrame}");
+            $"seed={TestSeed.Value}", $"max-frame={MaxFrame}");
         CrowdReport[] reports = [.. await ReportsAsync(silent, 1), .. await ReportsAsync(garbage, 4)];
         long peak = gauge.TakePeak();
         await Eventually.HoldsAsync(() => server.Descriptors() <= descriptorsBefore + 8, () => $"{server.Descriptors()} descriptors");
@@ -129,7 +129,7 @@ public sealed class GarbageTests
     }
 
     /// <summary>Returns the server's memory after giving it time to shrink. An idle runtime collects only when it next allocates.</summary>
-    private static async Task<long> SettledMemoryAsync(OwnServer server, long goal)
+    private static async Task<long> SettledMemoryAsync(CoordinationProcess server, long goal)
     {
         using var looks = new PeriodicTimer(TimeSpan.FromMilliseconds(500));
         for (int i = 0; i < 60 && server.ResidentBytes() > goal; i++)

@@ -27,7 +27,7 @@ public sealed class LocalDeadlineTests
     [Fact]
     public async Task The_lost_token_fires_before_another_client_acquires()
     {
-        await using OwnServer server = await ServerVitals.StartAsync(TickTime, Cancellation);
+        await using CoordinationProcess server = await ServerVitals.StartAsync(TickTime, Cancellation);
         await ProveAsync("our server", server.ConnectionString);
     }
 
@@ -42,7 +42,7 @@ public sealed class LocalDeadlineTests
     [Fact]
     public async Task A_deadline_counted_from_the_last_response_is_detected_as_too_late()
     {
-        await using OwnServer server = await ServerVitals.StartAsync(TickTime, Cancellation);
+        await using CoordinationProcess server = await ServerVitals.StartAsync(TickTime, Cancellation);
         await using CoordinationClient client = await Clients.ConnectAsync(server.ConnectionString, TimeSpan.FromSeconds(20), Cancellation);
         var plan = new DeadlinePlan(
             TimeSpan.FromSeconds(2), Phase: default, Direction: null, DelayToServer: default, DelayToClient: TimeSpan.FromMilliseconds(600), IsTerm: false);
@@ -60,7 +60,7 @@ public sealed class LocalDeadlineTests
 
     private static async Task ProveAsync(string name, string server)
     {
-        int seed = ProofSeed.Value;
+        int seed = TestSeed.Value;
         var outcomes = new ConcurrentBag<DeadlineOutcome>();
         using var machine = new StallGauge();
         await Parallel.ForEachAsync(
@@ -82,7 +82,7 @@ public sealed class LocalDeadlineTests
 
         DeadlineOutcome[] ordered = [.. outcomes.OrderBy(outcome => outcome.Lead)];
         DeadlineOutcome[] useful = [.. ordered.Where(outcome => !outcome.IsPremature)];
-        ProofReport.Line(
+        TestReport.Line(
             $"local deadline on {name}: {ordered.Length} black holes, token first in {ordered.Count(outcome => outcome.Lead >= TimeSpan.Zero)};"
             + $" lead min {ordered[0].Lead.TotalMilliseconds:f0} ms, median {ordered[ordered.Length / 2].Lead.TotalMilliseconds:f0} ms;"
             + $" rival {useful.Select(outcome => outcome.Acquired - outcome.BlackHoled).DefaultIfEmpty().Max().TotalMilliseconds:f0} ms after the"
@@ -92,7 +92,7 @@ public sealed class LocalDeadlineTests
         Assert.All(ordered, static outcome => Assert.True(outcome.Lead >= TimeSpan.Zero, $"{outcome}"));
         Assert.True(useful.Length * 10 >= ProofCounts.BlackHoles * 9, $"{useful.Length} of {ordered.Length} trials were of any use.");
         Assert.True(
-            useful.Length * 10 >= ordered.Length * ProofScale.Of(quick: 3, middle: 5, full: 9),
+            useful.Length * 10 >= ordered.Length * TestScale.Of(quick: 3, middle: 5, full: 9),
             $"{ordered.Length - useful.Length} of {ordered.Length} tokens fired without a reason.");
     }
 }

@@ -7,12 +7,12 @@ namespace Coordination.Proof.Tests;
 /// <summary>Samples the memory of the server from outside.</summary>
 internal sealed class MemoryGauge : IAsyncDisposable
 {
-    private readonly OwnServer _server;
+    private readonly CoordinationProcess _server;
     private readonly CancellationTokenSource _stopping = new();
     private readonly Task _sampling;
     private long _peak;
 
-    public MemoryGauge(OwnServer server)
+    public MemoryGauge(CoordinationProcess server)
     {
         _server = server;
         _sampling = SampleAsync();

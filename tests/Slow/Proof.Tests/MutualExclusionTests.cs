@@ -19,7 +19,7 @@ public sealed class MutualExclusionTests : IAsyncLifetime
     /// <summary>A holder that has been inside for longer than this is in one of the long sections.</summary>
     private static readonly TimeSpan ShortStay = TimeSpan.FromMilliseconds(50);
 
-    private readonly Random _random = new(ProofSeed.Value);
+    private readonly Random _random = new(TestSeed.Value);
     private readonly EventRecorder _recorder = new();
     private int _killedWorkers;
     private int _killedInside;
@@ -33,7 +33,7 @@ public sealed class MutualExclusionTests : IAsyncLifetime
     [Fact]
     public async Task No_two_sections_overlap_while_workers_and_the_server_are_killed()
     {
-        await using OwnServer server = await ServerVitals.StartAsync(TickTime, Cancellation);
+        await using CoordinationProcess server = await ServerVitals.StartAsync(TickTime, Cancellation);
         await using var fleet = new WorkerFleet(Options(server) with { Linger = TimeSpan.FromSeconds(2), LingersOneIn = 40 }, _recorder);
         using var machine = new StallGauge();
         await Eventually.HoldsAsync(
@@ -61,7 +61,7 @@ public sealed class MutualExclusionTests : IAsyncLifetime
         TimeSpan end = BootClock.Now;
         IReadOnlyList<GuardedSection> sections = SectionHistory.Sections(_recorder.Events, end);
         IReadOnlyList<string> violations = SectionHistory.Violations(sections);
-        ProofReport.Line(
+        TestReport.Line(
             $"mutual exclusion: {sections.Count} sections in {(end - begun).TotalSeconds:f0} s, {_killedWorkers} workers killed"
             + $" ({_killedInside} of them inside), server killed {_killedServers} times ({_outagesInside} times for long with"
             + $" somebody inside), {sections.Count(section => section.Lost)} lost tokens,"
@@ -80,7 +80,7 @@ public sealed class MutualExclusionTests : IAsyncLifetime
     [InlineData(true)]
     public async Task An_outage_causes_an_overlap_only_if_the_holder_ignores_its_lost_token(bool ignoresToken)
     {
-        await using OwnServer server = await ServerVitals.StartAsync(TickTime, Cancellation);
+        await using CoordinationProcess server = await ServerVitals.StartAsync(TickTime, Cancellation);
         FleetOptions options = Options(server) with
         {
             SessionTimeout = TimeSpan.FromSeconds(2),
@@ -105,7 +105,7 @@ public sealed class MutualExclusionTests : IAsyncLifetime
         Assert.Equal(ignoresToken ? 1 : 0, violations.Count);
     }
 
-    private static FleetOptions Options(OwnServer server) =>
+    private static FleetOptions Options(CoordinationProcess server) =>
         new() { Server = server.ConnectionString, SessionTimeout = SessionTimeout, Linger = TimeSpan.Zero };
 
     private async Task KillWorkerAsync(WorkerFleet fleet)
@@ -128,7 +128,7 @@ public sealed class MutualExclusionTests : IAsyncLifetime
             _killedInside++;
     }
 
-    private async Task KillServerAsync(OwnServer server)
+    private async Task KillServerAsync(CoordinationProcess server)
     {
         // Every third outage is long enough for sessions to be presumed lost, and begins during a long section.
         bool isLong = _killedServers++ % 3 == 0;

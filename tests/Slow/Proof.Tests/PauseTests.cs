@@ -16,7 +16,7 @@ public sealed class PauseTests
     private const int TickTime = 200;
     private static readonly TimeSpan SessionTimeout = TimeSpan.FromSeconds(2);
 
-    private readonly Random _random = new(ProofSeed.Value);
+    private readonly Random _random = new(TestSeed.Value);
     private readonly List<ProcessPause> _pauses = [];
 
     [Fact]
@@ -24,7 +24,7 @@ public sealed class PauseTests
     {
         FencingHistory history = await RunAsync(ProofCounts.Pauses, fences: true);
 
-        ProofReport.Line(
+        TestReport.Line(
             $"pauses: {_pauses.Count} ({_pauses.Count(pause => pause.Length > SessionTimeout)} longer than the session), {history.Accepted.Count} operations"
             + $" accepted, {history.Refused.Count} refused ({history.Refused.Count(fact => fact.SessionAlive)} of them with the session alive),"
             + $" {history.LooksAfterLongPauses.Count} first looks after long pauses,"
@@ -52,7 +52,7 @@ public sealed class PauseTests
     private async Task<FencingHistory> RunAsync(int pauses, bool fences)
     {
         _pauses.Clear();
-        await using OwnServer server = await ServerVitals.StartAsync(TickTime, Cancellation);
+        await using CoordinationProcess server = await ServerVitals.StartAsync(TickTime, Cancellation);
         await using var recorder = new EventRecorder();
         await using CoordinationClient client = await Clients.ConnectAsync(server.ConnectionString, TimeSpan.FromSeconds(20), Cancellation);
         await client.CreateAsync(WorkerFleet.MarksPath, options: new CreateOptions { CreateParents = true }, cancellationToken: Cancellation);

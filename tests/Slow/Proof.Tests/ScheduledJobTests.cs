@@ -19,17 +19,17 @@ public sealed class ScheduledJobTests
     private ScheduledJobManager _jobs = null!;
 
     [Fact]
-    public Task A_job_survives_faults_on_Coordinations_servers() => RunAsync(MemberKind.Own);
+    public Task A_job_survives_faults_on_Coordinations_servers() => RunAsync(MemberKind.Current);
 
     [Fact]
     public Task A_job_survives_faults_on_Apaches_servers() => RunAsync(MemberKind.Apache);
 
-    private static WorkerProcess StartWorker(ProgramEnsemble ensemble, int index) =>
+    private static WorkerProcess StartWorker(ProcessEnsemble ensemble, int index) =>
         WorkerProcess.Start("jobs", $"server={ensemble.ConnectionString}", $"offset={(index - 1) * 2500}", "session-timeout=4000");
 
     private async Task RunAsync(MemberKind kind)
     {
-        await using ProgramEnsemble ensemble = await ProgramEnsemble.StartAsync(new() { Kinds = [kind, kind, kind] }, Cancellation);
+        await using ProcessEnsemble ensemble = await ProcessEnsemble.StartAsync(new() { Kinds = [kind, kind, kind] }, Cancellation);
         await using CoordinationClient client = await Clients.ConnectAsync(ensemble.ConnectionString, TimeSpan.FromSeconds(30), Cancellation);
         await client.CreateAsync(JobProcess.MarksPath, cancellationToken: Cancellation);
         _jobs = new(client);
@@ -87,13 +87,13 @@ public sealed class ScheduledJobTests
         Assert.All(succeeded, run => Assert.True(writers.Count(token => token == run.FencingToken) >= 2, $"{run} did not finish its work."));
         Assert.Distinct(succeeded.Select(static run => run.ScheduledTime));
         Assert.Contains(runs, static run => run.Outcome == ScheduledJobOutcome.Lost);
-        ProofReport.Line(
+        TestReport.Line(
             $"scheduled jobs ({kind}): {(runs[^1].StartTime - runs[0].StartTime).TotalSeconds:f0} s, {_faults.Count - 1} faults, {succeeded.Length} completed,"
             + $" {runs.Count(static run => run.Attempt > 1)} repeats, {missed} missed during faults,"
             + $" runs per process {string.Join('/', succeeded.CountBy(static run => run.Instance).Select(static count => count.Value))}");
     }
 
-    private async Task KillRunAsync(ProgramEnsemble ensemble)
+    private async Task KillRunAsync(ProcessEnsemble ensemble)
     {
         (int index, _) = await CatchRunAsync();
         await _workers[index].DisposeAsync();
@@ -115,9 +115,9 @@ public sealed class ScheduledJobTests
         }
     }
 
-    private async Task FailOverAsync(ProgramEnsemble ensemble)
+    private async Task FailOverAsync(ProcessEnsemble ensemble)
     {
-        ProgramMember leader = await ensemble.ServesAsync(Cancellation);
+        MemberProcess leader = await ensemble.ServesAsync(Cancellation);
         await CatchRunAsync();
         await leader.KillAsync();
         await SucceedAsync(1);

@@ -16,7 +16,7 @@ public sealed class StormTests
     [Fact]
     public async Task Each_change_reaches_every_watcher_while_another_client_keeps_writing()
     {
-        await using OwnServer server = await ServerVitals.StartAsync(tickTime: 2000, Cancellation);
+        await using CoordinationProcess server = await ServerVitals.StartAsync(tickTime: 2000, Cancellation);
         await using var crowd = WorkerProcess.Start(
             "watch", $"server={server.ConnectionString}", $"count={ProofCounts.StormSessions}", $"session-timeout={SessionTimeout}", "path=/storm");
         await crowd.Process.WaitForLineAsync(static line => line.TrimEnd() == Storms.ReadyLine, Hang.Limit, Cancellation);
@@ -41,7 +41,7 @@ public sealed class StormTests
 
         await stop.CancelAsync();
         Summary writes = await others;
-        ProofReport.Line(
+        TestReport.Line(
             $"watch storm: {ProofCounts.StormSessions} watchers, the last heard after {Summary.Of(deliveries)}; writes of others {writes}, before that {alone};"
             + $" the machine stalls up to {machine.Longest.TotalMilliseconds:f0} ms");
         Assert.Equal(ProofCounts.Storms + 1, Delivered(crowd).Length);
@@ -51,7 +51,7 @@ public sealed class StormTests
     [Fact]
     public async Task All_sessions_reconnect_after_a_restart_and_none_is_lost()
     {
-        await using OwnServer server = await ServerVitals.StartAsync(tickTime: 2000, Cancellation);
+        await using CoordinationProcess server = await ServerVitals.StartAsync(tickTime: 2000, Cancellation);
         await using var crowd = WorkerProcess.Start(
             "return", $"server={server.ConnectionString}", $"count={ProofCounts.StormSessions}", $"session-timeout={SessionTimeout}");
         await crowd.Process.WaitForLineAsync(static line => line.TrimEnd() == Storms.ReadyLine, Hang.Limit, Cancellation);
@@ -64,13 +64,13 @@ public sealed class StormTests
         long[] returned = Numbers(crowd, Storms.ReturnedPrefix).Single();
         TimeSpan took = TimeSpan.FromTicks(returned[2]) - serving;
 
-        ProofReport.Line($"session storm: {returned[0]} sessions came back within {took.TotalSeconds:f2} s, {returned[1]} were lost");
+        TestReport.Line($"session storm: {returned[0]} sessions came back within {took.TotalSeconds:f2} s, {returned[1]} were lost");
         Assert.Equal((ProofCounts.StormSessions, 0), (returned[0], returned[1]));
         await Task.Delay(TimeSpan.FromSeconds(3), Cancellation);
         Assert.DoesNotContain(server.LogLines(), static line => line.Contains("expired", StringComparison.Ordinal));
     }
 
-    private static async Task<Summary> WriteAsync(OwnServer server, TimeSpan length, CancellationToken stop)
+    private static async Task<Summary> WriteAsync(CoordinationProcess server, TimeSpan length, CancellationToken stop)
     {
         using RawClient other = await RawClient.ConnectAsync(Endpoint(server), SessionTimeout);
         await other.CallAsync(OpCode.Create, new CreateRequest("/other", [1], Acl.Open, CreateMode.Persistent));
@@ -98,5 +98,5 @@ public sealed class StormTests
             .Select(line => Array.ConvertAll(line[prefix.Length..].Trim().Split(' '), long.Parse));
     }
 
-    private static IPEndPoint Endpoint(OwnServer server) => new(IPAddress.Loopback, server.Port);
+    private static IPEndPoint Endpoint(CoordinationProcess server) => new(IPAddress.Loopback, server.Port);
 }

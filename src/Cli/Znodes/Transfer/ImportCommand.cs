@@ -30,7 +30,7 @@ internal sealed class ImportCommand : CliCommand
 
     public override async Task<int> RunAsync(Invocation call, CancellationToken cancellationToken)
     {
-        ZnodeOptions.RefuseTogether(call, _overwrite, _skip);
+        ZnodeOptions.RejectCombination(call, _overwrite, _skip);
         string file = call.Get(_file);
         ExportFile export = ExportFile.Parse(await call.ReadTextAsync(file, cancellationToken), InputFile.NameOf(file), !call.Get(_noAcl));
         export = call.Get(_to) is { } to ? export.MoveTo(call.ResolvePath(to)) : export;

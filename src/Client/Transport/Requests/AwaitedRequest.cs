@@ -3,7 +3,7 @@ using Coordination.Protocol;
 namespace Coordination.Client;
 
 /// <summary>A request that a caller awaits. Its exceptions name <c>path</c>, the path as the application wrote it.</summary>
-internal abstract class AwaitedRequest<TResult>(OpCode type, BreakRule breakRule, ZnodePath? path) : PendingRequest(type, breakRule), IAwaited
+internal abstract class AwaitedRequest<TResult>(OpCode type, DisconnectRule disconnectRule, ZnodePath? path) : PendingRequest(type, disconnectRule), IAwaited
 {
     private readonly TaskCompletionSource<TResult> _source = ContinuedWhereReleased();
     private CancellationTokenRegistration _cancellation;

@@ -9,11 +9,11 @@ namespace Coordination.Client;
 internal readonly record struct Reply<T>(ErrorCode Error, T Body, int TimesSent);
 
 /// <summary>The response to a create, with the parent's children after it if they were requested and could be read.</summary>
-internal readonly record struct CreateAnswer(Reply<Create2Response> Reply, ZnodeChildren? Siblings);
+internal readonly record struct CreateOutcome(Reply<Create2Response> Reply, ZnodeChildren? Siblings);
 
 /// <summary>An awaited request whose result is the error code and the response body. The request body contains server paths.</summary>
-internal class Call<TRequest, TResponse>(OpCode type, BreakRule breakRule, TRequest body, ZnodePath? path)
-    : AwaitedRequest<Reply<TResponse>>(type, breakRule, path)
+internal class Call<TRequest, TResponse>(OpCode type, DisconnectRule disconnectRule, TRequest body, ZnodePath? path)
+    : AwaitedRequest<Reply<TResponse>>(type, disconnectRule, path)
     where TRequest : IJuteRecord<TRequest>
     where TResponse : IJuteRecord<TResponse>
 {
@@ -26,12 +26,12 @@ internal class Call<TRequest, TResponse>(OpCode type, BreakRule breakRule, TRequ
     public override void Complete(in ReplyHeader header, ref JuteReader reader, WatchRegistry watches)
     {
         TResponse response = header.Error == ErrorCode.Ok ? TResponse.Read(ref reader) : default!;
-        OnAnswer(header.Error, response, watches);
+        OnResponse(header.Error, response, watches);
         Succeed(new(header.Error, response, TimesSent));
     }
 
     /// <summary>Called on the I/O thread when the response arrives, before the caller is notified.</summary>
-    protected virtual void OnAnswer(ErrorCode error, TResponse response, WatchRegistry watches)
+    protected virtual void OnResponse(ErrorCode error, TResponse response, WatchRegistry watches)
     {
     }
 }

@@ -36,7 +36,7 @@ internal sealed class CredentialEntry(CoordinationCredential credential)
     /// <summary>Fails the wait because the client is closed.</summary>
     public void Fail(string? authenticationFailure)
     {
-        _accepted.TrySetException(Refusal.OfClosedClient(authenticationFailure));
+        _accepted.TrySetException(ServerErrors.OfClosedClient(authenticationFailure));
 
         // Observe the exception, because there may be no waiting caller.
         _ = _accepted.Task.Exception;

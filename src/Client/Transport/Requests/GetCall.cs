@@ -6,7 +6,7 @@ namespace Coordination.Client;
 /// Reads data and stat without a watch. This is the most frequent call, so it builds the znode on the I/O thread and the caller needs no
 /// async state machine.
 /// </summary>
-internal sealed class GetCall(string serverPath, ZnodePath path) : AwaitedRequest<Znode?>(OpCode.GetData, BreakRule.Resend, path)
+internal sealed class GetCall(string serverPath, ZnodePath path) : AwaitedRequest<Znode?>(OpCode.GetData, DisconnectRule.Resend, path)
 {
     private readonly ZnodePath _path = path;
 
@@ -26,7 +26,7 @@ internal sealed class GetCall(string serverPath, ZnodePath path) : AwaitedReques
                 Succeed(null);
                 break;
             default:
-                Refuse(Refusal.Of(header.Error, "get", _path));
+                Refuse(ServerErrors.Of(header.Error, "get", _path));
                 break;
         }
     }

@@ -4,7 +4,7 @@ namespace Coordination.Client;
 
 /// <summary>Reads the stat of the znode with the ensemble's identity, for <see cref="RestoreCheck"/>. The next connection repeats it if it fails.</summary>
 /// <param name="completed">Receives the stat, or null if the server returns an error. It runs with the I/O lock.</param>
-internal sealed class IdentityRequest(Action<ZnodeStat?> completed) : PendingRequest(OpCode.Exists, BreakRule.OutcomeUnknown)
+internal sealed class IdentityRequest(Action<ZnodeStat?> completed) : PendingRequest(OpCode.Exists, DisconnectRule.OutcomeUnknown)
 {
     /// <inheritdoc/>
     public override void WriteBody(ref JuteWriter writer) => new ExistsRequest(RestoredHistory.IdentityPath, Watch: false).Write(ref writer);

@@ -3,7 +3,7 @@ using Coordination.Protocol;
 namespace Coordination.Client;
 
 /// <summary>A request that the session itself sends. No caller awaits its response.</summary>
-internal sealed class InternalRequest<TRequest>(OpCode type, TRequest body) : PendingRequest(type, BreakRule.OutcomeUnknown)
+internal sealed class InternalRequest<TRequest>(OpCode type, TRequest body) : PendingRequest(type, DisconnectRule.OutcomeUnknown)
     where TRequest : IJuteRecord<TRequest>
 {
     /// <inheritdoc/>

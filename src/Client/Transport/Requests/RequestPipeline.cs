@@ -43,7 +43,7 @@ internal sealed class RequestPipeline(
     public bool HasQueued => _queued.Count > 0;
 
     /// <summary>When the oldest queued request stops waiting for a connection.</summary>
-    public TimeSpan? FirstTimeout => _queued.TryPeek(out PendingRequest? first) ? first.GiveUpAt : null;
+    public TimeSpan? FirstTimeout => _queued.TryPeek(out PendingRequest? first) ? first.SendDeadline : null;
 
     public void Enqueue(PendingRequest request) => _queued.Enqueue(request);
 
@@ -137,7 +137,7 @@ internal sealed class RequestPipeline(
         if (header.Error == ErrorCode.Unimplemented
             && _pending.TakeForward(header.Xid) is { Type: OpCode.Create2 or OpCode.RemoveWatches } unknown)
         {
-            log.ServerTooOld(connection.EndPoint.ToString(), unknown.Type, Refusal.OldestServer);
+            log.ServerTooOld(connection.EndPoint.ToString(), unknown.Type, ServerErrors.OldestServer);
         }
 
         return _pending.TryPeek(header.Xid, out PendingRequest? request) ? Complete(request, header, ref reader, now) : ReplyOutcome.Unexpected;
@@ -162,7 +162,7 @@ internal sealed class RequestPipeline(
         {
             if (request.IsAbandoned)
                 continue;
-            if (request.BreakRule == BreakRule.Resend && request.TimesSent < options.MaxSendAttempts)
+            if (request.DisconnectRule == DisconnectRule.Resend && request.TimesSent < options.MaxSendAttempts)
                 kept.Enqueue(request);
             else
                 FailInterrupted(request, reason);
@@ -187,7 +187,7 @@ internal sealed class RequestPipeline(
     /// <summary>Fails the requests that have waited too long for a connection. The queue is in call order, so they are at its front.</summary>
     public void FailOverdue(ConnectFailures failures, TimeSpan now)
     {
-        while (_queued.TryPeek(out PendingRequest? request) && (request.IsAbandoned || now >= request.GiveUpAt))
+        while (_queued.TryPeek(out PendingRequest? request) && (request.IsAbandoned || now >= request.SendDeadline))
         {
             _queued.Dequeue();
 
@@ -228,7 +228,7 @@ internal sealed class RequestPipeline(
         if (header.Error is ErrorCode.SessionExpired && request.Type != OpCode.CloseSession)
         {
             _pending.Remove();
-            bool hadNoEffect = request.BreakRule == BreakRule.Resend && (request.TimesSent == 1 || !request.NeedsQuorum);
+            bool hadNoEffect = request.DisconnectRule == DisconnectRule.Resend && (request.TimesSent == 1 || !request.NeedsQuorum);
             completions.Fail(request, hadNoEffect ? RequestFailure.Unavailable : RequestFailure.OutcomeUnknown, "The session has expired.");
             return ReplyOutcome.SessionExpired;
         }

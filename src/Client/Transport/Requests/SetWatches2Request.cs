@@ -6,7 +6,7 @@ namespace Coordination.Client;
 /// Restores watches, including recursive ones. A server can reject the request if it is overloaded or older than the previous server.
 /// Listeners of one-shot watches set them again by reading after each reconnect, but the other listeners must be notified.
 /// </summary>
-internal sealed class SetWatches2Request(SetWatches2 batch) : PendingRequest(OpCode.SetWatches2, BreakRule.OutcomeUnknown)
+internal sealed class SetWatches2Request(SetWatches2 batch) : PendingRequest(OpCode.SetWatches2, DisconnectRule.OutcomeUnknown)
 {
     /// <inheritdoc/>
     public override void WriteBody(ref JuteWriter writer) => batch.Write(ref writer);

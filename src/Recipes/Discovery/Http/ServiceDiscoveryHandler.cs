@@ -8,7 +8,7 @@ namespace Coordination.Recipes;
 /// </summary>
 internal sealed class ServiceDiscoveryHandler(ServiceRouter router) : DelegatingHandler
 {
-    private const int MostAttempts = 3;
+    private const int MaxAttempts = 3;
 
     /// <summary>Gets or sets the services that a later handler can resolve from the configuration while no instance is registered.</summary>
     public IConfiguration? ConfiguredServices { get; set; }
@@ -35,7 +35,7 @@ internal sealed class ServiceDiscoveryHandler(ServiceRouter router) : Delegating
             try
             {
                 // The last attempt bypasses the circuit breaker, which must never fail a request.
-                if (call.IsLastResort || attempt == MostAttempts)
+                if (call.IsLastResort || attempt == MaxAttempts)
                     return RedirectObserver.KeepTarget(await base.SendAsync(request, cancellationToken));
                 if (await router.BreakerOf(call).TrySendAsync(() => base.SendAsync(request, cancellationToken), cancellationToken) is { } response)
                     return RedirectObserver.KeepTarget(response);
@@ -44,7 +44,7 @@ internal sealed class ServiceDiscoveryHandler(ServiceRouter router) : Delegating
             {
                 // The request was never sent. The catch filter excludes redirected requests, which an instance has already answered.
                 call.ReportFailure();
-                if (attempt == MostAttempts)
+                if (attempt == MaxAttempts)
                     throw;
             }
             finally

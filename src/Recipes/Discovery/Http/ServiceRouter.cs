@@ -12,7 +12,7 @@ namespace Coordination.Recipes;
 internal sealed class ServiceRouter(IServiceDirectory directory, ServicePickerOptions options, TimeProvider time) : IDisposable
 {
     /// <summary>How long a request waits for a service that has no instances. It covers a quick restart of the service.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan InstanceWaitTimeout = TimeSpan.FromSeconds(5);
 
     /// <summary>How often the service names are listed again while requests go to an address from the configuration.</summary>
     private static readonly TimeSpan LookupInterval = TimeSpan.FromSeconds(1);
@@ -29,7 +29,7 @@ internal sealed class ServiceRouter(IServiceDirectory directory, ServicePickerOp
     {
         (string Host, string Schemes) target = (address.Host, string.Join('+', address.Schemes));
         Task<NameLookup> lookup = _names.GetOrAdd(target, FindNameAsync);
-        using var deadline = new CancellationTokenSource(Patience, time);
+        using var deadline = new CancellationTokenSource(InstanceWaitTimeout, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, deadline.Token);
         ServicePicker? picker = null;
         ConnectionUnavailableException? outage;
@@ -49,9 +49,9 @@ internal sealed class ServiceRouter(IServiceDirectory directory, ServicePickerOp
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
-            outage = picker?.IsCurrent == true ? null : new($"{TimeoutText.After(Patience)} waiting for a coordination server.");
+            outage = picker?.IsCurrent == true ? null : new($"{TimeoutText.After(InstanceWaitTimeout)} waiting for a coordination server.");
             if (outage is not null && PoolStarvation.Describe(time) is { } cause)
-                starvation = $"{TimeoutText.After(Patience)} looking up service '{address.Service}'. {cause}";
+                starvation = $"{TimeoutText.After(InstanceWaitTimeout)} looking up service '{address.Service}'. {cause}";
         }
 
         // The service may register with a different spelling, so the next request looks the name up again.
@@ -92,7 +92,7 @@ internal sealed class ServiceRouter(IServiceDirectory directory, ServicePickerOp
     }
 
     private static string Describe(LogicalAddress address, ConnectionUnavailableException? outage) => outage is null
-        ? $"{TimeoutText.After(Patience)} waiting for an instance of service '{address.Host}' with an "
+        ? $"{TimeoutText.After(InstanceWaitTimeout)} waiting for an instance of service '{address.Host}' with an "
             + $"{string.Join(" or ", address.Schemes)} port. Check that the service is registered (names are case-insensitive)."
         : $"Cannot look up service '{address.Service}' because no coordination server is reachable. {outage.Message}";
 

@@ -38,7 +38,7 @@ internal sealed class OutageProbe(Func<CancellationToken, Task> read, TimeProvid
                 // Ignore other errors. The watch itself reports a rejected request and the disposal of the client.
             }
 
-            await Task.Delay(Interval, time, cancellationToken).ConfigureAwait(Patience.Unthrowing);
+            await Task.Delay(Interval, time, cancellationToken).ConfigureAwait(RetryRules.NoThrow);
         }
 
         return null;

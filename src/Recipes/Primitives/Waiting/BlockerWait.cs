@@ -5,11 +5,11 @@ namespace Coordination.Recipes;
 
 /// <summary>One wait of a contender for another client's contender to leave. It ends with the contender's session.</summary>
 /// <param name="path">The parent of the contenders.</param>
-/// <param name="look">The contender's position.</param>
+/// <param name="queueView">The contender's position.</param>
 /// <param name="reader">Tracks which children are nested locks.</param>
 /// <param name="check">The check, possibly still in flight, that the blockers are contenders and exist.</param>
 internal sealed class BlockerWait(
-    ICoordinationClient client, ZnodePath path, Contender contender, int places, QueueLook look, ContenderReader reader, Task<bool> check)
+    ICoordinationClient client, ZnodePath path, Contender contender, int places, QueueView queueView, ContenderReader reader, Task<bool> check)
 {
     /// <summary>The queue directly after the blocker left, if the server sent it with the event.</summary>
     public ZnodeChildren? Queue { get; private set; }
@@ -34,8 +34,8 @@ internal sealed class BlockerWait(
             }
 
             // Set the watch without waiting for the check. This saves a round trip, and the blocker is rarely a nested lock.
-            Task<ZnodeChildren?> deleted = client.WaitUntilDeletedWithSiblingsAsync(path / look.Place.Nearest!, either.Token).AsTask();
-            await ((Task)check).ConfigureAwait(Patience.Unthrowing);
+            Task<ZnodeChildren?> deleted = client.WaitUntilDeletedWithSiblingsAsync(path / queueView.Place.Nearest!, either.Token).AsTask();
+            await ((Task)check).ConfigureAwait(RetryRules.NoThrow);
             if (check.IsCompletedSuccessfully && (await check || !reader.FoundNested))
             {
                 Queue = await deleted;
@@ -43,7 +43,7 @@ internal sealed class BlockerWait(
             }
 
             await either.CancelAsync();
-            await ((Task)deleted).ConfigureAwait(Patience.Unthrowing);
+            await ((Task)deleted).ConfigureAwait(RetryRules.NoThrow);
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested && session.Lost.IsCancellationRequested)
         {
@@ -58,7 +58,7 @@ internal sealed class BlockerWait(
 
         await foreach (ChildrenView view in client.WatchChildrenAsync(path, cancellationToken))
         {
-            if (view.Freshness != Freshness.Suspended && view.Current?.Stat.Pzxid != look.ChangedBy)
+            if (view.Freshness != Freshness.Suspended && view.Current?.Stat.Pzxid != queueView.ChangedBy)
                 return;
         }
     }

@@ -16,7 +16,7 @@ internal sealed class QueueObserver(RecipeContext context, ZnodePath path, Queue
     public ContenderReader NewReader() => new(context.Client, path, rules);
 
     /// <summary>Asks the server for a contender's position.</summary>
-    public async Task<QueueLook> LookAsync(Contender contender, ContenderReader reader, CancellationToken cancellationToken)
+    public async Task<QueueView> ReadPositionAsync(Contender contender, ContenderReader reader, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
 
@@ -39,9 +39,9 @@ internal sealed class QueueObserver(RecipeContext context, ZnodePath path, Queue
             while (waiter.Queue.PendingListingFor(waiter) is { IsCompleted: false } pending)
                 await pending.WaitAsync(cancellationToken);
             if (waiter.Queue.BlockersOf(waiter) is var (listing, blockers)
-                && await ProbeAsync(contender, listing, blockers, reader, cancellationToken) is { } look)
+                && await ProbeAsync(contender, listing, blockers, reader, cancellationToken) is { } queueView)
             {
-                return look;
+                return queueView;
             }
         }
         catch (AccessDeniedException)
@@ -63,7 +63,7 @@ internal sealed class QueueObserver(RecipeContext context, ZnodePath path, Queue
     /// <summary>Finds a contender in a listing.</summary>
     /// <param name="reader">Tracks which children are nested locks.</param>
     /// <param name="stamp">The result of <see cref="LocalQueue.BeginListing"/> if other waiters can use the listing; otherwise 0.</param>
-    public QueueLook Read(ZnodeChildren children, Contender contender, ContenderReader reader, long stamp = 0)
+    public QueueView Read(ZnodeChildren children, Contender contender, ContenderReader reader, long stamp = 0)
     {
         QueueSnapshot queue = reader.Read(children.Names);
         if (queue.Foreign is { } foreign)
@@ -112,7 +112,7 @@ internal sealed class QueueObserver(RecipeContext context, ZnodePath path, Queue
 
     /// <summary>Reads the blockers, which are given nearest first, and then the contender's own znode, in one round trip.</summary>
     /// <returns>The position, or null if a new listing is needed to determine it.</returns>
-    private async Task<QueueLook?> ProbeAsync(
+    private async Task<QueueView?> ProbeAsync(
         Contender contender, SharedListing listing, List<int> blockers, ContenderReader reader, CancellationToken cancellationToken)
     {
         LocalWaiter waiter = contender.Waiter!;
@@ -140,6 +140,6 @@ internal sealed class QueueObserver(RecipeContext context, ZnodePath path, Queue
             return null;
 
         var place = new ContenderPlace(IsPresent: stats[^1]?.Czxid == contender.Czxid, Ahead: nearest is null ? 0 : 1, nearest);
-        return new QueueLook(place, waiter.Queue.First, ChangedBy: 0, Unverified: []);
+        return new QueueView(place, waiter.Queue.First, ChangedBy: 0, Unverified: []);
     }
 }

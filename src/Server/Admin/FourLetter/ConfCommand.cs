@@ -3,15 +3,15 @@ namespace Coordination.Server.Admin;
 /// <summary>The command <c>conf</c>, which prints the main effective settings.</summary>
 internal static class ConfCommand
 {
-    public static string Write(CommandContext facts, SystemStatistics outside)
+    public static string Write(CommandContext context, SystemStatistics outside)
     {
-        CoordinationServerOptions options = facts.Options;
+        CoordinationServerOptions options = context.Options;
         return $"""
-            clientPort={facts.Endpoint?.Port ?? -1}
-            secureClientPort={facts.SecureEndpoint?.Port ?? -1}
-            dataDir={facts.SnapshotDirectory}
+            clientPort={context.Endpoint?.Port ?? -1}
+            secureClientPort={context.SecureEndpoint?.Port ?? -1}
+            dataDir={context.SnapshotDirectory}
             dataDirSize={outside.DataBytes}
-            dataLogDir={facts.LogDirectory}
+            dataLogDir={context.LogDirectory}
             dataLogSize={outside.LogBytes}
             tickTime={options.TickTime.TotalMilliseconds:0}
             maxClientCnxns={options.MaxConnectionsPerAddress}
@@ -19,7 +19,7 @@ internal static class ConfCommand
             maxSessionTimeout={options.EffectiveMaxSessionTimeout.TotalMilliseconds:0}
             clientPortListenBacklog={options.ListenBacklog ?? -1}
             serverId={options.Ensemble.Own?.Id ?? 0}
-            {EnsembleCommands.ConfigurationLines(facts)}
+            {EnsembleCommands.ConfigurationLines(context)}
             """;
     }
 }

@@ -11,12 +11,12 @@ namespace Coordination.Server.Admin;
 internal static class ConnectionCommands
 {
     /// <summary>Writes one line per connection, then an empty line.</summary>
-    /// <param name="asking">The connection that sent the command.</param>
+    /// <param name="requester">The connection that sent the command.</param>
     /// <param name="brief">Whether to omit the details of the session.</param>
-    public static IEnumerable<string> Write(ConnectedClient asking, ClientTraffic traffic, bool brief)
+    public static IEnumerable<string> Write(ConnectedClient requester, ClientTraffic traffic, bool brief)
     {
         ConnectedClient[] clients = traffic.Share("connections", () => traffic.Clients.ToArray());
-        return clients.Where(static client => !client.IsGone).Select(client => Describe(client, asking, brief)).Append("\n");
+        return clients.Where(static client => !client.IsGone).Select(client => Describe(client, requester, brief)).Append("\n");
     }
 
     public static void Reset(ClientTraffic traffic)
@@ -35,10 +35,10 @@ internal static class ConnectionCommands
         return host.Contains(':', StringComparison.Ordinal) ? $"/[{host}]:{address.Port}" : $"/{host}:{address.Port}";
     }
 
-    private static string Describe(ConnectedClient client, ConnectedClient asking, bool brief)
+    private static string Describe(ConnectedClient client, ConnectedClient requester, bool brief)
     {
         ClientLink link = client.Link;
-        int interest = ReferenceEquals(client, asking) ? 0 : InterestOf(client);
+        int interest = ReferenceEquals(client, requester) ? 0 : InterestOf(client);
         string session = !brief && client.HasSession ? DescribeSession(link) : "";
         return string.Create(
             CultureInfo.InvariantCulture,
@@ -48,13 +48,13 @@ internal static class ConnectionCommands
 
     private static string DescribeSession(ClientLink link)
     {
-        LinkStatistics figures = link.Statistics;
-        string lastXid = figures.LastXid >= 0 ? $",lcxid=0x{figures.LastXid:x}" : "";
+        LinkStatistics statistics = link.Statistics;
+        string lastXid = statistics.LastXid >= 0 ? $",lcxid=0x{statistics.LastXid:x}" : "";
         return string.Create(
             CultureInfo.InvariantCulture,
-            $",sid=0x{link.SessionId:x},lop={Abbreviate(figures.LastOperation)},est={figures.EstablishedAt},to={link.SessionTimeoutMilliseconds}"
-            + $"{lastXid},lzxid=0x{figures.LastZxid:x},lresp={figures.LastReplyAt},llat={figures.LastLatency}"
-            + $",minlat={figures.Latency.Min},avglat={(long)figures.Latency.Average},maxlat={figures.Latency.Max}");
+            $",sid=0x{link.SessionId:x},lop={Abbreviate(statistics.LastOperation)},est={statistics.EstablishedAt},to={link.SessionTimeoutMilliseconds}"
+            + $"{lastXid},lzxid=0x{statistics.LastZxid:x},lresp={statistics.LastReplyAt},llat={statistics.LastLatency}"
+            + $",minlat={statistics.Latency.Min},avglat={(long)statistics.Latency.Average},maxlat={statistics.Latency.Max}");
     }
 
     public static string Abbreviate(OpCode? operation) => operation switch

@@ -42,7 +42,7 @@ internal static class DiagCommand
         // Unlike the metrics, this list includes servers that follow the leader but are not members yet.
         if (peer.LeaderStatistics is not null)
         {
-            yield return ("in_sync", string.Join(',', peer.Learners.Where(static learner => learner.Stage >= LearnerStage.Synchronised)
+            yield return ("in_sync", string.Join(',', peer.Learners.Where(static learner => learner.Stage >= LearnerStage.Synchronized)
                 .Select(static learner => learner.Link.Sid).Append(peer.Options.Sid).Distinct().Order()));
         }
     }

@@ -7,34 +7,34 @@ namespace Coordination.Server.Admin;
 internal static class EnsembleCommands
 {
     /// <summary>Makes this follower request leadership. The reply does not wait for the outcome, which <c>srvr</c> shows.</summary>
-    public static string RequestLeadership(CommandContext facts) => facts.Ensemble is { } peer && peer.TryAskForLeadership()
+    public static string RequestLeadership(CommandContext context) => context.Ensemble is { } peer && peer.TryAskForLeadership()
         ? "Sent leadership request to leader.\n"
         : "Failed to send leadership request to leader.\n";
 
     /// <summary>Makes this leader transfer leadership to the first follower that is ready.</summary>
-    public static string YieldLeadership(CommandContext facts)
+    public static string YieldLeadership(CommandContext context)
     {
-        if (facts.Ensemble is not { } peer)
+        if (context.Ensemble is not { } peer)
             return "Failed to yield leadership: this server is not part of an ensemble.\n";
         if (!peer.MayPropose)
             return "This server does not lead.\n";
-        return peer.IsHandingOver || (peer.HasSuccessor && peer.HandOverTo(null))
+        return peer.IsTransferringLeadership || (peer.HasSuccessor && peer.HandOverTo(null))
             ? "Leadership is handed over to the first follower that answers.\n"
             : "Failed to yield leadership: no other voting Coordination member is following.\n";
     }
 
     /// <summary>The line that a leader adds to <c>srvr</c>, with its line break. Empty for other roles.</summary>
-    public static string ProposalLine(CommandContext facts) => facts.Ensemble?.LeaderStatistics is { Proposals: var sizes }
+    public static string ProposalLine(CommandContext context) => context.Ensemble?.LeaderStatistics is { Proposals: var sizes }
         ? string.Create(CultureInfo.InvariantCulture, $"Proposal sizes last/min/max: {sizes.Last}/{sizes.Min}/{sizes.Max}\n")
         : "";
 
     /// <summary>The lines after the server id in <c>conf</c>. As in Apache, the last one has no line break.</summary>
-    public static string ConfigurationLines(CommandContext facts)
+    public static string ConfigurationLines(CommandContext context)
     {
-        if (facts.Ensemble is not { } peer)
+        if (context.Ensemble is not { } peer)
             return "";
 
-        EnsembleOptions options = facts.Options.Ensemble;
+        EnsembleOptions options = context.Options.Ensemble;
         QuorumMember? own = peer.Membership.Committed.Find(peer.Options.Sid);
         return string.Create(CultureInfo.InvariantCulture, $"""
             initLimit={options.InitLimit}

@@ -11,7 +11,7 @@ namespace Coordination.Server.Admin;
 /// The four-letter commands that a connection can send instead of a handshake. Replies have exactly Apache's text, because scripts match
 /// it. A reply is a sequence of pieces that the loop sends a slice at a time, so a long reply does not delay clients.
 /// </summary>
-internal sealed class FourLetterCommands(IReadOnlySet<string> allowed, CommandContext facts) : IFourLetterCommands
+internal sealed class FourLetterCommands(IReadOnlySet<string> allowed, CommandContext context) : IFourLetterCommands
 {
     /// <summary>The bytes that <c>telnet</c> sends on an interrupt. The server closes the connection without a reply.</summary>
     private const int TelnetInterrupt = unchecked((int)0xfff4fffd);
@@ -51,7 +51,7 @@ internal sealed class FourLetterCommands(IReadOnlySet<string> allowed, CommandCo
     public bool NeedsStatistics(int word) => Known.TryGetValue(word, out string? name) && name is "conf" or "dirs" or "mntr" && IsAllowed(name);
 
     /// <inheritdoc/>
-    public object CollectStatistics() => SystemStatistics.Gather(facts);
+    public object CollectStatistics() => SystemStatistics.Gather(context);
 
     /// <summary>
     /// Whether an error comes from the disk or the system. Such an error is sent as the reply and does not stop the server.
@@ -70,7 +70,7 @@ internal sealed class FourLetterCommands(IReadOnlySet<string> allowed, CommandCo
         if (!IsAllowed(name))
             return [$"{name} is not executed because it is not in the whitelist.\n"];
 
-        if (!facts.IsServing && !WithoutQuorum.Contains(name))
+        if (!context.IsServing && !WithoutQuorum.Contains(name))
             return name == "isro" ? ["null"] : ["This ZooKeeper instance is not currently serving requests\n"];
 
         if (outside?.Error is { } reason)
@@ -91,48 +91,48 @@ internal sealed class FourLetterCommands(IReadOnlySet<string> allowed, CommandCo
     /// <summary>Many configurations allow <c>*</c> for monitoring, so the commands that change the leader must be named explicitly.</summary>
     private bool IsAllowed(string name) => name is RequestLeadership or YieldLeadership
         ? allowed.Contains(name)
-        : name == "srvr" || allowed.Contains(name) || allowed.Contains("*") || (name == "isro" && facts.Options.Ensemble.ReadOnlyMode)
+        : name == "srvr" || allowed.Contains(name) || allowed.Contains("*") || (name == "isro" && context.Options.Ensemble.ReadOnlyMode)
             || (name == "diag" && allowed.Contains("mntr"));
 
     private IEnumerable<string> Answer(
         string name, long argument, ConnectedClient client, ClientTraffic traffic, SystemStatistics? outside) => name switch
         {
-            "conf" => [ConfCommand.Write(facts, outside!)],
+            "conf" => [ConfCommand.Write(context, outside!)],
             "cons" => ConnectionCommands.Write(client, traffic, brief: false),
             "crst" => [ResetConnections(traffic)],
-            "diag" => [DiagCommand.Write(facts, StatusCollector.Collect(facts, traffic))],
+            "diag" => [DiagCommand.Write(context, StatusCollector.Collect(context, traffic))],
             "dirs" => [$"datadir_size: {outside!.DataBytes}\nlogdir_size: {outside.LogBytes}\n"],
-            "dump" => traffic.Share("dump", () => SessionDumpCommand.Write(facts, traffic)),
+            "dump" => traffic.Share("dump", () => SessionDumpCommand.Write(context, traffic)),
             "envi" => [EnviCommand.Write()],
-            "gtmk" => [facts.TraceMask.Value.ToString(CultureInfo.InvariantCulture)],
-            "hash" => facts.Digests.Newest().Select(static entry => string.Create(CultureInfo.InvariantCulture, $"{entry.Zxid:x}: {entry.Digest}\n")),
-            "isro" => [facts.IsReadOnly ? "ro" : "rw"],
-            "mntr" => [MntrCommand.Write(StatusCollector.Collect(facts, traffic), outside!)],
-            RequestLeadership => [EnsembleCommands.RequestLeadership(facts)],
+            "gtmk" => [context.TraceMask.Value.ToString(CultureInfo.InvariantCulture)],
+            "hash" => context.Digests.Newest().Select(static entry => string.Create(CultureInfo.InvariantCulture, $"{entry.Zxid:x}: {entry.Digest}\n")),
+            "isro" => [context.IsReadOnly ? "ro" : "rw"],
+            "mntr" => [MntrCommand.Write(StatusCollector.Collect(context, traffic), outside!)],
+            RequestLeadership => [EnsembleCommands.RequestLeadership(context)],
             "ruok" => ["imok"],
             "srst" => [ResetServer()],
             "srvr" => [VersionLine, ServerLines(traffic)],
             "stat" => ConnectionCommands.Write(client, traffic, brief: true).Prepend("Clients:\n").Prepend(VersionLine)
                 .Append(ServerLines(traffic)),
             SetTraceMask => [SetMask(argument)],
-            "wchc" => WatchCommands.ByConnection(facts),
-            "wchp" => WatchCommands.ByPath(facts),
-            "wchs" => [$"{facts.WatchingConnections} connections watching {facts.Watches.DataPathCount} paths\nTotal watches:{facts.Watches.DataCount}\n"],
-            YieldLeadership => [EnsembleCommands.YieldLeadership(facts)],
+            "wchc" => WatchCommands.ByConnection(context),
+            "wchp" => WatchCommands.ByPath(context),
+            "wchs" => [$"{context.WatchingConnections} connections watching {context.Watches.DataPathCount} paths\nTotal watches:{context.Watches.DataCount}\n"],
+            YieldLeadership => [EnsembleCommands.YieldLeadership(context)],
             _ => throw new InvalidOperationException($"The four-letter command {name} has no handler."),
         };
 
-    private string VersionLine => $"Zookeeper version: {ServerVersion.Full}\n{(facts.IsReadOnly ? ReadOnlyLine : "")}";
+    private string VersionLine => $"Zookeeper version: {ServerVersion.Full}\n{(context.IsReadOnly ? ReadOnlyLine : "")}";
 
     private string SetMask(long mask)
     {
-        facts.TraceMask.Value = mask;
+        context.TraceMask.Value = mask;
         return mask.ToString(CultureInfo.InvariantCulture);
     }
 
     private string ResetServer()
     {
-        facts.ResetStatistics();
+        context.ResetStatistics();
         return "Server stats reset.\n";
     }
 
@@ -145,20 +145,20 @@ internal sealed class FourLetterCommands(IReadOnlySet<string> allowed, CommandCo
     private string ServerLines(ClientTraffic traffic)
     {
         // srvr is the only command that is allowed by default, so it must include everything that 'coordination status' needs.
-        string hold = facts.HoldRemaining is { } rest
+        string hold = context.HoldRemaining is { } rest
             ? string.Create(CultureInfo.InvariantCulture, $"Restore hold remaining ms: {(long)rest.TotalMilliseconds}\n")
             : "";
-        ReplicaStatistics now = facts.Statistics;
+        ReplicaStatistics now = context.Statistics;
         return string.Create(CultureInfo.InvariantCulture, $"""
             Latency min/avg/max: {now.Latency.Min}/{now.Latency.Average:0.0###}/{now.Latency.Max}
             Received: {now.PacketsReceived}
             Sent: {now.PacketsSent}
             Connections: {traffic.Clients.Count}
             Outstanding: {now.Outstanding}
-            Zxid: 0x{facts.LastZxid:x}
-            Mode: {facts.Mode}
+            Zxid: 0x{context.LastZxid:x}
+            Mode: {context.Mode}
             Node count: {now.NodeCount}
-            {EnsembleCommands.ProposalLine(facts)}{hold}
+            {EnsembleCommands.ProposalLine(context)}{hold}
             """);
     }
 }

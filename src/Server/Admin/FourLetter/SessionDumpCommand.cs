@@ -14,20 +14,20 @@ internal static class SessionDumpCommand
     /// Writes the three lists in Apache's format. Their elements and expiry times are copied now, and the paths are read during
     /// enumeration. Several connections can enumerate the same result.
     /// </summary>
-    public static IEnumerable<string> Write(CommandContext facts, ClientTraffic traffic)
+    public static IEnumerable<string> Write(CommandContext context, ClientTraffic traffic)
     {
-        ReplicaTime now = facts.Now;
-        long[] owners = facts.State.Tree.Indexes.SessionsWithEphemerals();
-        long sessionless = (long)facts.Options.SessionlessTimeout.TotalMilliseconds;
+        ReplicaTime now = context.Now;
+        long[] owners = context.State.Tree.Indexes.SessionsWithEphemerals();
+        long sessionless = (long)context.Options.SessionlessTimeout.TotalMilliseconds;
         Entry<ConnectedClient>[] connections = Sorted(
             [.. traffic.Clients],
             client => client.Link.Session?.Bucket?.Deadline ?? Ceiling(client.AcceptedAt + sessionless, sessionless));
 
         // A session's paths are copied together, because they can change between slices. The next reader reuses the copy.
         (long Owner, List<string> Paths) last = (0, []);
-        List<string> PathsOf(long owner) => last.Owner == owner ? last.Paths : (last = (owner, EphemeralsOf(facts, owner))).Paths;
+        List<string> PathsOf(long owner) => last.Owner == owner ? last.Paths : (last = (owner, EphemeralsOf(context, owner))).Paths;
 
-        return Sessions(facts, now)
+        return Sessions(context, now)
             .Append(string.Create(CultureInfo.InvariantCulture, $"ephemeral nodes dump:\nSessions with Ephemerals ({owners.Length}):\n"))
             .Concat(owners.SelectMany(owner => PathsOf(owner).Select(static path => $"\t{path}\n").Prepend($"0x{owner:x}:\n")))
             .Concat(Sets("Connections dump:\nConnections", now, connections, static client =>
@@ -35,14 +35,14 @@ internal static class SessionDumpCommand
     }
 
     /// <summary>A learner does not know when global sessions expire, so it lists their timeouts.</summary>
-    private static IEnumerable<string> Sessions(CommandContext facts, ReplicaTime now)
+    private static IEnumerable<string> Sessions(CommandContext context, ReplicaTime now)
     {
         IEnumerable<string> text = ["SessionTracker dump:\n"];
-        if (facts.LocalSessions is { } local)
+        if (context.LocalSessions is { } local)
             text = text.Concat(SessionSets("Local Session", now, [.. local]));
-        Session[] sessions = facts.State.Sessions.Ordered();
-        if (facts.Ensemble is null or { Status.State: PeerState.Leading })
-            return text.Concat(SessionSets(facts.LocalSessions is null ? "Session" : "Global Session", now, sessions));
+        Session[] sessions = context.State.Sessions.Ordered();
+        if (context.Ensemble is null or { Status.State: PeerState.Leading })
+            return text.Concat(SessionSets(context.LocalSessions is null ? "Session" : "Global Session", now, sessions));
 
         return text.Append(string.Create(CultureInfo.InvariantCulture, $"Global Sessions({sessions.Length}):\n"))
             .Concat(sessions.Select(static session =>
@@ -61,10 +61,10 @@ internal static class SessionDumpCommand
 
     private static long Ceiling(long time, long grid) => ((time / grid) + 1) * grid;
 
-    public static List<string> EphemeralsOf(CommandContext facts, long owner)
+    public static List<string> EphemeralsOf(CommandContext context, long owner)
     {
         List<string> paths = [];
-        foreach (Znode znode in facts.State.Tree.Indexes.EphemeralsOf(owner))
+        foreach (Znode znode in context.State.Tree.Indexes.EphemeralsOf(owner))
             paths.Add(znode.Path);
         return paths;
     }

@@ -13,12 +13,12 @@ internal sealed record SystemStatistics(long DataBytes, long LogBytes, long Open
     /// <summary>The space on the snapshot or log file system, whichever is fuller. Null if the system does not report it.</summary>
     public DiskSpace? Space { get; init; }
 
-    public static SystemStatistics Gather(CommandContext facts)
+    public static SystemStatistics Gather(CommandContext context)
     {
         try
         {
-            (long data, long log) = facts.MeasureDirectories();
-            return new SystemStatistics(data, log, DescriptorCount.Open(), DescriptorCount.Max()) { Space = FindSpace(facts) };
+            (long data, long log) = context.MeasureDirectories();
+            return new SystemStatistics(data, log, DescriptorCount.Open(), DescriptorCount.Max()) { Space = FindSpace(context) };
         }
         catch (Exception e) when (FourLetterCommands.IsSystemError(e))
         {
@@ -26,12 +26,12 @@ internal sealed record SystemStatistics(long DataBytes, long LogBytes, long Open
         }
     }
 
-    private static DiskSpace? FindSpace(CommandContext facts)
+    private static DiskSpace? FindSpace(CommandContext context)
     {
         try
         {
             (DiskSpace data, DiskSpace log) =
-                (PhysicalDisk.Instance.Space(facts.SnapshotDirectory), PhysicalDisk.Instance.Space(facts.LogDirectory));
+                (PhysicalDisk.Instance.Space(context.SnapshotDirectory), PhysicalDisk.Instance.Space(context.LogDirectory));
             return data.Free <= log.Free ? data : log;
         }
         catch (Exception e) when (FourLetterCommands.IsSystemError(e))

@@ -9,29 +9,29 @@ namespace Coordination.Server.Admin;
 /// </summary>
 internal static class WatchCommands
 {
-    public static IEnumerable<string> ByConnection(CommandContext facts) => PathsBySession(facts)
+    public static IEnumerable<string> ByConnection(CommandContext context) => PathsBySession(context)
         .SelectMany(static pair => pair.Paths.Select(static path => $"\t{path}\n").Prepend($"0x{pair.Session:x}\n")).Append("\n");
 
-    public static IEnumerable<string> ByPath(CommandContext facts) => SessionsByPath(facts)
+    public static IEnumerable<string> ByPath(CommandContext context) => SessionsByPath(context)
         .SelectMany(static pair => pair.Sessions.Select(static session => $"\t0x{session:x}\n").Prepend($"{pair.Path}\n")).Append("\n");
 
-    public static IEnumerable<(long Session, IEnumerable<string> Paths)> PathsBySession(CommandContext facts)
+    public static IEnumerable<(long Session, IEnumerable<string> Paths)> PathsBySession(CommandContext context)
     {
-        WatchTable watches = facts.Watches;
-        foreach (ClientLink link in facts.Links.Where(static link => link.DataWatches.Count > 0).ToArray())
+        WatchTable watches = context.Watches;
+        foreach (ClientLink link in context.Links.Where(static link => link.DataWatches.Count > 0).ToArray())
         {
             if (watches.DataEntriesOf(link) is { Length: > 0 } entries)
                 yield return (link.SessionId, entries.Select(entry => watches.DataPathAt(entry, link)).OfType<string>());
         }
     }
 
-    public static IEnumerable<(string Path, List<long> Sessions)> SessionsByPath(CommandContext facts)
+    public static IEnumerable<(string Path, List<long> Sessions)> SessionsByPath(CommandContext context)
     {
         List<Watcher> watchers = [];
-        for (int slot = 1; slot < facts.Watches.DataPathSlots; slot++)
+        for (int slot = 1; slot < context.Watches.DataPathSlots; slot++)
         {
             watchers.Clear();
-            if (facts.Watches.DataPathAt(slot, watchers) is { } path)
+            if (context.Watches.DataPathAt(slot, watchers) is { } path)
                 yield return (path, watchers.ConvertAll(static watcher => ((ClientLink)watcher).SessionId));
         }
     }

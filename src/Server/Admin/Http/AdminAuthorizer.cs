@@ -57,7 +57,7 @@ internal sealed class AdminAuthorizer(CommandContext server, AdminLog log)
         if (server.Options.Admin.Users is [_, ..] users)
         {
             return users.Any(user =>
-                user.Split(':', 2) is [var scheme, var id] ? identities.Contains(new Identity(scheme, id)) : identities.PassesEverything);
+                user.Split(':', 2) is [var scheme, var id] ? identities.Contains(new Identity(scheme, id)) : identities.BypassesAcls);
         }
 
         DataTree tree = server.State.Tree;
@@ -65,7 +65,7 @@ internal sealed class AdminAuthorizer(CommandContext server, AdminLog log)
             tree.Acls.Get(tree.Find("/")!.Value.AclId), static entry => entry.Scheme is DigestScheme or AccessControl.X509Scheme);
 
         // An empty ACL would allow everything.
-        return identities.PassesEverything
+        return identities.BypassesAcls
             || (named.Length > 0 && Array.TrueForAll(Required, permission => AccessControl.Allows(named, permission, identities)));
     }
 }

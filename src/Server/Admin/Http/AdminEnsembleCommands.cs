@@ -20,7 +20,7 @@ internal static class AdminEnsembleCommands
         Fields[] observers =
         [
             .. from learner in call.Server.Ensemble?.Learners ?? []
-               where learner is { IsObserver: true, Stage: >= LearnerStage.Synchronised }
+               where learner is { IsObserver: true, Stage: >= LearnerStage.Synchronized }
                select AdminCommands.Nested(("sid", learner.Link.Sid), ("queued_packets_size", learner.WaitingBytes)),
         ];
         return [("synced_observers", observers.Length), ("observers", observers)];

@@ -67,14 +67,14 @@ internal static class EnsembleMetrics
     {
         string key = id.ToString(CultureInfo.InvariantCulture);
         (long diffs, long snapshots) = peer.Statistics.SyncsOf(id);
-        metrics.Gauge("learner_synced", learner?.Stage >= LearnerStage.Synchronised ? 1 : 0, key);
+        metrics.Gauge("learner_synced", learner?.Stage >= LearnerStage.Synchronized ? 1 : 0, key);
         metrics.Counter("learner_diff_count", diffs, key);
         metrics.Counter("learner_snap_count", snapshots, key);
         if (learner is not null)
             metrics.Gauge("learner_backlog_bytes", learner.WaitingBytes, key);
 
         // Observers do not acknowledge, and the position of a follower is unknown until it has synchronized.
-        if (learner is not { IsObserver: false, Stage: >= LearnerStage.Synchronised })
+        if (learner is not { IsObserver: false, Stage: >= LearnerStage.Synchronized })
             return;
 
         Zxid last = peer.History.Last;

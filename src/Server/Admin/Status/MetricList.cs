@@ -7,8 +7,8 @@ namespace Coordination.Server.Admin;
 /// <param name="now">The monotonic time in milliseconds, which advances the window of recent percentiles.</param>
 internal sealed class MetricList(long now)
 {
-    private static readonly double[] MntrShares = [0.5, 0.95, 0.99, 0.999];
-    private static readonly double[] PrometheusShares = [0.5, 0.9, 0.99];
+    private static readonly double[] MntrQuantiles = [0.5, 0.95, 0.99, 0.999];
+    private static readonly double[] PrometheusQuantiles = [0.5, 0.9, 0.99];
 
     private readonly ImmutableArray<Metric>.Builder _metrics = ImmutableArray.CreateBuilder<Metric>(128);
 
@@ -40,8 +40,8 @@ internal sealed class MetricList(long now)
     public void Detailed(string name, Distribution values) => _metrics.Add(new SummaryMetric(
         name,
         values.Summary,
-        [.. MntrShares.Select(share => new Quantile(share, values.Percentile(share)))],
-        [.. PrometheusShares.Select(share => Recent(values, share))]));
+        [.. MntrQuantiles.Select(share => new Quantile(share, values.Percentile(share)))],
+        [.. PrometheusQuantiles.Select(share => Recent(values, share))]));
 
     public ImmutableArray<Metric> ToImmutable() => _metrics.ToImmutable();
 

@@ -79,10 +79,10 @@ internal static class StatusCollector
         metrics.Counter("memory_rejected_writes", replica.GrowthRejected);
         metrics.Counter("digest_mismatches_count", server.Metrics.Recovery.DigestMismatches + replica.DigestMismatches);
         metrics.Gauge("watch_count", replica.WatchCount);
-        metrics.Basic("node_created_watch_count", server.Watches.Figures.Of(WatchEventType.NodeCreated));
-        metrics.Basic("node_deleted_watch_count", server.Watches.Figures.Of(WatchEventType.NodeDeleted));
-        metrics.Basic("node_changed_watch_count", server.Watches.Figures.Of(WatchEventType.NodeDataChanged));
-        metrics.Basic("node_children_watch_count", server.Watches.Figures.Of(WatchEventType.NodeChildrenChanged));
+        metrics.Basic("node_created_watch_count", server.Watches.Statistics.Of(WatchEventType.NodeCreated));
+        metrics.Basic("node_deleted_watch_count", server.Watches.Statistics.Of(WatchEventType.NodeDeleted));
+        metrics.Basic("node_changed_watch_count", server.Watches.Statistics.Of(WatchEventType.NodeDataChanged));
+        metrics.Basic("node_children_watch_count", server.Watches.Statistics.Of(WatchEventType.NodeChildrenChanged));
         if (replica.Namespaces is not { } traffic)
             return;
 

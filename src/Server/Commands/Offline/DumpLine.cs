@@ -44,13 +44,13 @@ internal sealed class DumpLine : IDisposable
         if (value is null)
             return this;
         _json?.WriteString(name, value);
-        return Say(name, Quoted(value));
+        return AppendValue(name, Quoted(value));
     }
 
     public DumpLine Add(string name, long value)
     {
         _json?.WriteNumber(name, value);
-        return Say(name, value.ToString(CultureInfo.InvariantCulture));
+        return AppendValue(name, value.ToString(CultureInfo.InvariantCulture));
     }
 
     /// <summary>Adds a number that is customarily hexadecimal: a zxid, a session id or a digest.</summary>
@@ -58,7 +58,7 @@ internal sealed class DumpLine : IDisposable
     {
         string text = $"0x{value:x}";
         _json?.WriteString(name, text);
-        return Say(name, text);
+        return AppendValue(name, text);
     }
 
     /// <summary>Adds a time, given in milliseconds since 1970.</summary>
@@ -66,7 +66,7 @@ internal sealed class DumpLine : IDisposable
     {
         _json?.WriteNumber(name, value);
         bool isDate = value is >= 0 and < 253402300800000;
-        return Say(name, isDate ? DateTimeOffset.FromUnixTimeMilliseconds(value).ToString("yyyy-MM-ddTHH:mm:ss.fffZ", CultureInfo.InvariantCulture) : $"{value}");
+        return AppendValue(name, isDate ? DateTimeOffset.FromUnixTimeMilliseconds(value).ToString("yyyy-MM-ddTHH:mm:ss.fffZ", CultureInfo.InvariantCulture) : $"{value}");
     }
 
     public DumpLine AddData(byte[]? data)
@@ -78,8 +78,8 @@ internal sealed class DumpLine : IDisposable
         if (_json is not null)
             return this;
 
-        Say("bytes", data is null ? "null" : $"{data.Length}");
-        return data is { Length: > 0 } ? Say("data", Shortened(data)) : this;
+        AppendValue("bytes", data is null ? "null" : $"{data.Length}");
+        return data is { Length: > 0 } ? AppendValue("data", Shortened(data)) : this;
     }
 
     public DumpLine Add(string name, IReadOnlyList<Acl> entries)
@@ -88,7 +88,7 @@ internal sealed class DumpLine : IDisposable
         foreach (Acl entry in entries)
             _json?.WriteStringValue($"{entry.Scheme}:{entry.Id}:{Letters(entry.Permissions)}");
         _json?.WriteEndArray();
-        return Say(name, string.Join(',', entries.Select(static entry => Quoted($"{entry.Scheme}:{entry.Id}:{Letters(entry.Permissions)}"))));
+        return AppendValue(name, string.Join(',', entries.Select(static entry => Quoted($"{entry.Scheme}:{entry.Id}:{Letters(entry.Permissions)}"))));
     }
 
     public DumpLine Add(string name, IReadOnlyList<string> values)
@@ -97,7 +97,7 @@ internal sealed class DumpLine : IDisposable
         foreach (string value in values)
             _json?.WriteStringValue(value);
         _json?.WriteEndArray();
-        return Say(name, $"[{string.Join(' ', values.Select(Quoted))}]");
+        return AppendValue(name, $"[{string.Join(' ', values.Select(Quoted))}]");
     }
 
     public void End()
@@ -120,7 +120,7 @@ internal sealed class DumpLine : IDisposable
         "crwda".Zip((Permissions[])[Permissions.Create, Permissions.Read, Permissions.Write, Permissions.Delete, Permissions.Admin])
             .Where(pair => permissions.HasFlag(pair.Second)).Select(static pair => pair.First));
 
-    private DumpLine Say(string name, string value)
+    private DumpLine AppendValue(string name, string value)
     {
         if (_json is null)
             _text.Append(' ').Append(name).Append(' ').Append(value);

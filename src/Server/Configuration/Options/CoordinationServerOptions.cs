@@ -62,10 +62,10 @@ public sealed partial class CoordinationServerOptions
     public static CoordinationServerOptions ForConfigurationFile() => new()
     {
         PlainPort = false,
-        Tls = { ListenAddress = EveryInterface.Address },
-        Admin = { ListenAddress = EveryInterface.Address },
-        Prometheus = { ListenAddress = EveryInterface.Address },
-        ListenAddress = EveryInterface.Address,
+        Tls = { ListenAddress = WildcardAddress.Address },
+        Admin = { ListenAddress = WildcardAddress.Address },
+        Prometheus = { ListenAddress = WildcardAddress.Address },
+        ListenAddress = WildcardAddress.Address,
         MaxConnectionsPerAddress = 60,
         Ensemble = { InitLimit = 0, SyncLimit = 0 },
         FourLetterWords = new HashSet<string>(StringComparer.Ordinal) { "srvr" },

@@ -173,10 +173,10 @@ public sealed class EnsembleOptions
     internal string? ListFile => MembersInDataDirectory ? null : ConfigurationFile;
 
     /// <summary>Whether this start discards the list stored in the data directory.</summary>
-    internal bool StartsAnew { get; set; }
+    internal bool DiscardsStoredList { get; set; }
 
     /// <summary>Whether <see cref="Members"/> override the member list that is stored in the tree.</summary>
-    internal bool HasNoPast { get; set; }
+    internal bool OverridesStoredList { get; set; }
 
     /// <summary>The member list at startup, or null for a standalone server.</summary>
     internal QuorumConfiguration? Members { get; set; }

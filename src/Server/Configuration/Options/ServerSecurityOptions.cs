@@ -77,7 +77,7 @@ public sealed class ServerSecurityOptions
     internal SaslOptions Sasl { get; } = new();
 
     /// <summary>Makes the server create a secret in its data directory and reuse it at later starts.</summary>
-    internal void KeepOwnSecret(string dataDirectory)
+    internal void UseGeneratedSecret(string dataDirectory)
     {
         EnsembleSecretFile = Path.Combine(dataDirectory, "ensemble.secret");
         CreateEnsembleSecret = true;

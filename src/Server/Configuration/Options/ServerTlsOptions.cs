@@ -133,9 +133,9 @@ public sealed class ServerTlsOptions
     private SslProtocols DefaultProtocols { get; set; } = SslProtocols.Tls12 | SslProtocols.Tls13;
 
     /// <summary>Apache's second switch for revocation checks (<c>ssl.ocsp</c>).</summary>
-    internal bool AsksOcsp { get; set; }
+    internal bool UsesOcsp { get; set; }
 
-    internal bool ChecksRevocation => CheckRevocation || AsksOcsp;
+    internal bool ChecksRevocation => CheckRevocation || UsesOcsp;
 
     internal bool ChecksClientAddress => VerifyClientAddress && VerifyNames;
 

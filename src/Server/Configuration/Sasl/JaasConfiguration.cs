@@ -31,11 +31,11 @@ internal sealed class JaasConfiguration
     public static JaasConfiguration Parse(string text, string file, IReadOnlyDictionary<string, string>? properties = null)
     {
         JaasConfiguration configuration = new();
-        Words words = new(text, file);
+        Tokenizer words = new(text, file);
         while (words.Next() is { } section)
         {
             words.Expect("{");
-            while (words.Need() is { } module && module != "}")
+            while (words.NextRequired() is { } module && module != "}")
                 configuration._modules.Add(new JaasLoginModule(section, module, $"{file}:{words.Line}", ReadOptions(words, properties)));
             words.Expect(";");
         }
@@ -46,16 +46,16 @@ internal sealed class JaasConfiguration
     /// <summary>Returns the login modules of a section in file order. The list is empty if the section does not exist.</summary>
     public IReadOnlyList<JaasLoginModule> Section(string name) => _modules.FindAll(module => module.Section == name);
 
-    private static Dictionary<string, string> ReadOptions(Words words, IReadOnlyDictionary<string, string>? properties)
+    private static Dictionary<string, string> ReadOptions(Tokenizer words, IReadOnlyDictionary<string, string>? properties)
     {
         Dictionary<string, string> options = new(StringComparer.Ordinal);
 
         // Skip the control flag, such as "required".
-        words.Need();
-        while (words.Need() is { } key && key != ";")
+        words.NextRequired();
+        while (words.NextRequired() is { } key && key != ";")
         {
             words.Expect("=");
-            string value = words.Need();
+            string value = words.NextRequired();
             foreach ((string name, string text) in properties ?? Enumerable.Empty<KeyValuePair<string, string>>())
                 value = value.Replace($"${{{name}}}", text, StringComparison.Ordinal);
             options[key] = value;
@@ -65,9 +65,9 @@ internal sealed class JaasConfiguration
     }
 
     /// <summary>Splits text into punctuation, quoted strings and bare words. It skips Java and shell comments.</summary>
-    private sealed class Words(string text, string file)
+    private sealed class Tokenizer(string text, string file)
     {
-        private const string Signs = "{};=";
+        private const string Punctuation = "{};=";
 
         private int _at;
 
@@ -75,11 +75,11 @@ internal sealed class JaasConfiguration
 
         public void Expect(string sign)
         {
-            if (Need() != sign)
+            if (NextRequired() != sign)
                 throw Malformed($"expected '{sign}'");
         }
 
-        public string Need() => Next() ?? throw Malformed("unexpected end of file");
+        public string NextRequired() => Next() ?? throw Malformed("unexpected end of file");
 
         public string? Next()
         {
@@ -89,9 +89,9 @@ internal sealed class JaasConfiguration
             if (text[_at] is '"' or '\'')
                 return Quoted(text[_at]);
             int start = _at++;
-            if (Signs.Contains(text[start], StringComparison.Ordinal))
+            if (Punctuation.Contains(text[start], StringComparison.Ordinal))
                 return text[start.._at];
-            while (_at < text.Length && !char.IsWhiteSpace(text[_at]) && text[_at] != '"' && !Signs.Contains(text[_at], StringComparison.Ordinal))
+            while (_at < text.Length && !char.IsWhiteSpace(text[_at]) && text[_at] != '"' && !Punctuation.Contains(text[_at], StringComparison.Ordinal))
                 _at++;
             return text[start.._at];
         }

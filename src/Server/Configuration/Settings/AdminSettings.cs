@@ -55,7 +55,7 @@ internal static class AdminSettings
         {
             Key = key,
             Range = "an IP address or a host name",
-            Meaning = meaning,
+            Description = meaning,
             Default = "all interfaces; without a file or embedded: 127.0.0.1",
             Accepts = static text => ClientSettings.Resolve(text) is not null,
             Apply = (options, text) => set(options, ClientSettings.Resolve(text)!),

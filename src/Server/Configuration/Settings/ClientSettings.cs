@@ -13,7 +13,7 @@ internal static class ClientSettings
         {
             Key = "clientPortAddress",
             Range = "an IP address or a host name",
-            Meaning = "The address to listen on.",
+            Description = "The address to listen on.",
             Default = "all interfaces; without a file or embedded: 127.0.0.1",
             Accepts = static text => Resolve(text) is not null,
             Apply = static (options, text) => (options.ListenAddress, options.ListenHost) = (Resolve(text)!, HostName(text)),

@@ -34,7 +34,7 @@ internal static class EnsembleSettings
         {
             Key = "peerType",
             Range = "participant or observer",
-            Meaning = "This server's expected role. If the member list differs, the list takes precedence and the server logs a warning.",
+            Description = "This server's expected role. If the member list differs, the list takes precedence and the server logs a warning.",
             Default = "the role in the member list",
             Accepts = static text => text.Length == 0 || IsRole(text),
             Apply = static (options, text) => options.Ensemble.PeerType = text.Length == 0 ? null : Enum.Parse<QuorumRole>(text, ignoreCase: true),
@@ -55,7 +55,7 @@ internal static class EnsembleSettings
         {
             Key = "electionAlg",
             Range = "3",
-            Meaning = "The election algorithm. Only 3 is supported.",
+            Description = "The election algorithm. Only 3 is supported.",
             Accepts = static text => text == "3",
             Apply = static (_, _) => { },
             Show = static _ => "3",

@@ -11,7 +11,7 @@ internal static class OperationSettings
         {
             Key = "4lw.commands.whitelist",
             Range = "four-letter commands separated by commas, or *",
-            Meaning =
+            Description =
                 "The four-letter commands that the server answers. `srvr` is always enabled. `*` enables all except `rqld` and `ydld`, "
                 + "which must be named.",
             Default = "`srvr`; without a file or embedded: all except `gtmk`, `hash`, `stmk`, `wchc`, `wchp`, `rqld` and `ydld`",

@@ -29,7 +29,7 @@ internal static partial class PathValue
         if (windowsPath?.EndsWith('\\') == true)
             report.Add($"{where}: {setting.Key} ends with a backslash, which joins the next line to it. Use forward slashes in paths");
 
-        string meant = EditedText.Bare(windowsPath ?? value, "#;!");
+        string meant = EditedText.Unquote(windowsPath ?? value, "#;!");
         string inJava = Encoding.Latin1.GetString(Encoding.UTF8.GetBytes(value));
         if (meant == value && inJava == value)
             return value;

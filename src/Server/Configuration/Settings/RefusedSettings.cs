@@ -11,7 +11,7 @@ internal static class RefusedSettings
     private const string Covered = "TLS is off, or the ssl.* settings apply instead";
 
     private static readonly RefusalCondition NoRevocationChecks = new(
-        static (options, _) => Uses(options, static tls => !tls.CheckRevocation && !tls.AsksOcsp), Covered);
+        static (options, _) => Uses(options, static tls => !tls.CheckRevocation && !tls.UsesOcsp), Covered);
 
     /// <summary>The first entry that covers a key applies.</summary>
     public static IReadOnlyList<UnsupportedSetting> Table { get; } =

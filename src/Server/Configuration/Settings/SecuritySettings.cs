@@ -27,7 +27,7 @@ internal static class SecuritySettings
         {
             Key = "skipACL",
             Range = "yes or no",
-            Meaning = "With `yes`, ACLs are not checked, and the server logs a warning at every start.",
+            Description = "With `yes`, ACLs are not checked, and the server logs a warning at every start.",
             Accepts = static text => text is "yes" or "no" or "false",
             Apply = static (options, text) => options.Security.SkipAccessLists = text == "yes",
             Show = static options => options.Security.SkipAccessLists ? "yes" : "no",
@@ -38,7 +38,7 @@ internal static class SecuritySettings
         {
             Key = "DigestAuthenticationProvider.digestAlg",
             Range = string.Join(", ", Hashes.Select(static hash => hash.Name)),
-            Meaning = "The hash algorithm of the `digest` scheme.",
+            Description = "The hash algorithm of the `digest` scheme.",
             Accepts = static text => Array.Exists(Hashes, hash => hash.Name == text && CryptographicOperationsSupport(hash.Hash)),
             Apply = static (options, text) => options.Security.DigestAlgorithm = Array.Find(Hashes, hash => hash.Name == text).Hash,
             Show = static options => Array.Find(Hashes, hash => hash.Hash == options.Security.DigestAlgorithm).Name,
@@ -53,7 +53,7 @@ internal static class SecuritySettings
         {
             Key = "enforce.auth.schemes",
             Range = "schemes separated by commas: digest, x509, sasl, ip",
-            Meaning = "With `enforce.auth.enabled`, clients must authenticate with one of these schemes.",
+            Description = "With `enforce.auth.enabled`, clients must authenticate with one of these schemes.",
             Accepts = static _ => true,
             Apply = static (options, text) => options.Security.EnforcedSchemes =
                 [.. text.ToLowerInvariant().Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries)],
@@ -64,7 +64,7 @@ internal static class SecuritySettings
             Key = "authProvider.1",
             Aliases = ["authProvider.sasl"],
             Range = SaslProvider,
-            Meaning = "Enables the `sasl` scheme in ACLs. The key can have any suffix.",
+            Description = "Enables the `sasl` scheme in ACLs. The key can have any suffix.",
             Accepts = static text => text is SaslProvider or "",
             Apply = static (options, text) => options.Security.SaslEnabled = text.Length > 0,
             Show = static options => options.Security.SaslEnabled ? SaslProvider : "",

@@ -25,7 +25,7 @@ internal sealed record ServerSetting
     public (long Min, long Max) Bounds { get; init; }
 
     /// <summary>The description in the documentation.</summary>
-    public required string Meaning { get; init; }
+    public required string Description { get; init; }
 
     /// <summary>A description of the default, if the formatted value would not explain it.</summary>
     public string? Default { get; init; }

@@ -17,7 +17,7 @@ internal static class Setting
             Unit = unit,
             Range = Describe(range),
             Bounds = range,
-            Meaning = meaning,
+            Description = meaning,
             Accepts = text => TryParse(text, out long value) && value >= range.Min && value <= range.Max,
             Apply = (options, text) => set(options, TryParse(text, out long value) ? value : throw new FormatException(text)),
             Show = options => get(options).ToString(CultureInfo.InvariantCulture),
@@ -42,7 +42,7 @@ internal static class Setting
         {
             Key = key,
             Range = string.Create(CultureInfo.InvariantCulture, $"a number from {range.Min} to {range.Max}"),
-            Meaning = meaning,
+            Description = meaning,
             Accepts = text => TryParse(text, out double value) && value >= range.Min && value <= range.Max,
             Apply = (options, text) => set(options, TryParse(text, out double value) ? value : throw new FormatException(text)),
             Show = options => get(options).ToString("0.######", CultureInfo.InvariantCulture),
@@ -54,7 +54,7 @@ internal static class Setting
         {
             Key = key,
             Range = "yes, no, true or false",
-            Meaning = meaning,
+            Description = meaning,
             Accepts = static text => IsYes(text) || IsNo(text),
             Apply = (options, text) => set(options, IsYes(text)),
             Show = options => get(options) ? "yes" : "no",
@@ -65,7 +65,7 @@ internal static class Setting
         {
             Key = key,
             Range = "a non-empty string",
-            Meaning = meaning,
+            Description = meaning,
             Accepts = static text => text.Length > 0,
             Apply = set,
             Show = options => get(options) ?? "",
@@ -77,7 +77,7 @@ internal static class Setting
         {
             Key = key,
             Range = "a string",
-            Meaning = meaning,
+            Description = meaning,
             Accepts = static _ => true,
             Apply = (options, text) => set(options, text.Length == 0 ? null : text),
             Show = options => get(options) ?? "",
@@ -95,7 +95,7 @@ internal static class Setting
         {
             Key = key,
             Range = string.Join(", ", Enum.GetNames<T>()).ToLowerInvariant(),
-            Meaning = meaning,
+            Description = meaning,
             Accepts = static text => Enum.TryParse(text, ignoreCase: true, out T value) && Enum.IsDefined(value),
             Apply = (options, text) => set(options, Enum.Parse<T>(text, ignoreCase: true)),
             Show = options => get(options).ToString().ToLowerInvariant(),

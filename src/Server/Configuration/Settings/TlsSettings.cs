@@ -15,7 +15,7 @@ internal static class TlsSettings
         {
             Key = "secureClientPortAddress",
             Range = "an IP address or a host name",
-            Meaning = "The address of the TLS port.",
+            Description = "The address of the TLS port.",
             Default = "all interfaces; without a file or embedded: `clientPortAddress`",
             Accepts = static text => text.Length == 0 || ClientSettings.Resolve(text) is not null,
             Apply = static (options, text) => options.Tls.ListenAddress = text.Length == 0 ? null : ClientSettings.Resolve(text),
@@ -59,7 +59,7 @@ internal static class TlsSettings
         {
             Key = $"{prefix}.protocol",
             Range = "TLS, TLSv1.2 or TLSv1.3",
-            Meaning = "`TLSv1.2` allows only that version. The other values allow TLS 1.2 and 1.3. "
+            Description = "`TLSv1.2` allows only that version. The other values allow TLS 1.2 and 1.3. "
                 + $"`{prefix}.enabledProtocols` takes precedence.",
             Accepts = static text => text is "TLS" or "TLSv1.2" or "TLSv1.3",
             Apply = (o, text) => tls(o).UseDefaultProtocols(text == "TLSv1.2" ? SslProtocols.Tls12 : SslProtocols.Tls12 | SslProtocols.Tls13),
@@ -69,7 +69,7 @@ internal static class TlsSettings
         {
             Key = $"{prefix}.enabledProtocols",
             Range = "TLSv1.2, TLSv1.3, or both separated by a comma",
-            Meaning = "The allowed TLS versions. Older versions in the list are ignored.",
+            Description = "The allowed TLS versions. Older versions in the list are ignored.",
             Accepts = static text => ParseProtocols(text) is not null,
             Apply = (o, text) =>
             {
@@ -83,7 +83,7 @@ internal static class TlsSettings
         {
             Key = $"{prefix}.ciphersuites",
             Range = "cipher suite names separated by commas",
-            Meaning = "The allowed cipher suites. On Windows, only the system policy can choose them.",
+            Description = "The allowed cipher suites. On Windows, only the system policy can choose them.",
             Default = "the system's defaults",
             Accepts = static text => Suites(text).All(static name => Enum.TryParse(name, out TlsCipherSuite _)),
             Apply = (o, text) => tls(o).CipherSuites = text.Length == 0 ? null : [.. Suites(text).Select(Enum.Parse<TlsCipherSuite>)],
@@ -91,7 +91,7 @@ internal static class TlsSettings
         },
         Setting.Switch($"{prefix}.crl", o => tls(o).CheckRevocation, (o, v) => tls(o).CheckRevocation = v,
             $"Whether {party} certificates are checked online for revocation. A certificate whose status is unknown is rejected."),
-        Setting.Switch($"{prefix}.ocsp", o => tls(o).AsksOcsp, (o, v) => tls(o).AsksOcsp = v,
+        Setting.Switch($"{prefix}.ocsp", o => tls(o).UsesOcsp, (o, v) => tls(o).UsesOcsp = v,
             $"The same as `{prefix}.crl`. The system decides whether to use a CRL or OCSP."),
     ];
 
@@ -106,7 +106,7 @@ internal static class TlsSettings
         {
             Key = $"{key}.type",
             Range = "PEM, PKCS12 or JKS",
-            Meaning = "The store's format.",
+            Description = "The store's format.",
             Default = "from the file extension: `.pem`, `.p12` or `.jks`",
             Accepts = static text => text.Length == 0 || text.ToUpperInvariant() is "PEM" or "PKCS12" or "JKS",
             Apply = (options, text) => file(options).Type = text.Length == 0 ? null : text,
@@ -124,7 +124,7 @@ internal static class TlsSettings
     {
         Key = key,
         Range = value,
-        Meaning = "Accepted for compatibility with Apache ZooKeeper. Only this provider is supported.",
+        Description = "Accepted for compatibility with Apache ZooKeeper. Only this provider is supported.",
         Accepts = text => text == value,
         Apply = static (_, _) => { },
         Show = _ => value,

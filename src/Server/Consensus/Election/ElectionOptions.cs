@@ -32,7 +32,7 @@ internal sealed record ElectionOptions
     public int MinInterval { get; init; } = 200;
 
     /// <summary>How long a round can last during a reconfiguration. The next round has other candidates.</summary>
-    public int ChangePatience { get; init; } = 5_000;
+    public int ReconfigRoundTimeout { get; init; } = 5_000;
 
     /// <summary>The longest interval for resending votes (<c>fastleader.maxNotificationInterval</c>).</summary>
     public int MaxInterval { get; init; } = 60_000;
@@ -72,8 +72,8 @@ internal sealed record Candidacy(Electorate Electorate, bool IsObserver, Zxid La
     /// behind it. Odd rounds let the voters that do not know the change elect a leader.
     /// </remarks>
     public Vote VoteOf(long myId, long round) => IsObserver
-        ? new Vote(Vote.Nobody, new Zxid(Vote.Nobody), Vote.Nobody, 0)
-        : new Vote(!OnlyVotes && MayBeCandidate(myId, round) ? myId : Vote.Nobody, LastZxid, CurrentEpoch, 0);
+        ? new Vote(Vote.NoCandidate, new Zxid(Vote.NoCandidate), Vote.NoCandidate, 0)
+        : new Vote(!OnlyVotes && MayBeCandidate(myId, round) ? myId : Vote.NoCandidate, LastZxid, CurrentEpoch, 0);
 
     private bool MayBeCandidate(long myId, long round) =>
         Electorate.Committed.IsParticipant(myId) || (round % 2 == 0 && Electorate.IsNext(myId, LastZxid));

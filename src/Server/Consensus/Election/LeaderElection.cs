@@ -108,7 +108,7 @@ internal sealed class LeaderElection(ElectionOptions options, Electorate elector
         if (TryAdopt(notification))
             return;
 
-        if (ElectionAnswer.IsOwed(this, sender, notification) && (!IsRunning || MayAnswer(sender, now)))
+        if (ElectionResponse.IsOwed(this, sender, notification) && (!IsRunning || MayAnswer(sender, now)))
             Announce(sender);
         if (isNews && IsRunning && Founding.IsEmpty(Current))
             EndIfQuorumAgrees(now);
@@ -122,7 +122,7 @@ internal sealed class LeaderElection(ElectionOptions options, Electorate elector
 
         if (Electorate.IsVoter(notification.Leader))
             Count(sender, notification, now);
-        else if (notification.State == PeerState.Looking && notification.Leader == Vote.Nobody)
+        else if (notification.State == PeerState.Looking && notification.Leader == Vote.NoCandidate)
             CatchUp(sender, notification, now);
 
         // Record the sender again, because the vote may have started a new round.
@@ -142,7 +142,7 @@ internal sealed class LeaderElection(ElectionOptions options, Electorate elector
     }
 
     /// <summary>Sends this server's state and vote to another server.</summary>
-    public void Announce(long server) => Outbox.Add(new OutgoingNotification(server, ElectionAnswer.To(this, server)));
+    public void Announce(long server) => Outbox.Add(new OutgoingNotification(server, ElectionResponse.To(this, server)));
 
     /// <summary>
     /// Records that this server won but failed to establish itself. It is not a candidate at the start of the next election.
@@ -233,7 +233,7 @@ internal sealed class LeaderElection(ElectionOptions options, Electorate elector
     /// <summary>Ends a withdrawal. A server that supports another candidate by now stays with it for this round.</summary>
     private void ResumeCandidacy(long now)
     {
-        if (Current.Leader != Vote.Nobody || OwnVote().Leader == Vote.Nobody)
+        if (Current.Leader != Vote.NoCandidate || OwnVote().Leader == Vote.NoCandidate)
             return;
 
         _initial = OwnVote();
@@ -244,7 +244,7 @@ internal sealed class LeaderElection(ElectionOptions options, Electorate elector
     private Vote OwnVote()
     {
         Vote vote = _candidacy!.VoteOf(options.MyId, Round);
-        return _search.MayBeCandidate ? vote : vote with { Leader = Vote.Nobody };
+        return _search.MayBeCandidate ? vote : vote with { Leader = Vote.NoCandidate };
     }
 
     private void NoteUnconfirmed(long sender, in ElectionNotification notification)
@@ -313,7 +313,7 @@ internal sealed class LeaderElection(ElectionOptions options, Electorate elector
         {
             Propose(vote, now);
         }
-        else if (HasVote && !vote.NamesTheSameAs(Current) && MayAnswer(sender, now))
+        else if (HasVote && !vote.EqualsIgnoringRound(Current) && MayAnswer(sender, now))
         {
             // The sender has missed the better vote. Apache waits for the next resend, which can take a minute.
             Announce(sender);
@@ -335,7 +335,7 @@ internal sealed class LeaderElection(ElectionOptions options, Electorate elector
 
         if (notification.Round > Round)
             StartRound(notification.Round, now);
-        else if (options.Timeout > 0 && notification.Round == Round && Current.Leader != Vote.Nobody && MayAnswer(sender, now))
+        else if (options.Timeout > 0 && notification.Round == Round && Current.Leader != Vote.NoCandidate && MayAnswer(sender, now))
             Announce(sender);
     }
 
@@ -411,7 +411,7 @@ internal sealed class LeaderElection(ElectionOptions options, Electorate elector
         _round.Clear();
         _search.EnterRound(now);
         _initial = OwnVote();
-        _renewsAt = HasVote && Electorate.IsChanging ? now + options.ChangePatience : Never;
+        _renewsAt = HasVote && Electorate.IsChanging ? now + options.ReconfigRoundTimeout : Never;
     }
 
     private void Propose(in Vote vote, long now)

@@ -3,13 +3,13 @@ using Coordination.Protocol;
 namespace Coordination.Server.Consensus.Election;
 
 /// <summary>A vote for a candidate.</summary>
-/// <param name="Leader">The candidate's id, or <see cref="Nobody"/>.</param>
+/// <param name="Leader">The candidate's id, or <see cref="NoCandidate"/>.</param>
 /// <param name="Zxid">The end of the candidate's history.</param>
 /// <param name="PeerEpoch">The candidate's current epoch, and later the epoch that it leads.</param>
 internal readonly record struct Vote(long Leader, Zxid Zxid, long PeerEpoch, long Round)
 {
     /// <summary>The candidate of a server that cannot lead, such as an observer.</summary>
-    public const long Nobody = ElectionNotification.NoVote;
+    public const long NoCandidate = ElectionNotification.NoVote;
 
     /// <summary>The zxid of a server whose history may have been lost. Votes with it do not count.</summary>
     public static readonly Zxid Untrusted = new(-1);
@@ -23,7 +23,7 @@ internal readonly record struct Vote(long Leader, Zxid Zxid, long PeerEpoch, lon
     }
 
     /// <summary>Whether two votes are equal apart from their rounds.</summary>
-    public bool NamesTheSameAs(in Vote other) => Leader == other.Leader && Zxid == other.Zxid && PeerEpoch == other.PeerEpoch;
+    public bool EqualsIgnoringRound(in Vote other) => Leader == other.Leader && Zxid == other.Zxid && PeerEpoch == other.PeerEpoch;
 
-    public override string ToString() => $"{(Leader == Nobody ? "none" : Leader)} ({Zxid}, epoch {PeerEpoch}) in round {Round}";
+    public override string ToString() => $"{(Leader == NoCandidate ? "none" : Leader)} ({Zxid}, epoch {PeerEpoch}) in round {Round}";
 }

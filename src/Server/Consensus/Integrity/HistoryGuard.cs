@@ -6,7 +6,7 @@ namespace Coordination.Server.Consensus.Integrity;
 /// <summary>Tracks what this member knows to be committed, which ensemble it belongs to, and whether its own data can be trusted.</summary>
 internal sealed class HistoryGuard(PeerContext context, History history, CommitRecord saved, ZabStart start)
 {
-    private int _quarantineRoom = start.QuarantineRoom;
+    private int _quarantineRoom = start.QuarantineSlots;
     private HistoryTraits _traits = saved.Traits;
     private IdentityView _identity =
         saved.Id == Guid.Empty ? default : new IdentityView(IsKnown: true, saved.Id, saved.ChosenAt, saved.Committed, IsCommitted: true);
@@ -93,7 +93,7 @@ internal sealed class HistoryGuard(PeerContext context, History history, CommitR
     public void Suspect(string reason)
     {
         IsSuspect = true;
-        context.Outbox.Disk.Add(new DiskOrder(DiskOrderKind.Suspect, context.Outbox.Log.Entries.Count, Reason: reason));
+        context.Outbox.Disk.Add(new DiskCommand(DiskCommandKind.Suspect, context.Outbox.Log.Entries.Count, Reason: reason));
     }
 
     /// <summary>

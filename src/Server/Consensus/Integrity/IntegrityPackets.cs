@@ -11,7 +11,7 @@ internal static class IntegrityPackets
     /// <summary>
     /// Learner to leader: it refuses the history, because it would lose its committed transactions up to the packet's zxid.
     /// </summary>
-    public const QuorumPacketType StaysOut = (QuorumPacketType)0x111;
+    public const QuorumPacketType RefusesHistory = (QuorumPacketType)0x111;
 
     /// <summary>Learner to leader: its tree does not match the digest in a transaction.</summary>
     public const QuorumPacketType Mismatch = (QuorumPacketType)0x112;

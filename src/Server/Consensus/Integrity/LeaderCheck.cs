@@ -51,7 +51,7 @@ internal sealed class LeaderCheck(
     }
 
     /// <summary>Checks that the quarantine folder can take suspect files, before the learner requests the history.</summary>
-    public string? CheckRoom() => guard.IsSuspect ? RequireQuarantine() : null;
+    public string? CheckQuarantineSpace() => guard.IsSuspect ? RequireQuarantine() : null;
 
     /// <summary>Checks the start of the leader's snapshot, which will replace all local files.</summary>
     public string? CheckSnapshot(Zxid zxid)
@@ -68,7 +68,7 @@ internal sealed class LeaderCheck(
         if (!guard.IsForeign(leader, tree))
             return null;
 
-        votes.Shun(election.Current);
+        votes.IgnoreVotesFor(election.Current);
         return StayOut(Foreign);
     }
 
@@ -107,7 +107,7 @@ internal sealed class LeaderCheck(
 
     private string Refuse(string why)
     {
-        votes.Shun(election.Current);
+        votes.IgnoreVotesFor(election.Current);
         return ReportRefusal(why);
     }
 

@@ -52,7 +52,7 @@ internal sealed class MemberListGuard(
     /// Handles a server with the data of another ensemble. If that server is one of this member's voters and has a leader, that ensemble
     /// was founded at these addresses while this one was down. Only one ensemble may serve, so this member stops using its history.
     /// </summary>
-    public void HearForeign(long sid, bool hasLeader)
+    public void HandleForeign(long sid, bool hasLeader)
     {
         if (!context.Options.StoresMembers || !hasLeader || !guard.IsTrusted || !membership.IsVoter(sid))
             return;

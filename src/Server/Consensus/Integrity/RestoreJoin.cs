@@ -20,7 +20,7 @@ internal sealed class RestoreJoin(
     /// </summary>
     public bool IsWaiting =>
         IsPending && guard is { IsTrusted: false, IsSuspect: false } && !membership.IsObserver(context.Options)
-        && context.Status is { State: PeerState.Looking, IsResting: false };
+        && context.Status is { State: PeerState.Looking, IsSuspendedForDisk: false };
 
     /// <summary>Gives the member its vote if a notification is the restored member's candidacy for the first election.</summary>
     public void Hear(long sid, in ElectionNotification notification)

@@ -48,7 +48,7 @@ internal sealed class VoteFilter(
         if (guard.IsForeign(sid, IdentityView.Parse(notification.Extension)))
         {
             Refuse(sid, notification);
-            lists.HearForeign(sid, hasLeader: !isLooking);
+            lists.HandleForeign(sid, hasLeader: !isLooking);
             return false;
         }
 
@@ -97,7 +97,7 @@ internal sealed class VoteFilter(
     }
 
     /// <summary>Ignores votes for the election winner until its history changes.</summary>
-    public void Shun(in Vote winner) => _lacking[winner.Leader] = winner.Zxid;
+    public void IgnoreVotesFor(in Vote winner) => _lacking[winner.Leader] = winner.Zxid;
 
     /// <summary>
     /// The current epoch with which a voter last voted for itself; 0 if it has sent no such vote or has no trusted history.
@@ -131,6 +131,6 @@ internal sealed class VoteFilter(
             return;
 
         _foreign[sid] = context.Now + AnswerInterval;
-        election.Outbox.Add(new OutgoingNotification(sid, ElectionAnswer.To(election, sid)));
+        election.Outbox.Add(new OutgoingNotification(sid, ElectionResponse.To(election, sid)));
     }
 }

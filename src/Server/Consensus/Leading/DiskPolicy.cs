@@ -67,7 +67,7 @@ internal sealed class DiskPolicy(
         if (!phase.MayPropose || IsDiskFull || !CanSpareFullDisks())
             return false;
 
-        master.Write(learner, OwnPackets.Rest, QuorumPacketWriter.NoZxid);
+        master.Write(learner, ExtensionPackets.Rest, QuorumPacketWriter.NoZxid);
         learners.Drop(learner, LinkCloseReason.Refused, "its disk is nearly full, and the other members form a quorum without it");
         return true;
     }

@@ -81,8 +81,8 @@ internal sealed class EpochDiscovery(
             return;
 
         var writer = new JuteWriter(learner.Link.Output);
-        OwnPackets.WriteMembers(ref writer, OwnPackets.CommittedMembers, membership.Committed);
-        OwnPackets.WriteMembers(ref writer, OwnPackets.ProposedMembers, proposed);
+        ExtensionPackets.WriteMembers(ref writer, ExtensionPackets.CommittedMembers, membership.Committed);
+        ExtensionPackets.WriteMembers(ref writer, ExtensionPackets.ProposedMembers, proposed);
         writer.Flush();
         context.Outbox.MarkDirty(learner.Link);
     }

@@ -19,7 +19,7 @@ internal enum LeadingStage
     SavingCurrent,
 
     /// <summary>The synchronization phase: waiting for a quorum to acknowledge NEWLEADER.</summary>
-    Synchronising,
+    Synchronizing,
 
     /// <summary>The broadcast phase.</summary>
     Established,

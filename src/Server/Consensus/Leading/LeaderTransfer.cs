@@ -100,7 +100,7 @@ internal sealed class LeaderTransfer(
         foreach (LearnerProgress learner in learners)
         {
             if (learner is { Stage: LearnerStage.Active, IsObserver: false } && membership.LastSeen.WeightOf(learner.Link.Sid) > 0
-                && request.Allows(learner) && learner.Acknowledged >= acknowledged && (best is null || learner.HeardAt > best.HeardAt))
+                && request.Allows(learner) && learner.Acknowledged >= acknowledged && (best is null || learner.LastReceivedAt > best.LastReceivedAt))
             {
                 best = learner;
             }

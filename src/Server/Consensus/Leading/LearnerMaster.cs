@@ -86,7 +86,7 @@ internal sealed class LearnerMaster(PeerContext context, History history, Member
         // A learner that missed the last reconfiguration would count the old members for the pending one, which could split the ensemble.
         var writer = new JuteWriter(learner.Link.Output);
         if (learner.IsOwn && membership.Proposed is not null && membership.Committed.Version > 0)
-            OwnPackets.WriteMembers(ref writer, OwnPackets.CommittedMembers, membership.Committed);
+            ExtensionPackets.WriteMembers(ref writer, ExtensionPackets.CommittedMembers, membership.Committed);
         Send(learner, ref writer);
         if (learner.SentTo < history.Base)
         {
@@ -208,11 +208,11 @@ internal sealed class LearnerMaster(PeerContext context, History history, Member
         if (learner is not { IsOwn: true, Stage: LearnerStage.Active })
             return;
 
-        if (learner.WasToldToRefuse != refusesWrites)
-            Write(learner, refusesWrites ? OwnPackets.RefuseWrites : OwnPackets.TakeWrites, QuorumPacketWriter.NoZxid);
-        learner.WasToldToRefuse = refusesWrites;
+        if (learner.RejectsWrites != refusesWrites)
+            Write(learner, refusesWrites ? ExtensionPackets.RefuseWrites : ExtensionPackets.TakeWrites, QuorumPacketWriter.NoZxid);
+        learner.RejectsWrites = refusesWrites;
         if (learner.HasFullDisk && pausesFullDisks)
-            Write(learner, OwnPackets.Rest, QuorumPacketWriter.NoZxid);
+            Write(learner, ExtensionPackets.Rest, QuorumPacketWriter.NoZxid);
     }
 
     /// <summary>Returns why a learner is too slow, or null.</summary>
@@ -223,7 +223,7 @@ internal sealed class LearnerMaster(PeerContext context, History history, Member
 
         // A learner sends nothing during a transfer, or while it waits for UPTODATE.
         long limit = learner.Stage == LearnerStage.Active ? context.Options.SilenceMilliseconds : context.Options.InitMilliseconds;
-        long silence = context.Now - Math.Max(learner.HeardAt, learner.ActiveSince);
+        long silence = context.Now - Math.Max(learner.LastReceivedAt, learner.ActiveSince);
         if (learner.Stage != LearnerStage.Transferring && silence > limit)
             return $"no heartbeat for {silence} ms";
         if (learner.Timer.Age(context.Now) > context.Options.SilenceMilliseconds)
@@ -251,7 +251,7 @@ internal sealed class LearnerMaster(PeerContext context, History history, Member
     private void Transfer(LearnerProgress learner, TransferKind kind, Zxid after, Zxid upTo)
     {
         learner.Stage = LearnerStage.Transferring;
-        context.Outbox.Transfers.Add(new TransferOrder(kind, learner.Link, after, upTo));
+        context.Outbox.Transfers.Add(new TransferCommand(kind, learner.Link, after, upTo));
     }
 
     private void WriteHistory(LearnerProgress learner, Zxid target)

@@ -25,7 +25,7 @@ internal enum LearnerStage
     AwaitingHistoryAck,
 
     /// <summary>The learner has acknowledged NEWLEADER.</summary>
-    Synchronised,
+    Synchronized,
 
     /// <summary>UPTODATE is sent, and the learner may serve.</summary>
     Active,
@@ -46,7 +46,7 @@ internal sealed class LearnerProgress(PeerLink link, long now)
     public LearnerStage Stage { get; set; }
 
     /// <summary>When the learner's last packet arrived, or for an active learner, its last bytes.</summary>
-    public long HeardAt { get; set; } = now;
+    public long LastReceivedAt { get; set; } = now;
 
     /// <summary>When UPTODATE was sent. Silence before that does not count, because the learner was waiting for a quorum.</summary>
     public long ActiveSince { get; set; }
@@ -90,7 +90,7 @@ internal sealed class LearnerProgress(PeerLink link, long now)
     public bool HasFullDisk { get; set; }
 
     /// <summary>Whether the learner was last instructed to reject writes.</summary>
-    public bool WasToldToRefuse { get; set; }
+    public bool RejectsWrites { get; set; }
 
     /// <summary>Whether the learner receives proposals and commits as they happen.</summary>
     public bool IsLive => Stage >= LearnerStage.AwaitingHistoryAck;

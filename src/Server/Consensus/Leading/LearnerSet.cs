@@ -40,7 +40,7 @@ internal sealed class LearnerSet(PeerContext context, Membership membership)
     public void Add(LearnerProgress learner)
     {
         InvariantException.Require(Find(learner.Link.Sid) is null, "Two learners have the same server id.");
-        learner.HeardAt = context.Now;
+        learner.LastReceivedAt = context.Now;
         _learners.Add(learner);
     }
 
@@ -99,7 +99,7 @@ internal sealed class LearnerSet(PeerContext context, Membership membership)
             if (learner is not { IsOwn: true, Stage: LearnerStage.Active })
                 continue;
             var writer = new JuteWriter(learner.Link.Output);
-            OwnPackets.WriteHandOver(ref writer, successor);
+            ExtensionPackets.WriteTransfer(ref writer, successor);
             writer.Flush();
         }
     }

@@ -11,7 +11,7 @@ internal sealed class LearnerSynchronizer(
     private QuorumTally _newLeaderAcks;
 
     /// <summary>Whether a quorum has acknowledged NEWLEADER, so that the leader can be established.</summary>
-    public bool HasQuorum => phase.Stage == LeadingStage.Synchronising && _newLeaderAcks.IsDecided;
+    public bool HasQuorum => phase.Stage == LeadingStage.Synchronizing && _newLeaderAcks.IsDecided;
 
     /// <summary>
     /// The last entry to send before NEWLEADER. A prospective leader sends its whole history, which establishing it commits. An established
@@ -33,7 +33,7 @@ internal sealed class LearnerSynchronizer(
     /// <summary>Starts a DIFF, TRUNC or SNAP, or leaves the learner waiting for <see cref="PlanWaiting"/>.</summary>
     public void Plan(LearnerProgress learner, LocatedHistory? files = null)
     {
-        InvariantException.Require(phase.Stage >= LeadingStage.Synchronising, "A learner was synchronized before discovery had ended.");
+        InvariantException.Require(phase.Stage >= LeadingStage.Synchronizing, "A learner was synchronized before discovery had ended.");
         learner.Stage = LearnerStage.AwaitingPlan;
         if ((learner.HasFullDisk && disks.DefersSynchronization(learner)) || master.Backlog.MustDeferSynchronization(learner, learners))
             return;
@@ -54,7 +54,7 @@ internal sealed class LearnerSynchronizer(
     /// <summary>Continues from memory after a snapshot or log files were sent.</summary>
     public void Continue(LearnerProgress learner, Zxid sentTo)
     {
-        learner.HeardAt = context.Now;
+        learner.LastReceivedAt = context.Now;
         learner.SentTo = sentTo;
         master.Continue(learner, Target);
     }
@@ -62,7 +62,7 @@ internal sealed class LearnerSynchronizer(
     /// <summary>Handles the acknowledgement of NEWLEADER.</summary>
     public void Acknowledge(LearnerProgress learner)
     {
-        learner.Stage = LearnerStage.Synchronised;
+        learner.Stage = LearnerStage.Synchronized;
         if (phase.IsEstablished)
             ActivateSynchronized();
         else if (!learner.IsObserver)
@@ -99,7 +99,7 @@ internal sealed class LearnerSynchronizer(
         InvariantException.Require(phase.IsEstablished, "Only an established leader can send UPTODATE.");
         foreach (LearnerProgress learner in learners)
         {
-            if (learner.Stage != LearnerStage.Synchronised || learner.SentTo > history.Committed)
+            if (learner.Stage != LearnerStage.Synchronized || learner.SentTo > history.Committed)
                 continue;
 
             master.Activate(learner);

@@ -57,7 +57,7 @@ internal sealed class PingRounds(PeerContext context, History history, Membershi
     {
         foreach (LearnerProgress learner in learners)
         {
-            if (learner.Stage == LearnerStage.Synchronised)
+            if (learner.Stage == LearnerStage.Synchronized)
                 master.Write(learner, QuorumPacketType.Ping, master.LastProposed);
         }
     }

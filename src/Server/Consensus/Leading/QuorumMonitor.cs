@@ -14,7 +14,7 @@ internal sealed class QuorumMonitor(
     private long _quorumSeenAt;
 
     /// <summary>Whether the leader and its synchronized followers form a quorum.</summary>
-    public bool HasQuorum => learners.FormQuorum(static learner => learner.Stage >= LearnerStage.Synchronised);
+    public bool HasQuorum => learners.FormQuorum(static learner => learner.Stage >= LearnerStage.Synchronized);
 
     /// <summary>Checks the connections of an established leader.</summary>
     /// <returns>Whether they have not formed a quorum for a tick.</returns>
@@ -26,7 +26,7 @@ internal sealed class QuorumMonitor(
     }
 
     public bool IsMissing(long voter) =>
-        voter != context.Options.Sid && learners.Find(voter) is not { Stage: >= LearnerStage.Synchronised };
+        voter != context.Options.Sid && learners.Find(voter) is not { Stage: >= LearnerStage.Synchronized };
 
     public bool HasDefected(long voter) => _defected.Contains(voter);
 

@@ -12,7 +12,7 @@ internal sealed class Heartbeats(int timeout)
     /// <summary>The number of heartbeats that are sent within one timeout.</summary>
     public const int PerTimeout = 6;
 
-    private readonly Dictionary<long, (int Timeout, long HeardAt)> _voters = [];
+    private readonly Dictionary<long, (int Timeout, long LastReceivedAt)> _voters = [];
 
     /// <summary>Whether this server sends and expects heartbeats.</summary>
     public bool IsEnabled => timeout > 0;
@@ -31,7 +31,7 @@ internal sealed class Heartbeats(int timeout)
     public int TimeoutFor(long sid) => _voters.GetValueOrDefault(sid).Timeout is > 0 and var other ? Math.Max(timeout, other) : 0;
 
     /// <summary>When the voter's latest notification arrived, or 0 if none has.</summary>
-    public long HeardAt(long sid) => _voters.GetValueOrDefault(sid).HeardAt;
+    public long LastReceivedAt(long sid) => _voters.GetValueOrDefault(sid).LastReceivedAt;
 
     /// <summary>Whether a voter is to be told of each new role without asking. That includes a voter that is not known yet.</summary>
     public bool WantsAnnouncements(long sid) => IsEnabled && (TimeoutFor(sid) > 0 || !_voters.ContainsKey(sid));

@@ -137,8 +137,8 @@ internal sealed class FollowingRole(ZabPeer peer, long leader) : LearnerRole(pee
         var writer = new JuteWriter(output);
         QuorumPacketWriter.WriteRequest(ref writer, request, identities);
         Send(ref writer);
-        if (Peer.Status.LeaderIsOwn)
-            OwnPackets.PutAsOf(output, start, asOf);
+        if (Peer.Status.LeaderIsCoordination)
+            ExtensionPackets.PutAsOf(output, start, asOf);
         Observers!.Forwarded(type, observer);
     }
 

@@ -66,7 +66,7 @@ internal sealed class HistoryReceiver(
                 _pending.Begin(packet.Zxid);
                 _pending.ExtendsSnapshot = true;
                 (_snapshotAt, IsSnapshot) = (packet.Zxid, true);
-                outbox.Transfers.Add(new TransferOrder(TransferKind.LoadSnapshot, link, UpTo: packet.Zxid));
+                outbox.Transfers.Add(new TransferCommand(TransferKind.LoadSnapshot, link, UpTo: packet.Zxid));
                 return null;
             default:
                 return (SyncFailure.Violation, $"received {packet.Type} instead of DIFF, TRUNC or SNAP");

@@ -55,7 +55,7 @@ internal sealed class LeaderConfigurations(
         if (!context.Options.ReconfigEnabled || ReadConfiguration(packet.ReadText()) is not { } members)
             return;
 
-        if (packet.Type == OwnPackets.CommittedMembers)
+        if (packet.Type == ExtensionPackets.CommittedMembers)
             changes.Activate(members);
         else
             changes.See(members, context.Outbox.Log.Entries.Count);

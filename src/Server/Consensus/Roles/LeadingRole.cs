@@ -31,7 +31,7 @@ internal sealed class LeadingRole : Role
     public LeadingRole(ZabPeer peer)
         : base(peer)
     {
-        InvariantException.Require(peer.Log.IsDiskQuiet, "A server cannot lead before its history is on disk.");
+        InvariantException.Require(peer.Log.IsDiskIdle, "A server cannot lead before its history is on disk.");
         _initialLast = peer.History.Last;
         (PeerContext context, History history, Membership membership) = (peer.Context, peer.History, peer.Membership);
         _phase = new LeaderPhase(context, membership, peer.Election, peer.Attempts);
@@ -110,7 +110,7 @@ internal sealed class LeadingRole : Role
         if (_learners.Find(link) is not { } learner)
             return;
 
-        learner.HeardAt = Peer.Now;
+        learner.LastReceivedAt = Peer.Now;
         switch (packet.Type)
         {
             case QuorumPacketType.AckEpoch when learner.Stage == LearnerStage.AwaitingPromise:
@@ -133,18 +133,18 @@ internal sealed class LeadingRole : Role
             case QuorumPacketType.Request or QuorumPacketType.Revalidate when learner.Stage == LearnerStage.Active:
                 ReceiveRequest(learner, packet);
                 break;
-            case OwnPackets.AskForLeadership when learner is { Stage: LearnerStage.Active, IsOwn: true }:
+            case ExtensionPackets.AskForLeadership when learner is { Stage: LearnerStage.Active, IsOwn: true }:
                 HandOverTo(link.Sid);
                 break;
-            case OwnPackets.DiskFull or OwnPackets.DiskHasRoom when learner is { Stage: >= LearnerStage.AwaitingPromise, IsOwn: true }:
-                learner.HasFullDisk = packet.Type == OwnPackets.DiskFull;
+            case ExtensionPackets.DiskFull or ExtensionPackets.DiskHasSpace when learner is { Stage: >= LearnerStage.AwaitingPromise, IsOwn: true }:
+                learner.HasFullDisk = packet.Type == ExtensionPackets.DiskFull;
                 Peer.FullDisks.Hear(link.Sid, learner.HasFullDisk);
                 ApplyDiskPolicy();
                 break;
             case IntegrityPackets.Digest or IntegrityPackets.Mismatch when learner is { Stage: LearnerStage.Active, IsExtended: true }:
                 _audit.Receive(learner, packet);
                 break;
-            case IntegrityPackets.StaysOut when learner.IsExtended:
+            case IntegrityPackets.RefusesHistory when learner.IsExtended:
                 _discovery.Reject(learner, $"it keeps its own data, which is committed up to {packet.Zxid}, instead of taking this leader's");
                 break;
             default:
@@ -190,7 +190,7 @@ internal sealed class LeadingRole : Role
 
         // A learner reports a full disk before its ACKEPOCH, so the absence of a report means that it has free space.
         Peer.FullDisks.Hear(learner.Link.Sid, learner.HasFullDisk);
-        if (_phase.Stage >= LeadingStage.Synchronising)
+        if (_phase.Stage >= LeadingStage.Synchronizing)
             _synchronizer.Plan(learner);
         else
             SaveCurrentWhenPromised();
@@ -219,7 +219,7 @@ internal sealed class LeadingRole : Role
     private void BeginSynchronization()
     {
         InvariantException.Require(Peer.Epochs.Current == _master.Epoch, "Synchronization began before the leader had saved its epoch.");
-        _phase.Enter(LeadingStage.Synchronising);
+        _phase.Enter(LeadingStage.Synchronizing);
 
         // An earlier leader announced this reconfiguration, but its entry is not in this history and can no longer be committed.
         if (Peer.Membership.Proposed is { } unknown && new Zxid(unknown.Version) is { Counter: > 0 } version && version > _initialLast)
@@ -265,7 +265,7 @@ internal sealed class LeadingRole : Role
     }
 
     private int CountSynchronized(Predicate<LearnerProgress> condition) =>
-        _learners.All.Count(learner => learner.Stage >= LearnerStage.Synchronised && condition(learner));
+        _learners.All.Count(learner => learner.Stage >= LearnerStage.Synchronized && condition(learner));
 
     public bool MayPropose => _phase.MayPropose;
 
@@ -275,9 +275,9 @@ internal sealed class LeadingRole : Role
 
     public bool HasSuccessor => _transfer.HasSuccessor(withFreeSpace: false);
 
-    public bool IsHandingOver => _transfer.IsPending;
+    public bool IsTransferringLeadership => _transfer.IsPending;
 
-    public string? HandOverFailure => _transfer.Failure;
+    public string? TransferFailure => _transfer.Failure;
 
     /// <summary>Broadcasts an entry that is already in the outbox's log. Starts a new epoch before the zxid counter overflows.</summary>
     public void Propose(Zxid zxid, ReadOnlySpan<byte> entry)
@@ -321,7 +321,7 @@ internal sealed class LeadingRole : Role
     public override void Persisted()
     {
         // The leader appends nothing during discovery.
-        if (_phase.Stage < LeadingStage.Synchronising)
+        if (_phase.Stage < LeadingStage.Synchronizing)
             return;
 
         _commits.AcknowledgeOwn(Peer.History.Persisted);
@@ -366,7 +366,7 @@ internal sealed class LeadingRole : Role
 
         _pings.ScheduleNext();
         DropUnresponsiveLearners();
-        if (_phase.Stage >= LeadingStage.Synchronising)
+        if (_phase.Stage >= LeadingStage.Synchronizing)
             _synchronizer.PlanWaiting();
         _pings.KeepWaitingLearnersAlive();
         if (!_phase.IsEstablished)

@@ -20,7 +20,7 @@ internal abstract class LearnerRole : Role
     private LeaderWatch _watch;
     private long _deadline;
     private int _epoch;
-    private bool _leaderIsOwn;
+    private bool _leaderIsCoordination;
     private bool _isExtended;
     private bool _promisedBefore;
 
@@ -51,7 +51,7 @@ internal abstract class LearnerRole : Role
     {
         RestartDeadline();
         _watch.Restart(Peer.Now);
-        Peer.Outbox.Network.Add(new NetworkOrder(_master is null ? NetworkOrderKind.Connect : NetworkOrderKind.ConnectAsObserver, Source));
+        Peer.Outbox.Network.Add(new NetworkCommand(_master is null ? NetworkCommandKind.Connect : NetworkCommandKind.ConnectAsObserver, Source));
     }
 
     public override void Leave()
@@ -60,8 +60,8 @@ internal abstract class LearnerRole : Role
             return;
 
         // Until its installation is ordered, only this role can release the received snapshot, which is a whole second tree.
-        if (_receiver.IsSnapshot && Stage == LearningStage.Synchronising)
-            Peer.Outbox.Transfers.Add(new TransferOrder(TransferKind.DiscardSnapshot, Link));
+        if (_receiver.IsSnapshot && Stage == LearningStage.Synchronizing)
+            Peer.Outbox.Transfers.Add(new TransferCommand(TransferKind.DiscardSnapshot, Link));
         Context.Close(Link, LinkCloseReason.RoleChanged);
     }
 
@@ -135,23 +135,23 @@ internal abstract class LearnerRole : Role
         {
             case LearningStage.AwaitingEpoch when packet.Type == QuorumPacketType.LeaderInfo:
                 int version = packet.ReadData<LeaderInfo>().ProtocolVersion;
-                _leaderIsOwn = version >= LearnerInfo.OwnVersion;
+                _leaderIsCoordination = version >= LearnerInfo.OwnVersion;
                 _isExtended = Math.Min(version, Peer.Options.ProtocolVersion) >= LearnerInfo.ExtendedVersion;
                 ReceiveEpoch(packet.Zxid.Epoch);
                 break;
             case LearningStage.AwaitingEpoch when packet.Type == IntegrityPackets.History:
                 Refuses(_check.CheckHistory(LeaderHistory.Read(packet.Data)), notifiesLeader: true);
                 break;
-            case LearningStage.AwaitingPlan when packet.Type == OwnPackets.Rest:
+            case LearningStage.AwaitingPlan when packet.Type == ExtensionPackets.Rest:
                 Rest();
                 break;
-            case LearningStage.AwaitingPlan or LearningStage.Synchronising when packet.Type is OwnPackets.CommittedMembers or OwnPackets.ProposedMembers:
+            case LearningStage.AwaitingPlan or LearningStage.Synchronizing when packet.Type is ExtensionPackets.CommittedMembers or ExtensionPackets.ProposedMembers:
                 _configurations.ReceiveMembers(packet);
                 break;
             case LearningStage.AwaitingPlan:
                 BeginSynchronization(packet);
                 break;
-            case LearningStage.Synchronising or LearningStage.SavingHistory or LearningStage.AwaitingUpToDate:
+            case LearningStage.Synchronizing or LearningStage.SavingHistory or LearningStage.AwaitingUpToDate:
                 ReceiveHistory(packet);
                 break;
             case LearningStage.Serving:
@@ -217,7 +217,7 @@ internal abstract class LearnerRole : Role
     {
         bool isAnother = _master is null && designated != _leader;
         if (isAnother || IsMisplaced)
-            Peer.BecomeAppointed(designated, reason, isOrderly: isAnother && _leaderIsOwn);
+            Peer.BecomeAppointed(designated, reason, isOrderly: isAnother && _leaderIsCoordination);
     }
 
     // Whether the member list assigns this server another role, so that it must reconnect. A removed observer becomes a follower without a
@@ -241,7 +241,7 @@ internal abstract class LearnerRole : Role
             return;
         }
 
-        if (Refuses(_check.CheckRoom()))
+        if (Refuses(_check.CheckQuarantineSpace()))
             return;
 
         _epoch = epoch;
@@ -300,7 +300,7 @@ internal abstract class LearnerRole : Role
 
     private void BeginSynchronization(in QuorumPacketView packet)
     {
-        Stage = LearningStage.Synchronising;
+        Stage = LearningStage.Synchronizing;
 
         // The transport times a snapshot until its first bytes arrive.
         if (!Fails(_receiver.Begin(Link!, packet)) && _receiver.IsSnapshot)
@@ -311,7 +311,7 @@ internal abstract class LearnerRole : Role
     {
         switch (packet.Type)
         {
-            case QuorumPacketType.NewLeader when Stage == LearningStage.Synchronising:
+            case QuorumPacketType.NewLeader when Stage == LearningStage.Synchronizing:
                 if (packet.Zxid != Zxid.Create(_epoch, 0))
                     Violate($"received NEWLEADER for {packet.Zxid}, but the agreed epoch is {_epoch}");
                 else if (!Fails(_receiver.ReceiveNewLeader(packet)))
@@ -356,7 +356,7 @@ internal abstract class LearnerRole : Role
         RestartDeadline();
         if (Peer.IsDiskFull)
             ReportDisk();
-        Peer.SetStatus(new PeerStatus(State, _leader, _epoch, true, Peer.History.Committed, _leaderIsOwn) { Master = _master });
+        Peer.SetStatus(new PeerStatus(State, _leader, _epoch, true, Peer.History.Committed, _leaderIsCoordination) { Master = _master });
         Follow(_receiver.DesignatedLeader ?? _leader, "the configuration changed during synchronization");
     }
 
@@ -382,7 +382,7 @@ internal abstract class LearnerRole : Role
             return false;
 
         if (notifiesLeader || _isExtended)
-            IntegrityPackets.Send(Peer.Outbox, Link!, IntegrityPackets.StaysOut, Peer.History.Agreed);
+            IntegrityPackets.Send(Peer.Outbox, Link!, IntegrityPackets.RefusesHistory, Peer.History.Agreed);
         Peer.Attempts.RefuseLeader(Peer.Now);
         Lose(reason);
         return true;
@@ -399,19 +399,19 @@ internal abstract class LearnerRole : Role
         var writer = new JuteWriter(output);
         QuorumPacketWriter.WriteRequest(ref writer, header, record, identities);
         Send(ref writer);
-        if (_leaderIsOwn && asOf is { } known)
-            OwnPackets.PutAsOf(output, start, known);
+        if (_leaderIsCoordination && asOf is { } known)
+            ExtensionPackets.PutAsOf(output, start, known);
     }
 
     /// <summary>Asks the leader to transfer leadership to this server.</summary>
     /// <returns>False if the leader is an Apache server, or this server cannot lead.</returns>
     public bool TryAskForLeadership()
     {
-        if (!IsServing || !_leaderIsOwn || Peer.Membership.LastSeen.WeightOf(Peer.Options.Sid) == 0)
+        if (!IsServing || !_leaderIsCoordination || Peer.Membership.LastSeen.WeightOf(Peer.Options.Sid) == 0)
             return false;
 
         var writer = new JuteWriter(Link!.Output);
-        QuorumPacketWriter.Write(ref writer, OwnPackets.AskForLeadership, QuorumPacketWriter.NoZxid);
+        QuorumPacketWriter.Write(ref writer, ExtensionPackets.AskForLeadership, QuorumPacketWriter.NoZxid);
         Send(ref writer);
         return true;
     }
@@ -419,16 +419,16 @@ internal abstract class LearnerRole : Role
     /// <summary>
     /// Whether clients' writes are rejected. A Coordination leader decides for all members. Under an Apache leader, the local disk decides.
     /// </summary>
-    public bool RefusesWrites => _leaderIsOwn ? _refusesWrites : Peer.IsDiskFull;
+    public bool RefusesWrites => _leaderIsCoordination ? _refusesWrites : Peer.IsDiskFull;
 
     /// <summary>Tells a Coordination leader whether this server's disk is nearly full.</summary>
     public void ReportDisk()
     {
-        if (!_leaderIsOwn || Stage < LearningStage.AwaitingPlan)
+        if (!_leaderIsCoordination || Stage < LearningStage.AwaitingPlan)
             return;
 
         var writer = new JuteWriter(Link!.Output);
-        QuorumPacketWriter.Write(ref writer, Peer.IsDiskFull ? OwnPackets.DiskFull : OwnPackets.DiskHasRoom, QuorumPacketWriter.NoZxid);
+        QuorumPacketWriter.Write(ref writer, Peer.IsDiskFull ? ExtensionPackets.DiskFull : ExtensionPackets.DiskHasSpace, QuorumPacketWriter.NoZxid);
         Send(ref writer);
     }
 
@@ -470,14 +470,14 @@ internal abstract class LearnerRole : Role
             case QuorumPacketType.Sync:
                 Context.Events.SyncAnswered();
                 break;
-            case OwnPackets.HandOver:
+            case ExtensionPackets.HandOver:
                 long successor = packet.ReadData<ActivationHeader>().DesignatedLeader;
                 Peer.BecomeAppointed(successor, $"leader {_leader} is transferring leadership to server {successor}", isOrderly: true);
                 break;
-            case OwnPackets.RefuseWrites or OwnPackets.TakeWrites:
-                _refusesWrites = packet.Type == OwnPackets.RefuseWrites;
+            case ExtensionPackets.RefuseWrites or ExtensionPackets.TakeWrites:
+                _refusesWrites = packet.Type == ExtensionPackets.RefuseWrites;
                 break;
-            case OwnPackets.Rest:
+            case ExtensionPackets.Rest:
                 Rest();
                 break;
             case IntegrityPackets.AskDigest:
@@ -523,7 +523,7 @@ internal abstract class LearnerRole : Role
             return;
 
         Peer.Election.Establish(_epoch);
-        Peer.BecomeResting(
+        Peer.BecomeSuspended(
             $"pausing until disk space is freed: the disk is nearly full, and leader {_leader} has a quorum without this server");
     }
 

@@ -16,7 +16,7 @@ internal enum LearningStage
     AwaitingPlan,
 
     /// <summary>Receiving the leader's history.</summary>
-    Synchronising,
+    Synchronizing,
 
     /// <summary>Making the history and then the current epoch durable.</summary>
     SavingHistory,

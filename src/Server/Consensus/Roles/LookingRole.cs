@@ -67,7 +67,7 @@ internal sealed class LookingRole(ZabPeer peer, ElectionOutcome? appointed = nul
 
     private void ElectWhenDiskIsIdle()
     {
-        if (_isElecting || !Peer.Log.IsDiskQuiet)
+        if (_isElecting || !Peer.Log.IsDiskIdle)
             return;
 
         _beginsAt = Peer.Now < Peer.Attempts.NextElectionAt ? Peer.Attempts.NextElectionAt : long.MaxValue;

@@ -28,7 +28,7 @@ internal sealed class ObserverMaster(PeerContext context, History history, Membe
     public int Count => _observers.Count;
 
     /// <summary>The number of synchronized observers.</summary>
-    public int SyncedCount => _observers.All.Count(static observer => observer.Stage >= LearnerStage.Synchronised);
+    public int SyncedCount => _observers.All.Count(static observer => observer.Stage >= LearnerStage.Synchronized);
 
     public IReadOnlyList<LearnerProgress> Observers => _observers.All;
 
@@ -48,7 +48,7 @@ internal sealed class ObserverMaster(PeerContext context, History history, Membe
         if (_observers.Count == 0)
             _informedUpTo = history.Committed;
         _observers.Add(observer);
-        bool hasExtensions = observer.IsOwn && context.Status.LeaderIsOwn;
+        bool hasExtensions = observer.IsOwn && context.Status.LeaderIsCoordination;
         _master.ProposeEpoch(observer, hasExtensions ? context.Options.ProtocolVersion : LearnerInfo.ApacheVersion);
         if (_nextPingAt == long.MaxValue)
             PingSoon();
@@ -63,7 +63,7 @@ internal sealed class ObserverMaster(PeerContext context, History history, Membe
         if (_observers.Find(link) is not { } observer)
             return;
 
-        observer.HeardAt = context.Now;
+        observer.LastReceivedAt = context.Now;
         switch (packet.Type)
         {
             case QuorumPacketType.AckEpoch when observer.Stage == LearnerStage.AwaitingPromise:
@@ -90,11 +90,11 @@ internal sealed class ObserverMaster(PeerContext context, History history, Membe
                 else if (observer.HeldBytes > 0)
                     LimitBacklog();
                 break;
-            case OwnPackets.DiskFull or OwnPackets.DiskHasRoom when observer is { Stage: >= LearnerStage.AwaitingPromise, IsOwn: true }:
-                observer.HasFullDisk = packet.Type == OwnPackets.DiskFull;
+            case ExtensionPackets.DiskFull or ExtensionPackets.DiskHasSpace when observer is { Stage: >= LearnerStage.AwaitingPromise, IsOwn: true }:
+                observer.HasFullDisk = packet.Type == ExtensionPackets.DiskFull;
                 SendDiskPolicy(observer);
                 break;
-            case IntegrityPackets.StaysOut when observer.IsExtended:
+            case IntegrityPackets.RefusesHistory when observer.IsExtended:
                 Drop(observer, LinkCloseReason.Refused, "it keeps its own data instead of taking this server's");
                 break;
             default:
@@ -114,7 +114,7 @@ internal sealed class ObserverMaster(PeerContext context, History history, Membe
         if (_observers.Find(link) is not { Stage: LearnerStage.Transferring } observer)
             return;
 
-        observer.HeardAt = context.Now;
+        observer.LastReceivedAt = context.Now;
         observer.SentTo = upTo;
         _master.Continue(observer, history.Committed);
     }
@@ -180,7 +180,7 @@ internal sealed class ObserverMaster(PeerContext context, History history, Membe
         observer.Stage = LearnerStage.AwaitingPlan;
         if (observer.HasFullDisk && !_refusesWrites)
         {
-            _master.Write(observer, OwnPackets.Rest, QuorumPacketWriter.NoZxid);
+            _master.Write(observer, ExtensionPackets.Rest, QuorumPacketWriter.NoZxid);
             Drop(observer, LinkCloseReason.Refused, "its disk is nearly full, and the ensemble does not need observers for a quorum");
             return;
         }
@@ -268,13 +268,13 @@ internal sealed class ObserverMaster(PeerContext context, History history, Membe
                 return TryAnswerSync();
             case QuorumPacketType.Revalidate:
                 return TryAnswerRevalidation(packet);
-            case OwnPackets.HandOver:
+            case ExtensionPackets.HandOver:
                 long successor = packet.ReadData<ActivationHeader>().DesignatedLeader;
                 Inform();
                 _observers.AnnounceSuccessor(successor);
                 return false;
-            case OwnPackets.RefuseWrites or OwnPackets.TakeWrites:
-                _refusesWrites = packet.Type == OwnPackets.RefuseWrites;
+            case ExtensionPackets.RefuseWrites or ExtensionPackets.TakeWrites:
+                _refusesWrites = packet.Type == ExtensionPackets.RefuseWrites;
                 for (int i = _observers.Count - 1; i >= 0; i--)
                     SendDiskPolicy(_observers[i]);
                 return false;

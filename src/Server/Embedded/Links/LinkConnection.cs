@@ -43,7 +43,7 @@ internal sealed class LinkConnection(Socket client, LinkFaults faults)
             client.NoDelay = true;
             await faults.PassAsync(_cut.Token);
             await server.ConnectAsync(target, _cut.Token);
-            await Task.WhenAll(CarryAsync(client, server, _replies.Asked), CarryAsync(server, client, _replies.Answered));
+            await Task.WhenAll(CarryAsync(client, server, _replies.OnRequest), CarryAsync(server, client, _replies.OnResponse));
         }
         catch (Exception e) when (IsEnd(e))
         {
@@ -68,9 +68,9 @@ internal sealed class LinkConnection(Socket client, LinkFaults faults)
             while (await from.ReceiveAsync(buffer.AsMemory(filled), _cut.Token) is > 0 and int count)
             {
                 filled += count;
-                int whole = isFramed ? WholeFrames(buffer.AsSpan(0, filled), passes, ref isFramed, out bool goesOn) : Everything(filled, out goesOn);
+                int whole = isFramed ? WholeFrames(buffer.AsSpan(0, filled), passes, ref isFramed, out bool continues) : Everything(filled, out continues);
                 await SendAsync(to, buffer.AsMemory(0, whole));
-                if (!goesOn)
+                if (!continues)
                     await _cut.CancelAsync();
                 buffer.AsSpan(whole, filled - whole).CopyTo(buffer);
                 filled -= whole;
@@ -88,15 +88,15 @@ internal sealed class LinkConnection(Socket client, LinkFaults faults)
         }
     }
 
-    private static int Everything(int filled, out bool goesOn)
+    private static int Everything(int filled, out bool continues)
     {
-        goesOn = true;
+        continues = true;
         return filled;
     }
 
-    private static int WholeFrames(ReadOnlySpan<byte> bytes, Func<ReadOnlySpan<byte>, bool> passes, ref bool isFramed, out bool goesOn)
+    private static int WholeFrames(ReadOnlySpan<byte> bytes, Func<ReadOnlySpan<byte>, bool> passes, ref bool isFramed, out bool continues)
     {
-        goesOn = true;
+        continues = true;
         int at = 0;
         while (bytes.Length - at >= sizeof(int))
         {
@@ -110,8 +110,8 @@ internal sealed class LinkConnection(Socket client, LinkFaults faults)
             int end = at + sizeof(int) + length;
             if (end > bytes.Length)
                 return at;
-            goesOn = passes(bytes[(at + sizeof(int))..end]);
-            if (!goesOn)
+            continues = passes(bytes[(at + sizeof(int))..end]);
+            if (!continues)
                 return at;
             at = end;
         }

@@ -11,17 +11,17 @@ internal sealed class LinkReplies(LinkFaults faults)
 {
     // Several writes can be in flight, and only their replies show which is the first to succeed.
     private readonly ConcurrentDictionary<int, (OpCode Type, Task Fault)> _writes = new();
-    private bool _isGreeted;
+    private bool _hasHandshake;
     private bool _isLost;
 
     /// <summary>Inspects a frame from the client.</summary>
     /// <returns>Always true: requests are forwarded.</returns>
-    public bool Asked(ReadOnlySpan<byte> frame)
+    public bool OnRequest(ReadOnlySpan<byte> frame)
     {
         // The handshake has no header.
-        if (!_isGreeted)
+        if (!_hasHandshake)
         {
-            _isGreeted = true;
+            _hasHandshake = true;
             return true;
         }
 
@@ -37,7 +37,7 @@ internal sealed class LinkReplies(LinkFaults faults)
 
     /// <summary>Inspects a frame from the server.</summary>
     /// <returns>False if this is the reply to drop.</returns>
-    public bool Answered(ReadOnlySpan<byte> frame)
+    public bool OnResponse(ReadOnlySpan<byte> frame)
     {
         if (frame.Length < ReplyHeader.Size)
             return true;

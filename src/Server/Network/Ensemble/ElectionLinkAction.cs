@@ -8,8 +8,8 @@ internal enum ElectionLinkActionKind
     /// <summary>Connect to the server and send the greeting.</summary>
     Open,
 
-    /// <summary>Call <see cref="ElectionLinks.LookAgain"/> after a delay.</summary>
-    LookAgain,
+    /// <summary>Call <see cref="ElectionLinks.Reconnect"/> after a delay.</summary>
+    Reconnect,
 
     /// <summary>Close the connection.</summary>
     Close,
@@ -29,7 +29,7 @@ internal enum ElectionLinkActionKind
 
 /// <summary>An action for the election transport.</summary>
 /// <param name="Server">The peer's id.</param>
-/// <param name="Number">The connection's number, or for <see cref="ElectionLinkActionKind.LookAgain"/> the delay in milliseconds.</param>
+/// <param name="Number">The connection's number, or for <see cref="ElectionLinkActionKind.Reconnect"/> the delay in milliseconds.</param>
 /// <param name="Addresses">Addresses to try before the configured ones.</param>
 internal readonly record struct ElectionLinkAction(
     ElectionLinkActionKind Kind, long Server, long Number = 0, IReadOnlyList<HostPort>? Addresses = null);

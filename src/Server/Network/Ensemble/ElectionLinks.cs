@@ -12,7 +12,7 @@ internal sealed class ElectionLinks(long myId)
     /// <summary>
     /// The limit on peers that are not in the configuration. Joining servers must be admitted, but unknown peers must not exhaust memory.
     /// </summary>
-    public const int MaxStrangers = 64;
+    public const int MaxUnknownPeers = 64;
 
     private const int ShortestPause = 20;
     private const int LongestPause = 5_000;
@@ -24,7 +24,7 @@ internal sealed class ElectionLinks(long myId)
     /// <summary>The pending actions, in order. The transport clears the list.</summary>
     public List<ElectionLinkAction> Actions { get; } = [];
 
-    /// <summary>Sets the ids that are exempt from <see cref="MaxStrangers"/> and are reconnected when lost.</summary>
+    /// <summary>Sets the ids that are exempt from <see cref="MaxUnknownPeers"/> and are reconnected when lost.</summary>
     public void SetMembers(IEnumerable<long> members)
     {
         _members.Clear();
@@ -119,9 +119,9 @@ internal sealed class ElectionLinks(long myId)
             SetReachable(server, link, false);
 
             // Notifications back off for up to a minute on both sides, so without a retry a healed partition would go unnoticed.
-            bool hasWord = (link.Waiting ?? link.Last) is not null;
-            if (hasWord && link.Looks == 0 && _members.Contains(server))
-                LookAgainIn(LongestPause, server, link);
+            bool hasMessage = (link.Waiting ?? link.Last) is not null;
+            if (hasMessage && link.PendingReconnects == 0 && _members.Contains(server))
+                ScheduleReconnect(LongestPause, server, link);
         }
 
         Forget(server, link);
@@ -147,11 +147,11 @@ internal sealed class ElectionLinks(long myId)
         if (pause == 0)
             Open(server, link);
         else
-            LookAgainIn(pause, server, link);
+            ScheduleReconnect(pause, server, link);
     }
 
     /// <summary>Handles a message from a peer, which resets the reconnect backoff.</summary>
-    public void Heard(long server, bool wantsHeartbeats = false)
+    public void Received(long server, bool wantsHeartbeats = false)
     {
         if (_links.TryGetValue(server, out Link? link))
             (link.Losses, link.WantsHeartbeats) = (0, wantsHeartbeats);
@@ -171,12 +171,12 @@ internal sealed class ElectionLinks(long myId)
     }
 
     /// <summary>Reconnects after a delay, unless a connection has been established meanwhile.</summary>
-    public void LookAgain(long server)
+    public void Reconnect(long server)
     {
         if (!_links.TryGetValue(server, out Link? link))
             return;
 
-        link.Looks = Math.Max(0, link.Looks - 1);
+        link.PendingReconnects = Math.Max(0, link.PendingReconnects - 1);
         if (link.Connection is null)
             Open(server, link);
     }
@@ -185,7 +185,7 @@ internal sealed class ElectionLinks(long myId)
     {
         if (_links.TryGetValue(server, out Link? link))
             return link;
-        if (!_members.Contains(server) && _links.Keys.Count(id => !_members.Contains(id)) >= MaxStrangers)
+        if (!_members.Contains(server) && _links.Keys.Count(id => !_members.Contains(id)) >= MaxUnknownPeers)
             return null;
 
         _links.Add(server, link = new Link());
@@ -199,10 +199,10 @@ internal sealed class ElectionLinks(long myId)
             _links.Remove(server);
     }
 
-    private void LookAgainIn(int pause, long server, Link link)
+    private void ScheduleReconnect(int pause, long server, Link link)
     {
-        link.Looks++;
-        Actions.Add(new ElectionLinkAction(ElectionLinkActionKind.LookAgain, server, pause));
+        link.PendingReconnects++;
+        Actions.Add(new ElectionLinkAction(ElectionLinkActionKind.Reconnect, server, pause));
     }
 
     private void Open(long server, Link link)
@@ -255,8 +255,8 @@ internal sealed class ElectionLinks(long myId)
 
         public int Losses { get; set; }
 
-        /// <summary>The number of scheduled calls of <see cref="LookAgain"/>.</summary>
-        public int Looks { get; set; }
+        /// <summary>The number of scheduled calls of <see cref="Reconnect"/>.</summary>
+        public int PendingReconnects { get; set; }
 
         public ReadOnlyMemory<byte>? Waiting { get; set; }
 

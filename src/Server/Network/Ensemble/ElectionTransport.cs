@@ -38,7 +38,7 @@ internal sealed class ElectionTransport(ElectionTransportOptions options, IElect
     /// <exception cref="IOException">The port cannot be bound.</exception>
     public async Task<IPEndPoint> StartAsync(IPEndPoint endpoint, CancellationToken cancellationToken)
     {
-        if (_listeners.Any(open => EveryInterface.Covers(open.LocalEndPoint, endpoint)))
+        if (_listeners.Any(open => WildcardAddress.Covers(open.LocalEndPoint, endpoint)))
             return endpoint;
 
         Socket listener = await BindAsync(endpoint, cancellationToken).ConfigureAwait(false);
@@ -304,8 +304,8 @@ internal sealed class ElectionTransport(ElectionTransportOptions options, IElect
             case ElectionLinkActionKind.Open:
                 Run(() => OpenAsync(action.Server, action.Addresses));
                 break;
-            case ElectionLinkActionKind.LookAgain:
-                Run(() => LookAgainAsync(action.Server, TimeSpan.FromMilliseconds(action.Number)));
+            case ElectionLinkActionKind.Reconnect:
+                Run(() => ReconnectLaterAsync(action.Server, TimeSpan.FromMilliseconds(action.Number)));
                 break;
             case ElectionLinkActionKind.Close:
                 if (_connections.TryGetValue(action.Number, out ElectionConnection? closing))
@@ -327,10 +327,10 @@ internal sealed class ElectionTransport(ElectionTransportOptions options, IElect
         }
     }
 
-    private async Task LookAgainAsync(long server, TimeSpan pause)
+    private async Task ReconnectLaterAsync(long server, TimeSpan pause)
     {
         await Task.Delay(pause, TimeProvider.System, _stopping.Token).ConfigureAwait(false);
-        Apply(static (links, id) => links.LookAgain(id), server);
+        Apply(static (links, id) => links.Reconnect(id), server);
     }
 
     private void Use(long server, ElectionConnection connection)
@@ -350,7 +350,7 @@ internal sealed class ElectionTransport(ElectionTransportOptions options, IElect
             while (await connection.ReadAsync(_stopping.Token).ConfigureAwait(false) is { } notification)
             {
                 lock (_lock)
-                    _links.Heard(server, notification.HeartbeatTimeout > 0);
+                    _links.Received(server, notification.HeartbeatTimeout > 0);
                 if (_inbox.Put(server, notification))
                     events.Arrived();
             }

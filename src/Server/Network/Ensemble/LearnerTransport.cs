@@ -54,7 +54,7 @@ internal sealed class LearnerTransport : IAsyncDisposable
         ConnectionCounter counter = isForObservers ? _observers : _learners;
         lock (_gate)
         {
-            if (_listeners.Exists(open => open.Counter == counter && EveryInterface.Covers(open.Endpoint, endpoint)))
+            if (_listeners.Exists(open => open.Counter == counter && WildcardAddress.Covers(open.Endpoint, endpoint)))
                 return endpoint;
 
             Socket socket = Listener.Bind(endpoint, isForObservers ? "observerMasterPort" : "quorum port", keepAlive: _options.KeepAlive);

@@ -11,7 +11,7 @@ internal sealed class LingeringClose(PollingThread thread, int timeout = 1000)
     private const int TimeoutAtStop = 200;
 
     /// <summary>Each read discards up to 1 MiB.</summary>
-    private const int ReadsInARow = 16;
+    private const int MaxReadsPerEvent = 16;
 
     private readonly Dictionary<int, (long Number, Action Closed)> _sockets = [];
     private long _last;
@@ -47,12 +47,12 @@ internal sealed class LingeringClose(PollingThread thread, int timeout = 1000)
     }
 
     /// <summary>Closes the remaining sockets when the server stops.</summary>
-    /// <param name="isPatient">Whether to wait briefly for the peers.</param>
+    /// <param name="waitsForPeers">Whether to wait briefly for the peers.</param>
     /// <param name="ended">Runs when no socket is left.</param>
-    public void End(bool isPatient, Action ended)
+    public void End(bool waitsForPeers, Action ended)
     {
         _ended = ended;
-        if (!isPatient)
+        if (!waitsForPeers)
             CloseAll();
         else if (_sockets.Count > 0)
             thread.RunLater(TimeoutAtStop, CloseAll);
@@ -63,7 +63,7 @@ internal sealed class LingeringClose(PollingThread thread, int timeout = 1000)
     /// <returns>False if the socket can be closed now.</returns>
     private static bool Drain(int descriptor)
     {
-        for (int i = 0; i < ReadsInARow; i++)
+        for (int i = 0; i < MaxReadsPerEvent; i++)
         {
             int count = TcpSocket.Discard(descriptor);
             if (count <= 0)

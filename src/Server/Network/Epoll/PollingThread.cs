@@ -18,10 +18,10 @@ internal sealed class PollingThread(MonotonicClock clock, TimeSpan spin = defaul
     public const int MemberKey = 1 << 30;
 
     /// <summary>The maximum number of loop iterations between two polls.</summary>
-    private const int IterationsInARow = 8;
+    private const int MaxIterationsPerPoll = 8;
 
     /// <summary>Milliseconds after which the sockets are polled again, so that long iterations do not add up.</summary>
-    private const int TimeInARow = 2;
+    private const int MaxMillisecondsPerPoll = 2;
 
     private readonly Epoll _epoll = new();
     private readonly LoopThread _thread = new();
@@ -29,7 +29,7 @@ internal sealed class PollingThread(MonotonicClock clock, TimeSpan spin = defaul
     private readonly Lock _gate = new();
     private readonly List<Action> _commands = [];
     private readonly PriorityQueue<Action, long> _later = new();
-    private Func<bool>? _turn;
+    private Func<bool>? _iterate;
     private Action? _time;
     private Action<uint, int>? _ready;
     private Action<uint, int>? _memberReady;
@@ -44,7 +44,7 @@ internal sealed class PollingThread(MonotonicClock clock, TimeSpan spin = defaul
     public Epoll Epoll => _epoll;
 
     /// <summary>Whether the thread was started. Until then, commands only queue up.</summary>
-    public bool IsStarted => _turn is not null;
+    public bool IsStarted => _iterate is not null;
 
     /// <summary>Whether the log thread is writing. This thread then does not spin, because an fsync outlasts the spin.</summary>
     public bool IsLogBusy { get; set; }
@@ -63,9 +63,9 @@ internal sealed class PollingThread(MonotonicClock clock, TimeSpan spin = defaul
     }
 
     /// <inheritdoc/>
-    public void Start(Func<bool> turn, Action time)
+    public void Start(Func<bool> iterate, Action time)
     {
-        _turn = turn;
+        _iterate = iterate;
         _time = time;
         _thread.Begin(Run);
     }
@@ -82,7 +82,7 @@ internal sealed class PollingThread(MonotonicClock clock, TimeSpan spin = defaul
     public void WakeAt(long monotonicMilliseconds) => _dueAt = monotonicMilliseconds;
 
     /// <inheritdoc/>
-    public void GoOnElsewhere()
+    public void ReplaceThread()
     {
         _mustRun = true;
         _thread.Begin(Run);
@@ -208,11 +208,11 @@ internal sealed class PollingThread(MonotonicClock clock, TimeSpan spin = defaul
 
     private void RunIterations(long start)
     {
-        for (int i = 0; _mustRun && i < IterationsInARow && (i == 0 || clock.Milliseconds - start < TimeInARow); i++)
+        for (int i = 0; _mustRun && i < MaxIterationsPerPoll && (i == 0 || clock.Milliseconds - start < MaxMillisecondsPerPoll); i++)
         {
             // Clear the flag first. Once the iteration has released the mailbox, another thread may post and set the flag again.
             _mustRun = false;
-            if (_turn!())
+            if (_iterate!())
                 _mustRun = true;
             else if (!_thread.IsCurrent)
                 return;

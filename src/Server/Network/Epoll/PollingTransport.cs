@@ -12,7 +12,7 @@ internal sealed class PollingTransport : ITransport
     private const int PauseWithoutDescriptors = 100;
 
     /// <summary>Bounds the accepts per event, so that established connections are served in between.</summary>
-    private const int AcceptsInARow = 64;
+    private const int MaxAcceptsPerEvent = 64;
 
     private const string CannotWatch = "epoll cannot watch another socket; check fs.epoll.max_user_watches and free memory";
 
@@ -81,7 +81,7 @@ internal sealed class PollingTransport : ITransport
             CloseListeners();
             foreach (PolledConnection connection in _connections.Values.ToArray())
                 connection.Abort();
-            _lingering.End(isPatient: !cancellationToken.IsCancellationRequested, () => _stopped.TrySetResult());
+            _lingering.End(waitsForPeers: !cancellationToken.IsCancellationRequested, () => _stopped.TrySetResult());
         });
         return _stopped.Task.WaitAsync(TimeSpan.FromSeconds(5), TimeProvider.System, CancellationToken.None);
     }
@@ -112,7 +112,7 @@ internal sealed class PollingTransport : ITransport
     /// <summary>Accepts in batches, so that first requests share a loop iteration and an fsync. Epoll repeats the event if more wait.</summary>
     private void Accept(int listening, Listener listener)
     {
-        for (int i = 0; i < AcceptsInARow && !_isStopped; i++)
+        for (int i = 0; i < MaxAcceptsPerEvent && !_isStopped; i++)
         {
             int descriptor = TcpSocket.Accept(listening, out IPEndPoint? remote);
             if (descriptor < 0)

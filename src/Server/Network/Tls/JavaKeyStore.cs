@@ -16,7 +16,7 @@ internal ref struct JavaKeyStore
     private const uint Magic = 0xfeedfeed;
     private const int KeyEntry = 1;
     private const int CertificateEntry = 2;
-    private const int MostEntries = 10_000;
+    private const int MaxEntries = 10_000;
     private const string KeyProtection = "1.3.6.1.4.1.42.2.17.1.1";
 
     private readonly byte[] _password;
@@ -49,7 +49,7 @@ internal ref struct JavaKeyStore
     {
         int version = ReadInt();
         int count = ReadInt();
-        if (version is not (1 or 2) || count is < 0 or > MostEntries)
+        if (version is not (1 or 2) || count is < 0 or > MaxEntries)
             throw new InvalidDataException("the file is not a Java key store");
 
         X509Certificate2Collection all = [];

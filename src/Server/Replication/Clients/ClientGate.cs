@@ -102,7 +102,7 @@ internal sealed class ClientGate(
     {
         _holdUntil = context.Now + HoldMilliseconds;
         Hold();
-        if (status.IsResting)
+        if (status.IsSuspendedForDisk)
             DisconnectAll("the disk is nearly full, and other members can serve them");
         else
             context.TraceService($"paused while this server is {status.State}");
@@ -130,7 +130,7 @@ internal sealed class ClientGate(
         if (serving.IsReadOnly)
             EndReadOnly("the election has finished");
 
-        _readOnlyFrom = serving.Status is { State: PeerState.Looking, IsResting: false } && context.Options.ReadOnlyMode
+        _readOnlyFrom = serving.Status is { State: PeerState.Looking, IsSuspendedForDisk: false } && context.Options.ReadOnlyMode
             ? context.Now + Math.Max(MinReadOnlyWait, context.Ensemble.Options.Tick)
             : long.MaxValue;
     }
@@ -160,7 +160,7 @@ internal sealed class ClientGate(
     {
         AreClientsHeld = _rejectsClients = _rejectsHandshakes = false;
         _holdHandshakesUntil = long.MaxValue;
-        foreach (ClientLink link in connections.All.Where(static link => link is { IsLeft: true, Stage: LinkStage.Serving }))
+        foreach (ClientLink link in connections.All.Where(static link => link is { HasMoved: true, Stage: LinkStage.Serving }))
             connections.CloseMoved(link);
         unfinished.ResendParked();
         foreach (ClientLink link in connections.All.Where(static link => link.IsHeld && link.Stage != LinkStage.Closed))

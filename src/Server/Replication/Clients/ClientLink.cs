@@ -73,7 +73,7 @@ internal sealed class ClientLink(long id, IPEndPoint remoteAddress) : Watcher, I
     internal Session? Session { get; private set; }
 
     /// <summary>Whether a transaction has shown that the session moved to another server.</summary>
-    internal bool IsLeft { get; private set; }
+    internal bool HasMoved { get; private set; }
 
     /// <summary>The handshake, while it waits for a leader.</summary>
     internal ConnectRequest? HeldHandshake { get; private set; }
@@ -84,7 +84,7 @@ internal sealed class ClientLink(long id, IPEndPoint remoteAddress) : Watcher, I
     internal long NextProbeAt { get; set; }
 
     /// <summary>Whether some of the connection's queued reads were deferred to a later turn.</summary>
-    internal bool IsBehind { get; set; }
+    internal bool HasDeferredReads { get; set; }
 
     /// <summary>The number of requests that wait for an earlier write or sync.</summary>
     public int WaitingReads => Queue.Waiting;
@@ -120,10 +120,10 @@ internal sealed class ClientLink(long id, IPEndPoint remoteAddress) : Watcher, I
 
     Watcher ICaller.Watcher => this;
 
-    ErrorCode ICaller.OwnershipRefusal =>
+    ErrorCode ICaller.OwnershipError =>
         Session is { IsLocal: true, IsUpgrading: false } ? ErrorCode.EphemeralOnLocalSession : ErrorCode.Ok;
 
-    long ICaller.ReplyRoom => _maxOutputBytes - Output.Length;
+    long ICaller.MaxReplyBytes => _maxOutputBytes - Output.Length;
 
     /// <summary>The identities in the form that is forwarded to the leader. They only grow, so the count validates the cache.</summary>
     internal AuthId[] AuthIds => _authIds is { } known && known.Length == Identities.Count ? known : _authIds = Identities.ToAuthIds();
@@ -186,7 +186,7 @@ internal sealed class ClientLink(long id, IPEndPoint remoteAddress) : Watcher, I
     internal void MarkMoved()
     {
         Debug.Assert(this is { Stage: LinkStage.Serving, Session.IsLocal: false }, "Only an admitted global session can move.");
-        IsLeft = true;
+        HasMoved = true;
     }
 
     /// <summary>Asks the runtime to close the connection. The first reason is kept.</summary>

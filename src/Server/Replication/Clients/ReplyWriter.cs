@@ -42,7 +42,7 @@ internal sealed class ReplyWriter(ReplicaContext context, AppliedState applied, 
         ErrorCode error;
         try
         {
-            error = operation.Answer(ref reader, applied.State, link, ref writer);
+            error = operation.Execute(ref reader, applied.State, link, ref writer);
         }
         catch (JuteFormatException)
         {

@@ -64,7 +64,7 @@ internal sealed class RequestDispatcher(
             case CloseSessionOperation when session.IsLocal:
                 AnswerInOrder(link, frame, isChange: true);
                 break;
-            case WriteOperation { Standing: Standing.Served } write:
+            case WriteOperation { SupportLevel: SupportLevel.Served } write:
                 Write(link, header, write, ref reader, frame);
                 break;
             case SyncOperation when !context.IsStandalone:
@@ -105,7 +105,7 @@ internal sealed class RequestDispatcher(
         for (int count = _deferred.Count; count > 0; count--)
         {
             ClientLink link = _deferred.Dequeue();
-            link.IsBehind = false;
+            link.HasDeferredReads = false;
             AnswerQueued(link);
         }
     }
@@ -127,9 +127,9 @@ internal sealed class RequestDispatcher(
 
             if (AnswerShare is { } share && !share.TryTake(link, frame.Length))
             {
-                if (!link.IsBehind)
+                if (!link.HasDeferredReads)
                     _deferred.Enqueue(link);
-                link.IsBehind = true;
+                link.HasDeferredReads = true;
                 return;
             }
 
@@ -158,7 +158,7 @@ internal sealed class RequestDispatcher(
     }
 
     private bool TryAdmitDespiteFullDisk(ClientLink link, WriteOperation write, JuteReader reader) =>
-        write is CloseSessionOperation || (serving.HasRoomForSessions && QuorumProbe.TryAccept(link, write, reader, context.Now));
+        write is CloseSessionOperation || (serving.HasSpaceForSessions && QuorumProbe.TryAccept(link, write, reader, context.Now));
 
     private void Sync(ClientLink link, RequestHeader header, ReadOnlySpan<byte> frame)
     {
@@ -235,12 +235,12 @@ internal sealed class RequestDispatcher(
             case ReadOperation read:
                 replies.SendRead(link, header, read, frame[RequestHeader.Size..], receivedAt);
                 break;
-            case { Standing: Standing.Served }:
+            case { SupportLevel: SupportLevel.Served }:
                 context.Audit(link, header.Type, frame)?.Report(AuditResult.Failure, context.Outbox);
                 ErrorCode error = writes.IsTooLargeToForward(frame) ? ErrorCode.BadArguments : ErrorCode.MarshallingError;
                 replies.SendHeader(link, header, error, receivedAt);
                 break;
-            case { Standing: Standing.Refused }:
+            case { SupportLevel: SupportLevel.Refused }:
                 replies.SendHeader(link, header, ErrorCode.Unimplemented, receivedAt);
                 break;
             default:

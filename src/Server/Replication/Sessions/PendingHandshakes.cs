@@ -75,7 +75,7 @@ internal sealed class PendingHandshakes(
 
         // Each query may log a move. A client admitted by an earlier answer would be treated as gone when the last move is applied.
         // Apache leaders log no moves, and Apache observer masters may lose an answer.
-        if (asked.Queries > 1 && serving.Status.LeaderIsOwn)
+        if (asked.Queries > 1 && serving.Status.LeaderIsCoordination)
         {
             Waiting.Validating[response.SessionId] = (asked.Client, asked.Queries - 1);
             return;

@@ -24,7 +24,7 @@ internal sealed class SessionOwners(ReplicaContext context, AppliedState applied
     private Dictionary<long, (long Sid, Zxid MovedAt)> Openings => context.InFlight.Openings;
 
     /// <summary>Returns the zxid that accompanies a connection's requests.</summary>
-    public static Zxid AsOf(ClientLink link, AppliedState state) => link.IsLeft ? Left : state.LastProcessed;
+    public static Zxid AsOf(ClientLink link, AppliedState state) => link.HasMoved ? Left : state.LastProcessed;
 
     public bool IsGlobal(long id) => applied.State.Sessions.TryGet(id, out _) || Openings.ContainsKey(id);
 
@@ -71,7 +71,7 @@ internal sealed class SessionOwners(ReplicaContext context, AppliedState applied
             return ErrorCode.SessionExpired;
 
         // A new leader learns the owner from the session's first write.
-        if (session.Owner == Session.Nobody)
+        if (session.Owner == Session.NoOwner)
             session.Owner = sid;
         return CheckMove(asOf, sid, (session.Owner, session.MovedAt));
     }

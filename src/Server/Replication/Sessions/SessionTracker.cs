@@ -102,7 +102,7 @@ internal sealed class SessionTracker(ReplicaContext context, AppliedState applie
     public void KeepAlive(ClientLink link)
     {
         if (link is { Stage: LinkStage.Serving, Session: { IsClosing: false } session }
-            && (serving.IsServing || session.IsLocal || (serving.Status.IsEstablished && !link.IsLeft)))
+            && (serving.IsServing || session.IsLocal || (serving.Status.IsEstablished && !link.HasMoved)))
         {
             Touch(session);
         }

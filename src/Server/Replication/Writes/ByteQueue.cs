@@ -16,7 +16,7 @@ internal sealed class ByteQueue
     public void Add(ReadOnlySpan<byte> bytes)
     {
         if (bytes.Length > _bytes.Length - _end)
-            MakeRoom(bytes.Length);
+            Grow(bytes.Length);
         bytes.CopyTo(_bytes.AsSpan(_end));
         _end += bytes.Length;
     }
@@ -32,7 +32,7 @@ internal sealed class ByteQueue
             _bytes = [];
     }
 
-    private void MakeRoom(int more)
+    private void Grow(int more)
     {
         int length = _end - _start;
 

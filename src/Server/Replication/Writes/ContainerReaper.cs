@@ -22,15 +22,15 @@ internal sealed class ContainerReaper(ReplicaOptions options)
 
     private readonly Queue<string> _due = new();
     private readonly bool _isPaced = options.ContainerMaxPerMinute != int.MaxValue;
-    private long _nextLook = long.MaxValue;
+    private long _nextScan = long.MaxValue;
     private long _nextSlice;
     private long _scanStart;
     private long _taken;
     private int _keptContainers;
-    private bool _isLooking;
+    private bool _isScanning;
 
     /// <summary>The scan pauses while this many paths wait. Without pacing they are all deleted in one turn, so there are fewer.</summary>
-    private int MostDue => _isPaced ? 10_000 : Slice;
+    private int MaxDue => _isPaced ? 10_000 : Slice;
 
     /// <summary>The pace counts from the start of the scan, so late ticks catch up.</summary>
     private long NextTake => _isPaced ? _scanStart + (_taken * 60_000 / Math.Max(1, options.ContainerMaxPerMinute)) : _scanStart;
@@ -38,11 +38,11 @@ internal sealed class ContainerReaper(ReplicaOptions options)
     /// <summary>When there is work next, in monotonic milliseconds.</summary>
     public long NextAt(DataTree tree, long now)
     {
-        if (_isLooking)
-            return _due.Count < MostDue ? _nextSlice : NextTake;
+        if (_isScanning)
+            return _due.Count < MaxDue ? _nextSlice : NextTake;
         if (_due.Count > 0)
-            return Math.Min(NextTake, _nextLook);
-        return HasGrown(tree) ? Math.Min(now, _nextLook) : _nextLook;
+            return Math.Min(NextTake, _nextScan);
+        return HasGrown(tree) ? Math.Min(now, _nextScan) : _nextScan;
     }
 
     /// <summary>
@@ -60,22 +60,22 @@ internal sealed class ContainerReaper(ReplicaOptions options)
     public void Start(long now)
     {
         if (options.ContainerCheckIntervalMilliseconds > 0)
-            _nextLook = now + options.ContainerCheckIntervalMilliseconds;
+            _nextScan = now + options.ContainerCheckIntervalMilliseconds;
     }
 
     /// <summary>Continues the current scan by one slice, or starts a scan if one is due.</summary>
     public void Collect(DataTree tree, ReplicaTime now)
     {
-        if (_isLooking)
+        if (_isScanning)
         {
-            Look(tree, now);
+            ScanSlice(tree, now);
             return;
         }
 
-        if (now.MonotonicMilliseconds < _nextLook && !HasGrown(tree))
+        if (now.MonotonicMilliseconds < _nextScan && !HasGrown(tree))
             return;
 
-        _nextLook = now.MonotonicMilliseconds + options.ContainerCheckIntervalMilliseconds;
+        _nextScan = now.MonotonicMilliseconds + options.ContainerCheckIntervalMilliseconds;
         if (_due.Count > 0)
             return;
 
@@ -85,8 +85,8 @@ internal sealed class ContainerReaper(ReplicaOptions options)
         _keptContainers = 0;
         tree.Indexes.Containers.Rewind();
         tree.Indexes.TimesToLive.Rewind();
-        _isLooking = true;
-        Look(tree, now);
+        _isScanning = true;
+        ScanSlice(tree, now);
     }
 
     /// <summary>Takes the next path to delete, if the pace allows it.</summary>
@@ -101,16 +101,16 @@ internal sealed class ContainerReaper(ReplicaOptions options)
     }
 
     // The threshold rises with the containers that the last scan kept, so scanning costs at most nine checks per new container.
-    private bool HasGrown(DataTree tree) => !_isPaced && _nextLook != long.MaxValue
+    private bool HasGrown(DataTree tree) => !_isPaced && _nextScan != long.MaxValue
         && tree.Indexes.Containers.Count - _keptContainers >= Math.Max(EarlyScanGrowth, _keptContainers / 8);
 
-    private void Look(DataTree tree, ReplicaTime now)
+    private void ScanSlice(DataTree tree, ReplicaTime now)
     {
-        for (int looked = 0; looked < Slice && _due.Count < MostDue; looked++)
+        for (int scanned = 0; scanned < Slice && _due.Count < MaxDue; scanned++)
         {
             if ((tree.Indexes.Containers.Advance() ?? tree.Indexes.TimesToLive.Advance()) is not { } znode)
             {
-                _isLooking = false;
+                _isScanning = false;
                 return;
             }
 

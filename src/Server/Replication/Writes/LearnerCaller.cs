@@ -14,12 +14,12 @@ internal sealed class LearnerCaller(long session, Identities identities) : ICall
     public Identities Identities { get; } = identities;
 
     /// <inheritdoc/>
-    public ErrorCode OwnershipRefusal { get; set; }
+    public ErrorCode OwnershipError { get; set; }
 
     /// <summary>Watches are kept by the client's own server.</summary>
     Watcher ICaller.Watcher => throw new InvalidOperationException("A forwarded request cannot set a watch.");
 
-    long ICaller.ReplyRoom => 0;
+    long ICaller.MaxReplyBytes => 0;
 }
 
 /// <summary>
@@ -41,7 +41,7 @@ internal sealed class LearnerRelay
         if (_callers.TryGetValue(session, out (byte[] Raw, LearnerCaller Caller) known) && identities.SequenceEqual(known.Raw))
             return known.Caller;
 
-        var caller = new LearnerCaller(session, Identities.Proved(rules, QuorumPacketView.ReadAuthInfo(identities)));
+        var caller = new LearnerCaller(session, Identities.Forwarded(rules, QuorumPacketView.ReadAuthInfo(identities)));
         if (isKept && identities.Length <= Identities.MaxBytes)
             _callers[session] = (identities.ToArray(), caller);
         return caller;

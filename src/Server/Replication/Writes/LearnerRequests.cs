@@ -164,7 +164,7 @@ internal sealed class LearnerRequests(
 
         // This includes a check outside a multi, whose transaction Apache servers could not read.
         if (OperationTable.Find(header.Type) is not WriteOperation operation
-            || (operation.Standing != Standing.Served && operation is not CreateSessionOperation))
+            || (operation.SupportLevel != SupportLevel.Served && operation is not CreateSessionOperation))
         {
             return new ErrorTransaction(ErrorCode.Unimplemented);
         }
@@ -197,7 +197,7 @@ internal sealed class LearnerRequests(
 
         bool isGlobal = owners.IsGlobal(session);
         LearnerCaller caller = relay.CallerOf(session, identities, context.Options.Access, isKept: isGlobal);
-        caller.OwnershipRefusal = isGlobal ? ErrorCode.Ok : ErrorCode.SessionExpired;
+        caller.OwnershipError = isGlobal ? ErrorCode.Ok : ErrorCode.SessionExpired;
         return caller;
     }
 

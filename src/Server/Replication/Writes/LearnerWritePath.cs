@@ -51,7 +51,7 @@ internal sealed class LearnerWritePath(ReplicaContext context, AppliedState appl
             && context.InFlight.MovedWithin.TryGetValue(header.SessionId, out long sid) && sid != observer.Sid;
 
         // Type Auth marks a request whose identities were too large to forward. An Apache leader would never answer it.
-        if (!serving.Status.LeaderIsOwn && (isLate || header.Type == OpCode.Auth))
+        if (!serving.Status.LeaderIsCoordination && (isLate || header.Type == OpCode.Auth))
             RelayAsFailure(observer, header);
         else
             context.Ensemble.RequireMaster().PassOn(observer, isLate ? SessionOwners.Left : packet.Zxid, packet.Data, packet.AuthInfo);

@@ -99,7 +99,7 @@ internal sealed class Proposer(ReplicaContext context, AppliedState applied)
         new(state.Tree, state.Quotas, context.Options.Rules)
         {
             MaxEphemeralBytes = context.Options.MaxEphemeralBytes,
-            Room = new EntryRoom(context.Options.MaxBufferBytes, (context.Peer as ZabPeer)?.SizeLimit),
+            Budget = new EntryBudget(context.Options.MaxBufferBytes, (context.Peer as ZabPeer)?.SizeLimit),
             Growth = new GrowthGuard(state.Tree, context.Options.MaxTreeBytes)
             {
                 Reserve = new GrowthReserve(context.Options.TreeReserveBytes),

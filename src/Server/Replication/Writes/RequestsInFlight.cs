@@ -36,7 +36,7 @@ internal sealed class RequestsInFlight
 
     /// <summary>Whether the oldest write must wait, because its connection has unanswered reads before it.</summary>
     public bool IsHeldUp =>
-        (Proposals.TryPeek(out Proposal oldest) && oldest.Link is { IsBehind: true, Stage: LinkStage.Serving }) || Forwarded.IsHeldUp;
+        (Proposals.TryPeek(out Proposal oldest) && oldest.Link is { HasDeferredReads: true, Stage: LinkStage.Serving }) || Forwarded.IsHeldUp;
 
     public void SessionEnded(long session)
     {

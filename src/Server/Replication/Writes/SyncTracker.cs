@@ -75,7 +75,7 @@ internal sealed class SyncTracker(ReplicaContext context, AppliedState applied, 
             return false;
 
         InvariantException.Require(inFlight.Syncs.Count > 0, "Received a response to a sync that was not requested.");
-        if (inFlight.Syncs.Peek().Link is { IsBehind: true, Stage: LinkStage.Serving })
+        if (inFlight.Syncs.Peek().Link is { HasDeferredReads: true, Stage: LinkStage.Serving })
             return false;
 
         inFlight.ConfirmedSyncs.Dequeue();

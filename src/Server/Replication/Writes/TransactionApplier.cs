@@ -99,7 +99,7 @@ internal sealed class TransactionApplier(
         context.Statistics.DigestMismatches++;
         string detail = $"after {zxid} the tree's digest is {applied.State.Tree.Digest:x}, but the transaction records {digest:x}";
         context.Trace(TraceKind.DigestMismatch, zxid.Value, detail);
-        if (context.Ensemble.Status is not { IsEstablished: true, LeaderIsOwn: true } status || zxid.Epoch != status.Epoch)
+        if (context.Ensemble.Status is not { IsEstablished: true, LeaderIsCoordination: true } status || zxid.Epoch != status.Epoch)
             return;
 
         if (context.Options.StopOnDigestMismatch)

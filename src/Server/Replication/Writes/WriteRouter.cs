@@ -72,7 +72,7 @@ internal sealed class WriteRouter(
     /// <returns>The error to report if the write fails; <see cref="ErrorCode.Ok"/> to report the leader's.</returns>
     private ErrorCode Upgrade(Session session, OpCode type, in JuteReader request)
     {
-        if (session.IsUpgrading || !CreateOperation.WantsOwner(type, request))
+        if (session.IsUpgrading || !CreateOperation.IsEphemeralRequest(type, request))
             return ErrorCode.Ok;
         if (!context.Options.UpgradesLocalSessions)
             return type == OpCode.Multi ? ErrorCode.Ok : ErrorCode.EphemeralOnLocalSession;

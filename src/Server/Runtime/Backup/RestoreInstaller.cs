@@ -30,7 +30,7 @@ internal sealed class RestoreInstaller(StorageEngine engine, IDisk disk, Storage
         {
             engine.Install(state.LastZxid, new ReceivedState(state), isRestore: true);
         }
-        catch (DiskException e) when (e is { IsForLackOfRoom: true } and not DiskSyncException && !IsOnDisk(state.LastZxid))
+        catch (DiskException e) when (e is { IsDiskFull: true } and not DiskSyncException && !IsOnDisk(state.LastZxid))
         {
             throw new BackupException(BackupFailure.Unavailable, $"The disk is full. Nothing was restored. {e.Message}", e);
         }

@@ -102,7 +102,7 @@ internal sealed class SnapshotUpload(IDisk disk, StorageOptions storage, long? r
         if (content.Tree.MemoryBytes - Math.Min(temporary * GrowthReserve.MaxZnodeBytes, memory.ReserveBytes) > memory.TreeBytes)
             throw TooLarge();
 
-        long newest = Math.Max(content.Tree.NewestTrace().Value, Math.Max(trailer.DigestZxid.Value, trailer.LastZxid?.Value ?? 0));
+        long newest = Math.Max(content.Tree.HighestZxid().Value, Math.Max(trailer.DigestZxid.Value, trailer.LastZxid?.Value ?? 0));
         return (content, new Zxid(newest));
     }
 

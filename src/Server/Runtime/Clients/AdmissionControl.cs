@@ -74,9 +74,9 @@ internal sealed class AdmissionControl(Replica replica, ReplicaLoopDependencies 
         {
             _log.Runtime.SessionHeld(client.Connection.RemoteAddress, replica.HoldRemaining ?? TimeSpan.Zero);
         }
-        else if (isNew && !replica.HasRoomForSessions && !_limits.OpensLocalSessions)
+        else if (isNew && !replica.HasSpaceForSessions && !_limits.OpensLocalSessions)
         {
-            _log.NoRoomForSession(client.Connection.RemoteAddress);
+            _log.NoSpaceForSession(client.Connection.RemoteAddress);
         }
         else if (!_throttle.Admits(isNew, now))
         {

@@ -130,7 +130,7 @@ internal sealed class Backpressure(Replica replica, TrafficLimits limits, Traffi
     private void KeepAlive(ConnectedClient client)
     {
         if (client.Unread < limits.PauseReadingAt)
-            replica.Excuse(client.Link);
+            replica.KeepAlive(client.Link);
         timer.CheckBeforeExpiry(client);
     }
 }

@@ -150,7 +150,7 @@ internal sealed class ClientTraffic
     private void Receive(ConnectedClient client)
     {
         IterationBudget budget = new(_limits, _dependencies.Clock);
-        for (int reads = 0; client is { IsClosing: false, AskedWord: 0, Answer: null }; reads++)
+        for (int reads = 0; client is { IsClosing: false, PendingCommand: 0, Answer: null }; reads++)
         {
             if ((!client.IsAttached && !Attach(client)) || !TakeFrames(client, ref budget))
                 return;

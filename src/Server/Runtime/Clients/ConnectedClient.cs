@@ -62,7 +62,7 @@ internal sealed class ConnectedClient
     public IEnumerator<string>? Answer { get; set; }
 
     /// <summary>The four-letter command that is waiting for statistics, or 0.</summary>
-    public int AskedWord { get; set; }
+    public int PendingCommand { get; set; }
 
     /// <summary>When a closing connection is aborted.</summary>
     public long CloseBy { get; set; } = long.MaxValue;

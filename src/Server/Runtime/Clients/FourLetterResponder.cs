@@ -37,7 +37,7 @@ internal sealed class FourLetterResponder(IFourLetterCommands commands, Action<L
     {
         if (commands.NeedsStatistics(word))
         {
-            client.AskedWord = word;
+            client.PendingCommand = word;
             _awaitingNext.Add(client);
             if (_awaitingCurrent.Length == 0)
                 StartCollection();
@@ -57,8 +57,8 @@ internal sealed class FourLetterResponder(IFourLetterCommands commands, Action<L
     {
         foreach (ConnectedClient client in _awaitingCurrent)
         {
-            int word = client.AskedWord;
-            client.AskedWord = 0;
+            int word = client.PendingCommand;
+            client.PendingCommand = 0;
             if (client.IsGone || client.IsClosing)
                 continue;
 

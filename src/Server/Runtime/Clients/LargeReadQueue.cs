@@ -18,7 +18,7 @@ internal sealed class LargeReadQueue(Replica replica, TrafficLimits limits, Mono
     /// Milliseconds for which the next slice waits until the last response is read, while memory for responses is short. Clients that
     /// read promptly therefore never reach the limit at which clients are disconnected.
     /// </summary>
-    public const int ReaderPatience = 500;
+    public const int ReaderTimeout = 500;
 
     private const int LargeResponse = 64 << 10;
 
@@ -46,7 +46,7 @@ internal sealed class LargeReadQueue(Replica replica, TrafficLimits limits, Mono
 
     /// <summary>When the next slice may begin, in monotonic milliseconds.</summary>
     public long DueAt =>
-        _isMemoryShort && _last is { IsGone: false, Unread: > 0 } ? Math.Max(_pausedUntil, _lastAt + ReaderPatience) : _pausedUntil;
+        _isMemoryShort && _last is { IsGone: false, Unread: > 0 } ? Math.Max(_pausedUntil, _lastAt + ReaderTimeout) : _pausedUntil;
 
     /// <param name="now">Monotonic milliseconds.</param>
     /// <param name="unread">The unread bytes of all clients.</param>

@@ -53,7 +53,7 @@ internal sealed class SlowReaderGuard(Replica replica, TrafficLimits limits, Tra
         }
 
         log.SlowReader(client.Connection.RemoteAddress, client.Backlog, limits.MaxBacklog);
-        metrics.SlowReaderCut();
+        metrics.SlowReaderDisconnected();
         return true;
     }
 
@@ -67,7 +67,7 @@ internal sealed class SlowReaderGuard(Replica replica, TrafficLimits limits, Tra
 
             long activity = ActivityOf(client);
             if (activity != client.LastActivity)
-                replica.Excuse(client.Link);
+                replica.KeepAlive(client.Link);
             client.LastActivity = activity;
             timer.CheckBeforeExpiry(client);
         }
@@ -94,7 +94,7 @@ internal sealed class SlowReaderGuard(Replica replica, TrafficLimits limits, Tra
             }
 
             log.UnreadTooLong(client.Connection.RemoteAddress, client.Unread, read, limits.UnreadTime);
-            metrics.SlowReaderCut();
+            metrics.SlowReaderDisconnected();
             return client;
         }
 
@@ -120,8 +120,8 @@ internal sealed class SlowReaderGuard(Replica replica, TrafficLimits limits, Tra
         for (long excess = UnreadBytes - limits.MaxTotalUnread + (limits.MaxTotalUnread / 8); excess > 0; excess -= largest[^1].CountedUnread)
         {
             ConnectedClient client = all[largest.Count];
-            log.UnreadAltogether(client.Connection.RemoteAddress, client.CountedUnread, limits.MaxTotalUnread);
-            metrics.SlowReaderCut();
+            log.TotalUnreadExceeded(client.Connection.RemoteAddress, client.CountedUnread, limits.MaxTotalUnread);
+            metrics.SlowReaderDisconnected();
             largest.Add(client);
         }
 

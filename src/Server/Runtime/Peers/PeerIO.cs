@@ -15,7 +15,7 @@ namespace Coordination.Server.Runtime.Peers;
 /// </summary>
 internal sealed class PeerIO(PeerIODependencies parts)
 {
-    private readonly List<LogOrder> _orders = [];
+    private readonly List<LogCommand> _orders = [];
     private (long Attempt, long Sid) _connecting;
     private CommitRecord _recorded = parts.Peer.Guard.Record;
     private (QuorumConfiguration Committed, QuorumConfiguration? Proposed) _configurations =
@@ -60,11 +60,11 @@ internal sealed class PeerIO(PeerIODependencies parts)
     }
 
     /// <summary>Returns the disk operations to run between this iteration's log entries. The list is valid until the next call.</summary>
-    public List<LogOrder> OrdersFor(List<DiskOrder> disk)
+    public List<LogCommand> OrdersFor(List<DiskCommand> disk)
     {
         _orders.Clear();
-        foreach (DiskOrder order in disk)
-            _orders.Add(new LogOrder(order.AfterEntries, WorkOf(order)));
+        foreach (DiskCommand order in disk)
+            _orders.Add(new LogCommand(order.AfterEntries, WorkOf(order)));
         return _orders;
     }
 
@@ -75,14 +75,14 @@ internal sealed class PeerIO(PeerIODependencies parts)
     {
         FollowConfiguration();
         Traffic.SendDirty(outbox.Dirty);
-        foreach (TransferOrder order in outbox.Transfers)
+        foreach (TransferCommand order in outbox.Transfers)
             Begin(order);
-        foreach (NetworkOrder order in outbox.Network)
+        foreach (NetworkCommand order in outbox.Network)
         {
-            if (order.Kind == NetworkOrderKind.Notify)
+            if (order.Kind == NetworkCommandKind.Notify)
                 parts.Notify(order.Sid, order.Notification);
             else
-                Connect(order.Sid, asObserver: order.Kind == NetworkOrderKind.ConnectAsObserver);
+                Connect(order.Sid, asObserver: order.Kind == NetworkCommandKind.ConnectAsObserver);
         }
 
         if (parts.Peer.Guard.Record is var record && record != _recorded)
@@ -101,7 +101,7 @@ internal sealed class PeerIO(PeerIODependencies parts)
         parts.ConfigurationChanged?.Invoke(membership.Committed, membership.Proposed);
     }
 
-    private void Begin(in TransferOrder order)
+    private void Begin(in TransferCommand order)
     {
         switch (order.Kind)
         {
@@ -121,7 +121,7 @@ internal sealed class PeerIO(PeerIODependencies parts)
         }
     }
 
-    private void Locate(TransferOrder order)
+    private void Locate(TransferCommand order)
     {
         Thread thread = new(() => Report(LocateOrNull(order))) { IsBackground = true, Name = "Coordination history" };
         thread.Start();
@@ -130,7 +130,7 @@ internal sealed class PeerIO(PeerIODependencies parts)
     }
 
     /// <summary>If the log cannot be read, the learner receives a snapshot instead.</summary>
-    private Zxid? LocateOrNull(in TransferOrder order)
+    private Zxid? LocateOrNull(in TransferCommand order)
     {
         try
         {
@@ -182,19 +182,19 @@ internal sealed class PeerIO(PeerIODependencies parts)
         parts.Peer.LeaderUnreachable(_connecting.Sid);
     }
 
-    private Action WorkOf(DiskOrder order) => order.Kind switch
+    private Action WorkOf(DiskCommand order) => order.Kind switch
     {
-        DiskOrderKind.SaveEpochs => EpochsOf(order),
-        DiskOrderKind.Truncate => TruncationOf(order.Zxid),
-        DiskOrderKind.InstallSnapshot => InstallationOf(order),
-        DiskOrderKind.KeepProposed => () => parts.Configurations?.KeepProposed(order.Configuration!),
-        DiskOrderKind.KeepCommitted => () => parts.Configurations?.KeepCommitted(order.Configuration!),
-        DiskOrderKind.ForgetProposed => () => parts.Configurations?.ForgetProposed(),
-        DiskOrderKind.Suspect => () => parts.Store.MarkUnusable(order.Reason!),
+        DiskCommandKind.SaveEpochs => EpochsOf(order),
+        DiskCommandKind.Truncate => TruncationOf(order.Zxid),
+        DiskCommandKind.InstallSnapshot => InstallationOf(order),
+        DiskCommandKind.KeepProposed => () => parts.Configurations?.KeepProposed(order.Configuration!),
+        DiskCommandKind.KeepCommitted => () => parts.Configurations?.KeepCommitted(order.Configuration!),
+        DiskCommandKind.ForgetProposed => () => parts.Configurations?.ForgetProposed(),
+        DiskCommandKind.Suspect => () => parts.Store.MarkUnusable(order.Reason!),
         _ => throw new InvariantException($"Unknown order kind {order.Kind}."),
     };
 
-    private Action EpochsOf(DiskOrder order) => () =>
+    private Action EpochsOf(DiskCommand order) => () =>
     {
         parts.Store.SaveEpochs(order.AcceptedEpoch, order.CurrentEpoch);
         Input(() => parts.Peer.EpochsSaved(order.AcceptedEpoch, order.CurrentEpoch));
@@ -224,7 +224,7 @@ internal sealed class PeerIO(PeerIODependencies parts)
         };
     }
 
-    private Action InstallationOf(DiskOrder order)
+    private Action InstallationOf(DiskCommand order)
     {
         RecoveredState state = Traffic.TakeReceived();
         parts.State.BarSnapshots();

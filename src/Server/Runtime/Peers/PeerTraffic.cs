@@ -257,9 +257,9 @@ internal sealed class PeerTraffic(PeerIODependencies parts)
             return false;
 
         if (first == SaslMagic)
-            parts.Log.PeerSpeaks($"{peer}", "SASL", "quorum.auth.enableSasl");
+            parts.Log.PeerProtocolMismatch($"{peer}", "SASL", "quorum.auth.enableSasl");
         else
-            parts.Log.PeerSpeaks($"{peer}", "TLS", "sslQuorum");
+            parts.Log.PeerProtocolMismatch($"{peer}", "TLS", "sslQuorum");
         Disconnect(peer, reason: null);
         return true;
     }
@@ -267,7 +267,7 @@ internal sealed class PeerTraffic(PeerIODependencies parts)
     /// <summary>If the core has accepted the snapshot packet, the following bytes are the snapshot.</summary>
     private void BeginReceiving(ConnectedPeer peer)
     {
-        foreach (TransferOrder order in parts.Peer.Outbox.Transfers)
+        foreach (TransferCommand order in parts.Peer.Outbox.Transfers)
         {
             if (order.Kind != TransferKind.LoadSnapshot || !ReferenceEquals(order.Link, peer.Link))
                 continue;
@@ -318,7 +318,7 @@ internal sealed class PeerTraffic(PeerIODependencies parts)
     }
 
     /// <summary>Starts sending log history or a snapshot to a learner.</summary>
-    public void Begin(in TransferOrder order)
+    public void Begin(in TransferCommand order)
     {
         var peer = (ConnectedPeer)order.Link.Owner!;
         if (peer.IsGone || peer.IsClosing)
@@ -494,7 +494,7 @@ internal sealed class PeerTraffic(PeerIODependencies parts)
             return;
 
         if (reason is not null)
-            parts.Log.PeerCut($"{peer}", reason);
+            parts.Log.PeerDisconnected($"{peer}", reason);
         peer.Connection.Abort();
         Forget(peer);
     }

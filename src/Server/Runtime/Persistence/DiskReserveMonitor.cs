@@ -21,13 +21,13 @@ internal sealed class DiskReserveMonitor(DiskReserve reserve, Action<LoopInput> 
     private long _lastMoment;
     private int _isAsked;
     private volatile bool _isShort;
-    private volatile bool _hasRoomForSessions = true;
+    private volatile bool _hasSpaceForSessions = true;
 
     /// <summary>Whether every file that recovery does not need should be deleted. See <see cref="DiskReserve.IsShort"/>.</summary>
     public bool IsShort => _isShort;
 
-    /// <summary>Whether the disk has space for new sessions. See <see cref="DiskReserve.HasRoomForSessions"/>.</summary>
-    public bool HasRoomForSessions => _hasRoomForSessions;
+    /// <summary>Whether the disk has space for new sessions. See <see cref="DiskReserve.HasSpaceForSessions"/>.</summary>
+    public bool HasSpaceForSessions => _hasSpaceForSessions;
 
     /// <summary>
     /// Counts written bytes, and requests a background check once they reach half of the free space. If they use it all before that check
@@ -51,22 +51,22 @@ internal sealed class DiskReserveMonitor(DiskReserve reserve, Action<LoopInput> 
     }
 
     /// <summary>Whether a file of this size fits without using the reserve.</summary>
-    public bool HasRoomFor(long bytes)
+    public bool HasSpaceFor(long bytes)
     {
         CheckNow();
         lock (_gate)
             return reserve.Mark == 0 || reserve.Room >= bytes;
     }
 
-    /// <summary>Checks the disk, and then calls <see cref="DiskReserve.HasRoomForSnapshot"/>.</summary>
-    public bool HasRoomForSnapshot(long bytes, bool makesRoom)
+    /// <summary>Checks the disk, and then calls <see cref="DiskReserve.HasSpaceForSnapshot"/>.</summary>
+    public bool HasSpaceForSnapshot(long bytes, bool freesSpace)
     {
         try
         {
             lock (_gate)
             {
                 Check();
-                return reserve.HasRoomForSnapshot(bytes, makesRoom);
+                return reserve.HasSpaceForSnapshot(bytes, freesSpace);
             }
         }
         catch (DiskException e)
@@ -122,7 +122,7 @@ internal sealed class DiskReserveMonitor(DiskReserve reserve, Action<LoopInput> 
         {
             bool hasChanged = reserve.Check();
             _isShort = reserve.IsShort;
-            _hasRoomForSessions = reserve.HasRoomForSessions;
+            _hasSpaceForSessions = reserve.HasSpaceForSessions;
             SetBudget(reserve.Mark == 0 ? long.MaxValue : reserve.Room);
             if (!hasChanged)
                 return;

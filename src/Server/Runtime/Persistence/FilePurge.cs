@@ -14,15 +14,15 @@ internal sealed class FilePurge(
     Action<LoopInput> post, Action<Action> runInBackground, ReplicaLoopDependencies dependencies, DiskReserveMonitor reserve, Action endLog)
     : IDisposable
 {
-    private readonly ManualResetEventSlim _isOver = new(initialState: false, spinCount: 0);
+    private readonly ManualResetEventSlim _stopping = new(initialState: false, spinCount: 0);
     private Thread? _thread;
 
     /// <summary>Purges on the calling thread. A failure is only logged, because the next snapshot tries again.</summary>
-    /// <param name="hurry">Set when the server is waiting for the purge to end.</param>
+    /// <param name="stopping">Set when the server is waiting for the purge to end.</param>
     /// <param name="forLagging">Whether the disk has space for logs that only lagging members need.</param>
     /// <param name="isShort">Whether to keep only the files that recovery needs.</param>
     /// <exception cref="DiskSyncException">The state of the disk is unknown. This is fatal.</exception>
-    public static void Run(ReplicaLoopDependencies dependencies, ManualResetEventSlim hurry, bool forLagging, bool isShort)
+    public static void Run(ReplicaLoopDependencies dependencies, ManualResetEventSlim stopping, bool forLagging, bool isShort)
     {
         if (!dependencies.Purge)
             return;
@@ -30,9 +30,9 @@ internal sealed class FilePurge(
         try
         {
             if (isShort)
-                dependencies.Storage.PurgeToNewest(pause => hurry.Wait(pause), () => hurry.IsSet);
+                dependencies.Storage.PurgeToNewest(pause => stopping.Wait(pause), () => stopping.IsSet);
             else
-                dependencies.Storage.Purge(pause => hurry.Wait(pause), forLagging, () => hurry.IsSet);
+                dependencies.Storage.Purge(pause => stopping.Wait(pause), forLagging, () => stopping.IsSet);
         }
         catch (StorageException e) when (e is not DiskSyncException)
         {
@@ -51,7 +51,7 @@ internal sealed class FilePurge(
     /// <summary>Waits for a running purge, because the data directory is about to be released.</summary>
     public void Dispose()
     {
-        _isOver.Set();
+        _stopping.Set();
         if (_thread != Thread.CurrentThread)
             _thread?.Join();
     }
@@ -82,8 +82,8 @@ internal sealed class FilePurge(
     {
         try
         {
-            Run(dependencies, _isOver, forLagging: false, isShort: true);
-            if (snapshot is { } bytes && !_isOver.IsSet && MakesRoom(bytes))
+            Run(dependencies, _stopping, forLagging: false, isShort: true);
+            if (snapshot is { } bytes && !_stopping.IsSet && SnapshotFreesSpace(bytes))
                 post(new LoopInput(LoopInputKind.Call, endLog));
         }
         catch (Exception e)
@@ -93,12 +93,12 @@ internal sealed class FilePurge(
     }
 
     /// <summary>Whether a new snapshot would free enough space, and fits until the old files are deleted.</summary>
-    private bool MakesRoom(long bytes)
+    private bool SnapshotFreesSpace(long bytes)
     {
         try
         {
             long gain = dependencies.Storage.BytesNeeded() - bytes;
-            return reserve.IsWorthSnapshot(bytes, gain) && reserve.HasRoomForSnapshot(bytes, makesRoom: true);
+            return reserve.IsWorthSnapshot(bytes, gain) && reserve.HasSpaceForSnapshot(bytes, freesSpace: true);
         }
         catch (StorageException e) when (e is not DiskSyncException)
         {

@@ -17,7 +17,7 @@ internal sealed class LogPipeline : IDisposable
     public const long SlowForInPlace = TimeSpan.TicksPerMillisecond * 2;
 
     /// <summary>Milliseconds between watchdog checks. The loop thread is replaced after one to two intervals.</summary>
-    public const int LookInterval = 20;
+    public const int WatchdogInterval = 20;
 
     private const int MaxEntriesInPlace = 32;
     private const int MaxBytesInPlace = 64 << 10;
@@ -30,8 +30,8 @@ internal sealed class LogPipeline : IDisposable
     private readonly Thread _thread;
     private LogBatch _filling = new();
     private LogBatch _writing = new();
-    private List<LogOrder> _waitingOrders = [];
-    private List<LogOrder> _orders = [];
+    private List<LogCommand> _waitingCommands = [];
+    private List<LogCommand> _commands = [];
     private long _typicalSync;
     private long _syncsInPlace;
     private bool _isBusy;
@@ -62,17 +62,17 @@ internal sealed class LogPipeline : IDisposable
         }
     }
 
-    private bool HasWaiting => _filling.Entries.Count > 0 || _waitingOrders.Count > 0;
+    private bool HasWaiting => _filling.Entries.Count > 0 || _waitingCommands.Count > 0;
 
     /// <summary>
     /// Queues copies of the entries, and the commands to run between them. <see cref="LoopInputKind.LogPersisted"/> follows.
     /// </summary>
-    public void Submit(LogBatch batch, List<LogOrder>? orders = null)
+    public void Submit(LogBatch batch, List<LogCommand>? orders = null)
     {
         lock (_gate)
         {
             for (int i = 0; i < orders?.Count; i++)
-                _waitingOrders.Add(orders[i] with { AfterEntries = orders[i].AfterEntries + _filling.Entries.Count });
+                _waitingCommands.Add(orders[i] with { AfterEntries = orders[i].AfterEntries + _filling.Entries.Count });
             Copy(batch, _filling);
             if (!_isBusy)
                 Monitor.Pulse(_gate);
@@ -84,7 +84,7 @@ internal sealed class LogPipeline : IDisposable
     {
         lock (_gate)
         {
-            _waitingOrders.Add(new LogOrder(_filling.Entries.Count, order));
+            _waitingCommands.Add(new LogCommand(_filling.Entries.Count, order));
             if (!_isBusy)
                 Monitor.Pulse(_gate);
         }
@@ -192,7 +192,7 @@ internal sealed class LogPipeline : IDisposable
             while (TakeBatch())
             {
                 int written = 0;
-                foreach (LogOrder order in _orders)
+                foreach (LogCommand order in _commands)
                 {
                     WriteRange(written, order.AfterEntries);
                     written = order.AfterEntries;
@@ -200,7 +200,7 @@ internal sealed class LogPipeline : IDisposable
                 }
 
                 WriteRange(written, _writing.Entries.Count);
-                _orders.Clear();
+                _commands.Clear();
                 _writing.Clear();
             }
         }
@@ -226,7 +226,7 @@ internal sealed class LogPipeline : IDisposable
 
             _isBusy = true;
             (_filling, _writing) = (_writing, _filling);
-            (_waitingOrders, _orders) = (_orders, _waitingOrders);
+            (_waitingCommands, _commands) = (_commands, _waitingCommands);
             return true;
         }
     }
@@ -235,7 +235,7 @@ internal sealed class LogPipeline : IDisposable
     private void WaitAsWatchdog()
     {
         long known = _syncsInPlace;
-        if (Monitor.Wait(_gate, _isWatching ? LookInterval : Timeout.Infinite) || _syncsInPlace != known)
+        if (Monitor.Wait(_gate, _isWatching ? WatchdogInterval : Timeout.Infinite) || _syncsInPlace != known)
             return;
 
         _isWatching = _inPlace is InPlace.Taken or InPlace.Syncing;

@@ -201,7 +201,7 @@ internal sealed class MemberStore : IMemberStore, ILogStore, IDisposable
             IsSuspect = Engine.Unusable is not null && _quarantine.HasFilesToKeep,
             MayDiscard = AcceptedLoss is not null || IsRejected,
             IsJoined = _isJoined,
-            QuarantineRoom = _quarantine.Room,
+            QuarantineSlots = _quarantine.Room,
         };
 
     /// <returns>Null if the files were set aside.</returns>
@@ -213,14 +213,14 @@ internal sealed class MemberStore : IMemberStore, ILogStore, IDisposable
         // Loading can fall back to an older snapshot, which changes where the replayed log begins.
         Lazy<RecentEntries> recent = new(() => new RecentEntries(found.Snapshot?.Last ?? Zxid.Zero, maxRecentBytes));
         RecoveredState state = StateRebuild.Run(found, (zxid, entry) => recent.Value.Add(zxid, entry), out TimeSpan snapshotLoad);
-        RecoveryStatistics figures = new(snapshotLoad, Stopwatch.GetElapsedTime(start) - snapshotLoad, state.Replayed, state.DigestMismatches);
+        RecoveryStatistics statistics = new(snapshotLoad, Stopwatch.GetElapsedTime(start) - snapshotLoad, state.Replayed, state.DigestMismatches);
         if (!FitsRecord(state))
         {
             Engine.SetAside(
                 $"its log ends at {state.LastZxid}, although it had committed the transactions up to {_record.Committed}. If the disk of "
                 + $"'{_options.LogFiles}' is not mounted, mount it and restart. If all members were restored from a backup, delete "
                 + $"'{CommitRecordFile.Name}' on each and restart",
-                isLasting: false);
+                isPermanent: false);
             return null;
         }
 
@@ -236,7 +236,7 @@ internal sealed class MemberStore : IMemberStore, ILogStore, IDisposable
             new ReceivedState(state).WriteTo(file);
         }
 
-        return new RecoveredMember(state, recent.Value, AcceptedEpoch, CurrentEpoch, figures);
+        return new RecoveredMember(state, recent.Value, AcceptedEpoch, CurrentEpoch, statistics);
     }
 
     /// <summary>
@@ -286,4 +286,4 @@ internal sealed class MemberStore : IMemberStore, ILogStore, IDisposable
 
 /// <summary>The result of a member's recovery. <paramref name="Recent"/> is the end of the log, and the epochs are those on disk.</summary>
 internal sealed record RecoveredMember(
-    RecoveredState State, RecentEntries Recent, int AcceptedEpoch, int CurrentEpoch, RecoveryStatistics Figures);
+    RecoveredState State, RecentEntries Recent, int AcceptedEpoch, int CurrentEpoch, RecoveryStatistics Statistics);

@@ -63,13 +63,13 @@ internal static class ReplicaRecovery
             log.Integrity.LossAccepted(consensus.Sid, loss);
         if (store.Engine.Unusable is { } reason)
             log.Integrity.NeedsRepair(reason);
-        metrics.Recovery = found.Figures;
+        metrics.Recovery = found.Statistics;
         if (!found.State.LastDigestMatched)
             log.Recovered(WrongDigest);
 
         ReplicaOptions settings = OptionsOf(options, clock) with { ServerId = (byte)consensus.Sid, NewEnsembleId = Guid.NewGuid() };
         SessionPasswords passwords = EnsembleSecret.Open(options, () => FirstSession(settings, found.State, options, log));
-        settings = settings with { Passwords = passwords, SessionIdsFollowClock = passwords.AreKeyed && !clock.IsGiven };
+        settings = settings with { Passwords = passwords, SessionIdsFollowClock = passwords.AreKeyed && !clock.IsManual };
         OverwrittenIdentity.Find(files.Disk, files.Storage, found.State);
         EnsembleMembership membership = membershipOf(found);
         return new Replica(settings, found.State, membership with { Options = budget.Apply(membership.Options) });
@@ -159,7 +159,7 @@ internal static class ReplicaRecovery
         Access = options.Security.ToRules(options.Tls.IsOn),
 
         // Unlike the monotonic clock, the wall clock keeps increasing across a reboot. A stopped manual clock would repeat ids.
-        SessionIdSeedMilliseconds = (clock.IsGiven ? MonotonicClock.Real : clock).Now.WallMilliseconds,
+        SessionIdSeedMilliseconds = (clock.IsManual ? MonotonicClock.Real : clock).Now.WallMilliseconds,
     });
 
     private static int NoneIfZero(int limit) => limit == 0 ? int.MaxValue : limit;

@@ -134,7 +134,7 @@ internal sealed class SnapshotPipeline(
     public void Refused(long bytes)
     {
         _isPreparing = false;
-        parts.Log.NoRoomForSnapshot(bytes);
+        parts.Log.NoSpaceForSnapshot(bytes);
         Fail(ref _requested, $"The disk has no space for its {bytes} bytes.");
         FreeSpace();
     }
@@ -156,7 +156,7 @@ internal sealed class SnapshotPipeline(
             _awaited?.SetResult(_last!.Value);
             (_writer, _awaited) = (null, null);
         }
-        else if (_writer.IsGivenUp)
+        else if (_writer.IsOutOfSpace)
         {
             GiveUp(_writer);
         }
@@ -221,7 +221,7 @@ internal sealed class SnapshotPipeline(
 
     private void PrepareInBackground(long bytes)
     {
-        if (!reserve.HasRoomForSnapshot(bytes, parts.Purge))
+        if (!reserve.HasSpaceForSnapshot(bytes, parts.Purge))
         {
             post(new LoopInput(LoopInputKind.SnapshotRefused, null, bytes));
             return;
@@ -233,7 +233,7 @@ internal sealed class SnapshotPipeline(
         }
         catch (Exception e) when (e is OutOfMemoryException or ThreadStartException)
         {
-            parts.Log.SnapshotGivenUp(e.Message);
+            parts.Log.SnapshotAbandoned(e.Message);
         }
 
         post(new LoopInput(LoopInputKind.SnapshotReady, _prepared));

@@ -26,7 +26,7 @@ internal sealed class SnapshotWriter : IDisposable
     private bool _hasAll;
     private bool _isAbandoned;
     private volatile bool _isComplete;
-    private volatile bool _isGivenUp;
+    private volatile bool _isOutOfSpace;
 
     /// <summary>
     /// Starts the writer thread, which waits for <see cref="Begin"/>. Starting a thread can block, so do not call this on the loop.
@@ -44,7 +44,7 @@ internal sealed class SnapshotWriter : IDisposable
     public bool IsComplete => _isComplete;
 
     /// <summary>Whether the file did not fit on the disk and was deleted.</summary>
-    public bool IsGivenUp => _isGivenUp;
+    public bool IsOutOfSpace => _isOutOfSpace;
 
     public void Begin(TreeSnapshot snapshot)
     {
@@ -73,7 +73,7 @@ internal sealed class SnapshotWriter : IDisposable
     }
 
     /// <summary>
-    /// On the loop, after <see cref="IsGivenUp"/>: releases the tree's saved znode images, without waiting for the thread.
+    /// On the loop, after <see cref="IsOutOfSpace"/>: releases the tree's saved znode images, without waiting for the thread.
     /// </summary>
     public void EndSnapshot() => _snapshot!.Abandon();
 
@@ -131,15 +131,15 @@ internal sealed class SnapshotWriter : IDisposable
             _dependencies.Metrics.SnapshotWritten(duration);
 
             // Keep logs for lagging members only if the disk has space for them.
-            bool forLagging = _reserve.HasRoomFor(_dependencies.Storage.MaxLaggingLogBytes);
+            bool forLagging = _reserve.HasSpaceFor(_dependencies.Storage.MaxLaggingLogBytes);
             FilePurge.Run(_dependencies, _abandoned, forLagging, _reserve.IsShort);
             _isComplete = true;
         }
-        catch (DiskException e) when (!isSealed && e is { IsForLackOfRoom: true } and not DiskSyncException)
+        catch (DiskException e) when (!isSealed && e is { IsDiskFull: true } and not DiskSyncException)
         {
             // The log is unaffected, so the server keeps accepting writes.
-            _dependencies.Log.SnapshotGivenUp(e.Message);
-            _isGivenUp = true;
+            _dependencies.Log.SnapshotAbandoned(e.Message);
+            _isOutOfSpace = true;
         }
 
         _post(new LoopInput(LoopInputKind.SnapshotNext));

@@ -95,7 +95,7 @@ internal static class StateRebuild
         using SnapshotFileReader reader = found.OpenSnapshot();
         (LoadedTree loaded, SnapshotTrailer trailer) = ReadSnapshot(reader, file, ahead, found.Records);
         if (!trailer.HasDigest)
-            SnapshotName.Require(found, loaded.Tree.NewestTrace());
+            SnapshotName.Require(found, loaded.Tree.HighestZxid());
         return new RecoveredState(loaded.Tree, loaded.Sessions, file.Last)
         {
             Reach = trailer.HasDigest ? trailer.DigestZxid : Zxid.Zero,
@@ -118,7 +118,7 @@ internal static class StateRebuild
             {
                 SnapshotPart part = ahead.Rent();
                 more = decoder.ReadZnodes(part);
-                ahead.Hand(part);
+                ahead.Publish(part);
             }
             while (more);
         });
@@ -141,13 +141,13 @@ internal static class StateRebuild
                 seen?.Invoke(zxid, entry);
                 if (part.IsFull)
                 {
-                    ahead.Hand(part);
+                    ahead.Publish(part);
                     part = ahead.Rent();
                 }
 
                 part.Add(entry);
             });
-            ahead.Hand(part);
+            ahead.Publish(part);
         });
         while (parts.Take() is { } part)
         {

@@ -46,7 +46,7 @@ internal sealed class StoppableDisk(IDisk disk, CancellationToken cancellation) 
     /// <inheritdoc/>
     public PathAnchor? Anchor(string path) => disk.Anchor(path);
 
-    private void ThrowIfGivenUp()
+    private void ThrowIfCanceled()
     {
         if (!_hasStarted)
             cancellation.ThrowIfCancellationRequested();
@@ -60,7 +60,7 @@ internal sealed class StoppableDisk(IDisk disk, CancellationToken cancellation) 
 
         public int Read(Span<byte> buffer, long offset)
         {
-            disk.ThrowIfGivenUp();
+            disk.ThrowIfCanceled();
             return file.Read(buffer, offset);
         }
 

@@ -21,7 +21,7 @@ internal sealed class SyncObserver(ServerLog log, ServerMetrics metrics, TimeSpa
             return;
 
         _reported = began;
-        log.EndlessSync(Stopwatch.GetElapsedTime(began));
+        log.SyncHanging(Stopwatch.GetElapsedTime(began));
     }
 
     /// <summary>Records a successful fsync.</summary>

@@ -17,10 +17,10 @@ internal sealed class DiskReserve(IDisk disk, StorageOptions options, long? byte
     private const int MarginPart = 4;
 
     /// <summary>Writes are also rejected below this many free inodes, because every start and snapshot begins a new log.</summary>
-    private const int FewestFiles = 16;
+    private const int MinFreeFiles = 16;
 
     /// <summary>The minimum number of bytes that a snapshot must free to be worth writing.</summary>
-    private const long LeastGain = 1 << 20;
+    private const long MinGain = 1 << 20;
 
     /// <summary>
     /// A snapshot must also free at least <c>reserve / GainPart</c> bytes. Otherwise, a busy server would write a snapshot at every check.
@@ -39,10 +39,10 @@ internal sealed class DiskReserve(IDisk disk, StorageOptions options, long? byte
     public bool IsShort { get; private set; }
 
     /// <summary>Whether new sessions are allowed. The last quarter of the reserve is kept for closing existing sessions.</summary>
-    public bool HasRoomForSessions { get; private set; } = true;
+    public bool HasSpaceForSessions { get; private set; } = true;
 
     /// <summary>Whether too few inodes are free.</summary>
-    public bool LacksFiles => FreeFiles < FewestFiles;
+    public bool LacksFiles => FreeFiles < MinFreeFiles;
 
     /// <summary>The lowest number of free inodes among the directories, at the last check.</summary>
     public long FreeFiles { get; private set; } = long.MaxValue;
@@ -76,7 +76,7 @@ internal sealed class DiskReserve(IDisk disk, StorageOptions options, long? byte
             files = Math.Min(files, space.FreeFiles);
 
             // The log directory comes last and decides this value, because sessions write only to the log.
-            HasRoomForSessions = mark == 0 || (space.Free >= mark / MarginPart && space.FreeFiles >= FewestFiles / MarginPart);
+            HasSpaceForSessions = mark == 0 || (space.Free >= mark / MarginPart && space.FreeFiles >= MinFreeFiles / MarginPart);
             if (space.Free - mark >= tightest)
                 continue;
             tightest = space.Free - mark;
@@ -85,17 +85,17 @@ internal sealed class DiskReserve(IDisk disk, StorageOptions options, long? byte
 
         FreeFiles = files;
         bool wasReached = IsReached;
-        IsShort = Mark > 0 && (!IsEnough(Free) || files - FewestFiles < FewestFiles / MarginPart);
+        IsShort = Mark > 0 && (!IsEnough(Free) || files - MinFreeFiles < MinFreeFiles / MarginPart);
         IsReached = wasReached ? IsShort : Mark > 0 && (Free < Mark || LacksFiles);
         return wasReached != IsReached;
     }
 
     /// <summary>Checks whether a snapshot fits on the disk.</summary>
     /// <param name="length">The size of the snapshot in bytes.</param>
-    /// <param name="makesRoom">Whether the snapshot lets older files be deleted. If writes are already rejected, it may then use all but
+    /// <param name="freesSpace">Whether the snapshot lets older files be deleted. If writes are already rejected, it may then use all but
     /// the last quarter of the reserve. Otherwise it may not use the reserve, because that would cause writes to be rejected.</param>
     /// <exception cref="DiskException">The free space cannot be read.</exception>
-    public bool HasRoomForSnapshot(long length, bool makesRoom)
+    public bool HasSpaceForSnapshot(long length, bool freesSpace)
     {
         DiskSpace space = disk.Space(_directories[0]);
         long mark = MarkOf(space);
@@ -103,15 +103,15 @@ internal sealed class DiskReserve(IDisk disk, StorageOptions options, long? byte
             return true;
 
         // A snapshot also starts a new log, which may be on another disk.
-        return space.Free - length >= (makesRoom && IsReached ? mark / MarginPart : mark)
-            && Array.TrueForAll(_directories, directory => disk.Space(directory).FreeFiles >= FewestFiles / MarginPart);
+        return space.Free - length >= (freesSpace && IsReached ? mark / MarginPart : mark)
+            && Array.TrueForAll(_directories, directory => disk.Space(directory).FreeFiles >= MinFreeFiles / MarginPart);
     }
 
     /// <summary>Whether a snapshot frees enough space to be worth writing: at least its own size, or enough for writes to resume.</summary>
     /// <param name="length">The size of the snapshot in bytes.</param>
     /// <param name="gain">The net number of bytes freed once the snapshot is written and the files that it replaces are deleted.</param>
     public bool IsWorthSnapshot(long length, long gain) =>
-        gain >= Mark / GainPart && (gain >= Math.Max(length, LeastGain) || (IsReached && !IsEnough(Free) && IsEnough(Free + gain)));
+        gain >= Mark / GainPart && (gain >= Math.Max(length, MinGain) || (IsReached && !IsEnough(Free) && IsEnough(Free + gain)));
 
     /// <summary>Whether this many free bytes are enough for writes to resume.</summary>
     private bool IsEnough(long free) => free - Mark >= Mark / MarginPart;

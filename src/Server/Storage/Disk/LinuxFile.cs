@@ -71,7 +71,7 @@ internal sealed unsafe class LinuxFile : IDiskFile
         }
         catch (DiskException e) when (e.Errno == Posix.TooManyLinks)
         {
-            throw DataDirectoryLock.LinkRefusal(path);
+            throw DataDirectoryLock.SymbolicLinkError(path);
         }
 
         while (Posix.Lock(file.Descriptor, Posix.LockExclusive | Posix.LockNonBlocking) != 0)

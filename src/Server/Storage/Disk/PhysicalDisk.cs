@@ -104,7 +104,7 @@ internal sealed class PhysicalDisk(IFileSystemCalls? portable) : IDisk
     public IDisposable? TryLock(string path, string holder)
     {
         IDiskFile? file = portable is null ? LinuxFile.TryLock(path) : Managed("lock", path, () =>
-            new FileInfo(path).LinkTarget is null ? portable.TryLock(path) : throw DataDirectoryLock.LinkRefusal(path));
+            new FileInfo(path).LinkTarget is null ? portable.TryLock(path) : throw DataDirectoryLock.SymbolicLinkError(path));
         try
         {
             file?.SetLength(0);

@@ -30,12 +30,12 @@ internal static class AlteredRecord
 
         (long checksum, int length) = LogRecord.ReadPrefix(prefix);
         long lengthByEnd = end - start - LogRecord.Overhead;
-        return IsWholeBut(file, start, checksum, length, end, maxEntryLength)
+        return IsIntactExceptOneByte(file, start, checksum, length, end, maxEntryLength)
             || (lengthByEnd <= maxEntryLength && HasOtherLength(file, start, length, (int)lengthByEnd)
                 && ReadEntry(file, start, (int)lengthByEnd) is { } entry && LogRecord.Matches(checksum, entry));
     }
 
-    private static bool IsWholeBut(IDiskFile file, long start, long checksum, int length, long end, int maxEntryLength)
+    private static bool IsIntactExceptOneByte(IDiskFile file, long start, long checksum, int length, long end, int maxEntryLength)
     {
         if (length < LogRecord.MinEntryLength || length > maxEntryLength || start + length + LogRecord.Overhead > end)
             return false;

@@ -95,7 +95,7 @@ internal sealed class LogReader(IDisk disk, string directory, int maxEntryLength
     }
 
     /// <summary>The log files in order, starting with the one that may contain the transaction after <paramref name="after"/>.</summary>
-    public List<(Zxid First, string Path)> FilesBehind(Zxid after)
+    public List<(Zxid First, string Path)> FilesAfter(Zxid after)
     {
         List<(Zxid First, string Path)> files = Files();
         files.RemoveRange(0, Math.Max(0, files.FindLastIndex(file => file.First <= after.Next)));
@@ -138,7 +138,7 @@ internal sealed class LogReader(IDisk disk, string directory, int maxEntryLength
     public LogScan Read(Zxid after, LogEntryHandler? handler)
     {
         LogScan scan = new() { Last = after };
-        foreach ((Zxid first, string path) in FilesBehind(after))
+        foreach ((Zxid first, string path) in FilesAfter(after))
         {
             using LogSegmentReader reader = new(disk.Open(path, DiskOpenMode.Read), maxEntryLength);
             if (HasHeader(reader.File, path))
@@ -181,7 +181,7 @@ internal sealed class LogReader(IDisk disk, string directory, int maxEntryLength
 
             scan.Advance(last);
             if (handler is not null)
-                HandOver(handler, reader, path);
+                CallHandler(handler, reader, path);
         }
 
         if (lastRecord >= 0)
@@ -197,7 +197,7 @@ internal sealed class LogReader(IDisk disk, string directory, int maxEntryLength
     private bool MoveNext(LogSegmentReader reader, Zxid last, Zxid after, LogScan scan, out LogTailVerdict verdict)
     {
         LogReadStatus status = reader.Read();
-        verdict = status == LogReadStatus.Record ? default : LogTail.Judge(reader, status, last, maxEntryLength);
+        verdict = status == LogReadStatus.Record ? default : LogTail.Classify(reader, status, last, maxEntryLength);
         if (verdict.Kind != LogTailKind.Damaged)
             return status == LogReadStatus.Record;
 
@@ -209,7 +209,7 @@ internal sealed class LogReader(IDisk disk, string directory, int maxEntryLength
     }
 
     /// <summary>Calls the handler. An entry that has a valid checksum but cannot be decoded counts as damage.</summary>
-    private static void HandOver(LogEntryHandler handler, LogSegmentReader reader, string path)
+    private static void CallHandler(LogEntryHandler handler, LogSegmentReader reader, string path)
     {
         try
         {

@@ -14,10 +14,10 @@ internal sealed class LogSegmentWriter : IDisposable
     // Each write into a hole makes the file system allocate and journal blocks before the fsync can finish. Writing zeros ahead pays that
     // cost once for many fsyncs. The first run of zeros is short, so that a small log stays small.
     private const int FirstZeros = 64 << 10;
-    private const int MostZeros = 512 << 10;
+    private const int MaxZeros = 512 << 10;
 
     // After a batch this large, the zeros would cover at most one more batch, and syncing them would cost more than it saves.
-    private const int LargeWrite = MostZeros / 2;
+    private const int LargeWrite = MaxZeros / 2;
 
     private static readonly byte[] Zeros = new byte[FirstZeros];
 
@@ -114,7 +114,7 @@ internal sealed class LogSegmentWriter : IDisposable
             _zeroedTo += length;
         }
 
-        _nextZeros = Math.Min(_nextZeros * 2, MostZeros);
+        _nextZeros = Math.Min(_nextZeros * 2, MaxZeros);
     }
 
     private void Expose()

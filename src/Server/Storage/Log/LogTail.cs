@@ -49,7 +49,7 @@ internal static class LogTail
     /// <param name="status">Any status except a valid record.</param>
     /// <param name="last">The zxid of the last valid record.</param>
     /// <param name="maxEntryLength">The maximum length of an entry.</param>
-    public static LogTailVerdict Judge(LogSegmentReader reader, LogReadStatus status, Zxid last, int maxEntryLength)
+    public static LogTailVerdict Classify(LogSegmentReader reader, LogReadStatus status, Zxid last, int maxEntryLength)
     {
         long start = reader.Offset;
         if (status == LogReadStatus.EndOfFile)
@@ -60,7 +60,7 @@ internal static class LogTail
             return new LogTailVerdict(LogTailKind.Clean, start, "");
 
         string what = Describe(status);
-        long next = FindRecord(reader.File, BehindValues(reader, last), dataEnd, last, maxEntryLength);
+        long next = FindRecord(reader.File, SkipValues(reader, last), dataEnd, last, maxEntryLength);
         long end = Math.Max(reader.NextOffset, start + LogRecord.Overhead);
         bool lostSector = LostSector(reader.File, start, next >= 0 ? Math.Min(end, next) : end);
         if (status == LogReadStatus.NoEndMarker && reader.ChecksumMatches)
@@ -151,7 +151,7 @@ internal static class LogTail
     /// can look like a record. They are skipped only if their lengths fit the record's own length, so one damaged field cannot hide later
     /// records.
     /// </summary>
-    private static long BehindValues(LogSegmentReader reader, Zxid last)
+    private static long SkipValues(LogSegmentReader reader, Zxid last)
     {
         long at = reader.Offset + LogRecord.PrefixLength;
         Span<byte> header = stackalloc byte[LogRecord.MinEntryLength];
@@ -166,21 +166,21 @@ internal static class LogTail
         long end = (OpCode)BinaryPrimitives.ReadInt32BigEndian(header[^sizeof(int)..]) switch
         {
             OpCode.Create or OpCode.Create2 or OpCode.CreateContainer or OpCode.CreateTtl or OpCode.SetData
-                => BehindField(reader.File, BehindField(reader.File, at)),
-            OpCode.Multi => BehindParts(reader, at),
+                => SkipField(reader.File, SkipField(reader.File, at)),
+            OpCode.Multi => SkipParts(reader, at),
             _ => long.MaxValue,
         };
         return end < reader.NextOffset ? end : reader.Offset + 1;
     }
 
     /// <summary>Skips the parts of a multi, each a type and a field, while their lengths are nonzero and fit in the record.</summary>
-    private static long BehindParts(LogSegmentReader reader, long at)
+    private static long SkipParts(LogSegmentReader reader, long at)
     {
         int parts = ReadInt32(reader.File, at);
         at += sizeof(int);
         for (; parts > 0; parts--)
         {
-            long end = BehindField(reader.File, at + sizeof(int));
+            long end = SkipField(reader.File, at + sizeof(int));
             if (end == at + (2 * sizeof(int)) || end >= reader.NextOffset)
                 break;
             at = end;
@@ -190,7 +190,7 @@ internal static class LogTail
     }
 
     /// <summary>Returns the offset after a length-prefixed field: a path, a value or a part of a multi.</summary>
-    private static long BehindField(IDiskFile file, long at) => at + sizeof(int) + Math.Max(0, ReadInt32(file, at));
+    private static long SkipField(IDiskFile file, long at) => at + sizeof(int) + Math.Max(0, ReadInt32(file, at));
 
     private static int ReadInt32(IDiskFile file, long at)
     {

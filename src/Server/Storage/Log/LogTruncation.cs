@@ -56,13 +56,13 @@ internal sealed class LogTruncation
     /// being written, so the trailer is checked too.
     /// </summary>
     private bool IsBeyond(SnapshotFile file, Zxid last) =>
-        file.Last > last || (_snapshots.LooksWhole(file) && SnapshotTrailerReader.ReachOf(_disk, file) > last);
+        file.Last > last || (_snapshots.LooksIntact(file) && SnapshotTrailerReader.ReachOf(_disk, file) > last);
 
     private SnapshotFile? FindBase(List<SnapshotFile> all, List<SnapshotFile> beyond)
     {
         foreach (SnapshotFile file in all)
         {
-            if (!beyond.Contains(file) && _snapshots.IsWhole(file))
+            if (!beyond.Contains(file) && _snapshots.IsIntact(file))
                 return file;
         }
 
@@ -91,7 +91,7 @@ internal sealed class LogTruncation
         bool isFound = start == last;
         List<string> later = [];
         Zxid previous = start;
-        foreach ((Zxid first, string file) in _log.FilesBehind(start))
+        foreach ((Zxid first, string file) in _log.FilesAfter(start))
         {
             // A transaction that an Apache server logged twice can be in two files, which leaves no single place to truncate.
             if (first > start && first <= previous)

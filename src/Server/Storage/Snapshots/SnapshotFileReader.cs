@@ -128,13 +128,13 @@ internal sealed class SnapshotFileReader : ISnapshotInput, IDisposable
     /// Checks the final seal, which covers every byte before it, without parsing the body. This detects a damaged snapshot before any of it
     /// is loaded into the tree.
     /// </summary>
-    /// <param name="isHurried">Returns true to abandon the check.</param>
+    /// <param name="shouldAbandon">Returns true to abandon the check.</param>
     /// <returns>False if the check was abandoned.</returns>
-    public bool Verify(Func<bool>? isHurried = null)
+    public bool Verify(Func<bool>? shouldAbandon = null)
     {
         while (Fill(SealLength + 1))
         {
-            if (isHurried?.Invoke() == true)
+            if (shouldAbandon?.Invoke() == true)
                 return false;
             _position = _end - SealLength;
         }

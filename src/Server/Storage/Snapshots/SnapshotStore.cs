@@ -57,12 +57,12 @@ internal sealed class SnapshotStore(IDisk disk, string directory, int maxLength)
     }
 
     /// <summary>Finds the newest snapshot whose checksum is valid.</summary>
-    /// <param name="isHurried">Returns true to abandon the search, which then returns null.</param>
-    public SnapshotFile? FindWhole(Func<bool>? isHurried)
+    /// <param name="shouldAbandon">Returns true to abandon the search, which then returns null.</param>
+    public SnapshotFile? FindIntact(Func<bool>? shouldAbandon)
     {
         foreach (SnapshotFile file in Files().Take(MaxCandidates))
         {
-            if (Check(file, isHurried) is null)
+            if (Check(file, shouldAbandon) is null)
                 return file;
         }
 
@@ -70,7 +70,7 @@ internal sealed class SnapshotStore(IDisk disk, string directory, int maxLength)
     }
 
     /// <summary>Checks only that a file ends like a snapshot or, if compressed, begins like one. The body may still be damaged.</summary>
-    public bool LooksWhole(SnapshotFile file)
+    public bool LooksIntact(SnapshotFile file)
     {
         using IDiskFile opened = disk.Open(file.Path, DiskOpenMode.Read);
         Span<byte> bytes = stackalloc byte[LastBytes.Length];
@@ -85,7 +85,7 @@ internal sealed class SnapshotStore(IDisk disk, string directory, int maxLength)
     }
 
     /// <summary>Whether a snapshot is intact. Reads the whole file to verify its checksum.</summary>
-    public bool IsWhole(SnapshotFile file) => Check(file) is null;
+    public bool IsIntact(SnapshotFile file) => Check(file) is null;
 
     /// <summary>Marks a snapshot as damaged although its checksums are valid, until a new snapshot replaces the file.</summary>
     public void Reject(SnapshotFile file, CorruptSnapshotException error) => _rejected[file.Path] = error;
@@ -101,16 +101,16 @@ internal sealed class SnapshotStore(IDisk disk, string directory, int maxLength)
 
     private void Replaced(Zxid last) => _rejected.TryRemove(Path.Combine(directory, DataFileName.Snapshot(last)), out _);
 
-    private CorruptSnapshotException? Check(SnapshotFile file, Func<bool>? isHurried = null)
+    private CorruptSnapshotException? Check(SnapshotFile file, Func<bool>? shouldAbandon = null)
     {
         if (_rejected.TryGetValue(file.Path, out CorruptSnapshotException? rejection))
             return rejection;
-        if (!LooksWhole(file))
+        if (!LooksIntact(file))
             return new CorruptSnapshotException(file.Path, file.Length, "it is incomplete: the final checksum is missing");
         try
         {
             using SnapshotFileReader reader = Open(file);
-            return reader.Verify(isHurried) ? null : new CorruptSnapshotException(file.Path, reader.Offset, "verification was canceled");
+            return reader.Verify(shouldAbandon) ? null : new CorruptSnapshotException(file.Path, reader.Offset, "verification was canceled");
         }
         catch (CorruptSnapshotException error)
         {

@@ -7,7 +7,7 @@ using Microsoft.Extensions.Logging.Testing;
 namespace Coordination.Client.Tests;
 
 /// <summary>DNS servers that respond late or not at all. The resolver is injected, and every name resolves to loopback.</summary>
-public sealed class SlowDnsTests(OurFixture server) : IClassFixture<OurFixture>
+public sealed class SlowDnsTests(EmbeddedServerFixture server) : IClassFixture<EmbeddedServerFixture>
 {
     [Fact]
     public async Task Answer_that_arrives_after_the_attempt_timed_out_is_used()

@@ -4,7 +4,7 @@ using Coordination.Testing;
 namespace Coordination.Client.Tests;
 
 /// <summary>A caller's continuation may run on the session's I/O thread, but must not be able to block the session.</summary>
-public sealed class AnswerThreadTests(OurFixture server) : IClassFixture<OurFixture>
+public sealed class AnswerThreadTests(EmbeddedServerFixture server) : IClassFixture<EmbeddedServerFixture>
 {
     private const string SessionThread = "coordination client";
 
@@ -109,7 +109,7 @@ public sealed class AnswerThreadTests(OurFixture server) : IClassFixture<OurFixt
         await Task.WhenAll(paths.Select((path, seed) => Task.Run(async () =>
         {
             var random = new Random(seed);
-            for (int i = 0; i < ProofScale.Of(50, 150, 150); i++)
+            for (int i = 0; i < TestScale.Of(50, 150, 150); i++)
             {
                 await client.CreateAsync(path, default, cancellationToken: Cancellation);
                 Task gone = client.WaitUntilDeletedAsync(path, Cancellation).AsTask();

@@ -11,7 +11,7 @@ public sealed class DumpTests
 {
     private const int Slice = 32 << 10;
 
-    private static readonly int Sessions = ProofScale.Of(3_000, 10_000, 10_000);
+    private static readonly int Sessions = TestScale.Of(3_000, 10_000, 10_000);
 
     [Theory]
     [InlineData("dump", 2)]
@@ -28,13 +28,13 @@ public sealed class DumpTests
         // The response must complete within the timeout for connections without a session.
         long start = Stopwatch.GetTimestamp();
         asker.Arrive(Encoding.ASCII.GetBytes(word));
-        int turns = 0;
+        int iterations = 0;
         for (long before = 0; server.HasWaiting; before = asker.SentBytes)
         {
-            ScriptedConnection other = clients[turns++];
+            ScriptedConnection other = clients[iterations++];
             long answered = other.SentBytes;
             other.Arrive(ping.WrittenSpan);
-            server.Turn();
+            server.RunIteration();
             Assert.True(other.SentBytes > answered, "An iteration that sends a slice must serve other clients too.");
             Assert.InRange(asker.SentBytes - before, 0, Slice + 1024);
         }
@@ -42,7 +42,7 @@ public sealed class DumpTests
         Assert.True(Stopwatch.GetElapsedTime(start) < new TrafficLimits().SessionlessTimeout);
         Assert.True(asker.IsClosed);
         string answer = Encoding.UTF8.GetString(asker.Transcript.ToArray());
-        Assert.InRange(turns, answer.Length / Slice, (answer.Length / Slice) + 2);
+        Assert.InRange(iterations, answer.Length / Slice, (answer.Length / Slice) + 2);
         Assert.True(answer.Count(static c => c == '\n') >= linesPerSession * Sessions);
         foreach (ScriptedConnection client in clients)
             Assert.Contains($":{client.RemoteAddress.Port}", answer, StringComparison.Ordinal);

@@ -30,7 +30,7 @@ public sealed class AdminBackupTests : IDisposable
         HttpReply whole = await target.Host.PostAsync("/commands/restore", Super, snapshot.Body);
         Assert.Equal((HttpStatusCode.BadRequest, HttpStatusCode.OK), (half.Status, whole.Status));
         Assert.True(whole.Json.GetProperty("last_zxid").GetInt64() >= zxid);
-        Assert.Equal([1, 2], await target.Host.AskAsync(static server => server.State.Tree.Find("/a")!.Value.Data.Span.ToArray()));
+        Assert.Equal([1, 2], await target.Host.QueryAsync(static server => server.State.Tree.Find("/a")!.Value.Data.Span.ToArray()));
     }
 
     [Fact]

@@ -48,7 +48,7 @@ public sealed class AdminServerTests : IDisposable
     public void Default_address_is_all_interfaces_with_a_file_and_loopback_when_hosted()
     {
         (CoordinationServerOptions file, CoordinationServerOptions hosted) = (Read([]).Options, new());
-        Assert.Equal((EveryInterface.Address, EveryInterface.Address), (file.Admin.ListenAddress, file.Prometheus.ListenAddress));
+        Assert.Equal((WildcardAddress.Address, WildcardAddress.Address), (file.Admin.ListenAddress, file.Prometheus.ListenAddress));
         Assert.Equal((IPAddress.Loopback, IPAddress.Loopback), (hosted.Admin.ListenAddress, hosted.Prometheus.ListenAddress));
     }
 
@@ -73,7 +73,7 @@ public sealed class AdminServerTests : IDisposable
         // Apache starts if the port is set without the provider's class name.
         options.Prometheus.Enabled = null;
         await using TestServer next = await TestServer.StartAsync(options);
-        await next.ServesOthersAsync();
+        await next.AssertServesNewClientAsync();
         Assert.Contains(next.Log, static line => line.Contains("metricsProvider.httpPort", StringComparison.Ordinal));
     }
 

@@ -35,7 +35,7 @@ internal static class HttpProbe
             static line => double.Parse(line[line.LastIndexOf(' ')..], CultureInfo.InvariantCulture));
 
     public static async Task<Dictionary<string, string>> MntrAsync(this ServerHost server) =>
-        (await FourLetterWord.AskAsync(server.Endpoint.Port, "mntr", TestContext.Current.CancellationToken))
+        (await FourLetterWord.SendCommandAsync(server.Endpoint.Port, "mntr", TestContext.Current.CancellationToken))
         .Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(static line => line.Split('\t'))
             .ToDictionary(static pair => pair[0], static pair => pair[1]);
 

@@ -78,7 +78,7 @@ public sealed class PrometheusTests : IDisposable
         foreach (string path in (string[])["/a", "/a/x", "/ab"])
             await client.CreateAsync(path, []);
         await client.ReadAsync("/a");
-        await FourLetterWord.AskAsync(server.Endpoint.Port, "srst", TestContext.Current.CancellationToken);
+        await FourLetterWord.SendCommandAsync(server.Endpoint.Port, "srst", TestContext.Current.CancellationToken);
         foreach (string path in (string[])["/a", "/a/x", "/ab", "/", "/a"])
             await client.ReadAsync(path);
 

@@ -45,7 +45,7 @@ public sealed partial class MeterTests : IDisposable
         options.DiskReserve = 16 << 20;
         options.DiskReserveCheckInterval = TimeSpan.FromMilliseconds(20);
         await using ServerHost server = await ServerHost.StartAsync(
-            options, new ServerEnvironment { Meters = meters, Disk = disk, Time = new FakeTimeProvider(), TimeIsGiven = true },
+            options, new ServerEnvironment { Meters = meters, Disk = disk, Time = new FakeTimeProvider(), UsesManualTime = true },
             TestContext.Current.CancellationToken);
         listener.Start();
         Assert.Equal(Documented().Order(StringComparer.Ordinal), published.Order(StringComparer.Ordinal));

@@ -2,7 +2,7 @@ using System.Globalization;
 using Coordination.Protocol;
 using Coordination.Server.Consensus;
 
-namespace Coordination.Server.Tests.Consensus.World;
+namespace Coordination.Server.Tests.Consensus.Cluster;
 
 /// <summary>
 /// Drives one consensus core with packets written as text, such as <c>AckEpoch 0x10000001d FFFFFFFF</c> (type, zxid, hexadecimal data).
@@ -11,7 +11,7 @@ namespace Coordination.Server.Tests.Consensus.World;
 internal sealed class CoreScript : IPeerEvents
 {
     private readonly ZabOutbox _outbox = new();
-    private readonly List<DiskOrder> _held = [];
+    private readonly List<DiskCommand> _held = [];
     private long _links;
 
     public CoreScript(
@@ -19,9 +19,9 @@ internal sealed class CoreScript : IPeerEvents
         Func<ZabOptions, ZabOptions>? options = null, Func<ZabStart, ZabStart>? starts = null)
     {
         var configured = new ZabOptions { Sid = sid, Tick = 1000, InitLimit = 10, SyncLimit = 5 };
-        var start = new ZabStart(last, accepted, current, new SmallWorld(voters, observers).Configuration);
+        var start = new ZabStart(last, accepted, current, new SimulatedEnsemble(voters, observers).Configuration);
         Core = new ZabPeer(options?.Invoke(configured) ?? configured, starts?.Invoke(start) ?? start, _outbox, this);
-        Turn(static _ => { });
+        RunIteration(static _ => { });
     }
 
     public ZabPeer Core { get; }
@@ -32,17 +32,17 @@ internal sealed class CoreScript : IPeerEvents
     public bool HoldsDisk { get; set; }
 
     /// <summary>The events reported to the replica, as text.</summary>
-    public List<string> Told { get; } = [];
+    public List<string> Reported { get; } = [];
 
-    public List<TransferOrder> Transfers { get; } = [];
+    public List<TransferCommand> Transfers { get; } = [];
 
-    public List<DiskOrder> DiskOrders { get; } = [];
+    public List<DiskCommand> DiskCommandExecutor { get; } = [];
 
     public List<PeerTrace> Notes { get; } = [];
 
     public List<Entry> Delivered { get; } = [];
 
-    public List<NetworkOrder> Network { get; } = [];
+    public List<NetworkCommand> Network { get; } = [];
 
     /// <summary>The IDs of the servers that packets were sent to, in sending order.</summary>
     public List<long> SentTo { get; } = [];
@@ -50,14 +50,14 @@ internal sealed class CoreScript : IPeerEvents
     /// <summary>The configuration that each reconfiguration entry proposes.</summary>
     public Dictionary<Zxid, string> Configurations { get; } = [];
 
-    public bool IsConnecting => Network.Exists(static order => order.Kind != NetworkOrderKind.Notify);
+    public bool IsConnecting => Network.Exists(static order => order.Kind != NetworkCommandKind.Notify);
 
     /// <summary>The entry with this zxid, in hexadecimal.</summary>
     public static string Data(Zxid zxid) => Convert.ToHexString(new Entry(zxid, 0).ToBytes());
 
     public static string Packet(string type, Zxid zxid) => $"{type} {zxid} {Data(zxid)}";
 
-    public void Turn(Action<ZabPeer> inputs)
+    public void RunIteration(Action<ZabPeer> inputs)
     {
         Core.BeginTurn(Now);
         inputs(Core);
@@ -67,7 +67,7 @@ internal sealed class CoreScript : IPeerEvents
         Transfers.AddRange(_outbox.Transfers);
         Network.AddRange(_outbox.Network);
         Notes.AddRange(_outbox.Trace);
-        DiskOrders.AddRange(_outbox.Disk);
+        DiskCommandExecutor.AddRange(_outbox.Disk);
         SentTo.AddRange(_outbox.Dirty.Select(static link => link.Sid));
         _held.AddRange(_outbox.Disk.Where(static order => order.IsAnswered));
         _outbox.Clear();
@@ -80,17 +80,17 @@ internal sealed class CoreScript : IPeerEvents
     {
         while (_held.Count > 0 || Core.History.Persisted != Core.History.Last)
         {
-            DiskOrder[] orders = [.. _held];
+            DiskCommand[] orders = [.. _held];
             _held.Clear();
             bool held = HoldsDisk;
             HoldsDisk = true;
-            foreach (DiskOrder order in orders)
+            foreach (DiskCommand order in orders)
             {
-                Turn(core => core.Persisted(core.History.Last));
-                Turn(core => Complete(core, order));
+                RunIteration(core => core.Persisted(core.History.Last));
+                RunIteration(core => Complete(core, order));
             }
 
-            Turn(core => core.Persisted(core.History.Last));
+            RunIteration(core => core.Persisted(core.History.Last));
             HoldsDisk = held;
         }
     }
@@ -98,8 +98,8 @@ internal sealed class CoreScript : IPeerEvents
     /// <summary>Completes the held truncation as failed.</summary>
     public void FailTruncation()
     {
-        Assert.Equal(1, _held.RemoveAll(static order => order.Kind == DiskOrderKind.Truncate));
-        Turn(static core => core.TruncationFailed());
+        Assert.Equal(1, _held.RemoveAll(static order => order.Kind == DiskCommandKind.Truncate));
+        RunIteration(static core => core.TruncationFailed());
     }
 
     public void Advance(long milliseconds)
@@ -107,40 +107,40 @@ internal sealed class CoreScript : IPeerEvents
         for (long end = Now + milliseconds; Now < end;)
         {
             Now = Math.Min(end, Math.Max(Now + 1, Core.NextTickAt));
-            Turn(static core => core.Tick());
+            RunIteration(static core => core.Tick());
         }
     }
 
     /// <summary>Delivers another voter's vote for the current round.</summary>
-    public void Vote(long from, long leader, Zxid zxid = default, int epoch = 0) => Turn(core => core.Receive(
+    public void Vote(long from, long leader, Zxid zxid = default, int epoch = 0) => RunIteration(core => core.Receive(
         from, new ElectionNotification(PeerState.Looking, leader, zxid, core.Election.Round, epoch, ElectionNotification.CurrentVersion, "version=0")));
 
     /// <summary>Connects a Coordination or Apache learner to this server.</summary>
-    public ScriptLink Comes(bool isOwn, long sid, int accepted, bool isObserver = false, bool isForObservers = false) =>
-        Comes(isOwn ? LearnerInfo.OwnVersion : LearnerInfo.ApacheVersion, sid, accepted, isObserver, isForObservers);
+    public ScriptLink AcceptLearner(bool isOwn, long sid, int accepted, bool isObserver = false, bool isForObservers = false) =>
+        AcceptLearner(isOwn ? LearnerInfo.OwnVersion : LearnerInfo.ApacheVersion, sid, accepted, isObserver, isForObservers);
 
     /// <summary>A learner connects to this server with a protocol version.</summary>
-    public ScriptLink Comes(int version, long sid, int accepted, bool isObserver = false, bool isForObservers = false)
+    public ScriptLink AcceptLearner(int version, long sid, int accepted, bool isObserver = false, bool isForObservers = false)
     {
         ScriptLink link = new(this, new PeerLink(++_links, isIncoming: true, isForObservers));
-        Turn(core => core.LearnerArrived(link.Link));
+        RunIteration(core => core.LearnerArrived(link.Link));
         string type = isObserver ? "ObserverInfo" : "FollowerInfo";
-        link.Hears($"{type} {Zxid.Create(accepted, 0)} {sid:X16}{version:X8}0000000000000000");
+        link.Receive($"{type} {Zxid.Create(accepted, 0)} {sid:X16}{version:X8}0000000000000000");
         return link;
     }
 
     /// <summary>Completes this server's connection to its leader.</summary>
-    public ScriptLink Reaches()
+    public ScriptLink ConnectToLeader()
     {
         ScriptLink link = new(this, new PeerLink(++_links, isIncoming: false));
-        Turn(core => core.LeaderReached(link.Link));
+        RunIteration(core => core.LeaderReached(link.Link));
         return link;
     }
 
     public Zxid Propose()
     {
         Zxid zxid = default;
-        Turn(core =>
+        RunIteration(core =>
         {
             zxid = core.LastProposed.Next;
             byte[] bytes = new Entry(zxid, 0).ToBytes();
@@ -151,31 +151,31 @@ internal sealed class CoreScript : IPeerEvents
     }
 
     void IPeerEvents.StatusChanged(in PeerStatus status) =>
-        Told.Add($"{status.State} {(status.IsEstablished ? $"established in {status.Epoch}" : "begins")}");
+        Reported.Add($"{status.State} {(status.IsEstablished ? $"established in {status.Epoch}" : "begins")}");
 
     void IPeerEvents.Requested(PeerLink learner, in QuorumPacketView packet)
     {
-        Told.Add($"request {Convert.ToHexString(packet.Data)}");
+        Reported.Add($"request {Convert.ToHexString(packet.Data)}");
         if (Core.Status.State == PeerState.Following)
             Core.RequireMaster().PassOn(learner, packet.Zxid, packet.Data, packet.AuthInfo);
     }
 
-    void IPeerEvents.Touched(PeerLink learner, ReadOnlySpan<byte> touches) => Told.Add($"touches {Convert.ToHexString(touches)}");
+    void IPeerEvents.Touched(PeerLink learner, ReadOnlySpan<byte> touches) => Reported.Add($"touches {Convert.ToHexString(touches)}");
 
     void IPeerEvents.RevalidationAsked(PeerLink learner, RevalidateRequest request)
     {
-        Told.Add($"revalidate {request.SessionId:x}");
+        Reported.Add($"revalidate {request.SessionId:x}");
         if (Core.Status.State == PeerState.Following)
             Core.RequireMaster().PassOn(learner, request);
     }
 
-    void IPeerEvents.LearnerLost(PeerLink learner) => Told.Add($"lost {learner.Sid}");
+    void IPeerEvents.LearnerLost(PeerLink learner) => Reported.Add($"lost {learner.Sid}");
 
-    void IPeerEvents.SyncConfirmed() => Told.Add("sync confirmed");
+    void IPeerEvents.SyncConfirmed() => Reported.Add("sync confirmed");
 
-    void IPeerEvents.SyncAnswered() => Told.Add("sync answered");
+    void IPeerEvents.SyncAnswered() => Reported.Add("sync answered");
 
-    void IPeerEvents.Revalidated(RevalidateResponse response) => Told.Add($"revalidated {response.SessionId:x} {response.IsValid}");
+    void IPeerEvents.Revalidated(RevalidateResponse response) => Reported.Add($"revalidated {response.SessionId:x} {response.IsValid}");
 
     ReadOnlySpan<SessionTouch> IPeerEvents.TakeTouches() => [];
 
@@ -193,16 +193,16 @@ internal sealed class CoreScript : IPeerEvents
     }
 
     void IPeerEvents.ConfigurationActivated(QuorumConfiguration configuration) =>
-        Told.Add(string.Create(CultureInfo.InvariantCulture, $"configuration {configuration.Version:x}"));
+        Reported.Add(string.Create(CultureInfo.InvariantCulture, $"configuration {configuration.Version:x}"));
 
-    private static void Complete(ZabPeer core, DiskOrder order)
+    private static void Complete(ZabPeer core, DiskCommand order)
     {
         switch (order.Kind)
         {
-            case DiskOrderKind.SaveEpochs:
+            case DiskCommandKind.SaveEpochs:
                 core.EpochsSaved(order.AcceptedEpoch, order.CurrentEpoch);
                 break;
-            case DiskOrderKind.Truncate:
+            case DiskCommandKind.Truncate:
                 core.Truncated(order.Zxid);
                 break;
             default:
@@ -220,14 +220,14 @@ internal sealed class ScriptLink(CoreScript script, PeerLink link)
     public bool IsClosed => Link.Close != LinkCloseReason.None;
 
     /// <summary>Delivers each packet to the core in its own iteration.</summary>
-    public void Hears(params string[] packets)
+    public void Receive(params string[] packets)
     {
         foreach (string packet in packets)
-            HearsAtOnce(packet);
+            ReceiveTogether(packet);
     }
 
     /// <summary>Delivers all packets to the core in one iteration.</summary>
-    public void HearsAtOnce(params string[] packets) => script.Turn(core =>
+    public void ReceiveTogether(params string[] packets) => script.RunIteration(core =>
     {
         foreach (string packet in packets)
             core.Receive(Link, Wire.Parse(Encode(packet)));
@@ -248,7 +248,7 @@ internal sealed class ScriptLink(CoreScript script, PeerLink link)
     }
 
     /// <summary>The packets that the core has sent on this link since the last call.</summary>
-    public string[] Says() => [.. Wire.Split(Link.Output).Select(static packet => Describe(Wire.Parse(packet)))];
+    public string[] TakeSent() => [.. Wire.Split(Link.Output).Select(static packet => Describe(Wire.Parse(packet)))];
 
     private static string Describe(in QuorumPacketView packet)
     {

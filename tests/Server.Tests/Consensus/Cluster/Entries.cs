@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using Coordination.Protocol;
 
-namespace Coordination.Server.Tests.Consensus.World;
+namespace Coordination.Server.Tests.Consensus.Cluster;
 
 /// <summary>A simulated log entry: a zxid and a unique number.</summary>
 internal readonly record struct Entry(Zxid Zxid, long Number)

@@ -1,6 +1,6 @@
 using System.Runtime.InteropServices;
 
-namespace Coordination.Server.Tests.Consensus.World;
+namespace Coordination.Server.Tests.Consensus.Cluster;
 
 /// <summary>
 /// Explores the states of a simulation breadth first. A simulation cannot be copied, so each state is replayed from the start.
@@ -48,27 +48,27 @@ internal sealed class Exploration(Func<ExploredCore> begin, int detours)
 
     private void Expand(int at)
     {
-        ExploredCore world = Replay(at);
-        int count = world.Choices().Count;
-        int ordinary = world.Ordinary;
+        ExploredCore cluster = Replay(at);
+        int count = cluster.Choices().Count;
+        int ordinary = cluster.Ordinary;
         for (int choice = 0; choice < count; choice++)
         {
             int left = _steps[at].Detours - (choice > 0 && choice < ordinary ? 1 : 0);
             if (left < 0)
                 continue;
-            world = choice == 0 ? world : Replay(at);
+            cluster = choice == 0 ? cluster : Replay(at);
             try
             {
-                world.Do(world.Choices()[choice]);
+                cluster.Do(cluster.Choices()[choice]);
             }
             catch (Exception wrong)
             {
                 Assert.Fail($"After {string.Join(' ', PathTo(at))} {choice}: {wrong}");
             }
 
-            _probes.UnionWith(world.World.Check.Probes);
-            _committed = Math.Max(_committed, world.World.Check.CommittedCount);
-            ref int known = ref CollectionsMarshal.GetValueRefOrAddDefault(_seen, world.Fingerprint(), out bool isKnown);
+            _probes.UnionWith(cluster.Cluster.Check.Probes);
+            _committed = Math.Max(_committed, cluster.Cluster.Check.CommittedCount);
+            ref int known = ref CollectionsMarshal.GetValueRefOrAddDefault(_seen, cluster.Fingerprint(), out bool isKnown);
             if (isKnown && known >= left)
                 continue;
             known = left;
@@ -87,9 +87,9 @@ internal sealed class Exploration(Func<ExploredCore> begin, int detours)
 
     private ExploredCore Replay(int at)
     {
-        ExploredCore world = begin();
+        ExploredCore cluster = begin();
         foreach (int choice in PathTo(at))
-            world.Do(world.Choices()[choice]);
-        return world;
+            cluster.Do(cluster.Choices()[choice]);
+        return cluster;
     }
 }

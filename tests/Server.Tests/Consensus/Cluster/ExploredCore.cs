@@ -1,7 +1,7 @@
 using Coordination.Protocol;
 using Coordination.Server.Consensus;
 
-namespace Coordination.Server.Tests.Consensus.World;
+namespace Coordination.Server.Tests.Consensus.Cluster;
 
 /// <summary>Limits on the events in one explored path.</summary>
 /// <param name="Proposals">The maximum number of proposed entries.</param>
@@ -25,14 +25,14 @@ internal sealed class ExploredCore
     public ExploredCore(ExplorationLimits limits, Func<ZabOptions, ZabOptions>? options = null)
     {
         _limits = limits;
-        World = new SmallWorld(voters: 3, options: options) { IsTraced = false };
-        World.StartAll();
-        World.Notifications.Clear();
+        Cluster = new SimulatedEnsemble(voters: 3, options: options) { IsTraced = false };
+        Cluster.StartAll();
+        Cluster.Notifications.Clear();
         Elect(3, [1, 2, 3]);
         _elections = 0;
     }
 
-    public SmallWorld World { get; }
+    public SimulatedEnsemble Cluster { get; }
 
     /// <summary>
     /// How many of the <see cref="Choices"/> are deliveries and disk operations. Taking any of these except the first uses one of the
@@ -43,9 +43,9 @@ internal sealed class ExploredCore
     /// <summary>The possible next steps, in an order that depends only on the state.</summary>
     public List<Action> Choices()
     {
-        List<Action> choices = World.Choices();
+        List<Action> choices = Cluster.Choices();
         Ordinary = choices.Count;
-        foreach (WorldPeer peer in World.Peers)
+        foreach (SimulatedPeer peer in Cluster.Peers)
         {
             if (peer.Core is null)
                 choices.Add(peer.Start);
@@ -65,15 +65,15 @@ internal sealed class ExploredCore
     public void Do(Action choice)
     {
         choice();
-        World.Wires.RemoveAll(static wire => wire.IsOver);
-        World.Check.AfterStep();
-        World.Notifications.Clear();
-        foreach (Wire wire in World.Wires)
+        Cluster.Wires.RemoveAll(static wire => wire.IsClosed);
+        Cluster.Check.AfterStep();
+        Cluster.Notifications.Clear();
+        foreach (Wire wire in Cluster.Wires)
         {
             // The receiver has closed the connection and will never read these packets.
-            if (wire.LearnerKnows)
+            if (wire.LearnerSawClose)
                 wire.Down.InFlight.Clear();
-            if (wire.LeaderKnows)
+            if (wire.LeaderSawClose)
                 wire.Up.InFlight.Clear();
         }
     }
@@ -83,21 +83,21 @@ internal sealed class ExploredCore
     {
         _elections++;
         foreach (long sid in group)
-            World[sid].Turn(core => core.BecomeAppointed(leader, "it was elected"));
+            Cluster[sid].RunIteration(core => core.BecomeAppointed(leader, "it was elected"));
     }
 
     public ulong Fingerprint()
     {
         StateHash hash = new();
         hash.Mix((ulong)(_proposals | (_crashes << 8) | (_elections << 16)));
-        foreach (WorldPeer peer in World.Peers)
+        foreach (SimulatedPeer peer in Cluster.Peers)
             hash.Add(peer);
-        hash.Add(World.Wires);
-        hash.Add(World.Check);
+        hash.Add(Cluster.Wires);
+        hash.Add(Cluster.Check);
         return hash.Value;
     }
 
-    private void AddCrashes(List<Action> choices, WorldPeer peer)
+    private void AddCrashes(List<Action> choices, SimulatedPeer peer)
     {
         if (_crashes >= _limits.Crashes)
             return;
@@ -107,7 +107,7 @@ internal sealed class ExploredCore
             choices.Add(() =>
             {
                 _crashes++;
-                World.Crash(peer, before);
+                Cluster.Crash(peer, before);
             });
         }
     }
@@ -117,7 +117,7 @@ internal sealed class ExploredCore
         foreach (long[] group in Groups)
         {
             // An election needs a quorum of looking servers. The previous leader may not know about it.
-            if (!Array.TrueForAll(group, sid => World[sid].Core is { Status.State: PeerState.Looking }))
+            if (!Array.TrueForAll(group, sid => Cluster[sid].Core is { Status.State: PeerState.Looking }))
                 continue;
             foreach (long leader in group)
                 choices.Add(() => Elect(leader, group));
@@ -127,14 +127,14 @@ internal sealed class ExploredCore
     /// <summary>Adds the steps in which a looking server joins an existing leader.</summary>
     private void AddFollowers(List<Action> choices)
     {
-        foreach (WorldPeer leader in World.Peers)
+        foreach (SimulatedPeer leader in Cluster.Peers)
         {
             if (leader.Core is not { Status.State: PeerState.Leading })
                 continue;
-            foreach (WorldPeer peer in World.Peers)
+            foreach (SimulatedPeer peer in Cluster.Peers)
             {
-                if (peer.Core is { Status.State: PeerState.Looking, Log.IsDiskQuiet: true })
-                    choices.Add(() => peer.Turn(core => core.BecomeAppointed(leader.Sid, "it is there")));
+                if (peer.Core is { Status.State: PeerState.Looking, Log.IsDiskIdle: true })
+                    choices.Add(() => peer.RunIteration(core => core.BecomeAppointed(leader.Sid, "it is there")));
             }
         }
     }

@@ -1,7 +1,7 @@
 using Coordination.Protocol;
 using Coordination.Server.Consensus;
 
-namespace Coordination.Server.Tests.Consensus.World;
+namespace Coordination.Server.Tests.Consensus.Cluster;
 
 /// <summary>
 /// A simulated disk: the durable state and a queue of pending operations, which complete in order. A crash loses the queue, but some
@@ -56,15 +56,15 @@ internal sealed class PeerDisk
 
     /// <summary>Queues the log entries and disk commands of one iteration.</summary>
     /// <param name="outbox">The output of the iteration.</param>
-    /// <param name="snapshot">The snapshot that was received, for <see cref="DiskOrderKind.InstallSnapshot"/>.</param>
+    /// <param name="snapshot">The snapshot that was received, for <see cref="DiskCommandKind.InstallSnapshot"/>.</param>
     public void Submit(ZabOutbox outbox, List<Entry>? snapshot)
     {
         int taken = 0;
-        foreach (DiskOrder order in outbox.Disk)
+        foreach (DiskCommand order in outbox.Disk)
         {
             SubmitEntries(outbox.Log, ref taken, order.AfterEntries);
             List<Entry>? image = null;
-            if (order.Kind == DiskOrderKind.InstallSnapshot)
+            if (order.Kind == DiskCommandKind.InstallSnapshot)
             {
                 image = [.. snapshot!];
                 for (int i = 0; i < order.Entries!.Entries.Count; i++)
@@ -80,62 +80,62 @@ internal sealed class PeerDisk
 
     /// <summary>Completes the oldest pending operation.</summary>
     /// <param name="treeCount">How many entries are in the tree.</param>
-    /// <param name="tell">Receives the completion input for the core, and the history if it must replace the tree.</param>
-    public void Complete(int treeCount, Action<Action<ZabPeer>, List<Entry>?> tell)
+    /// <param name="onCompleted">Receives the completion input for the core, and the history if it must replace the tree.</param>
+    public void Complete(int treeCount, Action<Action<ZabPeer>, List<Entry>?> onCompleted)
     {
         Work work = _queue.Dequeue();
         if (work.Entries is { } entries)
         {
             Append(entries);
             Zxid last = Last;
-            tell(peer => peer.Persisted(last), null);
+            onCompleted(peer => peer.Persisted(last), null);
             return;
         }
 
-        DiskOrder order = work.Order;
+        DiskCommand order = work.Order;
         switch (order.Kind)
         {
-            case DiskOrderKind.KeepProposed:
+            case DiskCommandKind.KeepProposed:
                 Proposed = order.Configuration;
                 break;
-            case DiskOrderKind.ForgetProposed:
+            case DiskCommandKind.ForgetProposed:
                 Proposed = null;
                 break;
-            case DiskOrderKind.KeepCommitted:
+            case DiskCommandKind.KeepCommitted:
                 Committed = order.Configuration;
                 if (Proposed?.Version <= Committed!.Version)
                     Proposed = null;
                 break;
-            case DiskOrderKind.SaveEpochs:
+            case DiskCommandKind.SaveEpochs:
                 Assert.True(order.AcceptedEpoch >= AcceptedEpoch && order.CurrentEpoch >= CurrentEpoch && order.CurrentEpoch <= order.AcceptedEpoch);
                 (AcceptedEpoch, CurrentEpoch) = (order.AcceptedEpoch, order.CurrentEpoch);
-                tell(peer => peer.EpochsSaved(order.AcceptedEpoch, order.CurrentEpoch), null);
+                onCompleted(peer => peer.EpochsSaved(order.AcceptedEpoch, order.CurrentEpoch), null);
                 break;
-            case DiskOrderKind.Truncate:
+            case DiskCommandKind.Truncate:
                 int index = order.Zxid == Zxid.Zero ? -1 : IndexOf(order.Zxid);
                 if (index + 1 < Fence || (index < 0 && order.Zxid != Zxid.Zero))
                 {
-                    tell(peer => peer.TruncationFailed(), null);
+                    onCompleted(peer => peer.TruncationFailed(), null);
                     break;
                 }
 
                 Log.RemoveRange(index + 1, Log.Count - index - 1);
-                tell(peer => peer.Truncated(order.Zxid), treeCount > Log.Count ? Log : null);
+                onCompleted(peer => peer.Truncated(order.Zxid), treeCount > Log.Count ? Log : null);
                 break;
             default:
                 Log = work.Image!;
                 Fence = Log.Count;
-                tell(peer => peer.SnapshotInstalled(order.Zxid), Log);
+                onCompleted(peer => peer.SnapshotInstalled(order.Zxid), Log);
                 break;
         }
     }
 
     /// <summary>Simulates a power loss. Only a random prefix of the queued entries survives.</summary>
-    public void Crash(Random chance)
+    public void Crash(Random random)
     {
         while (_queue.TryDequeue(out Work work) && work.Entries is { } entries)
         {
-            int survivors = chance.Next(entries.Count + 1);
+            int survivors = random.Next(entries.Count + 1);
             Append(entries.GetRange(0, survivors));
             if (survivors < entries.Count)
                 break;
@@ -177,5 +177,5 @@ internal sealed class PeerDisk
         _queue.Enqueue(new Work(default, entries, null));
     }
 
-    private readonly record struct Work(DiskOrder Order, List<Entry>? Entries, List<Entry>? Image);
+    private readonly record struct Work(DiskCommand Order, List<Entry>? Entries, List<Entry>? Image);
 }

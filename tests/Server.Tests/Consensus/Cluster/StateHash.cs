@@ -8,7 +8,7 @@ using Coordination.Protocol;
 using Coordination.Server.Consensus;
 using Coordination.Server.Consensus.Election;
 
-namespace Coordination.Server.Tests.Consensus.World;
+namespace Coordination.Server.Tests.Consensus.Cluster;
 
 /// <summary>
 /// Hashes all the state that can affect a simulation's future. It visits every field by reflection, so new fields are included
@@ -20,7 +20,7 @@ internal sealed class StateHash
 
     private static readonly HashSet<Type> Ignored =
     [
-        typeof(SmallWorld), typeof(ZabOptions), typeof(ZabOutbox), typeof(Membership), typeof(Quorum), typeof(QuorumConfiguration),
+        typeof(SimulatedEnsemble), typeof(ZabOptions), typeof(ZabOutbox), typeof(Membership), typeof(Quorum), typeof(QuorumConfiguration),
         typeof(LeaderElection), typeof(Random),
     ];
 

@@ -1,14 +1,14 @@
 using Coordination.Protocol;
 using Coordination.Server.Consensus;
 
-namespace Coordination.Server.Tests.Consensus.World;
+namespace Coordination.Server.Tests.Consensus.Cluster;
 
 /// <summary>One direction of a connection, with its packets in flight.</summary>
-internal sealed class Pipe(WorldPeer from, WorldPeer to)
+internal sealed class Pipe(SimulatedPeer from, SimulatedPeer to)
 {
-    public WorldPeer From { get; } = from;
+    public SimulatedPeer From { get; } = from;
 
-    public WorldPeer To { get; } = to;
+    public SimulatedPeer To { get; } = to;
 
     /// <summary>Packets as bytes, and snapshots as lists of entries.</summary>
     public Queue<object> InFlight { get; } = new();
@@ -17,7 +17,7 @@ internal sealed class Pipe(WorldPeer from, WorldPeer to)
 /// <summary>A connection between a learner and its leader.</summary>
 internal sealed class Wire
 {
-    public Wire(WorldPeer learner, WorldPeer leader, long id)
+    public Wire(SimulatedPeer learner, SimulatedPeer leader, long id)
     {
         AtLearner = new PeerLink(id, isIncoming: false) { Owner = this };
         AtLeader = new PeerLink(id, isIncoming: true) { Owner = this };
@@ -26,7 +26,7 @@ internal sealed class Wire
     }
 
     /// <summary>What the invariant checker has recorded about this connection.</summary>
-    public WorldCheck.LinkState Said { get; } = new();
+    public InvariantChecker.LinkState CheckState { get; } = new();
 
     public PeerLink AtLearner { get; }
 
@@ -39,29 +39,29 @@ internal sealed class Wire
     public Pipe Down { get; }
 
     /// <summary>Whether the learner knows that the connection is closed.</summary>
-    public bool LearnerKnows { get; set; }
+    public bool LearnerSawClose { get; set; }
 
-    public bool LeaderKnows { get; set; }
+    public bool LeaderSawClose { get; set; }
 
     /// <summary>Whether new packets are dropped in both directions.</summary>
     public bool IsCut { get; set; }
 
-    public bool IsOver => LearnerKnows && LeaderKnows;
+    public bool IsClosed => LearnerSawClose && LeaderSawClose;
 
-    public PeerLink LinkOf(WorldPeer peer) => peer == Up.From ? AtLearner : AtLeader;
+    public PeerLink LinkOf(SimulatedPeer peer) => peer == Up.From ? AtLearner : AtLeader;
 
-    public Pipe OutOf(WorldPeer peer) => peer == Up.From ? Up : Down;
+    public Pipe OutOf(SimulatedPeer peer) => peer == Up.From ? Up : Down;
 
-    public Pipe Into(WorldPeer peer) => peer == Up.From ? Down : Up;
+    public Pipe Into(SimulatedPeer peer) => peer == Up.From ? Down : Up;
 
-    public bool Knows(WorldPeer peer) => peer == Up.From ? LearnerKnows : LeaderKnows;
+    public bool SawClose(SimulatedPeer peer) => peer == Up.From ? LearnerSawClose : LeaderSawClose;
 
-    public void Learn(WorldPeer peer)
+    public void Learn(SimulatedPeer peer)
     {
         if (peer == Up.From)
-            LearnerKnows = true;
+            LearnerSawClose = true;
         else
-            LeaderKnows = true;
+            LeaderSawClose = true;
     }
 
     /// <summary>Splits a peer's output into packets and clears it.</summary>

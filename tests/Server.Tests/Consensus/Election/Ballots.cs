@@ -14,14 +14,14 @@ internal static class Ballots
 
     public static Vote Vote(long leader, int epoch = 1, uint counter = 0, long round = 1) => new(leader, Zxid.Create(epoch, counter), epoch, round);
 
-    public static ElectionNotification Says(PeerState state, Vote vote, int version = 2, string? configuration = "") =>
+    public static ElectionNotification NotificationOf(PeerState state, Vote vote, int version = 2, string? configuration = "") =>
         new(state, vote.Leader, vote.Zxid, vote.Round, vote.PeerEpoch, version, configuration);
 
     public static LeaderElection NewElection(long me, QuorumConfiguration? configuration = null, bool adopts = false) =>
         new(new ElectionOptions { MyId = me, AdoptsConfigurations = adopts }, new Electorate(configuration ?? Majority(3)));
 
     /// <summary>An election that began at time 0, with its initial notifications cleared.</summary>
-    public static LeaderElection Begun(long me, QuorumConfiguration? configuration = null, int epoch = 1, uint counter = 0, bool adopts = false)
+    public static LeaderElection StartedElection(long me, QuorumConfiguration? configuration = null, int epoch = 1, uint counter = 0, bool adopts = false)
     {
         LeaderElection election = NewElection(me, configuration, adopts);
         election.Begin(new Candidacy(election.Electorate, IsObserver: false, Zxid.Create(epoch, counter), epoch), 0);

@@ -3,7 +3,7 @@ using Coordination.Server.Consensus.Election;
 
 namespace Coordination.Server.Tests.Consensus.Election;
 
-/// <summary>One server of an <see cref="ElectionWorld"/>: its election, its durable state and its role.</summary>
+/// <summary>One server of an <see cref="ElectionSimulation"/>: its election, its durable state and its role.</summary>
 internal sealed class ElectingPeer(long id, Electorate electorate)
 {
     public long Id => id;
@@ -17,7 +17,7 @@ internal sealed class ElectingPeer(long id, Electorate electorate)
 
     public bool IsEstablished { get; private set; }
 
-    public long GivesUpAt { get; set; } = long.MaxValue;
+    public long TimesOutAt { get; set; } = long.MaxValue;
 
     public Zxid LastZxid { get; private set; }
 
@@ -38,7 +38,7 @@ internal sealed class ElectingPeer(long id, Electorate electorate)
     {
         Leader = null;
         IsEstablished = false;
-        GivesUpAt = long.MaxValue;
+        TimesOutAt = long.MaxValue;
         Election.Begin(new Candidacy(electorate, IsObserver: false, LastZxid, CurrentEpoch), now);
     }
 
@@ -65,7 +65,7 @@ internal sealed class ElectingPeer(long id, Electorate electorate)
         AcceptedEpoch = epoch;
         CurrentEpoch = epoch;
         IsEstablished = true;
-        GivesUpAt = long.MaxValue;
+        TimesOutAt = long.MaxValue;
         Election.Establish(epoch);
     }
 }

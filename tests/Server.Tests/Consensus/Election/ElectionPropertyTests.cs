@@ -5,7 +5,7 @@ namespace Coordination.Server.Tests.Consensus.Election;
 
 public sealed class ElectionPropertyTests
 {
-    private static readonly int Seeds = ProofScale.Of(40, 400, 5000);
+    private static readonly int Seeds = TestScale.Of(40, 400, 5000);
 
     [Theory]
     [InlineData(3)]
@@ -16,19 +16,19 @@ public sealed class ElectionPropertyTests
         for (int seed = 0; seed < Seeds; seed++)
         {
             var random = new Random(seed);
-            var world = new ElectionWorld(voters, seed);
-            foreach (ElectingPeer peer in world.Peers.Values)
+            var simulation = new ElectionSimulation(voters, seed);
+            foreach (ElectingPeer peer in simulation.Peers.Values)
             {
                 int epoch = random.Next(3);
                 peer.Recover(epoch, Zxid.Create(epoch, (uint)random.Next(3)));
             }
 
-            long best = world.Peers.Values.Aggregate(static (one, other) => other.Initial.IsBetterThan(one.Initial) ? other : one).Id;
-            foreach (long id in world.Peers.Keys)
-                world.At(0, () => world.Start(id));
-            world.RunUntil(400, () => world.IsSettled(world.Peers.Keys));
-            Assert.True(world.IsSettled(world.Peers.Keys), $"seed {seed}: not settled");
-            Assert.Equal(best, Assert.Single(world.Leaders).Value);
+            long best = simulation.Peers.Values.Aggregate(static (one, other) => other.Initial.IsBetterThan(one.Initial) ? other : one).Id;
+            foreach (long id in simulation.Peers.Keys)
+                simulation.At(0, () => simulation.Start(id));
+            simulation.RunUntil(400, () => simulation.IsSettled(simulation.Peers.Keys));
+            Assert.True(simulation.IsSettled(simulation.Peers.Keys), $"seed {seed}: not settled");
+            Assert.Equal(best, Assert.Single(simulation.Leaders).Value);
         }
     }
 
@@ -40,8 +40,8 @@ public sealed class ElectionPropertyTests
     {
         for (int seed = 0; seed < Seeds; seed++)
         {
-            ElectionWorld world = Disturbed(voters, seed, mayCrash: false);
-            foreach ((long round, Dictionary<long, SortedSet<long>> leaders) in world.Outcomes)
+            ElectionSimulation simulation = Disturbed(voters, seed, mayCrash: false);
+            foreach ((long round, Dictionary<long, SortedSet<long>> leaders) in simulation.Outcomes)
                 Assert.True(leaders.Values.Count(followers => followers.Count > voters / 2) <= 1, $"seed {seed}, round {round}");
         }
     }
@@ -59,23 +59,23 @@ public sealed class ElectionPropertyTests
         int changes = 0;
         for (int seed = 0; seed < Seeds; seed++)
         {
-            ElectionWorld world = Disturbed(voters, seed, mayCrash: true);
+            ElectionSimulation simulation = Disturbed(voters, seed, mayCrash: true);
             var random = new Random(seed);
-            long[] majority = [.. world.Peers.Keys.OrderBy(_ => random.Next()).Take((voters / 2) + 1)];
-            world.LostPerMille = 0;
-            world.Heal();
-            foreach (long id in world.Peers.Keys.Except(majority))
-                world.Crash(id);
-            foreach (long id in majority.Where(id => !world.Peers[id].IsUp))
-                world.Start(id);
+            long[] majority = [.. simulation.Peers.Keys.OrderBy(_ => random.Next()).Take((voters / 2) + 1)];
+            simulation.LostPerMille = 0;
+            simulation.Heal();
+            foreach (long id in simulation.Peers.Keys.Except(majority))
+                simulation.Crash(id);
+            foreach (long id in majority.Where(id => !simulation.Peers[id].IsUp))
+                simulation.Start(id);
 
-            long healed = world.Now;
-            world.RunUntil(healed + 60_000, () => world.IsSettled(majority));
+            long healed = simulation.Now;
+            simulation.RunUntil(healed + 60_000, () => simulation.IsSettled(majority));
             Assert.True(
-                world.IsSettled(majority),
-                $"seed {seed}: {string.Join("\n", majority.Select(id => $"{id}: {world.Peers[id].Election}"))}");
-            elections += world.Elections;
-            changes += world.Leaders.Count;
+                simulation.IsSettled(majority),
+                $"seed {seed}: {string.Join("\n", majority.Select(id => $"{id}: {simulation.Peers[id].Election}"))}");
+            elections += simulation.Elections;
+            changes += simulation.Leaders.Count;
         }
 
         // Guards against a run in which the faults caused too few elections to test anything.
@@ -90,51 +90,51 @@ public sealed class ElectionPropertyTests
 
         static string Trace()
         {
-            ElectionWorld world = Disturbed(5, 11, mayCrash: true);
-            return $"{world.Now} {world.Elections} {string.Join(',', world.Leaders)} {string.Join('\n', world.Peers.Values.Select(peer => peer.Election))}";
+            ElectionSimulation simulation = Disturbed(5, 11, mayCrash: true);
+            return $"{simulation.Now} {simulation.Elections} {string.Join(',', simulation.Leaders)} {string.Join('\n', simulation.Peers.Values.Select(peer => peer.Election))}";
         }
     }
 
     /// <summary>Runs an ensemble through 25 random steps that inject or heal faults.</summary>
-    private static ElectionWorld Disturbed(int voters, int seed, bool mayCrash)
+    private static ElectionSimulation Disturbed(int voters, int seed, bool mayCrash)
     {
         var random = new Random(seed);
-        var world = new ElectionWorld(voters, seed)
+        var simulation = new ElectionSimulation(voters, seed)
         {
             LostPerMille = random.Next(4) * 60,
             RepeatedPerMille = random.Next(3) * 100,
             MaxLatency = random.Next(3) switch { 0 => 2, 1 => 30, _ => 300 },
         };
-        world.StartAll();
+        simulation.StartAll();
         for (int i = 0; i < 25; i++)
         {
-            world.RunUntil(world.Now + random.Next(1500));
+            simulation.RunUntil(simulation.Now + random.Next(1500));
             long one = Any();
             long other = Any();
             switch (random.Next(6))
             {
                 case 0 when mayCrash:
-                    world.Crash(one);
+                    simulation.Crash(one);
                     break;
-                case 1 or 2 when mayCrash && world.Peers.Values.FirstOrDefault(static peer => !peer.IsUp) is { } down:
-                    world.Start(down.Id);
+                case 1 or 2 when mayCrash && simulation.Peers.Values.FirstOrDefault(static peer => !peer.IsUp) is { } down:
+                    simulation.Start(down.Id);
                     break;
                 case 3 when one != other:
-                    world.Cut(one, other);
+                    simulation.Cut(one, other);
                     break;
                 case 4 when one != other:
-                    world.Separate(one, other);
+                    simulation.Separate(one, other);
                     break;
                 case 5 when random.Next(2) == 0:
-                    world.Heal();
+                    simulation.Heal();
                     break;
                 default:
                     break;
             }
         }
 
-        return world;
+        return simulation;
 
-        long Any() => world.Peers.GetKeyAtIndex(random.Next(voters));
+        long Any() => simulation.Peers.GetKeyAtIndex(random.Next(voters));
     }
 }

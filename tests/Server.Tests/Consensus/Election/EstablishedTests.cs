@@ -9,114 +9,114 @@ public sealed class EstablishedTests
     [Fact]
     public void Server_joins_a_leader_confirmed_by_a_quorum_regardless_of_rounds_and_zxids()
     {
-        LeaderElection election = Begun(1);
-        election.Receive(3, Says(PeerState.Following, Vote(2, epoch: 4, counter: 7, round: 9)), 0);
+        LeaderElection election = StartedElection(1);
+        election.Receive(3, NotificationOf(PeerState.Following, Vote(2, epoch: 4, counter: 7, round: 9)), 0);
         Assert.Null(election.Outcome);
-        election.Receive(2, Says(PeerState.Leading, Vote(2, epoch: 4, counter: 8, round: 5)), 0);
+        election.Receive(2, NotificationOf(PeerState.Leading, Vote(2, epoch: 4, counter: 8, round: 5)), 0);
         Assert.Equal(new ElectionOutcome(PeerState.Following, Vote(2, epoch: 4, counter: 8, round: 5)), election.Outcome);
     }
 
     [Fact]
     public void Own_vote_does_not_count_toward_the_quorum_of_an_established_leader()
     {
-        LeaderElection election = Begun(1);
-        election.Receive(2, Says(PeerState.Leading, Vote(2, epoch: 4, round: 9)), 0);
-        election.Receive(2, Says(PeerState.Leading, Vote(2, epoch: 4, round: 9)), 1);
+        LeaderElection election = StartedElection(1);
+        election.Receive(2, NotificationOf(PeerState.Leading, Vote(2, epoch: 4, round: 9)), 0);
+        election.Receive(2, NotificationOf(PeerState.Leading, Vote(2, epoch: 4, round: 9)), 1);
         Assert.Null(election.Outcome);
     }
 
     [Fact]
     public void Server_joins_a_leader_only_after_that_leader_reports_leading()
     {
-        LeaderElection election = Begun(1, Majority(5));
+        LeaderElection election = StartedElection(1, Majority(5));
         foreach (long follower in new long[] { 2, 3, 4 })
-            election.Receive(follower, Says(PeerState.Following, Vote(5, epoch: 4, round: 9)), 0);
+            election.Receive(follower, NotificationOf(PeerState.Following, Vote(5, epoch: 4, round: 9)), 0);
         Assert.Null(election.Outcome);
 
-        election.Receive(5, Says(PeerState.Following, Vote(5, epoch: 4, round: 9)), 0);
+        election.Receive(5, NotificationOf(PeerState.Following, Vote(5, epoch: 4, round: 9)), 0);
         Assert.Null(election.Outcome);
-        election.Receive(5, Says(PeerState.Leading, Vote(5, epoch: 4, round: 9)), 0);
+        election.Receive(5, NotificationOf(PeerState.Leading, Vote(5, epoch: 4, round: 9)), 0);
         Assert.Equal(5, election.Outcome!.Vote.Leader);
     }
 
     [Fact]
     public void Server_does_not_join_a_leader_that_is_looking_again()
     {
-        LeaderElection election = Begun(1);
-        election.Receive(2, Says(PeerState.Leading, Vote(2, epoch: 4, round: 9)), 0);
-        election.Receive(2, Says(PeerState.Looking, Vote(2, epoch: 4, round: 1)), 0);
-        election.Receive(3, Says(PeerState.Following, Vote(2, epoch: 4, round: 9)), 0);
+        LeaderElection election = StartedElection(1);
+        election.Receive(2, NotificationOf(PeerState.Leading, Vote(2, epoch: 4, round: 9)), 0);
+        election.Receive(2, NotificationOf(PeerState.Looking, Vote(2, epoch: 4, round: 1)), 0);
+        election.Receive(3, NotificationOf(PeerState.Following, Vote(2, epoch: 4, round: 9)), 0);
         Assert.Null(election.Outcome);
 
-        election.Receive(2, Says(PeerState.Leading, Vote(2, epoch: 5, round: 10)), 0);
-        election.Receive(3, Says(PeerState.Following, Vote(2, epoch: 5, round: 10)), 0);
+        election.Receive(2, NotificationOf(PeerState.Leading, Vote(2, epoch: 5, round: 10)), 0);
+        election.Receive(3, NotificationOf(PeerState.Following, Vote(2, epoch: 5, round: 10)), 0);
         Assert.Equal(5, election.Outcome!.Vote.PeerEpoch);
     }
 
     [Fact]
     public void Server_joins_a_leader_only_if_a_quorum_agrees_on_the_epoch()
     {
-        LeaderElection election = Begun(1);
-        election.Receive(2, Says(PeerState.Leading, Vote(2, epoch: 5, round: 9)), 0);
-        election.Receive(3, Says(PeerState.Following, Vote(2, epoch: 4, round: 9)), 0);
+        LeaderElection election = StartedElection(1);
+        election.Receive(2, NotificationOf(PeerState.Leading, Vote(2, epoch: 5, round: 9)), 0);
+        election.Receive(3, NotificationOf(PeerState.Following, Vote(2, epoch: 4, round: 9)), 0);
         Assert.Null(election.Outcome);
 
         // The oldest notification format has no epoch, so it matches any.
-        election.Receive(3, Says(PeerState.Following, Vote(2, epoch: 4, round: 9), version: 0), 0);
+        election.Receive(3, NotificationOf(PeerState.Following, Vote(2, epoch: 4, round: 9), version: 0), 0);
         Assert.Equal(2, election.Outcome!.Vote.Leader);
     }
 
     [Fact]
     public void Looking_and_established_votes_count_together_in_the_current_round()
     {
-        LeaderElection election = Begun(1);
-        election.Receive(3, Says(PeerState.Looking, Vote(3)), 0);
-        election.Receive(3, Says(PeerState.Leading, Vote(3)), 0);
+        LeaderElection election = StartedElection(1);
+        election.Receive(3, NotificationOf(PeerState.Looking, Vote(3)), 0);
+        election.Receive(3, NotificationOf(PeerState.Leading, Vote(3)), 0);
         Assert.Equal(new ElectionOutcome(PeerState.Following, Vote(3)), election.Outcome);
     }
 
     [Fact]
     public void Server_joins_the_leader_of_its_own_round_while_the_epoch_changes()
     {
-        LeaderElection election = Begun(1, Majority(5));
-        election.Receive(3, Says(PeerState.Following, Vote(5, epoch: 1)), 0);
-        election.Receive(4, Says(PeerState.Following, Vote(5, epoch: 1)), 0);
-        election.Receive(5, Says(PeerState.Leading, Vote(5, epoch: 2)), 0);
+        LeaderElection election = StartedElection(1, Majority(5));
+        election.Receive(3, NotificationOf(PeerState.Following, Vote(5, epoch: 1)), 0);
+        election.Receive(4, NotificationOf(PeerState.Following, Vote(5, epoch: 1)), 0);
+        election.Receive(5, NotificationOf(PeerState.Leading, Vote(5, epoch: 2)), 0);
         Assert.Equal(new ElectionOutcome(PeerState.Following, Vote(5, epoch: 2)), election.Outcome);
     }
 
     [Fact]
     public void Server_becomes_leader_on_its_followers_votes_only_if_they_are_from_its_round()
     {
-        LeaderElection election = Begun(2);
-        election.Receive(1, Says(PeerState.Following, Vote(2)), 0);
+        LeaderElection election = StartedElection(2);
+        election.Receive(1, NotificationOf(PeerState.Following, Vote(2)), 0);
         Assert.Equal(PeerState.Leading, election.Outcome!.State);
 
         // After a server restarts, its former followers may still report it as their leader.
-        election = Begun(2, Majority(3));
-        election.Receive(1, Says(PeerState.Following, Vote(2, round: 7)), 0);
-        election.Receive(3, Says(PeerState.Following, Vote(2, round: 7)), 0);
+        election = StartedElection(2, Majority(3));
+        election.Receive(1, NotificationOf(PeerState.Following, Vote(2, round: 7)), 0);
+        election.Receive(3, NotificationOf(PeerState.Following, Vote(2, round: 7)), 0);
         Assert.Null(election.Outcome);
     }
 
     [Fact]
     public void Observers_and_unknown_servers_cannot_confirm_a_leader()
     {
-        LeaderElection election = Begun(1, Majority(3, observers: 2));
-        election.Receive(2, Says(PeerState.Leading, Vote(2, epoch: 4)), 0);
-        election.Receive(4, Says(PeerState.Following, Vote(2, epoch: 4)), 0);
-        election.Receive(5, Says(PeerState.Observing, Vote(2, epoch: 4)), 0);
-        election.Receive(9, Says(PeerState.Following, Vote(2, epoch: 4)), 0);
+        LeaderElection election = StartedElection(1, Majority(3, observers: 2));
+        election.Receive(2, NotificationOf(PeerState.Leading, Vote(2, epoch: 4)), 0);
+        election.Receive(4, NotificationOf(PeerState.Following, Vote(2, epoch: 4)), 0);
+        election.Receive(5, NotificationOf(PeerState.Observing, Vote(2, epoch: 4)), 0);
+        election.Receive(9, NotificationOf(PeerState.Following, Vote(2, epoch: 4)), 0);
         Assert.Null(election.Outcome);
     }
 
     [Fact]
     public void Joining_a_leader_never_lowers_the_round()
     {
-        LeaderElection election = Begun(1);
-        election.Receive(3, Says(PeerState.Looking, Vote(3, round: 12)), 0);
-        election.Receive(3, Says(PeerState.Following, Vote(2, epoch: 4, round: 9)), 0);
-        election.Receive(2, Says(PeerState.Leading, Vote(2, epoch: 4, round: 9)), 0);
+        LeaderElection election = StartedElection(1);
+        election.Receive(3, NotificationOf(PeerState.Looking, Vote(3, round: 12)), 0);
+        election.Receive(3, NotificationOf(PeerState.Following, Vote(2, epoch: 4, round: 9)), 0);
+        election.Receive(2, NotificationOf(PeerState.Leading, Vote(2, epoch: 4, round: 9)), 0);
         Assert.Equal(9, election.Outcome!.Vote.Round);
         Assert.Equal(12, election.Round);
     }
@@ -131,8 +131,8 @@ public sealed class EstablishedTests
             (long.MinValue, long.MinValue, long.MinValue, 1),
             (message.Notification.Leader, message.Notification.Zxid.Value, message.Notification.PeerEpoch, message.Notification.Round)));
 
-        election.Receive(3, Says(PeerState.Leading, Vote(3, epoch: 2)), 0);
-        election.Receive(1, Says(PeerState.Following, Vote(3, epoch: 2)), 0);
+        election.Receive(3, NotificationOf(PeerState.Leading, Vote(3, epoch: 2)), 0);
+        election.Receive(1, NotificationOf(PeerState.Following, Vote(3, epoch: 2)), 0);
         Assert.Equal(PeerState.Observing, election.Outcome!.State);
     }
 
@@ -157,8 +157,8 @@ public sealed class EstablishedTests
     {
         LeaderElection election = NewElection(4, Majority(3, observers: 1));
         election.Begin(new Candidacy(election.Electorate, IsObserver: true, Zxid.Zero, 0), 0);
-        election.Receive(1, Says(PeerState.Looking, Vote(2, round: 3)), 0);
-        election.Receive(2, Says(PeerState.Looking, Vote(2, round: 3)), 0);
+        election.Receive(1, NotificationOf(PeerState.Looking, Vote(2, round: 3)), 0);
+        election.Receive(2, NotificationOf(PeerState.Looking, Vote(2, round: 3)), 0);
         election.Tick(200);
         Assert.Equal(new ElectionOutcome(PeerState.Observing, Vote(2, round: 3)), election.Outcome);
     }
@@ -166,10 +166,10 @@ public sealed class EstablishedTests
     [Fact]
     public void Non_member_votes_for_no_candidate_but_reports_its_history_and_follows_the_leader()
     {
-        LeaderElection election = Begun(9, counter: 5);
+        LeaderElection election = StartedElection(9, counter: 5);
         Assert.Equal(Vote(long.MinValue, counter: 5), election.Current);
-        election.Receive(3, Says(PeerState.Leading, Vote(3, epoch: 2)), 0);
-        election.Receive(1, Says(PeerState.Following, Vote(3, epoch: 2)), 0);
+        election.Receive(3, NotificationOf(PeerState.Leading, Vote(3, epoch: 2)), 0);
+        election.Receive(1, NotificationOf(PeerState.Following, Vote(3, epoch: 2)), 0);
         Assert.Equal(PeerState.Following, election.Outcome!.State);
     }
 
@@ -177,8 +177,8 @@ public sealed class EstablishedTests
     public void Newer_configuration_ends_the_election_and_is_used_in_the_next_one()
     {
         QuorumConfiguration newer = Ballots.Configuration([1, 2, 4], version: 0x100000005);
-        LeaderElection election = Begun(4, Ballots.Configuration([1, 2, 4]), adopts: true);
-        election.Receive(1, Says(PeerState.Following, Vote(2), configuration: newer.ToString()), 0);
+        LeaderElection election = StartedElection(4, Ballots.Configuration([1, 2, 4]), adopts: true);
+        election.Receive(1, NotificationOf(PeerState.Following, Vote(2), configuration: newer.ToString()), 0);
 
         Assert.Equal(PeerState.Looking, election.Outcome!.State);
         Assert.Equal(newer.ToString(), election.Outcome.NewConfiguration!.ToString());
@@ -198,10 +198,10 @@ public sealed class EstablishedTests
     {
         string members = Majority(voters, version: version).ToString();
         string weights = weightless == 0 ? "" : "\ngroup.1=1:2:3\nweight.1=0\nweight.2=0\nweight.3=0";
-        LeaderElection election = Begun(1, Majority(3, version: 1), adopts: true);
-        election.Receive(99, Says(PeerState.Looking, Vote(3), configuration: members + weights), 0);
+        LeaderElection election = StartedElection(1, Majority(3, version: 1), adopts: true);
+        election.Receive(99, NotificationOf(PeerState.Looking, Vote(3), configuration: members + weights), 0);
         Assert.Null(election.Outcome);
-        election.Receive(3, Says(PeerState.Looking, Vote(3), configuration: members + weights), 0);
+        election.Receive(3, NotificationOf(PeerState.Looking, Vote(3), configuration: members + weights), 0);
         Assert.Equal(Vote(3), election.Current);
     }
 
@@ -214,11 +214,11 @@ public sealed class EstablishedTests
     [InlineData(false, 2, true, "version=2")]
     public void Only_a_newer_configuration_is_adopted_and_only_while_looking(bool adopts, long version, bool looks, string text)
     {
-        LeaderElection election = Begun(1, Majority(3, version: 1), adopts: adopts);
+        LeaderElection election = StartedElection(1, Majority(3, version: 1), adopts: adopts);
         if (!looks)
             election.Appoint(PeerState.Following, Vote(2), election.Electorate);
         string configuration = text.StartsWith("version", StringComparison.Ordinal) ? Majority(3, version: version).ToString() : text;
-        election.Receive(3, Says(PeerState.Looking, Vote(3), configuration: configuration), 0);
+        election.Receive(3, NotificationOf(PeerState.Looking, Vote(3), configuration: configuration), 0);
         Assert.Null(election.Outcome?.NewConfiguration);
         if (looks)
             Assert.Equal(Vote(3), election.Current);

@@ -89,7 +89,7 @@ internal sealed class ExploredElection
     /// Whether all servers agree on a leader after repeatedly delivering every message, firing every timeout and restarting the elections
     /// of servers whose leader has no quorum.
     /// </summary>
-    public bool SettlesInTheEnd()
+    public bool EventuallySettles()
     {
         for (int pass = 0; pass < 12; pass++)
         {

@@ -24,7 +24,7 @@ public sealed class LookingTests
     [Fact]
     public void Each_new_election_increments_the_round()
     {
-        LeaderElection election = Begun(2);
+        LeaderElection election = StartedElection(2);
         Begin();
         Begin();
         Assert.Equal(3, election.Round);
@@ -35,8 +35,8 @@ public sealed class LookingTests
     [Fact]
     public void Notification_without_a_candidate_still_advances_the_round()
     {
-        LeaderElection election = Begun(2, counter: 5);
-        election.Receive(3, Says(PeerState.Looking, Vote(Coordination.Server.Consensus.Election.Vote.Nobody, counter: 1, round: 4)), 0);
+        LeaderElection election = StartedElection(2, counter: 5);
+        election.Receive(3, NotificationOf(PeerState.Looking, Vote(Coordination.Server.Consensus.Election.Vote.NoCandidate, counter: 1, round: 4)), 0);
         Assert.Equal(4, election.Round);
         Assert.Equal([(1, 2), (3, 2)], election.TakeSent());
     }
@@ -44,7 +44,7 @@ public sealed class LookingTests
     [Fact]
     public void Votes_are_resent_with_exponential_backoff()
     {
-        LeaderElection election = Begun(1);
+        LeaderElection election = StartedElection(1);
         List<long> gaps = [];
         long last = 0;
         for (int i = 0; i < 12; i++)
@@ -64,29 +64,29 @@ public sealed class LookingTests
     [Fact]
     public void Server_joins_a_later_round_and_votes_for_the_better_of_the_received_and_its_initial_vote()
     {
-        LeaderElection election = Begun(2, counter: 5);
-        election.Receive(3, Says(PeerState.Looking, Vote(3, counter: 9)), 0);
+        LeaderElection election = StartedElection(2, counter: 5);
+        election.Receive(3, NotificationOf(PeerState.Looking, Vote(3, counter: 9)), 0);
         Assert.Equal(3, election.Current.Leader);
 
         // A later round discards the vote adopted in the earlier round, even if the new vote is worse.
-        election.Receive(1, Says(PeerState.Looking, Vote(1, counter: 4, round: 6)), 0);
+        election.Receive(1, NotificationOf(PeerState.Looking, Vote(1, counter: 4, round: 6)), 0);
         Assert.Equal(6, election.Round);
         Assert.Equal(Vote(2, counter: 5, round: 6), election.Current);
 
-        election.Receive(1, Says(PeerState.Looking, Vote(3, counter: 9, round: 7)), 0);
+        election.Receive(1, NotificationOf(PeerState.Looking, Vote(3, counter: 9, round: 7)), 0);
         Assert.Equal(Vote(3, counter: 9, round: 7), election.Current);
     }
 
     [Fact]
     public void Votes_of_an_earlier_round_do_not_count_in_a_later_one()
     {
-        LeaderElection election = Begun(3, Majority(5));
-        election.Receive(1, Says(PeerState.Looking, Vote(3)), 0);
-        election.Receive(2, Says(PeerState.Looking, Vote(3, round: 2)), 0);
+        LeaderElection election = StartedElection(3, Majority(5));
+        election.Receive(1, NotificationOf(PeerState.Looking, Vote(3)), 0);
+        election.Receive(2, NotificationOf(PeerState.Looking, Vote(3, round: 2)), 0);
         Assert.Equal(600, Drain(election));
         Assert.Null(election.Outcome);
 
-        election.Receive(1, Says(PeerState.Looking, Vote(3, round: 2)), 600);
+        election.Receive(1, NotificationOf(PeerState.Looking, Vote(3, round: 2)), 600);
         election.Tick(800);
         Assert.Equal(PeerState.Leading, election.Outcome!.State);
 
@@ -101,11 +101,11 @@ public sealed class LookingTests
     [Fact]
     public void Vote_from_an_earlier_round_is_ignored_and_answered_with_the_current_vote()
     {
-        LeaderElection election = Begun(1);
-        election.Receive(2, Says(PeerState.Looking, Vote(2, round: 4)), 0);
+        LeaderElection election = StartedElection(1);
+        election.Receive(2, NotificationOf(PeerState.Looking, Vote(2, round: 4)), 0);
         election.TakeSent();
 
-        election.Receive(3, Says(PeerState.Looking, Vote(3, counter: 9, round: 3)), 0);
+        election.Receive(3, NotificationOf(PeerState.Looking, Vote(3, counter: 9, round: 3)), 0);
         Assert.Equal(2, election.Current.Leader);
         OutgoingNotification answer = Assert.Single(election.Outbox);
         Assert.Equal((3, 2, 4), (answer.To, answer.Notification.Leader, answer.Notification.Round));
@@ -114,8 +114,8 @@ public sealed class LookingTests
     [Fact]
     public void Better_vote_in_the_same_round_is_adopted_and_broadcast()
     {
-        LeaderElection election = Begun(1);
-        election.Receive(2, Says(PeerState.Looking, Vote(2)), 0);
+        LeaderElection election = StartedElection(1);
+        election.Receive(2, NotificationOf(PeerState.Looking, Vote(2)), 0);
         Assert.Equal(Vote(2), election.Current);
         Assert.Equal([(2, 2), (3, 2)], election.TakeSent());
     }
@@ -123,26 +123,26 @@ public sealed class LookingTests
     [Fact]
     public void Worse_vote_in_the_same_round_is_answered_with_the_better_one()
     {
-        LeaderElection election = Begun(3);
-        election.Receive(2, Says(PeerState.Looking, Vote(2)), 0);
+        LeaderElection election = StartedElection(3);
+        election.Receive(2, NotificationOf(PeerState.Looking, Vote(2)), 0);
         Assert.Equal(Vote(3), election.Current);
         Assert.Equal([(2, 3)], election.TakeSent());
 
-        election.Receive(2, Says(PeerState.Looking, Vote(3)), 0);
+        election.Receive(2, NotificationOf(PeerState.Looking, Vote(3)), 0);
         Assert.Empty(election.TakeSent());
     }
 
     [Fact]
     public void Better_vote_during_the_final_wait_replaces_the_vote_that_had_a_quorum()
     {
-        LeaderElection election = Begun(2);
-        election.Receive(1, Says(PeerState.Looking, Vote(2)), 50);
+        LeaderElection election = StartedElection(2);
+        election.Receive(1, NotificationOf(PeerState.Looking, Vote(2)), 50);
         Assert.Equal(200, election.NextTickAt);
         election.Tick(200);
         Assert.Null(election.Outcome);
         Assert.Equal(250, election.NextTickAt);
 
-        election.Receive(3, Says(PeerState.Looking, Vote(3)), 240);
+        election.Receive(3, NotificationOf(PeerState.Looking, Vote(3)), 240);
         election.Tick(250);
         Assert.Null(election.Outcome);
         Assert.Equal(Vote(3), election.Current);
@@ -151,9 +151,9 @@ public sealed class LookingTests
     [Fact]
     public void Election_ends_when_the_final_wait_expires_without_a_better_vote()
     {
-        LeaderElection election = Begun(2);
-        election.Receive(1, Says(PeerState.Looking, Vote(2)), 50);
-        election.Receive(1, Says(PeerState.Looking, Vote(2)), 240);
+        LeaderElection election = StartedElection(2);
+        election.Receive(1, NotificationOf(PeerState.Looking, Vote(2)), 50);
+        election.Receive(1, NotificationOf(PeerState.Looking, Vote(2)), 240);
         election.Tick(250);
         Assert.Equal(new ElectionOutcome(PeerState.Leading, Vote(2)), election.Outcome);
         Assert.Equal(long.MaxValue, election.NextTickAt);
@@ -163,24 +163,24 @@ public sealed class LookingTests
     [Fact]
     public void Final_wait_ends_early_when_all_servers_have_voted()
     {
-        LeaderElection election = Begun(1);
-        election.Receive(3, Says(PeerState.Looking, Vote(3)), 1);
+        LeaderElection election = StartedElection(1);
+        election.Receive(3, NotificationOf(PeerState.Looking, Vote(3)), 1);
         Assert.Null(election.Outcome);
-        election.Receive(2, Says(PeerState.Looking, Vote(3)), 2);
+        election.Receive(2, NotificationOf(PeerState.Looking, Vote(3)), 2);
         Assert.Equal(new ElectionOutcome(PeerState.Following, Vote(3)), election.Outcome);
     }
 
     [Fact]
     public void Election_does_not_wait_for_an_unreachable_server()
     {
-        LeaderElection election = Begun(2);
+        LeaderElection election = StartedElection(2);
         election.SetReachable(3, false, 0);
         Assert.Null(election.Outcome);
-        election.Receive(1, Says(PeerState.Looking, Vote(2)), 1);
+        election.Receive(1, NotificationOf(PeerState.Looking, Vote(2)), 1);
         Assert.Equal(PeerState.Leading, election.Outcome!.State);
 
-        election = Begun(2);
-        election.Receive(1, Says(PeerState.Looking, Vote(2)), 1);
+        election = StartedElection(2);
+        election.Receive(1, NotificationOf(PeerState.Looking, Vote(2)), 1);
         Assert.Null(election.Outcome);
         election.SetReachable(3, false, 2);
         Assert.Equal(PeerState.Leading, election.Outcome!.State);
@@ -189,7 +189,7 @@ public sealed class LookingTests
     [Fact]
     public void Unreachable_servers_do_not_make_a_minority_a_quorum()
     {
-        LeaderElection election = Begun(2);
+        LeaderElection election = StartedElection(2);
         election.SetReachable(1, false, 0);
         election.SetReachable(3, false, 0);
         election.Tick(200);
@@ -200,27 +200,27 @@ public sealed class LookingTests
     [Fact]
     public void Server_that_becomes_reachable_is_sent_the_current_vote_immediately()
     {
-        LeaderElection election = Begun(2);
+        LeaderElection election = StartedElection(2);
         election.SetReachable(3, false, 0);
         election.SetReachable(3, true, 10);
         election.SetReachable(3, true, 11);
         Assert.Equal([(3, 2)], election.TakeSent());
-        election.Receive(1, Says(PeerState.Looking, Vote(2)), 12);
+        election.Receive(1, NotificationOf(PeerState.Looking, Vote(2)), 12);
         Assert.Null(election.Outcome);
     }
 
     [Fact]
     public void Server_with_an_untrusted_database_neither_votes_nor_receives_votes()
     {
-        LeaderElection election = Begun(2);
-        election.Receive(1, Says(PeerState.Looking, new Vote(1, Untrusted, 9, 1)), 0);
-        election.Receive(1, Says(PeerState.Looking, new Vote(1, Untrusted, 9, 8)), 0);
+        LeaderElection election = StartedElection(2);
+        election.Receive(1, NotificationOf(PeerState.Looking, new Vote(1, Untrusted, 9, 1)), 0);
+        election.Receive(1, NotificationOf(PeerState.Looking, new Vote(1, Untrusted, 9, 8)), 0);
         Assert.Equal((2, 1), (election.Current.Leader, election.Round));
 
         LeaderElection mine = NewElection(2);
         mine.Begin(new Candidacy(mine.Electorate, IsObserver: false, Untrusted, 0), 0);
-        mine.Receive(1, Says(PeerState.Looking, Vote(1)), 0);
-        mine.Receive(3, Says(PeerState.Looking, Vote(1)), 0);
+        mine.Receive(1, NotificationOf(PeerState.Looking, Vote(1)), 0);
+        mine.Receive(3, NotificationOf(PeerState.Looking, Vote(1)), 0);
         mine.Tick(200);
         Assert.Null(mine.Outcome);
     }
@@ -230,8 +230,8 @@ public sealed class LookingTests
     {
         LeaderElection election = NewElection(2);
         election.Begin(new Candidacy(election.Electorate, IsObserver: false, Untrusted, 0), 0);
-        election.Receive(1, Says(PeerState.Following, Vote(2)), 0);
-        election.Receive(3, Says(PeerState.Following, Vote(2)), 0);
+        election.Receive(1, NotificationOf(PeerState.Following, Vote(2)), 0);
+        election.Receive(3, NotificationOf(PeerState.Following, Vote(2)), 0);
         Assert.Null(election.Outcome);
 
         // Other servers do not announce a leader that they elect later, so this server must keep sending notifications.
@@ -248,8 +248,8 @@ public sealed class LookingTests
     [InlineData(3, long.MinValue)]
     public void Votes_from_and_for_non_voters_do_not_count(long sender, long leader)
     {
-        LeaderElection election = Begun(2, Majority(3, observers: 1));
-        election.Receive(sender, Says(PeerState.Looking, Vote(leader, epoch: 9)), 0);
+        LeaderElection election = StartedElection(2, Majority(3, observers: 1));
+        election.Receive(sender, NotificationOf(PeerState.Looking, Vote(leader, epoch: 9)), 0);
         Assert.Equal(Vote(2), election.Current);
         Assert.Equal(1, election.Round);
     }
@@ -257,18 +257,18 @@ public sealed class LookingTests
     [Fact]
     public void A_lone_voter_elects_itself_at_once()
     {
-        LeaderElection election = Begun(1, Majority(1));
+        LeaderElection election = StartedElection(1, Majority(1));
         Assert.Equal(PeerState.Leading, election.Outcome!.State);
     }
 
     [Fact]
     public void Notification_with_the_receivers_own_id_or_an_invalid_state_is_ignored()
     {
-        LeaderElection election = Begun(2);
-        election.Receive(2, Says(PeerState.Looking, Vote(3, epoch: 9)), 0);
-        election.Receive(3, Says((PeerState)4, Vote(3, epoch: 9)), 0);
-        election.Receive(3, Says((PeerState)(-1), Vote(3, epoch: 9)), 0);
-        election.Receive(3, Says(PeerState.Observing, Vote(3, epoch: 9)), 0);
+        LeaderElection election = StartedElection(2);
+        election.Receive(2, NotificationOf(PeerState.Looking, Vote(3, epoch: 9)), 0);
+        election.Receive(3, NotificationOf((PeerState)4, Vote(3, epoch: 9)), 0);
+        election.Receive(3, NotificationOf((PeerState)(-1), Vote(3, epoch: 9)), 0);
+        election.Receive(3, NotificationOf(PeerState.Observing, Vote(3, epoch: 9)), 0);
         Assert.Equal(Vote(2), election.Current);
         Assert.Empty(election.Outbox);
     }

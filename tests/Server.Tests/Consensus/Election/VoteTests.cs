@@ -22,7 +22,7 @@ public sealed class VoteTests
         var vote = new Vote(leader, new Zxid(zxid), epoch, 1);
         var other = new Vote(otherLeader, new Zxid(otherZxid), otherEpoch, 7);
         Assert.Equal(isBetter, vote.IsBetterThan(other));
-        Assert.Equal(!isBetter && !vote.NamesTheSameAs(other), other.IsBetterThan(vote));
+        Assert.Equal(!isBetter && !vote.EqualsIgnoringRound(other), other.IsBetterThan(vote));
     }
 
     [Theory]
@@ -68,8 +68,8 @@ public sealed class VoteTests
     public void Server_with_zero_weight_is_a_voter_but_cannot_lead()
     {
         QuorumConfiguration configuration = Ballots.Configuration([1, 2, 3], more: "group.1=1:2:3\nweight.3=0\n");
-        LeaderElection election = Ballots.Begun(2, configuration);
-        election.Receive(3, Ballots.Says(PeerState.Looking, Ballots.Vote(3, counter: 9)), 0);
+        LeaderElection election = Ballots.StartedElection(2, configuration);
+        election.Receive(3, Ballots.NotificationOf(PeerState.Looking, Ballots.Vote(3, counter: 9)), 0);
         Assert.Equal(2, election.Current.Leader);
 
         var voters = new Electorate(configuration);

@@ -1,26 +1,26 @@
 using Coordination.Protocol;
 using Coordination.Server.Consensus;
 using Coordination.Server.Consensus.Integrity;
-using Coordination.Server.Tests.Consensus.World;
+using Coordination.Server.Tests.Consensus.Cluster;
 
 namespace Coordination.Server.Tests.Consensus;
 
 /// <summary>A member with foreign, outdated or diverged data harms no other member, and no member silently discards committed transactions.</summary>
 public sealed class IntegrityScriptTests
 {
-    private static readonly Guid Ours = new("11111111111111111111111111111111");
-    private static readonly Guid Theirs = new("22222222222222222222222222222222");
+    private static readonly Guid LocalIdentity = new("11111111111111111111111111111111");
+    private static readonly Guid ForeignIdentity = new("22222222222222222222222222222222");
 
     private static Zxid Z(int epoch, uint counter) => Zxid.Create(epoch, counter);
 
     public static TheoryData<string?, bool> Views => new()
     {
-        { new IdentityView(true, Theirs, Z(1, 1), Z(1, 1), IsCommitted: true).Format(), true },
-        { new IdentityView(true, Theirs, Z(5, 1), Z(5, 9)).Format(), true },
+        { new IdentityView(true, ForeignIdentity, Z(1, 1), Z(1, 1), IsCommitted: true).Format(), true },
+        { new IdentityView(true, ForeignIdentity, Z(5, 1), Z(5, 9)).Format(), true },
         { new IdentityView(true, Guid.Empty, default, Z(5, 9)).Format(), true },
-        { new IdentityView(true, Theirs, Z(1, 1), Z(1, 1)).Format(), false },
+        { new IdentityView(true, ForeignIdentity, Z(1, 1), Z(1, 1)).Format(), false },
         { new IdentityView(true, Guid.Empty, default, Z(1, 700)).Format(), false },
-        { new IdentityView(true, Ours, Z(2, 1), Z(7, 7), IsCommitted: true).Format(), false },
+        { new IdentityView(true, LocalIdentity, Z(2, 1), Z(7, 7), IsCommitted: true).Format(), false },
         { null, false },
         { "ensemble of nothing in particular", false },
     };
@@ -29,7 +29,7 @@ public sealed class IntegrityScriptTests
     [MemberData(nameof(Views))]
     public void Tree_is_foreign_only_if_it_should_contain_the_ensemble_identity_and_does_not(string? text, bool isForeign)
     {
-        IdentityView own = new(IsKnown: true, Ours, Z(2, 1), Z(2, 500), IsCommitted: true);
+        IdentityView own = new(IsKnown: true, LocalIdentity, Z(2, 1), Z(2, 500), IsCommitted: true);
         Assert.Equal((isForeign, isForeign), (own.Contradicts(IdentityView.Parse(text)), IdentityView.Parse(text).Contradicts(own)));
     }
 
@@ -37,24 +37,24 @@ public sealed class IntegrityScriptTests
     public void Votes_from_and_for_a_foreign_member_do_not_count()
     {
         CoreScript script = Member(Z(1, 500), committed: Z(1, 500));
-        string? foreign = new IdentityView(true, Theirs, Z(1, 1), Z(9, 5), IsCommitted: true).Format();
-        script.Turn(core => core.Receive(3, new ElectionNotification(PeerState.Looking, 3, Z(9, 5), 1, 9, 2, "") { Extension = foreign }));
+        string? foreign = new IdentityView(true, ForeignIdentity, Z(1, 1), Z(9, 5), IsCommitted: true).Format();
+        script.RunIteration(core => core.Receive(3, new ElectionNotification(PeerState.Looking, 3, Z(9, 5), 1, 9, 2, "") { Extension = foreign }));
         script.Vote(from: 2, leader: 3, Z(9, 5), epoch: 9);
         Assert.Equal(1, script.Core.Election.Current.Leader);
         Assert.Equal(3, Assert.Single(script.Notes, static note => note.Kind == PeerTraceKind.ForeignMember).Sid);
-        Assert.Equal(Ours, IdentityView.Parse(script.Network[^1].Notification.Extension).Id);
+        Assert.Equal(LocalIdentity, IdentityView.Parse(script.Network[^1].Notification.Extension).Id);
     }
 
     [Theory]
     [InlineData(9, true)]
     [InlineData(1, false)]
-    public void Leader_steps_down_for_a_higher_accepted_epoch_but_not_for_a_later_history(int currentEpoch, bool leadsOn)
+    public void Leader_steps_down_for_a_higher_accepted_epoch_but_not_for_a_later_history(int currentEpoch, bool keepsLeading)
     {
         (CoreScript script, ScriptLink[] links) = Leader(followers: 2);
-        script.Turn(core => core.Lost(links[1].Link));
+        script.RunIteration(core => core.Lost(links[1].Link));
         script.Vote(from: 2, leader: 2, Z(currentEpoch, 0), currentEpoch);
-        Assert.True(script.Comes(isOwn: true, sid: 2, accepted: 9).IsClosed);
-        Assert.Equal((leadsOn, leadsOn ? 1 : 9), (script.Core.MayPropose, script.Core.Epochs.Accepted));
+        Assert.True(script.AcceptLearner(isOwn: true, sid: 2, accepted: 9).IsClosed);
+        Assert.Equal((keepsLeading, keepsLeading ? 1 : 9), (script.Core.MayPropose, script.Core.Epochs.Accepted));
     }
 
     [Theory]
@@ -66,7 +66,7 @@ public sealed class IntegrityScriptTests
         CoreScript script = Member(Z(epoch, 1000), Z(epoch, committed));
         ScriptLink link = Follow(script);
         LeaderHistory history = new(2, Z(2, 7), default, EpochGaps.None.With(Z(epoch, leaderEnd), 2));
-        link.Hears($"{IntegrityPackets.History} -1 {Convert.ToHexString(history.ToBytes())}", "LeaderInfo 0x200000000 00010002");
+        link.Receive($"{IntegrityPackets.History} -1 {Convert.ToHexString(history.ToBytes())}", "LeaderInfo 0x200000000 00010002");
         Assert.Equal((staysOut, staysOut ? epoch : 2), (link.IsClosed, script.Core.Epochs.Accepted));
         Assert.Equal(staysOut, script.Notes.Exists(static note => note.Kind == PeerTraceKind.LeaderRefused));
     }
@@ -80,7 +80,7 @@ public sealed class IntegrityScriptTests
         script.Core.Guard.Delivered(Z(1, 100), Z(2, 1), time: 1000);
         ScriptLink link = Follow(script);
         LeaderHistory history = new(2, Z(2, 600), default, EpochGaps.None.With(Z(1, 100), 2, time));
-        link.Hears($"{IntegrityPackets.History} -1 {Convert.ToHexString(history.ToBytes())}");
+        link.Receive($"{IntegrityPackets.History} -1 {Convert.ToHexString(history.ToBytes())}");
         Assert.Equal(staysOut, link.IsClosed);
     }
 
@@ -90,7 +90,7 @@ public sealed class IntegrityScriptTests
         CoreScript script = Member(Z(1, 1000), Zxid.Zero);
         ScriptLink link = Follow(script);
         LeaderHistory history = new(2, Z(2, 7), default, EpochGaps.None.With(Z(1, 500), 2));
-        link.Hears(
+        link.Receive(
             $"{IntegrityPackets.History} -1 {Convert.ToHexString(history.ToBytes())}", "LeaderInfo 0x200000000 00010002", "Truncate 0x1000001f4");
         Assert.Equal((true, Z(1, 1000), 2), (link.IsClosed, script.Core.History.Last, script.Core.Guard.SnapshotWantedIn));
     }
@@ -100,7 +100,7 @@ public sealed class IntegrityScriptTests
     {
         CoreScript script = Member(Z(1, 1000), Z(1, 900));
         ScriptLink link = Follow(script);
-        link.Hears(
+        link.Receive(
             "LeaderInfo 0x200000000 00010000", "Truncate 0x1000001f4", CoreScript.Packet("Proposal", Z(2, 1)), "Commit 0x200000001",
             "NewLeader 0x200000000");
         Assert.True(link.IsClosed);
@@ -114,11 +114,11 @@ public sealed class IntegrityScriptTests
     {
         CoreScript script = Member(Z(epoch, 1000), Z(epoch, 1000));
         ScriptLink link = Follow(script);
-        link.Hears("LeaderInfo 0x200000000 00010000", "Snapshot 0x200000007");
-        script.Turn(core => core.SnapshotLoaded(link.Link, epoch == 0 ? default : new IdentityView(true, Guid.Empty, default, Z(2, 7))));
-        link.Hears("NewLeader 0x200000000");
+        link.Receive("LeaderInfo 0x200000000 00010000", "Snapshot 0x200000007");
+        script.RunIteration(core => core.SnapshotLoaded(link.Link, epoch == 0 ? default : new IdentityView(true, Guid.Empty, default, Z(2, 7))));
+        link.Receive("NewLeader 0x200000000");
         Assert.True(link.IsClosed);
-        Assert.DoesNotContain(script.DiskOrders, static order => order.Kind == DiskOrderKind.InstallSnapshot);
+        Assert.DoesNotContain(script.DiskCommandExecutor, static order => order.Kind == DiskCommandKind.InstallSnapshot);
     }
 
     [Theory]
@@ -129,13 +129,13 @@ public sealed class IntegrityScriptTests
         CoreScript script = Member(Z(1, 1000), Zxid.Zero, room);
         ScriptLink link = Follow(script);
         LeaderHistory history = new(2, Z(2, 7), default, EpochGaps.None.With(Z(1, 500), 2));
-        link.Hears(
+        link.Receive(
             $"{IntegrityPackets.History} -1 {Convert.ToHexString(history.ToBytes())}", "LeaderInfo 0x200000000 00010002", "Snapshot 0x200000007");
-        script.Turn(core => core.SnapshotLoaded(link.Link));
-        link.Hears("NewLeader 0x200000000");
+        script.RunIteration(core => core.SnapshotLoaded(link.Link));
+        link.Receive("NewLeader 0x200000000");
         Assert.Equal(
-            joins ? [DiskOrderKind.Suspect, DiskOrderKind.InstallSnapshot] : [],
-            script.DiskOrders.Select(static order => order.Kind).Where(static kind => kind != DiskOrderKind.SaveEpochs));
+            joins ? [DiskCommandKind.Suspect, DiskCommandKind.InstallSnapshot] : [],
+            script.DiskCommandExecutor.Select(static order => order.Kind).Where(static kind => kind != DiskCommandKind.SaveEpochs));
         Assert.Equal(!joins, script.Notes.Exists(static note => note.Kind == PeerTraceKind.QuarantineFull));
     }
 
@@ -147,12 +147,12 @@ public sealed class IntegrityScriptTests
     public void Member_resynchronizes_only_if_its_digest_differs_from_that_of_a_quorum(int first, int second, int leader, long diverged)
     {
         (CoreScript script, ScriptLink[] links) = Leader(followers: 2, (ulong)leader);
-        links[0].Hears($"{IntegrityPackets.Digest} 0x0 {first:X16}");
+        links[0].Receive($"{IntegrityPackets.Digest} 0x0 {first:X16}");
         Assert.True(script.Core.MayPropose);
-        links[1].Hears($"{IntegrityPackets.Digest} 0x0 {second:X16}");
-        Assert.Equal([diverged == 1, false], links.Select(static link => link.Says().Contains($"{IntegrityPackets.Diverged} 0x0", StringComparer.Ordinal)));
+        links[1].Receive($"{IntegrityPackets.Digest} 0x0 {second:X16}");
+        Assert.Equal([diverged == 1, false], links.Select(static link => link.TakeSent().Contains($"{IntegrityPackets.Diverged} 0x0", StringComparer.Ordinal)));
         Assert.Equal((diverged != 3, diverged != 3), (script.Core.IsTrusted, script.Core.MayPropose));
-        Assert.Equal(diverged == 3, script.DiskOrders.Exists(static order => order.Kind == DiskOrderKind.Suspect));
+        Assert.Equal(diverged == 3, script.DiskCommandExecutor.Exists(static order => order.Kind == DiskCommandKind.Suspect));
         Assert.Equal(first == 6, script.Notes.Exists(static note => note.Kind == PeerTraceKind.DigestsDisagree));
     }
 
@@ -160,9 +160,9 @@ public sealed class IntegrityScriptTests
     public void Digest_of_a_tree_copied_from_the_leader_does_not_count_against_another_follower()
     {
         (CoreScript script, ScriptLink[] links) = Leader(followers: 2, digest: 7);
-        links[0].Hears($"{IntegrityPackets.Digest} 0x0 {8:X16}");
-        links[1].Hears($"{IntegrityPackets.Digest} 0x0 {7:X16}01");
-        Assert.DoesNotContain($"{IntegrityPackets.Diverged} 0x0", links[0].Says(), StringComparer.Ordinal);
+        links[0].Receive($"{IntegrityPackets.Digest} 0x0 {8:X16}");
+        links[1].Receive($"{IntegrityPackets.Digest} 0x0 {7:X16}01");
+        Assert.DoesNotContain($"{IntegrityPackets.Diverged} 0x0", links[0].TakeSent(), StringComparer.Ordinal);
         Assert.Contains(script.Notes, static note => note.Kind == PeerTraceKind.DigestsDisagree);
     }
 
@@ -176,13 +176,13 @@ public sealed class IntegrityScriptTests
     {
         CoreScript script = new(sid: 3, voters: 3, observers: 1, options: Extended);
         script.Vote(from: 2, leader: 3);
-        script.Turn(core => core.Receive(sid, new ElectionNotification(state, sid, new Zxid(zxid), 7, epoch, 2, "")
+        script.RunIteration(core => core.Receive(sid, new ElectionNotification(state, sid, new Zxid(zxid), 7, epoch, 2, "")
         {
-            Extension = sid == 4 ? new IdentityView(true, Ours, Z(1, 1), Z(1, 9), IsCommitted: true).Format() : null,
+            Extension = sid == 4 ? new IdentityView(true, LocalIdentity, Z(1, 1), Z(1, 9), IsCommitted: true).Format() : null,
         }));
-        script.Turn(core => core.SetReachable(sid, isReachable: false));
+        script.RunIteration(core => core.SetReachable(sid, isReachable: false));
         script.Advance(1000);
-        Assert.Equal(leads, script.Told.Contains("Leading begins", StringComparer.Ordinal));
+        Assert.Equal(leads, script.Reported.Contains("Leading begins", StringComparer.Ordinal));
     }
 
     [Fact]
@@ -210,10 +210,10 @@ public sealed class IntegrityScriptTests
             IsSuspect = hasFiles,
         });
         CoreScript script = new(sid: 3, voters: 3, options: Extended);
-        script.Turn(core => core.Receive(1, damaged.Network[^1].Notification));
+        script.RunIteration(core => core.Receive(1, damaged.Network[^1].Notification));
         script.Vote(from: 2, leader: 3);
         script.Advance(1000);
-        Assert.Equal(leads, script.Told.Contains("Leading begins", StringComparer.Ordinal));
+        Assert.Equal(leads, script.Reported.Contains("Leading begins", StringComparer.Ordinal));
     }
 
     [Theory]
@@ -222,10 +222,10 @@ public sealed class IntegrityScriptTests
     public void Member_does_not_join_a_foreign_leader_and_does_not_record_it_as_refused(bool inElection)
     {
         CoreScript script = Member(Z(1, 500), Z(1, 500));
-        IdentityView foreign = new(true, Theirs, Z(1, 1), Z(2, 7), IsCommitted: true);
+        IdentityView foreign = new(true, ForeignIdentity, Z(1, 1), Z(2, 7), IsCommitted: true);
         ElectionNotification leading = new(PeerState.Leading, 3, Z(2, 7), 1, 2, 2, "") { Extension = foreign.Format() };
         if (inElection)
-            script.Turn(core => core.Receive(3, leading));
+            script.RunIteration(core => core.Receive(3, leading));
         else
             Describe(Follow(script), new LeaderHistory(2, Z(2, 7), foreign, EpochGaps.None));
         Assert.Equal((true, false), (script.Core.IsKeptOut, script.Core.Guard.Has(HistoryTraits.RefusedLeader)));
@@ -245,7 +245,7 @@ public sealed class IntegrityScriptTests
     }
 
     private static void Describe(ScriptLink link, LeaderHistory history) =>
-        link.Hears($"{IntegrityPackets.History} -1 {Convert.ToHexString(history.ToBytes())}");
+        link.Receive($"{IntegrityPackets.History} -1 {Convert.ToHexString(history.ToBytes())}");
 
     private static ZabOptions Extended(ZabOptions options) => options with { ProtocolVersion = LearnerInfo.ExtendedVersion };
 
@@ -255,15 +255,15 @@ public sealed class IntegrityScriptTests
         {
             Record = committed.Epoch == 0
                 ? CommitRecord.None with { Committed = committed }
-                : new CommitRecord(committed, Ours, Z(1, 1), EpochGaps.None),
-            QuarantineRoom = room,
+                : new CommitRecord(committed, LocalIdentity, Z(1, 1), EpochGaps.None),
+            QuarantineSlots = room,
         });
 
     private static ScriptLink Follow(CoreScript script)
     {
         script.Vote(from: 2, leader: 2, Z(2, 7), epoch: 2);
         script.Vote(from: 3, leader: 2, Z(2, 7), epoch: 2);
-        return script.Reaches();
+        return script.ConnectToLeader();
     }
 
     private static (CoreScript Script, ScriptLink[] Links) Leader(int followers, ulong digest = 0)
@@ -272,11 +272,11 @@ public sealed class IntegrityScriptTests
         script.Core.Digests.Applied(Zxid.Zero, digest);
         for (long sid = 1; sid <= followers; sid++)
             script.Vote(from: sid, leader: followers + 1);
-        ScriptLink[] links = [.. Enumerable.Range(1, followers).Select(sid => script.Comes(LearnerInfo.ExtendedVersion, sid, accepted: 0))];
+        ScriptLink[] links = [.. Enumerable.Range(1, followers).Select(sid => script.AcceptLearner(LearnerInfo.ExtendedVersion, sid, accepted: 0))];
         foreach (ScriptLink link in links)
-            link.Hears("AckEpoch 0x0 00000000");
+            link.Receive("AckEpoch 0x0 00000000");
         foreach (ScriptLink link in links)
-            link.Hears("Ack 0x100000000");
+            link.Receive("Ack 0x100000000");
         Assert.True(script.Core.MayPropose);
         return (script, links);
     }

@@ -2,7 +2,7 @@ using Coordination.Protocol;
 using Coordination.Server.Consensus;
 using Coordination.Server.Consensus.Election;
 using Coordination.Server.Tests.Consensus.Election;
-using Coordination.Server.Tests.Consensus.World;
+using Coordination.Server.Tests.Consensus.Cluster;
 
 namespace Coordination.Server.Tests.Consensus;
 
@@ -18,19 +18,19 @@ public sealed class LossScriptTests
     public void Follower_accepts_a_leader_that_truncates_committed_entries_and_resends_them()
     {
         (CoreScript script, ScriptLink link) = Serving(voters: 2);
-        script.Turn(core => core.Lost(link.Link));
+        script.RunIteration(core => core.Lost(link.Link));
         script.Vote(from: 2, leader: 2, Z(1, 3), epoch: 1);
-        ScriptLink next = script.Reaches();
+        ScriptLink next = script.ConnectToLeader();
 
         // The leader's tree lags its commits, so it sends the truncation, then the committed entries, then the outstanding ones.
-        next.Hears(
+        next.Receive(
             "LeaderInfo 0x100000000 00010000", "Truncate 0x100000001", CoreScript.Packet("Proposal", Z(1, 2)), "Commit 0x100000002",
             CoreScript.Packet("Proposal", Z(1, 3)), "NewLeader 0x100000000", "UpToDate -1");
         Assert.False(next.IsClosed);
         Assert.Equal((Z(1, 3), Z(1, 2)), (script.Core.History.Last, script.Core.History.Committed));
 
         // The committed entries stay in the log and in the tree.
-        Assert.Equal(Z(1, 2), Assert.Single(script.DiskOrders, static order => order.Kind == DiskOrderKind.Truncate).Zxid);
+        Assert.Equal(Z(1, 2), Assert.Single(script.DiskCommandExecutor, static order => order.Kind == DiskCommandKind.Truncate).Zxid);
         Assert.Equal([Z(1, 1), Z(1, 2)], script.Delivered.Select(static entry => entry.Zxid));
     }
 
@@ -38,7 +38,7 @@ public sealed class LossScriptTests
     public void Member_skips_a_candidate_that_lacks_committed_entries_and_follows_one_that_has_them()
     {
         (CoreScript script, ScriptLink link) = Serving(voters: 3);
-        script.Turn(core => core.Lost(link.Link));
+        script.RunIteration(core => core.Lost(link.Link));
         script.Network.Clear();
         script.Vote(from: 3, leader: 3, Z(1, 1), epoch: 2);
         script.Advance(1_000);
@@ -67,7 +67,7 @@ public sealed class LossScriptTests
     public void Member_never_votes_for_a_server_that_lacks_committed_entries()
     {
         (CoreScript script, ScriptLink link) = Serving(voters: 3);
-        script.Turn(core => core.Lost(link.Link));
+        script.RunIteration(core => core.Lost(link.Link));
         script.Vote(from: 3, leader: 3, Z(1, 1), epoch: 2);
         script.Advance(10 * script.Core.Options.InitMilliseconds);
         script.Vote(from: 3, leader: 3, Z(1, 1), epoch: 2);
@@ -78,13 +78,13 @@ public sealed class LossScriptTests
     public void Leader_that_truncates_committed_entries_is_refused_every_time()
     {
         (CoreScript script, ScriptLink link) = Serving(voters: 3);
-        script.Turn(core => core.Lost(link.Link));
+        script.RunIteration(core => core.Lost(link.Link));
         for (int epoch = 3; epoch < 6; epoch++)
         {
             ScriptLink next = JoinEstablished(script, epoch);
-            next.Hears($"LeaderInfo {Z(epoch, 0)} 00010000", "Truncate 0x100000001");
+            next.Receive($"LeaderInfo {Z(epoch, 0)} 00010000", "Truncate 0x100000001");
             Assert.False(next.IsClosed);
-            next.Hears($"NewLeader {Z(epoch, 0)}");
+            next.Receive($"NewLeader {Z(epoch, 0)}");
             Assert.True(next.IsClosed);
             Assert.Equal((PeerState.Looking, Z(1, 3)), (script.Core.Status.State, script.Core.History.Last));
             script.Advance(script.Core.Options.InitMilliseconds);
@@ -98,11 +98,11 @@ public sealed class LossScriptTests
     public void Snapshot_that_lacks_committed_entries_is_refused_and_discarded()
     {
         (CoreScript script, ScriptLink link) = Serving(voters: 3);
-        script.Turn(core => core.Lost(link.Link));
+        script.RunIteration(core => core.Lost(link.Link));
         ScriptLink next = JoinEstablished(script, epoch: 3);
-        next.Hears("LeaderInfo 0x300000000 00010000", "Snapshot 0x100000001");
-        script.Turn(core => core.SnapshotLoaded(next.Link));
-        next.Hears("NewLeader 0x300000000");
+        next.Receive("LeaderInfo 0x300000000 00010000", "Snapshot 0x100000001");
+        script.RunIteration(core => core.SnapshotLoaded(next.Link));
+        next.Receive("NewLeader 0x300000000");
         Assert.True(next.IsClosed);
         Assert.Equal((TransferKind.DiscardSnapshot, next.Link), (script.Transfers[^1].Kind, script.Transfers[^1].Link));
     }
@@ -111,8 +111,8 @@ public sealed class LossScriptTests
     private static ScriptLink JoinEstablished(CoreScript script, int epoch)
     {
         foreach ((long sid, PeerState state) in new[] { (2L, PeerState.Leading), (3L, PeerState.Following) })
-            script.Turn(core => core.Receive(sid, new ElectionNotification(state, 2, Z(1, 1), 1, epoch, ElectionNotification.CurrentVersion, null)));
-        return script.Reaches();
+            script.RunIteration(core => core.Receive(sid, new ElectionNotification(state, 2, Z(1, 1), 1, epoch, ElectionNotification.CurrentVersion, null)));
+        return script.ConnectToLeader();
     }
 
     /// <summary>Creates a follower of server 2 in epoch 1 that has three entries, two of them known to be committed.</summary>
@@ -121,11 +121,11 @@ public sealed class LossScriptTests
         var script = new CoreScript(sid: 1, voters);
         for (long sid = 2; sid <= voters; sid++)
             script.Vote(from: sid, leader: 2);
-        ScriptLink link = script.Reaches();
-        link.Hears("LeaderInfo 0x100000000 00010000", "Diff 0x0", "NewLeader 0x100000000", "UpToDate -1");
+        ScriptLink link = script.ConnectToLeader();
+        link.Receive("LeaderInfo 0x100000000 00010000", "Diff 0x0", "NewLeader 0x100000000", "UpToDate -1");
         for (uint i = 1; i <= 3; i++)
-            link.Hears(CoreScript.Packet("Proposal", Z(1, i)));
-        link.Hears("Commit 0x100000001", "Commit 0x100000002");
+            link.Receive(CoreScript.Packet("Proposal", Z(1, i)));
+        link.Receive("Commit 0x100000001", "Commit 0x100000002");
         Assert.Equal(2, script.Delivered.Count);
         return (script, link);
     }

@@ -1,6 +1,6 @@
 using Coordination.Protocol;
 using Coordination.Server.Consensus;
-using Coordination.Server.Tests.Consensus.World;
+using Coordination.Server.Tests.Consensus.Cluster;
 
 namespace Coordination.Server.Tests.Consensus;
 
@@ -15,56 +15,56 @@ public sealed class StoredMembersTests
     [Fact]
     public void Empty_members_form_an_ensemble_only_when_all_of_them_are_running()
     {
-        SmallWorld world = NewWorld();
-        Start(world[1], listed: 3);
-        Start(world[2], listed: 3);
-        AssertNoLeaderForAMinute(world);
+        SimulatedEnsemble cluster = NewCluster();
+        Start(cluster[1], listed: 3);
+        Start(cluster[2], listed: 3);
+        AssertNoLeaderForAMinute(cluster);
 
-        Start(world[3], listed: 3);
-        world.Settle();
+        Start(cluster[3], listed: 3);
+        cluster.Settle();
     }
 
     [Fact]
     public void An_empty_member_does_not_complete_the_quorum_of_a_member_with_history()
     {
-        SmallWorld world = NewWorld();
-        world[1].Start();
-        world[2].Start();
-        Write(world, 1);
-        world.Crash(world[2]);
-        world.Crash(world[1]);
+        SimulatedEnsemble cluster = NewCluster();
+        cluster[1].Start();
+        cluster[2].Start();
+        Write(cluster, 1);
+        cluster.Crash(cluster[2]);
+        cluster.Crash(cluster[1]);
 
-        Start(world[1], listed: 3);
-        Start(world[3], listed: 3);
-        AssertNoLeaderForAMinute(world);
+        Start(cluster[1], listed: 3);
+        Start(cluster[3], listed: 3);
+        AssertNoLeaderForAMinute(cluster);
 
-        Start(world[2], listed: 3);
-        world.Settle();
-        Assert.Single(world[3].Tree);
+        Start(cluster[2], listed: 3);
+        cluster.Settle();
+        Assert.Single(cluster[3].Tree);
     }
 
     [Fact]
     public void Empty_members_ignore_each_other_while_their_member_lists_differ()
     {
-        SmallWorld world = NewWorld();
-        Start(world[1], listed: 5);
-        Start(world[2], listed: 3);
-        Start(world[3], listed: 3);
+        SimulatedEnsemble cluster = NewCluster();
+        Start(cluster[1], listed: 5);
+        Start(cluster[2], listed: 3);
+        Start(cluster[3], listed: 3);
 
-        AssertNoLeaderForAMinute(world);
-        Assert.Contains(world[2].Trace, static line => line.Contains("VotersDiffer 1 it lists servers 1, 2, 3, 4, 5", StringComparison.Ordinal));
+        AssertNoLeaderForAMinute(cluster);
+        Assert.Contains(cluster[2].Trace, static line => line.Contains("VotersDiffer 1 it lists servers 1, 2, 3, 4, 5", StringComparison.Ordinal));
     }
 
     [Fact]
     public void New_server_adopts_the_member_list_of_a_restored_ensemble()
     {
         const int Restored = 60_000_000;
-        SmallWorld world = NewWorld();
+        SimulatedEnsemble cluster = NewCluster();
         QuorumConfiguration stored = ListOf(3).WithVersion(Zxid.Create(Restored, 0).Value);
-        world[1].Start(new ZabStart(Zxid.Zero, Restored, Restored, stored));
-        Start(world[4], listed: 7);
+        cluster[1].Start(new ZabStart(Zxid.Zero, Restored, Restored, stored));
+        Start(cluster[4], listed: 7);
 
-        world.Until(() => world[4].Core!.Membership.Committed.Version == stored.Version, "the stored list");
+        cluster.Until(() => cluster[4].Core!.Membership.Committed.Version == stored.Version, "the stored list");
     }
 
     [Fact]
@@ -72,35 +72,35 @@ public sealed class StoredMembersTests
     {
         for (int seed = 0; seed < 12; seed++)
         {
-            SmallWorld world = NewWorld(seed);
+            SimulatedEnsemble cluster = NewCluster(seed);
             int listed = 3;
             for (int round = 1; round <= 60; round++)
             {
                 // Until server 1 has stored a member list, it cannot tell a list that contains only itself from a first start.
-                if (world[1].Disk.Committed is not null && world.Check.CommittedCount > 0 && world.Chance.Next(4) == 0)
-                    listed = Sizes[world.Chance.Next(Sizes.Length)];
-                Disturb(world, listed);
-                foreach (WorldPeer leader in world.Peers.Where(static peer => peer.IsLeader))
+                if (cluster[1].Disk.Committed is not null && cluster.Check.CommittedCount > 0 && cluster.Random.Next(4) == 0)
+                    listed = Sizes[cluster.Random.Next(Sizes.Length)];
+                Disturb(cluster, listed);
+                foreach (SimulatedPeer leader in cluster.Peers.Where(static peer => peer.IsLeader))
                     leader.Propose((round * 10) + leader.Sid);
-                for (int steps = world.Chance.Next(150); steps > 0; steps--)
-                    world.Step();
+                for (int steps = cluster.Random.Next(150); steps > 0; steps--)
+                    cluster.Step();
             }
 
-            world.HealAll();
-            foreach (WorldPeer peer in world.Peers.Where(static peer => peer.Core is not null))
-                world.Crash(peer);
-            foreach (WorldPeer peer in world.Peers.Take(world.Check.CommittedCount > 0 ? 7 : 3))
-                Start(peer, world.Check.CommittedCount > 0 ? 7 : 3);
-            Write(world, 1000);
+            cluster.HealAll();
+            foreach (SimulatedPeer peer in cluster.Peers.Where(static peer => peer.Core is not null))
+                cluster.Crash(peer);
+            foreach (SimulatedPeer peer in cluster.Peers.Take(cluster.Check.CommittedCount > 0 ? 7 : 3))
+                Start(peer, cluster.Check.CommittedCount > 0 ? 7 : 3);
+            Write(cluster, 1000);
         }
     }
 
-    private static SmallWorld NewWorld(int seed = 0) =>
+    private static SimulatedEnsemble NewCluster(int seed = 0) =>
         new(voters: 3, observers: 4, seed, static options => options with { ReconfigEnabled = true, StoresMembers = true });
 
-    private static QuorumConfiguration ListOf(int count) => new SmallWorld(count).Configuration;
+    private static QuorumConfiguration ListOf(int count) => new SimulatedEnsemble(count).Configuration;
 
-    private static void Start(WorldPeer peer, int listed)
+    private static void Start(SimulatedPeer peer, int listed)
     {
         PeerDisk disk = peer.Disk;
         bool isBlank = disk.Last == Zxid.Zero && disk.CurrentEpoch == 0;
@@ -112,31 +112,31 @@ public sealed class StoredMembersTests
     }
 
     /// <summary>Running servers keep the list that they started with, as during a rolling update.</summary>
-    private static void Disturb(SmallWorld world, int listed)
+    private static void Disturb(SimulatedEnsemble cluster, int listed)
     {
-        WorldPeer chosen = world[world.Chance.Next(1, 8)];
-        int fault = world.Chance.Next(4);
+        SimulatedPeer chosen = cluster[cluster.Random.Next(1, 8)];
+        int fault = cluster.Random.Next(4);
         if (fault == 0)
-            world.Cut(chosen.Sid, world.Chance.Next(1, 8));
+            cluster.Cut(chosen.Sid, cluster.Random.Next(1, 8));
         else if (fault == 1)
-            world.HealAll();
+            cluster.HealAll();
         else if (chosen.Core is not null)
-            world.Crash(chosen);
-        foreach (WorldPeer peer in world.Peers.Take(listed).Where(peer => peer.Core is null && world.Chance.Next(3) > 0))
+            cluster.Crash(chosen);
+        foreach (SimulatedPeer peer in cluster.Peers.Take(listed).Where(peer => peer.Core is null && cluster.Random.Next(3) > 0))
             Start(peer, listed);
     }
 
-    private static void Write(SmallWorld world, long number)
+    private static void Write(SimulatedEnsemble cluster, long number)
     {
-        world.Settle();
-        world.Leader!.Propose(number);
-        world.Settle();
+        cluster.Settle();
+        cluster.Leader!.Propose(number);
+        cluster.Settle();
     }
 
-    private static void AssertNoLeaderForAMinute(SmallWorld world)
+    private static void AssertNoLeaderForAMinute(SimulatedEnsemble cluster)
     {
-        long end = world.Now + 60_000;
-        world.Until(() => world.Leader is not null || world.Now >= end, "a minute");
-        Assert.Null(world.Leader);
+        long end = cluster.Now + 60_000;
+        cluster.Until(() => cluster.Leader is not null || cluster.Now >= end, "a minute");
+        Assert.Null(cluster.Leader);
     }
 }

@@ -1,6 +1,6 @@
 using Coordination.Protocol;
 using Coordination.Server.Consensus;
-using Coordination.Server.Tests.Consensus.World;
+using Coordination.Server.Tests.Consensus.Cluster;
 
 namespace Coordination.Server.Tests.Consensus;
 
@@ -15,11 +15,11 @@ public sealed class BroadcastCostTests
         var leader = new CoreScript(sid: 3, voters: 3, options: static options => options with { MaxHistoryBytes = 64 * 1024 });
         leader.Vote(from: 1, leader: 3);
         leader.Vote(from: 2, leader: 3);
-        ScriptLink[] links = [leader.Comes(isOwn: true, 1, 0), leader.Comes(isOwn: true, 2, 0)];
+        ScriptLink[] links = [leader.AcceptLearner(isOwn: true, 1, 0), leader.AcceptLearner(isOwn: true, 2, 0)];
         foreach (ScriptLink link in links)
-            link.Hears("AckEpoch 0x0 00000000");
+            link.Receive("AckEpoch 0x0 00000000");
         foreach (ScriptLink link in links)
-            link.Hears("Ack 0x100000000");
+            link.Receive("Ack 0x100000000");
 
         byte[] entry = new byte[150];
         using var acks = new FrameBuffer(64 * 1024);

@@ -1,6 +1,6 @@
 using Coordination.Protocol;
 using Coordination.Server.Consensus;
-using Coordination.Server.Tests.Consensus.World;
+using Coordination.Server.Tests.Consensus.Cluster;
 
 namespace Coordination.Server.Tests.Consensus;
 
@@ -17,14 +17,14 @@ public sealed class CatchUpTests
         CoreScript leader = new(sid: 3, voters: 3, observers: 1, options: static options => options with { MaxHistoryBytes = 400 });
         leader.Vote(from: 1, leader: 3);
         leader.Vote(from: 2, leader: 3);
-        ScriptLink follower = leader.Comes(isOwn: true, sid: 1, accepted: 0);
-        follower.Hears("AckEpoch 0x0 00000000", "Ack 0x100000000");
+        ScriptLink follower = leader.AcceptLearner(isOwn: true, sid: 1, accepted: 0);
+        follower.Receive("AckEpoch 0x0 00000000", "Ack 0x100000000");
         Write(50);
 
-        ScriptLink late = leader.Comes(isOwn, sid: isObserver ? 4 : 2, accepted: 1, isObserver);
+        ScriptLink late = leader.AcceptLearner(isOwn, sid: isObserver ? 4 : 2, accepted: 1, isObserver);
         Zxid sent = Zxid.Create(1, 5);
-        late.Hears($"AckEpoch {(needsSnapshot ? Zxid.Zero : sent)} FFFFFFFF");
-        leader.Turn(core =>
+        late.Receive($"AckEpoch {(needsSnapshot ? Zxid.Zero : sent)} FFFFFFFF");
+        leader.RunIteration(core =>
         {
             if (needsSnapshot)
                 core.SnapshotSent(late.Link, sent);
@@ -35,15 +35,15 @@ public sealed class CatchUpTests
         // The writers add one entry for every two that the learner receives.
         for (int round = 0; round < 10 && !late.Link.Learner!.IsLive; round++)
         {
-            TransferOrder order = leader.Transfers[^1];
+            TransferCommand order = leader.Transfers[^1];
             Assert.Equal((TransferKind.SendHistory, sent), (order.Kind, order.After));
             Assert.True(order.UpTo <= leader.Core.LastCommitted);
             Write((order.UpTo.Counter - sent.Counter + 1) / 2);
             sent = order.UpTo;
-            leader.Turn(core => core.HistorySent(late.Link, order.UpTo));
+            leader.RunIteration(core => core.HistorySent(late.Link, order.UpTo));
         }
 
-        string[] packets = late.Says();
+        string[] packets = late.TakeSent();
         Assert.Equal("NewLeader 0x100000000 config", packets[^1]);
         Assert.Equal(
             Enumerable.Range((int)sent.Counter + 1, (int)(leader.Core.LastCommitted.Counter - sent.Counter))
@@ -53,7 +53,7 @@ public sealed class CatchUpTests
         void Write(long count)
         {
             for (int i = 0; i < count; i++)
-                follower.Hears($"Ack {leader.Propose()}");
+                follower.Receive($"Ack {leader.Propose()}");
         }
     }
 }

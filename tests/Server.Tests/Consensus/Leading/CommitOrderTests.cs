@@ -1,7 +1,7 @@
 using Coordination.Protocol;
 using Coordination.Server.Consensus;
 using Coordination.Server.Consensus.Leading;
-using Coordination.Server.Tests.Consensus.World;
+using Coordination.Server.Tests.Consensus.Cluster;
 
 namespace Coordination.Server.Tests.Consensus;
 
@@ -59,14 +59,14 @@ public sealed class CommitOrderTests
     [Fact]
     public void Joint_match_index_needs_both_quorums_during_a_reconfiguration()
     {
-        var membership = new Membership(new SmallWorld(3).Configuration);
+        var membership = new Membership(new SimulatedEnsemble(3).Configuration);
         var marks = new JointMatchIndex(membership);
         marks.Set(1, 10);
         marks.Set(2, 8);
         marks.Set(4, 7);
         Assert.Equal(8, marks.Reached);
 
-        membership.Propose(new SmallWorld(5).Configuration.WithVersion(9));
+        membership.Propose(new SimulatedEnsemble(5).Configuration.WithVersion(9));
         marks.Reconfigure(membership);
         Assert.Equal(7, marks.Reached);
         Assert.Equal(8, marks.ReachedByCommitted);

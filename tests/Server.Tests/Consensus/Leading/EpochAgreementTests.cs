@@ -1,7 +1,7 @@
 using Coordination.Protocol;
 using Coordination.Server.Consensus;
 using Coordination.Server.Consensus.Leading;
-using Coordination.Server.Tests.Consensus.World;
+using Coordination.Server.Tests.Consensus.Cluster;
 
 namespace Coordination.Server.Tests.Consensus;
 
@@ -10,7 +10,7 @@ public sealed class EpochAgreementTests
     private static readonly Zxid Last = Zxid.Create(3, 7);
 
     private static EpochAgreement Agreement(int voters = 3, int observers = 0, int accepted = 3, int current = 3) =>
-        new(new Membership(new SmallWorld(voters, observers).Configuration), sid: 1, new Epochs(accepted, current, new ZabOutbox()), Last);
+        new(new Membership(new SimulatedEnsemble(voters, observers).Configuration), sid: 1, new Epochs(accepted, current, new ZabOutbox()), Last);
 
     [Fact]
     public void The_epoch_is_one_above_the_highest_that_a_quorum_has_accepted()

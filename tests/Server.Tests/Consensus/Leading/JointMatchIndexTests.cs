@@ -1,6 +1,6 @@
 using Coordination.Server.Consensus;
 using Coordination.Server.Consensus.Leading;
-using Coordination.Server.Tests.Consensus.World;
+using Coordination.Server.Tests.Consensus.Cluster;
 
 namespace Coordination.Server.Tests.Consensus;
 
@@ -9,13 +9,13 @@ public sealed class JointMatchIndexTests
     [Fact]
     public void Match_index_allocates_nothing_for_servers_without_progress()
     {
-        var marks = new JointMatchIndex(new Membership(new SmallWorld(3, 0).Configuration));
+        var marks = new JointMatchIndex(new Membership(new SimulatedEnsemble(3, 0).Configuration));
         marks.Set(1, 7);
         marks.Set(2, 7);
         marks.Set(99, long.MinValue);
         long before = GC.GetAllocatedBytesForCurrentThread();
-        for (long stranger = 100; stranger < 10_100; stranger++)
-            marks.Set(stranger, long.MinValue);
+        for (long outsider = 100; outsider < 10_100; outsider++)
+            marks.Set(outsider, long.MinValue);
 
         // One entry per server would take about 500,000 bytes.
         Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 10_000);
@@ -23,7 +23,7 @@ public sealed class JointMatchIndexTests
 
         // A server that was reset must not regain its earlier progress after a reconfiguration.
         marks.Set(2, long.MinValue);
-        marks.Reconfigure(new Membership(new SmallWorld(3, 0).Configuration));
+        marks.Reconfigure(new Membership(new SimulatedEnsemble(3, 0).Configuration));
         Assert.Equal(long.MinValue, marks.Reached);
     }
 }

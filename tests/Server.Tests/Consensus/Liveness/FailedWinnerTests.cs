@@ -1,6 +1,6 @@
 using Coordination.Protocol;
 using Coordination.Server.Consensus;
-using Coordination.Server.Tests.Consensus.World;
+using Coordination.Server.Tests.Consensus.Cluster;
 
 namespace Coordination.Server.Tests.Consensus;
 
@@ -17,32 +17,32 @@ public sealed class FailedWinnerTests
     [MemberData(nameof(BlockedPorts))]
     public void Election_winner_with_a_blocked_quorum_port_follows_another_member(int voters, bool refuses)
     {
-        FaultyWorld world = new FaultyWorld(voters, seed: voters).StartLedByFirst();
-        world.BlockedPorts[voters] = refuses;
-        world.Vanish(1);
-        world.Within(5000, () => world[voters - 1].IsLeader && world[voters].IsServing, "the next member leads");
-        Assert.Equal(1, world.Count(voters, PeerTraceKind.CannotLead) + world.Count(voters, PeerTraceKind.SteppedDown));
+        FaultyEnsemble cluster = new FaultyEnsemble(voters, seed: voters).StartLedByFirst();
+        cluster.BlockedPorts[voters] = refuses;
+        cluster.Vanish(1);
+        cluster.Within(5000, () => cluster[voters - 1].IsLeader && cluster[voters].IsServing, "the next member leads");
+        Assert.Equal(1, cluster.Count(voters, PeerTraceKind.CannotLead) + cluster.Count(voters, PeerTraceKind.SteppedDown));
     }
 
     [Theory]
     [MemberData(nameof(Seeds))]
     public void Election_winner_whose_disk_hangs_is_replaced(int seed)
     {
-        FaultyWorld world = new FaultyWorld(5, seed).StartLedByFirst();
-        world.DiskDelays[5] = FaultyWorld.Hangs;
-        world.Vanish(1);
-        world.Within(5000, () => world[4].IsLeader, "server 4 leads");
-        Assert.Contains(world[5].Trace, static line => line.EndsWith("Check this server's disk", StringComparison.Ordinal));
+        FaultyEnsemble cluster = new FaultyEnsemble(5, seed).StartLedByFirst();
+        cluster.DiskDelays[5] = FaultyEnsemble.Hangs;
+        cluster.Vanish(1);
+        cluster.Within(5000, () => cluster[4].IsLeader, "server 4 leads");
+        Assert.Contains(cluster[5].Trace, static line => line.EndsWith("Check this server's disk", StringComparison.Ordinal));
     }
 
     [Theory]
     [MemberData(nameof(Seeds))]
     public void Third_candidate_leads_after_two_election_winners_fail(int seed)
     {
-        FaultyWorld world = new FaultyWorld(5, seed).StartLedByFirst();
-        world.BlockedPorts[5] = world.BlockedPorts[4] = false;
-        world.World.Crash(world[1]);
-        world.Within(10_000, () => world[3].IsLeader && world[4].IsServing && world[5].IsServing, "server 3 leads");
+        FaultyEnsemble cluster = new FaultyEnsemble(5, seed).StartLedByFirst();
+        cluster.BlockedPorts[5] = cluster.BlockedPorts[4] = false;
+        cluster.Cluster.Crash(cluster[1]);
+        cluster.Within(10_000, () => cluster[3].IsLeader && cluster[4].IsServing && cluster[5].IsServing, "server 3 leads");
     }
 
     [Theory]
@@ -50,89 +50,89 @@ public sealed class FailedWinnerTests
     [InlineData(false)]
     public void Ensemble_waits_for_an_unreachable_member_if_no_other_has_a_committed_entry(bool refuses)
     {
-        FaultyWorld world = new FaultyWorld(3).StartLedByFirst();
-        world.World.Crash(world[3]);
-        world.Commit(77);
-        world.World.Crash(world[1]);
-        world.BlockedPorts[2] = refuses;
-        world[3].Start();
-        Assert.False(world.Run(20_000, () => world.World.Leader is not null));
+        FaultyEnsemble cluster = new FaultyEnsemble(3).StartLedByFirst();
+        cluster.Cluster.Crash(cluster[3]);
+        cluster.Commit(77);
+        cluster.Cluster.Crash(cluster[1]);
+        cluster.BlockedPorts[2] = refuses;
+        cluster[3].Start();
+        Assert.False(cluster.Run(20_000, () => cluster.Cluster.Leader is not null));
 
-        world.BlockedPorts.Clear();
-        world.Within(60_000, () => world[2].IsLeader && world[3].IsServing, "server 2 leads");
-        Assert.Contains(world[3].Tree, static entry => entry.Number == 77);
+        cluster.BlockedPorts.Clear();
+        cluster.Within(60_000, () => cluster[2].IsLeader && cluster[3].IsServing, "server 2 leads");
+        Assert.Contains(cluster[3].Tree, static entry => entry.Number == 77);
     }
 
     [Theory]
     [MemberData(nameof(Seeds))]
     public void An_ensemble_in_which_every_disk_is_slow_gets_a_leader(int seed)
     {
-        FaultyWorld world = new(3, seed);
-        world.DiskDelays[1] = world.DiskDelays[2] = world.DiskDelays[3] = 6000;
-        world.World.StartAll();
-        world.Within(90_000, () => world.World.Leader is not null, "a leader is established");
+        FaultyEnsemble cluster = new(3, seed);
+        cluster.DiskDelays[1] = cluster.DiskDelays[2] = cluster.DiskDelays[3] = 6000;
+        cluster.Cluster.StartAll();
+        cluster.Within(90_000, () => cluster.Cluster.Leader is not null, "a leader is established");
     }
 
     [Theory]
     [MemberData(nameof(Hubs))]
     public void The_only_member_that_reaches_all_others_becomes_the_leader(int hub, int seed)
     {
-        FaultyWorld world = new FaultyWorld(5, seed).StartLedByFirst();
-        world.KeepOnlyLinksOf(hub);
-        world[1].Propose(2);
-        world.Within(10_000, () => IsLedBy(world, hub), "all follow the hub");
-        world.Commit(3);
-        Assert.False(world.Run(5000, () => !IsLedBy(world, hub)));
+        FaultyEnsemble cluster = new FaultyEnsemble(5, seed).StartLedByFirst();
+        cluster.KeepOnlyLinksOf(hub);
+        cluster[1].Propose(2);
+        cluster.Within(10_000, () => IsLedBy(cluster, hub), "all follow the hub");
+        cluster.Commit(3);
+        Assert.False(cluster.Run(5000, () => !IsLedBy(cluster, hub)));
     }
 
     [Theory]
     [MemberData(nameof(Seeds))]
     public void Starting_members_follow_the_only_member_that_they_can_reach(int seed)
     {
-        FaultyWorld world = new(5, seed);
-        world.KeepOnlyLinksOf(1);
-        world.World.StartAll();
-        world.Within(10_000, () => IsLedBy(world, 1), "all follow the hub");
-        Assert.Contains(world[5].Trace, static line => line.Contains("NoQuorum -1 no response from servers 2, 3, 4", StringComparison.Ordinal));
+        FaultyEnsemble cluster = new(5, seed);
+        cluster.KeepOnlyLinksOf(1);
+        cluster.Cluster.StartAll();
+        cluster.Within(10_000, () => IsLedBy(cluster, 1), "all follow the hub");
+        Assert.Contains(cluster[5].Trace, static line => line.Contains("NoQuorum -1 no response from servers 2, 3, 4", StringComparison.Ordinal));
 
-        world.World.Crash(world[4]);
-        world[4].Start();
-        world.Within(3000, () => IsLedBy(world, 1), "server 4 rejoins");
+        cluster.Cluster.Crash(cluster[4]);
+        cluster[4].Start();
+        cluster.Within(3000, () => IsLedBy(cluster, 1), "server 4 rejoins");
     }
 
     [Fact]
     public void Only_fully_connected_member_does_not_lead_if_it_lacks_a_committed_entry()
     {
-        FaultyWorld world = new FaultyWorld(5).StartLedByFirst();
-        world.World.Crash(world[2]);
-        world.Commit(77);
-        world.World.Settle();
-        world.KeepOnlyLinksOf(2);
-        world.Within(4000, () => world.World.Leader is null, "the leader steps down");
-        world[2].Start();
-        Assert.False(world.Run(20_000, () => world.World.Leader is not null));
+        FaultyEnsemble cluster = new FaultyEnsemble(5).StartLedByFirst();
+        cluster.Cluster.Crash(cluster[2]);
+        cluster.Commit(77);
+        cluster.Cluster.Settle();
+        cluster.KeepOnlyLinksOf(2);
+        cluster.Within(4000, () => cluster.Cluster.Leader is null, "the leader steps down");
+        cluster[2].Start();
+        Assert.False(cluster.Run(20_000, () => cluster.Cluster.Leader is not null));
 
-        world.World.HealAll();
-        world.Within(60_000, () => world.World.Peers.All(static peer => peer.IsServing), "all serve");
-        Assert.Contains(world[2].Tree, static entry => entry.Number == 77);
+        cluster.Cluster.HealAll();
+        cluster.Within(60_000, () => cluster.Cluster.Peers.All(static peer => peer.IsServing), "all serve");
+        Assert.Contains(cluster[2].Tree, static entry => entry.Number == 77);
     }
 
     [Fact]
     public void Member_that_waited_alone_becomes_a_candidate_as_soon_as_a_quorum_is_up()
     {
-        FaultyWorld world = new(3);
-        world[3].Start();
-        world.Run(10_000, static () => false);
-        Assert.Equal(1, world.Count(3, PeerTraceKind.NoQuorum));
-        world[1].Start();
-        world.Within(500, () => world[3].IsLeader, "server 3 leads");
+        FaultyEnsemble cluster = new(3);
+        cluster[3].Start();
+        cluster.Run(10_000, static () => false);
+        Assert.Equal(1, cluster.Count(3, PeerTraceKind.NoQuorum));
+        cluster[1].Start();
+        cluster.Within(500, () => cluster[3].IsLeader, "server 3 leads");
     }
 
     [Fact]
     public void Withdrawn_candidate_runs_again_after_any_vote_even_one_that_it_rejects()
     {
-        CoreScript script = new(sid: 2, voters: 3, options: FaultyWorld.Defaults);
-        script.Core.Votes.Shun(new(Leader: 1, Zxid: default, PeerEpoch: 0, Round: 0));
+        CoreScript script = new(sid: 2, voters: 3, options: FaultyEnsemble.Defaults);
+        script.Core.Votes.IgnoreVotesFor(new(Leader: 1, Zxid: default, PeerEpoch: 0, Round: 0));
         script.Advance(2000);
         Assert.Equal(ElectionNotification.NoVote, script.Core.Election.Current.Leader);
         script.Vote(from: 1, leader: 1);
@@ -144,9 +144,9 @@ public sealed class FailedWinnerTests
     [InlineData(1, false)]
     public void An_unconfirmed_leader_is_followed_only_if_it_has_the_same_voters(int itsVoters, bool follows)
     {
-        CoreScript script = new(sid: 2, voters: 3, options: FaultyWorld.Defaults);
-        string members = new SmallWorld(itsVoters).Configuration.ToString();
-        script.Turn(core => core.Receive(1, new ElectionNotification(PeerState.Leading, 1, default, 7, 1, 2, members)));
+        CoreScript script = new(sid: 2, voters: 3, options: FaultyEnsemble.Defaults);
+        string members = new SimulatedEnsemble(itsVoters).Configuration.ToString();
+        script.RunIteration(core => core.Receive(1, new ElectionNotification(PeerState.Leading, 1, default, 7, 1, 2, members)));
         Assert.False(script.IsConnecting);
         script.Advance(2000);
         Assert.Equal(follows, script.IsConnecting);
@@ -168,18 +168,18 @@ public sealed class FailedWinnerTests
     [Fact]
     public void Member_that_repeatedly_fails_to_follow_its_leader_backs_off_and_warns()
     {
-        FaultyWorld world = new FaultyWorld(3).StartLedByFirst();
-        world.World.Crash(world[3]);
-        world.BlockedPorts[1] = true;
-        world[3].Start();
-        world.Run(10_000, static () => false);
-        Assert.InRange(world.Count(3, PeerTraceKind.CannotFollow), 8, 15);
-        Assert.Equal(0, world.Count(3, PeerTraceKind.LeaderLost));
+        FaultyEnsemble cluster = new FaultyEnsemble(3).StartLedByFirst();
+        cluster.Cluster.Crash(cluster[3]);
+        cluster.BlockedPorts[1] = true;
+        cluster[3].Start();
+        cluster.Run(10_000, static () => false);
+        Assert.InRange(cluster.Count(3, PeerTraceKind.CannotFollow), 8, 15);
+        Assert.Equal(0, cluster.Count(3, PeerTraceKind.LeaderLost));
 
-        world.BlockedPorts.Clear();
-        world.Within(1100, () => world[3].IsServing, "server 3 follows");
+        cluster.BlockedPorts.Clear();
+        cluster.Within(1100, () => cluster[3].IsServing, "server 3 follows");
     }
 
-    private static bool IsLedBy(FaultyWorld world, long leader) =>
-        world.World.Peers.All(peer => peer.IsServing && peer.Core!.Status.Leader == leader);
+    private static bool IsLedBy(FaultyEnsemble cluster, long leader) =>
+        cluster.Cluster.Peers.All(peer => peer.IsServing && peer.Core!.Status.Leader == leader);
 }

@@ -1,5 +1,5 @@
 using Coordination.Protocol;
-using Coordination.Server.Tests.Consensus.World;
+using Coordination.Server.Tests.Consensus.Cluster;
 
 namespace Coordination.Server.Tests.Consensus;
 
@@ -12,12 +12,12 @@ public sealed class SlowConnectionTests
         for (int attempt = 0; attempt < 4 && script.Core.Status.State != PeerState.Following; attempt++)
         {
             foreach ((long sid, PeerState state) in new[] { (2L, PeerState.Leading), (3L, PeerState.Following) })
-                script.Turn(core => core.Receive(sid, new ElectionNotification(state, 2, default, 1, 1, 2, null) { HeartbeatTimeout = 1500 }));
+                script.RunIteration(core => core.Receive(sid, new ElectionNotification(state, 2, default, 1, 1, 2, null) { HeartbeatTimeout = 1500 }));
             script.Advance(5000);
         }
 
-        ScriptLink link = script.Reaches();
-        link.Hears("LeaderInfo 0x100000000 00010001", "Diff 0x0", "NewLeader 0x100000000", "UpToDate -1");
+        ScriptLink link = script.ConnectToLeader();
+        link.Receive("LeaderInfo 0x100000000 00010001", "Diff 0x0", "NewLeader 0x100000000", "UpToDate -1");
         Assert.True(script.Core.Status.IsEstablished);
     }
 }

@@ -1,7 +1,7 @@
 using System.Text;
 using Coordination.Protocol;
 using Coordination.Server.Consensus;
-using Coordination.Server.Tests.Consensus.World;
+using Coordination.Server.Tests.Consensus.Cluster;
 
 namespace Coordination.Server.Tests.Consensus;
 
@@ -12,7 +12,7 @@ public sealed class FollowerScriptTests
 
     private static Zxid Z(int epoch, uint counter) => Zxid.Create(epoch, counter);
 
-    private static (CoreScript Script, ScriptLink Link) Reached(
+    private static (CoreScript Script, ScriptLink Link) ConnectedFollower(
         Zxid last = default, int accepted = 0, int current = 0, long sid = 1, int observers = 0, Func<ZabOptions, ZabOptions>? options = null)
     {
         var script = new CoreScript(sid, voters: 2, observers, last, accepted, current, options);
@@ -24,20 +24,20 @@ public sealed class FollowerScriptTests
         {
             foreach ((long from, PeerState state) in ((long, PeerState)[])[(1, PeerState.Following), (2, PeerState.Leading)])
             {
-                script.Turn(core => core.Receive(
+                script.RunIteration(core => core.Receive(
                     from, new ElectionNotification(state, 2, last, 1, current, ElectionNotification.CurrentVersion, "version=0")));
             }
         }
 
         Assert.True(script.IsConnecting);
-        return (script, script.Reaches());
+        return (script, script.ConnectToLeader());
     }
 
     private static (CoreScript Script, ScriptLink Link) Serving(Func<ZabOptions, ZabOptions>? options = null)
     {
-        (CoreScript script, ScriptLink link) = Reached(options: options);
-        link.Hears("LeaderInfo 0x100000000 00010000", "Diff 0x0", "NewLeader 0x100000000", "UpToDate -1");
-        link.Says();
+        (CoreScript script, ScriptLink link) = ConnectedFollower(options: options);
+        link.Receive("LeaderInfo 0x100000000 00010000", "Diff 0x0", "NewLeader 0x100000000", "UpToDate -1");
+        link.TakeSent();
         Assert.True(script.Core.Status.IsEstablished);
         return (script, link);
     }
@@ -47,41 +47,41 @@ public sealed class FollowerScriptTests
     [Fact]
     public void Follower_of_a_new_ensemble_completes_the_handshake_and_answers_pings()
     {
-        (CoreScript script, ScriptLink link) = Reached();
-        Assert.Equal(["FollowerInfo 0x0 0000000000000001000100010000000000000000"], link.Says());
-        link.Hears("LeaderInfo 0x100000000 00010000");
-        Assert.Equal([FirstPromise], link.Says());
-        link.Hears("Diff 0x0", "NewLeader 0x100000000");
-        Assert.Equal(["Ack 0x100000000"], link.Says());
-        link.Hears("Ping 0x100000000");
-        Assert.Empty(link.Says());
-        link.Hears("UpToDate -1");
-        Assert.Equal(["Ack 0x100000000"], link.Says());
-        link.Hears("Ping 0x100000000");
-        Assert.Equal(["Ping 0x100000000"], link.Says());
-        Assert.Equal(["Following begins", "Following established in 1"], script.Told);
+        (CoreScript script, ScriptLink link) = ConnectedFollower();
+        Assert.Equal(["FollowerInfo 0x0 0000000000000001000100010000000000000000"], link.TakeSent());
+        link.Receive("LeaderInfo 0x100000000 00010000");
+        Assert.Equal([FirstPromise], link.TakeSent());
+        link.Receive("Diff 0x0", "NewLeader 0x100000000");
+        Assert.Equal(["Ack 0x100000000"], link.TakeSent());
+        link.Receive("Ping 0x100000000");
+        Assert.Empty(link.TakeSent());
+        link.Receive("UpToDate -1");
+        Assert.Equal(["Ack 0x100000000"], link.TakeSent());
+        link.Receive("Ping 0x100000000");
+        Assert.Equal(["Ping 0x100000000"], link.TakeSent());
+        Assert.Equal(["Following begins", "Following established in 1"], script.Reported);
     }
 
     [Fact]
     public void Follower_persists_an_epoch_promise_before_sending_it_and_promises_only_once()
     {
-        (CoreScript script, ScriptLink link) = Reached(Z(1, 29), accepted: 1, current: 1);
-        link.Says();
+        (CoreScript script, ScriptLink link) = ConnectedFollower(Z(1, 29), accepted: 1, current: 1);
+        link.TakeSent();
         script.HoldsDisk = true;
-        link.Hears("LeaderInfo 0x200000000 00010000");
-        Assert.Empty(link.Says());
+        link.Receive("LeaderInfo 0x200000000 00010000");
+        Assert.Empty(link.TakeSent());
         script.Release();
-        Assert.Equal(["AckEpoch 0x10000001d 00000001"], link.Says());
+        Assert.Equal(["AckEpoch 0x10000001d 00000001"], link.TakeSent());
 
-        (_, ScriptLink again) = Reached(Z(1, 29), accepted: 2, current: 1);
-        again.Says();
-        again.Hears("LeaderInfo 0x200000000 00010000");
-        Assert.Equal(["AckEpoch 0x10000001d FFFFFFFF"], again.Says());
+        (_, ScriptLink again) = ConnectedFollower(Z(1, 29), accepted: 2, current: 1);
+        again.TakeSent();
+        again.Receive("LeaderInfo 0x200000000 00010000");
+        Assert.Equal(["AckEpoch 0x10000001d FFFFFFFF"], again.TakeSent());
 
-        (_, ScriptLink old) = Reached(Z(1, 29), accepted: 3, current: 1);
-        old.Says();
-        old.Hears("LeaderInfo 0x200000000 00010000");
-        Assert.Empty(old.Says());
+        (_, ScriptLink old) = ConnectedFollower(Z(1, 29), accepted: 3, current: 1);
+        old.TakeSent();
+        old.Receive("LeaderInfo 0x200000000 00010000");
+        Assert.Empty(old.TakeSent());
         Assert.True(old.IsClosed);
     }
 
@@ -90,51 +90,51 @@ public sealed class FollowerScriptTests
     [InlineData(0, false)]
     public void Implausible_epoch_is_accepted_only_by_a_server_without_an_epoch(int accepted, bool refuses)
     {
-        (CoreScript script, ScriptLink link) = Reached(accepted: accepted, current: accepted);
-        link.Says();
-        link.Hears("LeaderInfo 0x7fffffff00000000 00010000");
-        Assert.Equal((refuses, refuses ? 0 : 1), (link.IsClosed, link.Says().Length));
+        (CoreScript script, ScriptLink link) = ConnectedFollower(accepted: accepted, current: accepted);
+        link.TakeSent();
+        link.Receive("LeaderInfo 0x7fffffff00000000 00010000");
+        Assert.Equal((refuses, refuses ? 0 : 1), (link.IsClosed, link.TakeSent().Length));
         Assert.Equal(refuses ? accepted : int.MaxValue, script.Core.Epochs.Accepted);
     }
 
     [Fact]
     public void Follower_persists_the_history_and_then_the_epoch_before_acknowledging_NEWLEADER()
     {
-        (CoreScript script, ScriptLink link) = Reached(Z(1, 1), accepted: 1, current: 1);
-        link.Hears("LeaderInfo 0x200000000 00010000", "Diff 0x100000003");
-        link.Says();
+        (CoreScript script, ScriptLink link) = ConnectedFollower(Z(1, 1), accepted: 1, current: 1);
+        link.Receive("LeaderInfo 0x200000000 00010000", "Diff 0x100000003");
+        link.TakeSent();
         script.HoldsDisk = true;
         for (uint i = 2; i <= 3; i++)
-            link.Hears(CoreScript.Packet("Proposal", Z(1, i)), $"Commit {Z(1, i)}");
-        link.Hears(CoreScript.Packet("Proposal", Z(2, 1)), "NewLeader 0x200000000");
+            link.Receive(CoreScript.Packet("Proposal", Z(1, i)), $"Commit {Z(1, i)}");
+        link.Receive(CoreScript.Packet("Proposal", Z(2, 1)), "NewLeader 0x200000000");
         Assert.Equal(Z(1, 3), script.Core.History.Last);
-        Assert.Empty(link.Says());
-        script.Turn(core => core.Persisted(Z(1, 3)));
-        Assert.Empty(link.Says());
+        Assert.Empty(link.TakeSent());
+        script.RunIteration(core => core.Persisted(Z(1, 3)));
+        Assert.Empty(link.TakeSent());
         script.Release();
         Assert.Equal((2, 2), (script.Core.Epochs.Accepted, script.Core.Epochs.Current));
-        Assert.Equal(["Ack 0x200000000"], link.Says());
+        Assert.Equal(["Ack 0x200000000"], link.TakeSent());
 
         // The leader's history is logged, but it is not delivered until the leader is established.
         Assert.Empty(script.Delivered);
         script.HoldsDisk = false;
-        link.Hears("UpToDate -1");
-        Assert.Equal(["Ack 0x200000000", "Ack 0x200000001"], link.Says());
+        link.Receive("UpToDate -1");
+        Assert.Equal(["Ack 0x200000000", "Ack 0x200000001"], link.TakeSent());
         Assert.Equal([Z(1, 2), Z(1, 3)], script.Delivered.Select(static entry => entry.Zxid));
-        link.Hears("Commit 0x200000001");
+        link.Receive("Commit 0x200000001");
         Assert.Equal(3, script.Delivered.Count);
     }
 
     [Fact]
     public void Follower_accepts_commits_before_and_after_NEWLEADER_during_synchronization()
     {
-        (CoreScript script, ScriptLink link) = Reached(Z(1, 1), accepted: 1, current: 1);
-        link.Hears(
+        (CoreScript script, ScriptLink link) = ConnectedFollower(Z(1, 1), accepted: 1, current: 1);
+        link.Receive(
             "LeaderInfo 0x200000000 00010000", "Diff 0x100000001", CoreScript.Packet("Proposal", Z(2, 1)), CoreScript.Packet("Proposal", Z(2, 2)),
             "Commit 0x200000001", "NewLeader 0x200000000");
-        link.Says();
-        link.Hears("Commit 0x200000002", CoreScript.Packet("Proposal", Z(2, 3)), CoreScript.Packet("Proposal", Z(2, 4)), "Commit 0x200000003", "UpToDate -1");
-        Assert.Equal(["Ack 0x200000002", "Ack 0x200000003", "Ack 0x200000000", "Ack 0x200000004"], link.Says());
+        link.TakeSent();
+        link.Receive("Commit 0x200000002", CoreScript.Packet("Proposal", Z(2, 3)), CoreScript.Packet("Proposal", Z(2, 4)), "Commit 0x200000003", "UpToDate -1");
+        Assert.Equal(["Ack 0x200000002", "Ack 0x200000003", "Ack 0x200000000", "Ack 0x200000004"], link.TakeSent());
         Assert.Equal([Z(2, 1), Z(2, 2), Z(2, 3)], script.Delivered.Select(static entry => entry.Zxid));
     }
 
@@ -143,12 +143,12 @@ public sealed class FollowerScriptTests
     {
         (CoreScript script, ScriptLink link) = Serving();
         script.HoldsDisk = true;
-        link.Hears(CoreScript.Packet("Proposal", Z(1, 1)), CoreScript.Packet("Proposal", Z(1, 2)), CoreScript.Packet("Proposal", Z(1, 3)));
-        Assert.Empty(link.Says());
-        script.Turn(core => core.Persisted(Z(1, 2)));
-        Assert.Equal(["Ack 0x100000001", "Ack 0x100000002"], link.Says());
+        link.Receive(CoreScript.Packet("Proposal", Z(1, 1)), CoreScript.Packet("Proposal", Z(1, 2)), CoreScript.Packet("Proposal", Z(1, 3)));
+        Assert.Empty(link.TakeSent());
+        script.RunIteration(core => core.Persisted(Z(1, 2)));
+        Assert.Equal(["Ack 0x100000001", "Ack 0x100000002"], link.TakeSent());
         script.Release();
-        Assert.Equal(["Ack 0x100000003"], link.Says());
+        Assert.Equal(["Ack 0x100000003"], link.TakeSent());
     }
 
     [Fact]
@@ -156,11 +156,11 @@ public sealed class FollowerScriptTests
     {
         (CoreScript script, ScriptLink link) = Serving();
         script.HoldsDisk = true;
-        link.Hears(CoreScript.Packet("Proposal", Z(1, 1)), CoreScript.Packet("Proposal", Z(1, 2)), "Commit 0x100000001");
+        link.Receive(CoreScript.Packet("Proposal", Z(1, 1)), CoreScript.Packet("Proposal", Z(1, 2)), "Commit 0x100000001");
         Assert.Empty(script.Delivered);
-        script.Turn(core => core.Persisted(Z(1, 2)));
+        script.RunIteration(core => core.Persisted(Z(1, 2)));
         Assert.Single(script.Delivered);
-        link.Hears("Commit 0x100000003");
+        link.Receive("Commit 0x100000003");
         Assert.True(link.IsClosed);
         Assert.Equal(PeerState.Looking, script.Core.Status.State);
     }
@@ -172,9 +172,9 @@ public sealed class FollowerScriptTests
     public void Invalid_packet_from_the_leader_closes_the_link(string packet)
     {
         (CoreScript script, ScriptLink link) = Serving();
-        link.Hears(packet);
+        link.Receive(packet);
         Assert.True(link.IsClosed);
-        Assert.Equal("Looking begins", script.Told[^1]);
+        Assert.Equal("Looking begins", script.Reported[^1]);
     }
 
     /// <summary>Apache servers allow any number of voters, and count an observer with a weight as a member of its group.</summary>
@@ -185,7 +185,7 @@ public sealed class FollowerScriptTests
     {
         (CoreScript script, ScriptLink link) = Serving(static options => options with { ReconfigEnabled = true });
         script.Configurations[Z(1, 1)] = $"{Voters(voters)}\n{others}";
-        link.Hears(CoreScript.Packet("Proposal", Z(1, 1)), $"CommitAndActivate {Z(1, 1)} 0000000000000002");
+        link.Receive(CoreScript.Packet("Proposal", Z(1, 1)), $"CommitAndActivate {Z(1, 1)} 0000000000000002");
         Assert.False(link.IsClosed);
         Assert.Equal(Z(1, 1).Value, script.Core.Membership.Committed.Version);
         Assert.Equal(voters, script.Core.Membership.CommittedQuorum.Voters.Length);
@@ -197,12 +197,12 @@ public sealed class FollowerScriptTests
     [Fact]
     public void Second_reconfiguration_during_synchronization_implies_that_the_first_is_committed()
     {
-        (CoreScript script, ScriptLink link) = Reached(options: static options => options with { ReconfigEnabled = true });
+        (CoreScript script, ScriptLink link) = ConnectedFollower(options: static options => options with { ReconfigEnabled = true });
         (script.Configurations[Z(1, 1)], script.Configurations[Z(1, 2)]) = (Voters(3), Voters(4));
-        link.Hears("LeaderInfo 0x100000000 00010000", "Diff 0x0", "NewLeader 0x100000000", CoreScript.Packet("Proposal", Z(1, 1)));
+        link.Receive("LeaderInfo 0x100000000 00010000", "Diff 0x0", "NewLeader 0x100000000", CoreScript.Packet("Proposal", Z(1, 1)));
         Assert.Equal(0, script.Core.Membership.Committed.Version);
 
-        link.Hears($"CommitAndActivate {Z(1, 1)} 0000000000000002", CoreScript.Packet("Proposal", Z(1, 2)));
+        link.Receive($"CommitAndActivate {Z(1, 1)} 0000000000000002", CoreScript.Packet("Proposal", Z(1, 2)));
 
         Assert.Equal((Z(1, 1).Value, Z(1, 2).Value), (script.Core.Membership.Committed.Version, script.Core.Membership.Proposed?.Version));
     }
@@ -218,17 +218,17 @@ public sealed class FollowerScriptTests
     [InlineData(true, true)]
     public void Follower_discards_an_unlogged_reconfiguration_that_the_leaders_history_lacks(bool isInHistory, bool bySnapshot)
     {
-        (CoreScript script, ScriptLink link) = Reached(Z(1, 4), accepted: 2, current: 1, options: static options => options with { ReconfigEnabled = true });
+        (CoreScript script, ScriptLink link) = ConnectedFollower(Z(1, 4), accepted: 2, current: 1, options: static options => options with { ReconfigEnabled = true });
         script.Configurations[Z(1, 5)] = Voters(3);
         QuorumConfiguration change = QuorumConfiguration.Parse(Voters(3)).WithVersion(Z(1, 5).Value);
-        script.Turn(core => core.Changes.See(change, 0));
-        link.Hears("LeaderInfo 0x300000000 00010000", bySnapshot ? "Snapshot 0x100000004" : "Diff 0x100000004");
+        script.RunIteration(core => core.Changes.See(change, 0));
+        link.Receive("LeaderInfo 0x300000000 00010000", bySnapshot ? "Snapshot 0x100000004" : "Diff 0x100000004");
         if (bySnapshot)
-            script.Turn(core => core.SnapshotLoaded(link.Link));
+            script.RunIteration(core => core.SnapshotLoaded(link.Link));
         if (isInHistory)
-            link.Hears(CoreScript.Packet("Proposal", Z(1, 5)), $"Commit {Z(1, 5)}");
+            link.Receive(CoreScript.Packet("Proposal", Z(1, 5)), $"Commit {Z(1, 5)}");
 
-        link.Hears(CoreScript.Packet("Proposal", Z(3, 1)), $"Commit {Z(3, 1)}");
+        link.Receive(CoreScript.Packet("Proposal", Z(3, 1)), $"Commit {Z(3, 1)}");
 
         Assert.False(link.IsClosed);
         Assert.Equal(isInHistory, script.Core.Membership.LastSeen.Version == change.Version);
@@ -239,14 +239,14 @@ public sealed class FollowerScriptTests
     [InlineData(true)]
     public void Follower_discards_an_unlogged_reconfiguration_that_a_later_snapshot_lacks(bool isKnown)
     {
-        (CoreScript script, ScriptLink link) = Reached(Z(1, 4), accepted: 2, current: 1, options: static options => options with { ReconfigEnabled = true });
+        (CoreScript script, ScriptLink link) = ConnectedFollower(Z(1, 4), accepted: 2, current: 1, options: static options => options with { ReconfigEnabled = true });
         QuorumConfiguration change = QuorumConfiguration.Parse(Voters(3)).WithVersion(Z(1, 5).Value);
         byte[] announced = Encoding.UTF8.GetBytes($"{Voters(isKnown ? 3 : 2)}\nversion={(isKnown ? change.Version : 0):x}");
-        script.Turn(core => core.Changes.See(change, 0));
-        link.Hears("LeaderInfo 0x300000000 00010000", "Snapshot 0x300000003");
-        script.Turn(core => core.SnapshotLoaded(link.Link));
+        script.RunIteration(core => core.Changes.See(change, 0));
+        link.Receive("LeaderInfo 0x300000000 00010000", "Snapshot 0x300000003");
+        script.RunIteration(core => core.SnapshotLoaded(link.Link));
 
-        link.Hears($"NewLeader 0x300000000 {Convert.ToHexString(announced)}");
+        link.Receive($"NewLeader 0x300000000 {Convert.ToHexString(announced)}");
 
         Assert.False(link.IsClosed);
         Assert.Equal(isKnown, script.Core.Membership.LastSeen.Version == change.Version);
@@ -258,10 +258,10 @@ public sealed class FollowerScriptTests
         (CoreScript script, ScriptLink link) = Serving(static options => options with { ReconfigEnabled = true });
         script.Configurations[Z(1, 1)] = Voters(300);
         script.Network.Clear();
-        link.Hears(CoreScript.Packet("Proposal", Z(1, 1)));
+        link.Receive(CoreScript.Packet("Proposal", Z(1, 1)));
         Assert.True(link.IsClosed);
         Assert.Null(script.Core.Membership.Proposed);
-        Assert.Equal("Looking begins", script.Told[^1]);
+        Assert.Equal("Looking begins", script.Reported[^1]);
 
         // The follower waits one tick, because it would find the same leader again immediately.
         script.Advance(script.Core.Options.Tick - 1);
@@ -270,8 +270,8 @@ public sealed class FollowerScriptTests
         Assert.NotEmpty(script.Network);
 
         script.Vote(from: 2, leader: 2, Z(1, 1), epoch: 1);
-        ScriptLink again = script.Reaches();
-        again.Hears("LeaderInfo 0x200000000 00010000", "Diff 0x100000001", CoreScript.Packet("Proposal", Z(1, 1)));
+        ScriptLink again = script.ConnectToLeader();
+        again.Receive("LeaderInfo 0x200000000 00010000", "Diff 0x100000001", CoreScript.Packet("Proposal", Z(1, 1)));
         Assert.True(again.IsClosed);
         Assert.Equal((PeerState.Looking, Zxid.Zero), (script.Core.Status.State, script.Core.History.Last));
     }
@@ -281,9 +281,9 @@ public sealed class FollowerScriptTests
     {
         (CoreScript script, ScriptLink link) = Serving();
         script.HoldsDisk = true;
-        link.Hears(CoreScript.Packet("Proposal", Z(1, 1)));
+        link.Receive(CoreScript.Packet("Proposal", Z(1, 1)));
         script.Network.Clear();
-        script.Turn(core => core.Lost(link.Link));
+        script.RunIteration(core => core.Lost(link.Link));
         Assert.Equal(PeerState.Looking, script.Core.Status.State);
         Assert.Empty(script.Network);
         script.Release();
@@ -296,78 +296,78 @@ public sealed class FollowerScriptTests
     {
         var script = new CoreScript(sid: 1, last: Z(4, 2), accepted: 3, current: 3);
         Assert.Equal((4, 4), (script.Core.Epochs.Accepted, script.Core.Epochs.Current));
-        Assert.Equal(DiskOrderKind.SaveEpochs, Assert.Single(script.DiskOrders).Kind);
+        Assert.Equal(DiskCommandKind.SaveEpochs, Assert.Single(script.DiskCommandExecutor).Kind);
         Assert.Equal(4, Assert.Single(script.Network).Notification.PeerEpoch);
     }
 
     [Fact]
     public void Truncation_completes_before_later_entries_are_logged()
     {
-        (CoreScript script, ScriptLink link) = Reached(Z(1, 5), accepted: 1, current: 1);
-        link.Hears("LeaderInfo 0x200000000 00010000");
-        link.Says();
+        (CoreScript script, ScriptLink link) = ConnectedFollower(Z(1, 5), accepted: 1, current: 1);
+        link.Receive("LeaderInfo 0x200000000 00010000");
+        link.TakeSent();
         script.HoldsDisk = true;
-        link.Hears("Truncate 0x100000003", CoreScript.Packet("Proposal", Z(1, 4)), "Commit 0x100000004", "NewLeader 0x200000000");
-        Assert.Equal((DiskOrderKind.Truncate, Z(1, 3)), (script.DiskOrders[^1].Kind, script.DiskOrders[^1].Zxid));
+        link.Receive("Truncate 0x100000003", CoreScript.Packet("Proposal", Z(1, 4)), "Commit 0x100000004", "NewLeader 0x200000000");
+        Assert.Equal((DiskCommandKind.Truncate, Z(1, 3)), (script.DiskCommandExecutor[^1].Kind, script.DiskCommandExecutor[^1].Zxid));
         Assert.Equal(Z(1, 5), script.Core.History.Last);
-        Assert.Empty(link.Says());
+        Assert.Empty(link.TakeSent());
         script.Release();
         script.Release();
         Assert.Equal(Z(1, 4), script.Core.History.Last);
-        Assert.Equal(["Ack 0x200000000"], link.Says());
+        Assert.Equal(["Ack 0x200000000"], link.TakeSent());
     }
 
     [Fact]
     public void Follower_requests_a_snapshot_from_the_same_leader_after_a_failed_truncation()
     {
-        (CoreScript script, ScriptLink link) = Reached(Z(1, 5), accepted: 1, current: 1);
-        link.Hears("LeaderInfo 0x200000000 00010000");
+        (CoreScript script, ScriptLink link) = ConnectedFollower(Z(1, 5), accepted: 1, current: 1);
+        link.Receive("LeaderInfo 0x200000000 00010000");
         script.HoldsDisk = true;
-        link.Hears("Truncate 0x100000003");
+        link.Receive("Truncate 0x100000003");
         script.FailTruncation();
         Assert.True(link.IsClosed);
         Assert.Equal(Z(1, 5), script.Core.History.Last);
         script.HoldsDisk = false;
         script.Vote(from: 2, leader: 2, Z(1, 5), epoch: 1);
-        ScriptLink again = script.Reaches();
-        again.Hears("LeaderInfo 0x200000000 00010000");
-        Assert.Equal("AckEpoch 0x0 FFFFFFFF", again.Says()[^1]);
+        ScriptLink again = script.ConnectToLeader();
+        again.Receive("LeaderInfo 0x200000000 00010000");
+        Assert.Equal("AckEpoch 0x0 FFFFFFFF", again.TakeSent()[^1]);
     }
 
     [Fact]
     public void Follower_requests_a_snapshot_in_a_later_epoch_after_a_failed_truncation()
     {
-        (CoreScript script, ScriptLink link) = Reached(Z(1, 5), accepted: 1, current: 1);
-        link.Hears("LeaderInfo 0x200000000 00010000");
+        (CoreScript script, ScriptLink link) = ConnectedFollower(Z(1, 5), accepted: 1, current: 1);
+        link.Receive("LeaderInfo 0x200000000 00010000");
         script.HoldsDisk = true;
-        link.Hears("Truncate 0x100000003");
+        link.Receive("Truncate 0x100000003");
         script.FailTruncation();
         script.HoldsDisk = false;
         script.Vote(from: 2, leader: 2, Z(1, 5), epoch: 1);
-        ScriptLink again = script.Reaches();
-        again.Hears("LeaderInfo 0x300000000 00010000");
-        Assert.Equal("AckEpoch 0x0 00000001", again.Says()[^1]);
+        ScriptLink again = script.ConnectToLeader();
+        again.Receive("LeaderInfo 0x300000000 00010000");
+        Assert.Equal("AckEpoch 0x0 00000001", again.TakeSent()[^1]);
     }
 
     [Fact]
     public void Server_stops_requesting_a_snapshot_for_a_failed_truncation_after_it_starts_its_own_epoch()
     {
-        (CoreScript script, ScriptLink link) = Reached(Z(1, 5), accepted: 1, current: 1);
-        link.Hears("LeaderInfo 0x200000000 00010000");
+        (CoreScript script, ScriptLink link) = ConnectedFollower(Z(1, 5), accepted: 1, current: 1);
+        link.Receive("LeaderInfo 0x200000000 00010000");
         script.HoldsDisk = true;
-        link.Hears("Truncate 0x100000003");
+        link.Receive("Truncate 0x100000003");
         script.FailTruncation();
         script.Vote(from: 2, leader: 1, Z(1, 5), epoch: 1);
-        ScriptLink learner = script.Comes(isOwn: false, sid: 2, accepted: 2);
-        Assert.Equal(3, script.DiskOrders[^1].AcceptedEpoch);
-        script.Turn(core => core.EpochsSaved(3, 1));
-        Assert.Equal(["LeaderInfo 0x300000000 00010000"], learner.Says());
+        ScriptLink learner = script.AcceptLearner(isOwn: false, sid: 2, accepted: 2);
+        Assert.Equal(3, script.DiskCommandExecutor[^1].AcceptedEpoch);
+        script.RunIteration(core => core.EpochsSaved(3, 1));
+        Assert.Equal(["LeaderInfo 0x300000000 00010000"], learner.TakeSent());
         script.Advance(20_000);
         script.Vote(from: 2, leader: 2, Z(3, 5), epoch: 3);
-        ScriptLink again = script.Reaches();
-        again.Hears("LeaderInfo 0x400000000 00010000");
-        script.Turn(core => core.EpochsSaved(4, 1));
-        Assert.Equal("AckEpoch 0x100000005 00000001", again.Says()[^1]);
+        ScriptLink again = script.ConnectToLeader();
+        again.Receive("LeaderInfo 0x400000000 00010000");
+        script.RunIteration(core => core.EpochsSaved(4, 1));
+        Assert.Equal("AckEpoch 0x100000005 00000001", again.TakeSent()[^1]);
     }
 
     [Theory]
@@ -380,48 +380,48 @@ public sealed class FollowerScriptTests
         Assert.All(script.Network, static order => Assert.Equal(-1, order.Notification.Zxid.Value));
         foreach ((long from, PeerState state) in ((long, PeerState)[])[(3, PeerState.Following), (2, PeerState.Leading)])
         {
-            script.Turn(core => core.Receive(
+            script.RunIteration(core => core.Receive(
                 from, new ElectionNotification(state, 2, Z(1, 7), 1, 1, ElectionNotification.CurrentVersion, "version=0")));
         }
 
-        ScriptLink link = script.Reaches();
-        link.Says();
-        link.Hears("LeaderInfo 0x200000000 00010000");
-        Assert.Equal(["AckEpoch -1 00000000"], link.Says());
-        link.Hears(plan);
+        ScriptLink link = script.ConnectToLeader();
+        link.TakeSent();
+        link.Receive("LeaderInfo 0x200000000 00010000");
+        Assert.Equal(["AckEpoch -1 00000000"], link.TakeSent());
+        link.Receive(plan);
         Assert.Equal(isRefused, link.IsClosed);
         if (isRefused)
             return;
 
-        script.Turn(core => core.SnapshotLoaded(link.Link));
-        link.Hears("NewLeader 0x200000000");
-        Assert.Equal(["Ack 0x200000000"], link.Says());
+        script.RunIteration(core => core.SnapshotLoaded(link.Link));
+        link.Receive("NewLeader 0x200000000");
+        Assert.Equal(["Ack 0x200000000"], link.TakeSent());
         script.Network.Clear();
-        script.Turn(core => core.Lost(link.Link));
+        script.RunIteration(core => core.Lost(link.Link));
         Assert.All(script.Network, static order => Assert.Equal((Z(1, 7), 2L), (order.Notification.Zxid, order.Notification.PeerEpoch)));
     }
 
     [Fact]
     public void Snapshot_and_following_entries_are_installed_atomically_at_NEWLEADER()
     {
-        (CoreScript script, ScriptLink link) = Reached(Z(1, 5), accepted: 1, current: 1);
-        link.Hears("LeaderInfo 0x300000000 00010000");
-        link.Says();
-        link.Hears("Snapshot 0x200000007");
-        TransferOrder load = Assert.Single(script.Transfers);
+        (CoreScript script, ScriptLink link) = ConnectedFollower(Z(1, 5), accepted: 1, current: 1);
+        link.Receive("LeaderInfo 0x300000000 00010000");
+        link.TakeSent();
+        link.Receive("Snapshot 0x200000007");
+        TransferCommand load = Assert.Single(script.Transfers);
         Assert.Equal((TransferKind.LoadSnapshot, Z(2, 7)), (load.Kind, load.UpTo));
-        script.DiskOrders.Clear();
-        script.Turn(core => core.SnapshotLoaded(link.Link));
+        script.DiskCommandExecutor.Clear();
+        script.RunIteration(core => core.SnapshotLoaded(link.Link));
 
         // An Apache snapshot may already contain some of the following entries. The follower skips those.
-        link.Hears(CoreScript.Packet("Proposal", Z(2, 7)), "Commit 0x200000007", CoreScript.Packet("Proposal", Z(2, 8)), "Commit 0x200000008");
-        Assert.Empty(script.DiskOrders);
+        link.Receive(CoreScript.Packet("Proposal", Z(2, 7)), "Commit 0x200000007", CoreScript.Packet("Proposal", Z(2, 8)), "Commit 0x200000008");
+        Assert.Empty(script.DiskCommandExecutor);
         Assert.Equal(Z(1, 5), script.Core.History.Last);
-        link.Hears("NewLeader 0x300000000");
-        Assert.Equal([DiskOrderKind.InstallSnapshot, DiskOrderKind.SaveEpochs], script.DiskOrders.Select(static order => order.Kind));
-        Assert.Equal([Z(2, 8)], script.DiskOrders[0].Entries!.Entries.Select(static span => span.Zxid));
-        Assert.Equal((Z(2, 8), Z(2, 8)), (script.DiskOrders[0].Zxid, script.Core.History.Last));
-        Assert.Equal(["Ack 0x300000000"], link.Says());
+        link.Receive("NewLeader 0x300000000");
+        Assert.Equal([DiskCommandKind.InstallSnapshot, DiskCommandKind.SaveEpochs], script.DiskCommandExecutor.Select(static order => order.Kind));
+        Assert.Equal([Z(2, 8)], script.DiskCommandExecutor[0].Entries!.Entries.Select(static span => span.Zxid));
+        Assert.Equal((Z(2, 8), Z(2, 8)), (script.DiskCommandExecutor[0].Zxid, script.Core.History.Last));
+        Assert.Equal(["Ack 0x300000000"], link.TakeSent());
     }
 
     /// <summary>
@@ -430,14 +430,14 @@ public sealed class FollowerScriptTests
     [Fact]
     public void Follower_accepts_commits_contained_in_the_snapshot_after_a_newer_proposal()
     {
-        (CoreScript script, ScriptLink link) = Reached(Z(1, 5), accepted: 1, current: 1);
-        link.Hears("LeaderInfo 0x300000000 00010000", "Snapshot 0x20000000a");
-        script.Turn(core => core.SnapshotLoaded(link.Link));
+        (CoreScript script, ScriptLink link) = ConnectedFollower(Z(1, 5), accepted: 1, current: 1);
+        link.Receive("LeaderInfo 0x300000000 00010000", "Snapshot 0x20000000a");
+        script.RunIteration(core => core.SnapshotLoaded(link.Link));
         for (uint i = 9; i <= 11; i++)
-            link.Hears(CoreScript.Packet("Proposal", Z(2, i)));
-        link.Hears("Commit 0x200000009");
+            link.Receive(CoreScript.Packet("Proposal", Z(2, i)));
+        link.Receive("Commit 0x200000009");
         Assert.False(link.IsClosed);
-        link.Hears("NewLeader 0x300000000", "Commit 0x20000000a", "Commit 0x20000000b", "UpToDate -1");
+        link.Receive("NewLeader 0x300000000", "Commit 0x20000000a", "Commit 0x20000000b", "UpToDate -1");
         Assert.True(script.Core.Status.IsEstablished);
         Assert.Equal([Z(2, 11)], script.Delivered.Select(static entry => entry.Zxid));
     }
@@ -445,27 +445,27 @@ public sealed class FollowerScriptTests
     [Fact]
     public void Snapshot_is_discarded_if_the_link_is_lost()
     {
-        (CoreScript script, ScriptLink link) = Reached(Z(1, 5), accepted: 1, current: 1);
-        link.Hears("LeaderInfo 0x300000000 00010000", "Snapshot 0x200000007");
-        script.Turn(core => core.Lost(link.Link));
+        (CoreScript script, ScriptLink link) = ConnectedFollower(Z(1, 5), accepted: 1, current: 1);
+        link.Receive("LeaderInfo 0x300000000 00010000", "Snapshot 0x200000007");
+        script.RunIteration(core => core.Lost(link.Link));
         Assert.Equal(TransferKind.DiscardSnapshot, script.Transfers[^1].Kind);
         Assert.Equal(Z(1, 5), script.Core.History.Last);
-        Assert.DoesNotContain(script.DiskOrders, static order => order.Kind == DiskOrderKind.InstallSnapshot);
+        Assert.DoesNotContain(script.DiskCommandExecutor, static order => order.Kind == DiskCommandKind.InstallSnapshot);
     }
 
     [Fact]
     public void Observer_identifies_itself_and_delivers_commits_without_acknowledging_them()
     {
-        (CoreScript script, ScriptLink link) = Reached(sid: 3, observers: 1);
-        Assert.Equal(["ObserverInfo 0x0 0000000000000003000100010000000000000000"], link.Says());
-        link.Hears(
+        (CoreScript script, ScriptLink link) = ConnectedFollower(sid: 3, observers: 1);
+        Assert.Equal(["ObserverInfo 0x0 0000000000000003000100010000000000000000"], link.TakeSent());
+        link.Receive(
             "LeaderInfo 0x100000000 00010000", "Diff 0x100000001", CoreScript.Packet("Proposal", Z(1, 1)), "Commit 0x100000001",
             "NewLeader 0x100000000", CoreScript.Packet("Inform", Z(1, 2)), "UpToDate -1");
-        Assert.Equal([FirstPromise, "Ack 0x100000000", "Ack 0x100000000"], link.Says());
-        link.Hears(CoreScript.Packet("Inform", Z(1, 3)));
-        Assert.Empty(link.Says());
+        Assert.Equal([FirstPromise, "Ack 0x100000000", "Ack 0x100000000"], link.TakeSent());
+        link.Receive(CoreScript.Packet("Inform", Z(1, 3)));
+        Assert.Empty(link.TakeSent());
         Assert.Equal([Z(1, 1), Z(1, 2), Z(1, 3)], script.Delivered.Select(static entry => entry.Zxid));
-        link.Hears(CoreScript.Packet("Inform", Z(1, 5)));
+        link.Receive(CoreScript.Packet("Inform", Z(1, 5)));
         Assert.True(link.IsClosed);
     }
 
@@ -474,7 +474,7 @@ public sealed class FollowerScriptTests
     {
         (CoreScript script, ScriptLink link) = Serving();
         script.Advance(4000);
-        link.Hears("Ping 0x100000000");
+        link.Receive("Ping 0x100000000");
         script.Advance(4900);
         Assert.Equal(PeerState.Following, script.Core.Status.State);
         script.Advance(200);
@@ -487,7 +487,7 @@ public sealed class FollowerScriptTests
     {
         var script = new CoreScript(sid: 1);
         script.Vote(from: 2, leader: 2);
-        script.Turn(static core => core.LeaderUnreachable(2));
-        Assert.Equal(["Following begins", "Looking begins"], script.Told);
+        script.RunIteration(static core => core.LeaderUnreachable(2));
+        Assert.Equal(["Following begins", "Looking begins"], script.Reported);
     }
 }

@@ -1,6 +1,6 @@
 using Coordination.Protocol;
 using Coordination.Server.Consensus;
-using Coordination.Server.Tests.Consensus.World;
+using Coordination.Server.Tests.Consensus.Cluster;
 
 namespace Coordination.Server.Tests.Consensus;
 
@@ -16,14 +16,14 @@ public sealed class LeaderRelayTests
         var script = new CoreScript(sid: followers + 1, voters: followers + 1, observers, options: options);
         for (long sid = 1; sid <= followers; sid++)
             script.Vote(from: sid, leader: followers + 1);
-        ScriptLink[] links = [.. Enumerable.Range(1, followers).Select(sid => script.Comes(isOwn, sid, accepted: 0))];
+        ScriptLink[] links = [.. Enumerable.Range(1, followers).Select(sid => script.AcceptLearner(isOwn, sid, accepted: 0))];
         foreach (ScriptLink link in links)
-            link.Hears("AckEpoch 0x0 00000000");
+            link.Receive("AckEpoch 0x0 00000000");
         foreach (ScriptLink link in links)
-            link.Hears("Ack 0x100000000", "Ack 0x100000000");
+            link.Receive("Ack 0x100000000", "Ack 0x100000000");
 
         foreach (ScriptLink link in links)
-            link.Says();
+            link.TakeSent();
         Assert.True(script.Core.MayPropose);
         return (script, links);
     }
@@ -32,13 +32,13 @@ public sealed class LeaderRelayTests
     public void Local_sync_is_confirmed_when_a_quorum_answers_a_later_ping()
     {
         (CoreScript script, ScriptLink[] followers) = Established(followers: 4);
-        script.Turn(static core => core.ConfirmSync(null));
-        Assert.DoesNotContain("sync confirmed", script.Told);
-        Assert.All(followers, static follower => Assert.Equal(["Ping 0x100000000"], follower.Says()));
-        followers[0].Hears("Ping 0x100000000");
-        Assert.DoesNotContain("sync confirmed", script.Told);
-        followers[3].Hears("Ping 0x100000000");
-        Assert.Single(script.Told, static told => told == "sync confirmed");
+        script.RunIteration(static core => core.ConfirmSync(null));
+        Assert.DoesNotContain("sync confirmed", script.Reported);
+        Assert.All(followers, static follower => Assert.Equal(["Ping 0x100000000"], follower.TakeSent()));
+        followers[0].Receive("Ping 0x100000000");
+        Assert.DoesNotContain("sync confirmed", script.Reported);
+        followers[3].Receive("Ping 0x100000000");
+        Assert.Single(script.Reported, static reported => reported == "sync confirmed");
     }
 
     [Fact]
@@ -46,12 +46,12 @@ public sealed class LeaderRelayTests
     {
         (CoreScript script, ScriptLink[] followers) = Established();
         script.Advance(500);
-        script.Turn(static core => core.ConfirmSync(null));
-        Assert.Equal(["Ping 0x100000000", "Ping 0x100000000"], followers[0].Says());
-        followers[0].Hears("Ping 0x100000000");
-        Assert.DoesNotContain("sync confirmed", script.Told);
-        followers[0].Hears("Ping 0x100000000");
-        Assert.Contains("sync confirmed", script.Told);
+        script.RunIteration(static core => core.ConfirmSync(null));
+        Assert.Equal(["Ping 0x100000000", "Ping 0x100000000"], followers[0].TakeSent());
+        followers[0].Receive("Ping 0x100000000");
+        Assert.DoesNotContain("sync confirmed", script.Reported);
+        followers[0].Receive("Ping 0x100000000");
+        Assert.Contains("sync confirmed", script.Reported);
     }
 
     [Fact]
@@ -59,23 +59,23 @@ public sealed class LeaderRelayTests
     {
         (CoreScript script, ScriptLink[] followers) = Established();
         Zxid zxid = script.Propose();
-        script.Turn(core => core.ConfirmSync(followers[0].Link));
-        followers[0].Says();
-        followers[1].Hears("Ping 0x100000001");
-        Assert.Empty(followers[0].Says());
-        followers[1].Hears($"Ack {zxid}");
-        Assert.Equal([$"Commit {zxid}", "Sync 0x0"], followers[0].Says());
+        script.RunIteration(core => core.ConfirmSync(followers[0].Link));
+        followers[0].TakeSent();
+        followers[1].Receive("Ping 0x100000001");
+        Assert.Empty(followers[0].TakeSent());
+        followers[1].Receive($"Ack {zxid}");
+        Assert.Equal([$"Commit {zxid}", "Sync 0x0"], followers[0].TakeSent());
     }
 
     [Fact]
     public void Proposal_and_commit_go_first_to_the_follower_that_forwarded_the_request()
     {
         (CoreScript script, ScriptLink[] followers) = Established();
-        followers[1].Hears($"Request -1 {Header}AA");
+        followers[1].Receive($"Request -1 {Header}AA");
         script.SentTo.Clear();
         Zxid zxid = script.Propose();
         Assert.Equal([2L, 1L], script.SentTo);
-        followers[0].Hears($"Ack {zxid}");
+        followers[0].Receive($"Ack {zxid}");
         Assert.Equal([2L, 1L, 2L, 1L], script.SentTo);
     }
 
@@ -83,14 +83,14 @@ public sealed class LeaderRelayTests
     public void Requests_from_an_Apache_follower_wait_for_its_pending_sync()
     {
         (CoreScript script, ScriptLink[] followers) = Established(isOwn: false);
-        script.Turn(core => core.ConfirmSync(followers[0].Link));
-        followers[0].Hears($"Request -1 {Header}AA", $"Request -1 {Header}BB");
-        followers[1].Hears($"Request -1 {Header}CC");
-        Assert.Equal([$"request {Header}CC"], script.Told.FindAll(static told => told.StartsWith("request", StringComparison.Ordinal)));
-        followers[1].Hears("Ping 0x100000000");
+        script.RunIteration(core => core.ConfirmSync(followers[0].Link));
+        followers[0].Receive($"Request -1 {Header}AA", $"Request -1 {Header}BB");
+        followers[1].Receive($"Request -1 {Header}CC");
+        Assert.Equal([$"request {Header}CC"], script.Reported.FindAll(static reported => reported.StartsWith("request", StringComparison.Ordinal)));
+        followers[1].Receive("Ping 0x100000000");
         Assert.Equal(
             [$"request {Header}CC", $"request {Header}AA", $"request {Header}BB"],
-            script.Told.FindAll(static told => told.StartsWith("request", StringComparison.Ordinal)));
+            script.Reported.FindAll(static reported => reported.StartsWith("request", StringComparison.Ordinal)));
     }
 
     /// <summary>One of the queued requests may create that session, and an early revalidation would report it as missing.</summary>
@@ -98,22 +98,22 @@ public sealed class LeaderRelayTests
     public void Revalidation_does_not_overtake_queued_requests_of_an_Apache_follower()
     {
         (CoreScript script, ScriptLink[] followers) = Established(isOwn: false);
-        script.Turn(core => core.ConfirmSync(followers[0].Link));
-        script.Told.Clear();
-        followers[0].Hears($"Request -1 {Header}AA", "Revalidate -1 000000000000000700000BB8");
-        Assert.Equal(["touches 000000000000000700000BB8"], script.Told);
-        followers[1].Hears("Ping 0x100000000");
-        Assert.Equal(["touches 000000000000000700000BB8", $"request {Header}AA", "revalidate 7"], script.Told);
+        script.RunIteration(core => core.ConfirmSync(followers[0].Link));
+        script.Reported.Clear();
+        followers[0].Receive($"Request -1 {Header}AA", "Revalidate -1 000000000000000700000BB8");
+        Assert.Equal(["touches 000000000000000700000BB8"], script.Reported);
+        followers[1].Receive("Ping 0x100000000");
+        Assert.Equal(["touches 000000000000000700000BB8", $"request {Header}AA", "revalidate 7"], script.Reported);
     }
 
     [Fact]
     public void Malformed_request_after_a_pending_sync_closes_only_the_senders_link()
     {
         (CoreScript script, ScriptLink[] followers) = Established(isOwn: false);
-        script.Turn(core => core.ConfirmSync(followers[0].Link));
-        followers[0].Hears("Request -1");
+        script.RunIteration(core => core.ConfirmSync(followers[0].Link));
+        followers[0].Receive("Request -1");
         Assert.Equal(LinkCloseReason.Violation, followers[0].Link.Close);
-        followers[1].Hears("Ping 0x100000000");
+        followers[1].Receive("Ping 0x100000000");
         Assert.False(followers[1].IsClosed);
         Assert.True(script.Core.MayPropose);
     }
@@ -122,14 +122,14 @@ public sealed class LeaderRelayTests
     public void Link_is_closed_when_requests_queued_behind_a_sync_exceed_the_byte_limit()
     {
         (CoreScript script, ScriptLink[] followers) = Established(isOwn: false, options: static options => options with { MaxHeldBytes = 160 });
-        script.Turn(core => core.ConfirmSync(followers[0].Link));
+        script.RunIteration(core => core.ConfirmSync(followers[0].Link));
         for (int i = 0; i < 4; i++)
-            followers[0].Hears($"Request -1 {Header}AABBCCDD");
+            followers[0].Receive($"Request -1 {Header}AABBCCDD");
         Assert.False(followers[0].IsClosed);
-        followers[0].Hears($"Request -1 {Header}AABBCCDD");
+        followers[0].Receive($"Request -1 {Header}AABBCCDD");
         Assert.True(followers[0].IsClosed);
-        followers[1].Hears("Ping 0x100000000");
-        Assert.DoesNotContain(script.Told, static told => told.StartsWith("request", StringComparison.Ordinal));
+        followers[1].Receive("Ping 0x100000000");
+        Assert.DoesNotContain(script.Reported, static reported => reported.StartsWith("request", StringComparison.Ordinal));
         Assert.True(script.Core.MayPropose);
     }
 
@@ -138,12 +138,12 @@ public sealed class LeaderRelayTests
     {
         (CoreScript script, ScriptLink[] followers) = Established();
         script.Advance(500);
-        followers[0].Says();
-        followers[0].Hears("Ping 0x100000000 0000000000000007000003E8", "Revalidate -1 000000000000000900000BB8");
-        Assert.Contains("touches 0000000000000007000003E8", script.Told);
-        Assert.Contains("revalidate 9", script.Told);
-        script.Turn(core => core.Outbox.AnswerRevalidation(followers[0].Link, new RevalidateResponse(9, true)));
-        Assert.Equal(["Revalidate -1 000000000000000901"], followers[0].Says());
+        followers[0].TakeSent();
+        followers[0].Receive("Ping 0x100000000 0000000000000007000003E8", "Revalidate -1 000000000000000900000BB8");
+        Assert.Contains("touches 0000000000000007000003E8", script.Reported);
+        Assert.Contains("revalidate 9", script.Reported);
+        script.RunIteration(core => core.Outbox.AnswerRevalidation(followers[0].Link, new RevalidateResponse(9, true)));
+        Assert.Equal(["Revalidate -1 000000000000000901"], followers[0].TakeSent());
     }
 
     /// <summary>Otherwise Apache would drop the second response for session 7, wait for it forever and drop all other responses.</summary>
@@ -152,22 +152,22 @@ public sealed class LeaderRelayTests
     {
         (CoreScript script, ScriptLink[] followers) = Established(
             isOwn: false, options: static options => options with { HasObserverMasters = true });
-        followers[0].Hears(
+        followers[0].Receive(
             "Revalidate -1 0000000000000007000003E8", "Revalidate -1 0000000000000008000003E8", "Revalidate -1 0000000000000007000003E8");
         foreach (long session in new[] { 7L, 7L, 8L })
-            script.Turn(core => core.Outbox.AnswerRevalidation(followers[0].Link, new RevalidateResponse(session, true)));
+            script.RunIteration(core => core.Outbox.AnswerRevalidation(followers[0].Link, new RevalidateResponse(session, true)));
         Assert.Equal(
-            ["Revalidate -1 000000000000000701", "Revalidate -1 000000000000000801", "Revalidate -1 000000000000000701"], followers[0].Says());
+            ["Revalidate -1 000000000000000701", "Revalidate -1 000000000000000801", "Revalidate -1 000000000000000701"], followers[0].TakeSent());
     }
 
     [Fact]
     public void Leader_steps_down_after_a_tick_without_a_quorum()
     {
         (CoreScript script, ScriptLink[] followers) = Established();
-        script.Turn(core => core.Lost(followers[0].Link));
+        script.RunIteration(core => core.Lost(followers[0].Link));
         script.Advance(3000);
         Assert.True(script.Core.MayPropose);
-        script.Turn(core => core.Lost(followers[1].Link));
+        script.RunIteration(core => core.Lost(followers[1].Link));
         script.Advance(1500);
         Assert.Equal(PeerState.Looking, script.Core.Status.State);
     }
@@ -178,16 +178,16 @@ public sealed class LeaderRelayTests
         (CoreScript script, ScriptLink[] followers) = Established();
         Looks(1, later: 1);
         Assert.True(script.Core.MayPropose);
-        script.Turn(core => core.Lost(followers[0].Link));
+        script.RunIteration(core => core.Lost(followers[0].Link));
         Looks(1, later: 1);
         Looks(2, later: 0);
-        script.Turn(core => core.Lost(followers[1].Link));
+        script.RunIteration(core => core.Lost(followers[1].Link));
         Looks(2, later: 0);
         Assert.True(script.Core.MayPropose);
         Looks(2, later: 1);
         Assert.Equal(PeerState.Looking, script.Core.Status.State);
 
-        void Looks(long sid, long later) => script.Turn(core => core.Receive(
+        void Looks(long sid, long later) => script.RunIteration(core => core.Receive(
             sid, new ElectionNotification(PeerState.Looking, sid, default, core.Election.Round + later, 1, ElectionNotification.CurrentVersion, "version=0")));
     }
 
@@ -199,8 +199,8 @@ public sealed class LeaderRelayTests
         for (int i = 0; i < 6; i++)
         {
             script.Advance(1000);
-            followers[0].Hears("Ping 0x100000001");
-            followers[1].Hears("Ping 0x100000001", "Ack 0x100000001");
+            followers[0].Receive("Ping 0x100000001");
+            followers[1].Receive("Ping 0x100000001", "Ack 0x100000001");
         }
 
         Assert.True(followers[0].IsClosed);
@@ -225,18 +225,18 @@ public sealed class LeaderRelayTests
     public void Learner_that_connects_during_the_election_is_kept_only_if_the_server_soon_leads()
     {
         var script = new CoreScript(sid: 2);
-        ScriptLink early = script.Comes(isOwn: true, sid: 1, accepted: 0);
+        ScriptLink early = script.AcceptLearner(isOwn: true, sid: 1, accepted: 0);
         Assert.False(early.IsClosed);
         script.Vote(from: 1, leader: 2);
-        Assert.Equal(["LeaderInfo 0x100000000 00010001"], early.Says());
+        Assert.Equal(["LeaderInfo 0x100000000 00010001"], early.TakeSent());
 
         var late = new CoreScript(sid: 2);
-        ScriptLink left = late.Comes(isOwn: true, sid: 1, accepted: 0);
+        ScriptLink left = late.AcceptLearner(isOwn: true, sid: 1, accepted: 0);
         late.Advance(1500);
         Assert.True(left.IsClosed);
 
         var other = new CoreScript(sid: 1);
-        ScriptLink wrong = other.Comes(isOwn: true, sid: 2, accepted: 0);
+        ScriptLink wrong = other.AcceptLearner(isOwn: true, sid: 2, accepted: 0);
         other.Vote(from: 2, leader: 2);
         Assert.True(wrong.IsClosed);
     }
@@ -246,10 +246,10 @@ public sealed class LeaderRelayTests
     {
         (CoreScript script, _) = Established();
         script.HoldsDisk = true;
-        script.DiskOrders.Clear();
-        ScriptLink ahead = script.Comes(isOwn: true, sid: 1, accepted: 9);
+        script.DiskCommandExecutor.Clear();
+        ScriptLink ahead = script.AcceptLearner(isOwn: true, sid: 1, accepted: 9);
         Assert.True(ahead.IsClosed);
-        Assert.Equal((9, 1), (script.DiskOrders[0].AcceptedEpoch, script.DiskOrders[0].CurrentEpoch));
+        Assert.Equal((9, 1), (script.DiskCommandExecutor[0].AcceptedEpoch, script.DiskCommandExecutor[0].CurrentEpoch));
         Assert.Equal(PeerState.Leading, script.Core.Status.State);
         script.Release();
         Assert.Equal(PeerState.Looking, script.Core.Status.State);
@@ -262,7 +262,7 @@ public sealed class LeaderRelayTests
     public void Leader_ignores_a_higher_epoch_that_is_implausible_or_from_a_non_voter(long sid, int accepted)
     {
         (CoreScript script, _) = Established(observers: 1);
-        ScriptLink ahead = script.Comes(isOwn: true, sid, accepted, isObserver: sid == 4);
+        ScriptLink ahead = script.AcceptLearner(isOwn: true, sid, accepted, isObserver: sid == 4);
         Assert.True(ahead.IsClosed);
         script.Advance(100);
         Assert.True(script.Core.MayPropose);
@@ -275,8 +275,8 @@ public sealed class LeaderRelayTests
         var script = new CoreScript(sid: 1, voters: 3);
         script.Vote(from: 3, leader: 3);
         script.Vote(from: 2, leader: 3);
-        ScriptLink link = script.Reaches();
-        link.Hears("LeaderInfo 0x100000000 00010000", "Diff 0x0", "NewLeader 0x100000000", "UpToDate -1", "256 -1 0000000000000001");
+        ScriptLink link = script.ConnectToLeader();
+        link.Receive("LeaderInfo 0x100000000 00010000", "Diff 0x0", "NewLeader 0x100000000", "UpToDate -1", "256 -1 0000000000000001");
         Assert.Equal((PeerState.Leading, 1L), (script.Core.Status.State, script.Core.Status.Leader));
     }
 
@@ -288,13 +288,13 @@ public sealed class LeaderRelayTests
         while (script.Core.MayPropose)
         {
             last = script.Propose();
-            followers[0].Hears($"Ack {last}");
+            followers[0].Receive($"Ack {last}");
         }
 
         Assert.Equal(3u, last.Counter);
         Assert.Equal((PeerState.Leading, 3L, false), (script.Core.Status.State, script.Core.Status.Leader, script.Core.Status.IsEstablished));
-        ScriptLink[] again = [script.Comes(isOwn: true, 1, accepted: 1), script.Comes(isOwn: true, 2, accepted: 1)];
-        again[0].Hears($"AckEpoch {last} 00000001", "Ack 0x200000000");
+        ScriptLink[] again = [script.AcceptLearner(isOwn: true, 1, accepted: 1), script.AcceptLearner(isOwn: true, 2, accepted: 1)];
+        again[0].Receive($"AckEpoch {last} 00000001", "Ack 0x200000000");
         Assert.Equal(Zxid.Create(2, 1), script.Propose());
     }
 
@@ -302,28 +302,28 @@ public sealed class LeaderRelayTests
     public void Reconfiguration_is_committed_and_activated_only_with_both_quorums()
     {
         (CoreScript script, ScriptLink[] followers) = Established(options: static options => options with { ReconfigEnabled = true });
-        ScriptLink joiner = script.Comes(isOwn: true, sid: 4, accepted: 0);
-        joiner.Hears("AckEpoch 0x0 00000000", "Ack 0x100000000", "Ack 0x100000000");
-        ScriptLink second = script.Comes(isOwn: true, sid: 5, accepted: 0);
-        second.Hears("AckEpoch 0x0 00000000", "Ack 0x100000000", "Ack 0x100000000");
+        ScriptLink joiner = script.AcceptLearner(isOwn: true, sid: 4, accepted: 0);
+        joiner.Receive("AckEpoch 0x0 00000000", "Ack 0x100000000", "Ack 0x100000000");
+        ScriptLink second = script.AcceptLearner(isOwn: true, sid: 5, accepted: 0);
+        second.Receive("AckEpoch 0x0 00000000", "Ack 0x100000000", "Ack 0x100000000");
         Zxid before = script.Propose();
         Zxid change = before.Next;
-        QuorumConfiguration five = new SmallWorld(5).Configuration.WithVersion(change.Value);
-        script.Turn(core =>
+        QuorumConfiguration five = new SimulatedEnsemble(5).Configuration.WithVersion(change.Value);
+        script.RunIteration(core =>
         {
             byte[] bytes = new Entry(change, 0).ToBytes();
             core.Outbox.Log.Add(change, bytes);
             core.ProposeConfiguration(change, bytes, five);
         });
-        followers[0].Hears($"Ack {before}");
+        followers[0].Receive($"Ack {before}");
         Assert.Equal(before, script.Core.LastCommitted);
-        followers[0].Says();
-        followers[0].Hears($"Ack {change}");
+        followers[0].TakeSent();
+        followers[0].Receive($"Ack {change}");
         Assert.Equal(before, script.Core.LastCommitted);
-        joiner.Hears($"Ack {change}");
+        joiner.Receive($"Ack {change}");
         Assert.Equal(change, script.Core.LastCommitted);
-        Assert.Equal([$"CommitAndActivate {change} 0000000000000003"], followers[0].Says());
+        Assert.Equal([$"CommitAndActivate {change} 0000000000000003"], followers[0].TakeSent());
         Assert.Equal(five.Version, script.Core.Membership.Committed.Version);
-        Assert.Contains($"configuration {change.Value:x}", script.Told);
+        Assert.Contains($"configuration {change.Value:x}", script.Reported);
     }
 }

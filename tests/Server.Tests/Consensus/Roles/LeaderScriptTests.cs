@@ -1,6 +1,6 @@
 using Coordination.Protocol;
 using Coordination.Server.Consensus;
-using Coordination.Server.Tests.Consensus.World;
+using Coordination.Server.Tests.Consensus.Cluster;
 
 namespace Coordination.Server.Tests.Consensus;
 
@@ -18,13 +18,13 @@ public sealed class LeaderScriptTests
             script.Vote(from: sid, leader: voters);
         List<ScriptLink> links = [];
         for (long sid = 1; sid < voters; sid++)
-            links.Add(script.Comes(isOwn, sid, accepted: 0));
+            links.Add(script.AcceptLearner(isOwn, sid, accepted: 0));
         foreach (ScriptLink link in links)
-            link.Hears("AckEpoch 0x0 00000000");
+            link.Receive("AckEpoch 0x0 00000000");
         foreach (ScriptLink link in links)
         {
-            link.Hears("Ack 0x100000000");
-            link.Says();
+            link.Receive("Ack 0x100000000");
+            link.TakeSent();
         }
 
         Assert.True(script.Core.MayPropose);
@@ -36,18 +36,18 @@ public sealed class LeaderScriptTests
     {
         var script = new CoreScript(sid: 2);
         script.Vote(from: 1, leader: 2);
-        ScriptLink follower = script.Comes(isOwn: false, sid: 1, accepted: 0);
-        Assert.Equal(["LeaderInfo 0x100000000 00010000"], follower.Says());
-        follower.Hears("AckEpoch 0x0 00000000");
-        Assert.Equal(["Diff 0x0", "NewLeader 0x100000000 config"], follower.Says());
+        ScriptLink follower = script.AcceptLearner(isOwn: false, sid: 1, accepted: 0);
+        Assert.Equal(["LeaderInfo 0x100000000 00010000"], follower.TakeSent());
+        follower.Receive("AckEpoch 0x0 00000000");
+        Assert.Equal(["Diff 0x0", "NewLeader 0x100000000 config"], follower.TakeSent());
         Assert.False(script.Core.MayPropose);
-        follower.Hears("Ack 0x100000000");
-        Assert.Equal(["UpToDate -1"], follower.Says());
-        follower.Hears("Ack 0x100000000");
+        follower.Receive("Ack 0x100000000");
+        Assert.Equal(["UpToDate -1"], follower.TakeSent());
+        follower.Receive("Ack 0x100000000");
         Assert.True(script.Core.MayPropose);
         script.Advance(500);
-        Assert.Equal(["Ping 0x100000000"], follower.Says());
-        Assert.Equal(["Leading begins", "Leading established in 1"], script.Told);
+        Assert.Equal(["Ping 0x100000000"], follower.TakeSent());
+        Assert.Equal(["Leading begins", "Leading established in 1"], script.Reported);
     }
 
     [Theory]
@@ -56,12 +56,12 @@ public sealed class LeaderScriptTests
     public void Unknown_server_with_an_epoch_near_the_maximum_is_rejected_without_raising_the_epoch(bool comesEarly)
     {
         var script = new CoreScript(sid: 3, voters: 3);
-        ScriptLink? early = comesEarly ? script.Comes(isOwn: false, sid: 99, accepted: int.MaxValue - 1) : null;
+        ScriptLink? early = comesEarly ? script.AcceptLearner(isOwn: false, sid: 99, accepted: int.MaxValue - 1) : null;
         script.Vote(from: 1, leader: 3);
         script.Vote(from: 2, leader: 3);
-        ScriptLink stranger = early ?? script.Comes(isOwn: false, sid: 99, accepted: int.MaxValue - 1);
-        Assert.Equal((PeerState.Leading, true), (script.Core.Status.State, stranger.IsClosed));
-        Assert.Equal(["LeaderInfo 0x100000000 00010000"], script.Comes(isOwn: false, sid: 1, accepted: 0).Says());
+        ScriptLink outsider = early ?? script.AcceptLearner(isOwn: false, sid: 99, accepted: int.MaxValue - 1);
+        Assert.Equal((PeerState.Leading, true), (script.Core.Status.State, outsider.IsClosed));
+        Assert.Equal(["LeaderInfo 0x100000000 00010000"], script.AcceptLearner(isOwn: false, sid: 1, accepted: 0).TakeSent());
     }
 
     /// <summary>The followers may finish their elections before the leader does.</summary>
@@ -69,7 +69,7 @@ public sealed class LeaderScriptTests
     public void All_other_voters_can_connect_before_the_leader_finishes_its_election()
     {
         var script = new CoreScript(sid: Quorum.MaxVoters, voters: Quorum.MaxVoters);
-        ScriptLink[] early = [.. Enumerable.Range(1, Quorum.MaxVoters - 1).Select(sid => script.Comes(isOwn: true, sid, accepted: 0))];
+        ScriptLink[] early = [.. Enumerable.Range(1, Quorum.MaxVoters - 1).Select(sid => script.AcceptLearner(isOwn: true, sid, accepted: 0))];
         Assert.DoesNotContain(early, static link => link.IsClosed);
     }
 
@@ -83,10 +83,10 @@ public sealed class LeaderScriptTests
     public void New_leader_starts_an_election_if_the_voter_that_it_needs_has_restarted(int tick)
     {
         var script = new CoreScript(sid: 2, voters: 3, options: options => options with { Tick = tick });
-        script.Turn(static core => core.SetReachable(3, isReachable: false));
+        script.RunIteration(static core => core.SetReachable(3, isReachable: false));
         script.Vote(from: 1, leader: 2);
-        ScriptLink follower = script.Comes(isOwn: true, sid: 1, accepted: 0);
-        script.Turn(core => core.Lost(follower.Link));
+        ScriptLink follower = script.AcceptLearner(isOwn: true, sid: 1, accepted: 0);
+        script.RunIteration(core => core.Lost(follower.Link));
         script.Vote(from: 1, leader: 1);
         script.Advance(script.Core.Election.FinalWait + tick - 1);
         script.Vote(from: 1, leader: 1);
@@ -108,13 +108,13 @@ public sealed class LeaderScriptTests
         {
             script.Vote(from: 1, leader: 3);
             script.Vote(from: 2, leader: 3);
-            follower = script.Comes(isOwn: true, sid: 1, accepted: 0);
+            follower = script.AcceptLearner(isOwn: true, sid: 1, accepted: 0);
         }
 
-        ScriptLink stranger = script.Comes(isOwn: false, sid: 99, accepted: 0);
-        stranger.Hears("AckEpoch 0x7fffffffffffffff FFFFFFFF");
-        follower?.Hears("AckEpoch 0x0 00000000", "Ack 0x100000000");
-        Assert.True(stranger.IsClosed);
+        ScriptLink outsider = script.AcceptLearner(isOwn: false, sid: 99, accepted: 0);
+        outsider.Receive("AckEpoch 0x7fffffffffffffff FFFFFFFF");
+        follower?.Receive("AckEpoch 0x0 00000000", "Ack 0x100000000");
+        Assert.True(outsider.IsClosed);
         Assert.Equal((true, Zxid.Zero), (script.Core.MayPropose, script.Core.History.Last));
     }
 
@@ -123,12 +123,12 @@ public sealed class LeaderScriptTests
     public void Learner_with_the_leaders_id_is_rejected_and_the_leader_keeps_its_vote()
     {
         (CoreScript script, ScriptLink follower) = Established();
-        ScriptLink stranger = script.Comes(isOwn: false, sid: 2, accepted: 1);
-        bool isTurnedAway = stranger.IsClosed;
-        script.Turn(core => core.Lost(stranger.Link));
-        script.Turn(static core => core.ConfirmSync(null));
-        follower.Hears("Ping 0x100000000");
-        Assert.Equal((true, true), (isTurnedAway, script.Told.Contains("sync confirmed")));
+        ScriptLink outsider = script.AcceptLearner(isOwn: false, sid: 2, accepted: 1);
+        bool isRejected = outsider.IsClosed;
+        script.RunIteration(core => core.Lost(outsider.Link));
+        script.RunIteration(static core => core.ConfirmSync(null));
+        follower.Receive("Ping 0x100000000");
+        Assert.Equal((true, true), (isRejected, script.Reported.Contains("sync confirmed")));
     }
 
     [Fact]
@@ -138,14 +138,14 @@ public sealed class LeaderScriptTests
         for (uint i = 1; i <= 3; i++)
         {
             script.Propose();
-            follower.Hears($"Ack {Z(1, i)}");
+            follower.Receive($"Ack {Z(1, i)}");
         }
 
-        follower.Says();
-        ScriptLink again = script.Comes(isOwn: false, sid: 1, accepted: 1);
+        follower.TakeSent();
+        ScriptLink again = script.AcceptLearner(isOwn: false, sid: 1, accepted: 1);
         Assert.True(follower.IsClosed);
-        Assert.Equal(["LeaderInfo 0x100000000 00010000"], again.Says());
-        again.Hears("AckEpoch 0x100000001 FFFFFFFF");
+        Assert.Equal(["LeaderInfo 0x100000000 00010000"], again.TakeSent());
+        again.Receive("AckEpoch 0x100000001 FFFFFFFF");
         Assert.Equal(
             [
                 "Diff 0x100000003",
@@ -153,9 +153,9 @@ public sealed class LeaderScriptTests
                 CoreScript.Packet("Proposal", Z(1, 3)), "Commit 0x100000003",
                 "NewLeader 0x100000000 config",
             ],
-            again.Says());
-        again.Hears("Ack 0x100000000");
-        Assert.Equal(["UpToDate -1"], again.Says());
+            again.TakeSent());
+        again.Receive("Ack 0x100000000");
+        Assert.Equal(["UpToDate -1"], again.TakeSent());
     }
 
     [Fact]
@@ -163,30 +163,30 @@ public sealed class LeaderScriptTests
     {
         (CoreScript script, ScriptLink follower) = Established(voters: 3);
         Zxid first = script.Propose();
-        follower.Hears($"Ack {first}");
+        follower.Receive($"Ack {first}");
         Zxid open = script.Propose();
-        ScriptLink again = script.Comes(isOwn: false, sid: 2, accepted: 1);
-        again.Says();
-        again.Hears("AckEpoch 0x0 FFFFFFFF");
+        ScriptLink again = script.AcceptLearner(isOwn: false, sid: 2, accepted: 1);
+        again.TakeSent();
+        again.Receive("AckEpoch 0x0 FFFFFFFF");
         Assert.Equal(TransferKind.SendSnapshot, script.Transfers[^1].Kind);
-        Assert.Empty(again.Says());
-        script.Turn(core => core.SnapshotSent(again.Link, first));
-        Assert.Equal(["NewLeader 0x100000000 config", CoreScript.Packet("Proposal", open)], again.Says());
-        follower.Hears($"Ack {open}");
-        Assert.Equal([$"Commit {open}"], again.Says());
-        again.Hears("Ack 0x100000000");
-        Assert.Equal(["UpToDate -1"], again.Says());
+        Assert.Empty(again.TakeSent());
+        script.RunIteration(core => core.SnapshotSent(again.Link, first));
+        Assert.Equal(["NewLeader 0x100000000 config", CoreScript.Packet("Proposal", open)], again.TakeSent());
+        follower.Receive($"Ack {open}");
+        Assert.Equal([$"Commit {open}"], again.TakeSent());
+        again.Receive("Ack 0x100000000");
+        Assert.Equal(["UpToDate -1"], again.TakeSent());
     }
 
     [Fact]
     public void Coordination_follower_that_is_ahead_in_the_same_epoch_is_told_to_truncate()
     {
         (CoreScript script, ScriptLink follower) = Established();
-        follower.Hears($"Ack {script.Propose()}");
-        ScriptLink again = script.Comes(isOwn: true, sid: 1, accepted: 1);
-        again.Says();
-        again.Hears("AckEpoch 0x100000003 FFFFFFFF");
-        Assert.Equal(["Truncate 0x100000001", "NewLeader 0x100000000 config"], again.Says());
+        follower.Receive($"Ack {script.Propose()}");
+        ScriptLink again = script.AcceptLearner(isOwn: true, sid: 1, accepted: 1);
+        again.TakeSent();
+        again.Receive("AckEpoch 0x100000003 FFFFFFFF");
+        Assert.Equal(["Truncate 0x100000001", "NewLeader 0x100000000 config"], again.TakeSent());
     }
 
     [Fact]
@@ -195,21 +195,21 @@ public sealed class LeaderScriptTests
         var script = new CoreScript(sid: 3, voters: 3, last: Z(3, 40), accepted: 4, current: 4);
         script.Vote(from: 1, leader: 3, Z(3, 40), epoch: 4);
         script.Vote(from: 2, leader: 3, Z(3, 40), epoch: 4);
-        ScriptLink follower = script.Comes(isOwn: true, sid: 1, accepted: 4);
-        follower.Hears("AckEpoch 0x300000028 00000004", "Ack 0x500000000");
+        ScriptLink follower = script.AcceptLearner(isOwn: true, sid: 1, accepted: 4);
+        follower.Receive("AckEpoch 0x300000028 00000004", "Ack 0x500000000");
         Assert.True(script.Core.MayPropose);
-        follower.Says();
+        follower.TakeSent();
 
-        ScriptLink apache = script.Comes(isOwn: false, sid: 2, accepted: 4);
-        apache.Says();
-        apache.Hears("AckEpoch 0x30000002d 00000003");
-        Assert.Empty(apache.Says());
+        ScriptLink apache = script.AcceptLearner(isOwn: false, sid: 2, accepted: 4);
+        apache.TakeSent();
+        apache.Receive("AckEpoch 0x30000002d 00000003");
+        Assert.Empty(apache.TakeSent());
         Assert.Empty(script.Transfers);
-        Assert.Equal([CoreScript.Packet("Proposal", Z(5, 1))], follower.Says());
-        follower.Hears("Ack 0x500000001");
+        Assert.Equal([CoreScript.Packet("Proposal", Z(5, 1))], follower.TakeSent());
+        follower.Receive("Ack 0x500000001");
         Assert.Equal(TransferKind.SendSnapshot, script.Transfers[^1].Kind);
-        script.Turn(core => core.SnapshotSent(apache.Link, Z(5, 1)));
-        Assert.Equal(["NewLeader 0x500000000 config"], apache.Says());
+        script.RunIteration(core => core.SnapshotSent(apache.Link, Z(5, 1)));
+        Assert.Equal(["NewLeader 0x500000000 config"], apache.TakeSent());
     }
 
     [Fact]
@@ -217,17 +217,17 @@ public sealed class LeaderScriptTests
     {
         var script = new CoreScript(sid: 2, last: Z(3, 40), accepted: 4, current: 4);
         script.Vote(from: 1, leader: 2, Z(3, 40), epoch: 4);
-        ScriptLink apache = script.Comes(isOwn: false, sid: 1, accepted: 4);
-        apache.Says();
-        apache.Hears("AckEpoch 0x30000002d 00000003");
+        ScriptLink apache = script.AcceptLearner(isOwn: false, sid: 1, accepted: 4);
+        apache.TakeSent();
+        apache.Receive("AckEpoch 0x30000002d 00000003");
         Assert.Equal(Z(5, 1), script.Core.History.Last);
         Assert.Equal(TransferKind.SendSnapshot, script.Transfers[^1].Kind);
-        script.Turn(core => core.SnapshotSent(apache.Link, Z(3, 40)));
+        script.RunIteration(core => core.SnapshotSent(apache.Link, Z(3, 40)));
         Assert.Equal(
             [CoreScript.Packet("Proposal", Z(5, 1)), "Commit 0x500000001", "NewLeader 0x500000000 config"],
-            apache.Says());
-        apache.Hears("Ack 0x500000000");
-        Assert.Equal(["UpToDate -1"], apache.Says());
+            apache.TakeSent());
+        apache.Receive("Ack 0x500000000");
+        Assert.Equal(["UpToDate -1"], apache.TakeSent());
         Assert.Equal(Z(5, 1), script.Core.LastCommitted);
         Assert.Equal([new Entry(Z(5, 1), 0)], script.Delivered);
     }
@@ -237,16 +237,16 @@ public sealed class LeaderScriptTests
     {
         var script = new CoreScript(sid: 2, last: Z(2, 2), accepted: 2, current: 2);
         script.Vote(from: 1, leader: 2, Z(2, 2), epoch: 2);
-        ScriptLink apache = script.Comes(isOwn: false, sid: 1, accepted: 2);
-        apache.Hears("AckEpoch 0x200000001 00000002");
-        script.Turn(core => core.HistoryLocated(apache.Link, Z(2, 1)));
-        script.Turn(core => core.HistorySent(apache.Link, Z(2, 2)));
-        apache.Says();
-        apache.Hears("Ack 0x200000002");
+        ScriptLink apache = script.AcceptLearner(isOwn: false, sid: 1, accepted: 2);
+        apache.Receive("AckEpoch 0x200000001 00000002");
+        script.RunIteration(core => core.HistoryLocated(apache.Link, Z(2, 1)));
+        script.RunIteration(core => core.HistorySent(apache.Link, Z(2, 2)));
+        apache.TakeSent();
+        apache.Receive("Ack 0x200000002");
         Assert.False(script.Core.MayPropose);
-        apache.Hears("Ack 0x300000000", "Ack 0x200000002", "Ack 0x300000000");
+        apache.Receive("Ack 0x300000000", "Ack 0x200000002", "Ack 0x300000000");
         Assert.True(script.Core.MayPropose);
-        Assert.Equal(["UpToDate -1"], apache.Says());
+        Assert.Equal(["UpToDate -1"], apache.TakeSent());
     }
 
     /// <summary>The leader pings the waiting follower, because an Apache server would otherwise time out.</summary>
@@ -258,21 +258,21 @@ public sealed class LeaderScriptTests
         var script = new CoreScript(sid: 5, voters: 5);
         for (long sid = 1; sid < 5; sid++)
             script.Vote(from: sid, leader: 5);
-        ScriptLink first = script.Comes(isOwn, sid: 1, accepted: 0);
-        ScriptLink second = script.Comes(isOwn, sid: 2, accepted: 0);
-        first.Hears("AckEpoch 0x0 00000000");
-        second.Hears("AckEpoch 0x0 00000000");
-        first.Hears("Ack 0x100000000");
-        first.Says();
+        ScriptLink first = script.AcceptLearner(isOwn, sid: 1, accepted: 0);
+        ScriptLink second = script.AcceptLearner(isOwn, sid: 2, accepted: 0);
+        first.Receive("AckEpoch 0x0 00000000");
+        second.Receive("AckEpoch 0x0 00000000");
+        first.Receive("Ack 0x100000000");
+        first.TakeSent();
         script.Advance(script.Core.Options.SyncMilliseconds + script.Core.Options.Tick);
         Assert.False(first.IsClosed);
-        string[] said = first.Says();
-        Assert.NotEmpty(said);
-        Assert.All(said, static packet => Assert.Equal("Ping 0x100000000", packet));
+        string[] output = first.TakeSent();
+        Assert.NotEmpty(output);
+        Assert.All(output, static packet => Assert.Equal("Ping 0x100000000", packet));
 
-        second.Hears("Ack 0x100000000");
+        second.Receive("Ack 0x100000000");
         Assert.True(script.Core.MayPropose);
-        Assert.Equal(["UpToDate -1"], first.Says());
+        Assert.Equal(["UpToDate -1"], first.TakeSent());
         script.Advance(script.Core.Options.Tick * 2);
         Assert.Equal((false, PeerState.Leading), (first.IsClosed, script.Core.Status.State));
     }
@@ -281,20 +281,20 @@ public sealed class LeaderScriptTests
     [Fact]
     public void Removed_leader_transfers_leadership_to_the_most_recently_active_follower()
     {
-        QuorumConfiguration without = new SmallWorld(voters: 4).Configuration.WithVersion(Z(1, 1).Value);
+        QuorumConfiguration without = new SimulatedEnsemble(voters: 4).Configuration.WithVersion(Z(1, 1).Value);
         var script = new CoreScript(sid: 5, voters: 5, last: Z(1, 1), accepted: 1, current: 1,
             starts: start => start with { Proposed = without });
         for (long sid = 1; sid < 5; sid++)
             script.Vote(from: sid, leader: 5, Z(1, 1), epoch: 1);
-        ScriptLink[] followers = [.. Enumerable.Range(1, 3).Select(sid => script.Comes(isOwn: true, sid, accepted: 1))];
+        ScriptLink[] followers = [.. Enumerable.Range(1, 3).Select(sid => script.AcceptLearner(isOwn: true, sid, accepted: 1))];
         foreach (ScriptLink follower in followers)
-            follower.Hears("AckEpoch 0x100000001 00000001");
-        followers[0].Hears("Ack 0x200000000");
+            follower.Receive("AckEpoch 0x100000001 00000001");
+        followers[0].Receive("Ack 0x200000000");
         script.Advance(script.Core.Options.Tick);
-        followers[1].Hears("Ack 0x200000000");
+        followers[1].Receive("Ack 0x200000000");
         script.Advance(1);
         Assert.Equal(PeerState.Leading, script.Core.Status.State);
-        followers[2].Hears("Ack 0x200000000");
+        followers[2].Receive("Ack 0x200000000");
         Assert.Equal((PeerState.Following, 3L), (script.Core.Status.State, script.Core.Status.Leader));
     }
 
@@ -304,13 +304,13 @@ public sealed class LeaderScriptTests
         (CoreScript script, ScriptLink follower) = Established();
         script.HoldsDisk = true;
         Zxid[] zxids = [script.Propose(), script.Propose(), script.Propose()];
-        follower.Says();
-        follower.Hears($"Ack {zxids[2]}");
-        Assert.Empty(follower.Says());
+        follower.TakeSent();
+        follower.Receive($"Ack {zxids[2]}");
+        Assert.Empty(follower.TakeSent());
         script.Release();
-        Assert.Equal(["Commit 0x100000001", "Commit 0x100000002", "Commit 0x100000003"], follower.Says());
-        follower.Hears($"Ack {zxids[1]}", $"Ack {zxids[2]}", "Ack 0x100000009", "Ack 0x100000000");
-        Assert.Empty(follower.Says());
+        Assert.Equal(["Commit 0x100000001", "Commit 0x100000002", "Commit 0x100000003"], follower.TakeSent());
+        follower.Receive($"Ack {zxids[1]}", $"Ack {zxids[2]}", "Ack 0x100000009", "Ack 0x100000000");
+        Assert.Empty(follower.TakeSent());
         Assert.Equal(zxids, script.Delivered.Select(static entry => entry.Zxid));
     }
 
@@ -318,13 +318,13 @@ public sealed class LeaderScriptTests
     public void Leader_with_a_slow_disk_commits_on_follower_acks_and_delivers_after_its_own_write()
     {
         (CoreScript script, ScriptLink follower) = Established(voters: 3);
-        ScriptLink second = script.Comes(isOwn: true, sid: 2, accepted: 1);
-        second.Hears("AckEpoch 0x0 FFFFFFFF", "Ack 0x100000000");
+        ScriptLink second = script.AcceptLearner(isOwn: true, sid: 2, accepted: 1);
+        second.Receive("AckEpoch 0x0 FFFFFFFF", "Ack 0x100000000");
         script.HoldsDisk = true;
         Zxid zxid = script.Propose();
-        follower.Hears($"Ack {zxid}");
+        follower.Receive($"Ack {zxid}");
         Assert.NotEqual(zxid, script.Core.LastCommitted);
-        second.Hears($"Ack {zxid}");
+        second.Receive($"Ack {zxid}");
         Assert.Equal(zxid, script.Core.LastCommitted);
         Assert.Empty(script.Delivered);
         script.Release();
@@ -337,18 +337,18 @@ public sealed class LeaderScriptTests
     public void Leader_drops_the_non_voter_with_the_largest_backlog_when_their_total_exceeds_the_limit(bool isObserver)
     {
         (CoreScript script, ScriptLink follower) = Established(observers: 3, options: static options => options with { MaxObserversBytes = 2000 });
-        ScriptLink[] strangers = [Comes(3), Comes(4), Comes(5)];
-        for (uint i = 1; !strangers[2].IsClosed; i++)
+        ScriptLink[] outsiders = [AcceptLearner(3), AcceptLearner(4), AcceptLearner(5)];
+        for (uint i = 1; !outsiders[2].IsClosed; i++)
         {
-            strangers[0].Says();
+            outsiders[0].TakeSent();
             if (i > 3)
-                strangers[1].Says();
-            follower.Hears($"Ack {script.Propose()}");
+                outsiders[1].TakeSent();
+            follower.Receive($"Ack {script.Propose()}");
 
             // Learners get one tick to read their backlog.
             if (Waiting() > 2000)
             {
-                Assert.DoesNotContain(strangers, static link => link.IsClosed);
+                Assert.DoesNotContain(outsiders, static link => link.IsClosed);
                 script.Advance(1000);
             }
 
@@ -356,25 +356,25 @@ public sealed class LeaderScriptTests
         }
 
         // Voters are exempt from the limit. A new learner is not synchronized while others have a backlog.
-        Assert.Equal((false, false, false), (strangers[0].IsClosed, strangers[1].IsClosed, follower.IsClosed));
-        strangers[0].Says();
-        strangers[1].Says();
-        strangers[1].Link.Unsent = 1001;
-        ScriptLink late = script.Comes(isOwn: true, sid: 6, accepted: 0, isObserver);
-        late.Says();
-        late.Hears("AckEpoch 0x0 00000000");
+        Assert.Equal((false, false, false), (outsiders[0].IsClosed, outsiders[1].IsClosed, follower.IsClosed));
+        outsiders[0].TakeSent();
+        outsiders[1].TakeSent();
+        outsiders[1].Link.Unsent = 1001;
+        ScriptLink late = script.AcceptLearner(isOwn: true, sid: 6, accepted: 0, isObserver);
+        late.TakeSent();
+        late.Receive("AckEpoch 0x0 00000000");
         Assert.Empty(script.Transfers);
-        strangers[1].Link.Unsent = 0;
+        outsiders[1].Link.Unsent = 0;
         script.Advance(500);
         Assert.Single(script.Transfers);
 
-        int Waiting() => strangers.Where(static link => !link.IsClosed).Sum(static link => link.Link.Output.Length);
+        int Waiting() => outsiders.Where(static link => !link.IsClosed).Sum(static link => link.Link.Output.Length);
 
-        ScriptLink Comes(long sid)
+        ScriptLink AcceptLearner(long sid)
         {
-            ScriptLink link = script.Comes(isOwn: true, sid, accepted: 0, isObserver);
-            link.Hears("AckEpoch 0x0 00000000", "Ack 0x100000000");
-            link.Says();
+            ScriptLink link = script.AcceptLearner(isOwn: true, sid, accepted: 0, isObserver);
+            link.Receive("AckEpoch 0x0 00000000", "Ack 0x100000000");
+            link.TakeSent();
             return link;
         }
     }
@@ -384,13 +384,13 @@ public sealed class LeaderScriptTests
     {
         var script = new CoreScript(sid: 2, last: Z(1, 5), accepted: 1, current: 1);
         script.Vote(from: 1, leader: 2, Z(1, 5), epoch: 1);
-        ScriptLink follower = script.Comes(isOwn: true, sid: 1, accepted: 1);
-        follower.Hears($"AckEpoch {Z(1, 5)} 00000001", $"Ack {Z(2, 0)}");
+        ScriptLink follower = script.AcceptLearner(isOwn: true, sid: 1, accepted: 1);
+        follower.Receive($"AckEpoch {Z(1, 5)} 00000001", $"Ack {Z(2, 0)}");
         Zxid zxid = script.Propose();
 
-        follower.Hears($"Ack {Z(1, 99)}");
+        follower.Receive($"Ack {Z(1, 99)}");
         Assert.Equal(Z(1, 5), script.Core.LastCommitted);
-        follower.Hears($"Ack {zxid}");
+        follower.Receive($"Ack {zxid}");
         Assert.Equal(zxid, Assert.Single(script.Delivered).Zxid);
     }
 
@@ -398,15 +398,15 @@ public sealed class LeaderScriptTests
     public void Observer_receives_only_committed_entries_and_its_acknowledgements_do_not_count()
     {
         (CoreScript script, ScriptLink follower) = Established(observers: 1);
-        ScriptLink observer = script.Comes(isOwn: false, sid: 3, accepted: 0, isObserver: true);
-        observer.Hears("AckEpoch 0x0 00000000");
-        Assert.Equal(["LeaderInfo 0x100000000 00010000", "Diff 0x0", "NewLeader 0x100000000 config"], observer.Says());
-        observer.Hears("Ack 0x100000000", "Ack 0x100000000");
-        Assert.Equal(["UpToDate -1"], observer.Says());
+        ScriptLink observer = script.AcceptLearner(isOwn: false, sid: 3, accepted: 0, isObserver: true);
+        observer.Receive("AckEpoch 0x0 00000000");
+        Assert.Equal(["LeaderInfo 0x100000000 00010000", "Diff 0x0", "NewLeader 0x100000000 config"], observer.TakeSent());
+        observer.Receive("Ack 0x100000000", "Ack 0x100000000");
+        Assert.Equal(["UpToDate -1"], observer.TakeSent());
         Zxid zxid = script.Propose();
-        observer.Hears($"Ack {zxid}");
-        Assert.Empty(observer.Says());
-        follower.Hears($"Ack {zxid}");
-        Assert.Equal([CoreScript.Packet("Inform", zxid)], observer.Says());
+        observer.Receive($"Ack {zxid}");
+        Assert.Empty(observer.TakeSent());
+        follower.Receive($"Ack {zxid}");
+        Assert.Equal([CoreScript.Packet("Inform", zxid)], observer.TakeSent());
     }
 }

@@ -1,6 +1,6 @@
 using Coordination.Protocol;
 using Coordination.Server.Consensus;
-using Coordination.Server.Tests.Consensus.World;
+using Coordination.Server.Tests.Consensus.Cluster;
 
 namespace Coordination.Server.Tests.Consensus;
 
@@ -17,9 +17,9 @@ public sealed class ObserverMasterScriptTests
     {
         int epoch = last.Epoch + 1;
         CoreScript script = Looking(last, options);
-        ScriptLink leader = script.Reaches();
-        leader.Hears($"LeaderInfo {Z(epoch, 0)} 00010001", $"Diff {last}", $"NewLeader {Z(epoch, 0)}", "UpToDate -1");
-        leader.Says();
+        ScriptLink leader = script.ConnectToLeader();
+        leader.Receive($"LeaderInfo {Z(epoch, 0)} 00010001", $"Diff {last}", $"NewLeader {Z(epoch, 0)}", "UpToDate -1");
+        leader.TakeSent();
         Assert.True(script.Core.Status.IsEstablished);
         return (script, leader);
     }
@@ -33,44 +33,44 @@ public sealed class ObserverMasterScriptTests
         return script;
     }
 
-    private static ScriptLink Comes(CoreScript script, long sid = 3, bool isOwn = true, int accepted = 0) =>
-        script.Comes(isOwn, sid, accepted, isObserver: true, isForObservers: true);
+    private static ScriptLink AcceptLearner(CoreScript script, long sid = 3, bool isOwn = true, int accepted = 0) =>
+        script.AcceptLearner(isOwn, sid, accepted, isObserver: true, isForObservers: true);
 
     private static ScriptLink Served(CoreScript script, long sid = 3, bool isOwn = true)
     {
-        ScriptLink observer = Comes(script, sid, isOwn);
+        ScriptLink observer = AcceptLearner(script, sid, isOwn);
         Zxid beginning = Z(script.Core.Status.Epoch, 0);
-        observer.Hears($"AckEpoch {script.Core.History.Committed} 00000000", $"Ack {beginning}", $"Ack {beginning}");
-        Assert.Equal("UpToDate -1", observer.Says()[^1]);
+        observer.Receive($"AckEpoch {script.Core.History.Committed} 00000000", $"Ack {beginning}", $"Ack {beginning}");
+        Assert.Equal("UpToDate -1", observer.TakeSent()[^1]);
         return observer;
     }
 
     private static bool All(long sid) => true;
 
-    private static void Commit(ScriptLink leader, Zxid zxid) => leader.Hears(CoreScript.Packet("Proposal", zxid), $"Commit {zxid}");
+    private static void Commit(ScriptLink leader, Zxid zxid) => leader.Receive(CoreScript.Packet("Proposal", zxid), $"Commit {zxid}");
 
     [Fact]
     public void Observer_receives_only_committed_entries()
     {
         (CoreScript script, ScriptLink leader) = Following();
         Commit(leader, Z(1, 1));
-        leader.Hears(CoreScript.Packet("Proposal", Z(1, 2)));
-        ScriptLink observer = Comes(script);
-        Assert.Equal(["LeaderInfo 0x100000000 00010001"], observer.Says());
-        observer.Hears("AckEpoch 0x100000000 FFFFFFFF");
-        Assert.Equal(["Diff 0x100000001", CoreScript.Packet("Proposal", Z(1, 1)), "Commit 0x100000001", "NewLeader 0x100000000 config"], observer.Says());
+        leader.Receive(CoreScript.Packet("Proposal", Z(1, 2)));
+        ScriptLink observer = AcceptLearner(script);
+        Assert.Equal(["LeaderInfo 0x100000000 00010001"], observer.TakeSent());
+        observer.Receive("AckEpoch 0x100000000 FFFFFFFF");
+        Assert.Equal(["Diff 0x100000001", CoreScript.Packet("Proposal", Z(1, 1)), "Commit 0x100000001", "NewLeader 0x100000000 config"], observer.TakeSent());
 
-        leader.Hears("Commit 0x100000002", CoreScript.Packet("Proposal", Z(1, 3)));
-        Assert.Equal([CoreScript.Packet("Inform", Z(1, 2))], observer.Says());
-        observer.Hears("Ack 0x100000000");
-        Assert.Equal(["UpToDate -1"], observer.Says());
-        observer.Hears("Ack 0x100000000");
-        Assert.Empty(observer.Says());
-        leader.Hears("Commit 0x100000003");
-        Assert.Equal([CoreScript.Packet("Inform", Z(1, 3))], observer.Says());
+        leader.Receive("Commit 0x100000002", CoreScript.Packet("Proposal", Z(1, 3)));
+        Assert.Equal([CoreScript.Packet("Inform", Z(1, 2))], observer.TakeSent());
+        observer.Receive("Ack 0x100000000");
+        Assert.Equal(["UpToDate -1"], observer.TakeSent());
+        observer.Receive("Ack 0x100000000");
+        Assert.Empty(observer.TakeSent());
+        leader.Receive("Commit 0x100000003");
+        Assert.Equal([CoreScript.Packet("Inform", Z(1, 3))], observer.TakeSent());
 
         // The follower sends its leader only acknowledgements: nothing about the observer.
-        Assert.DoesNotContain(leader.Says(), static packet => !packet.StartsWith("Ack", StringComparison.Ordinal));
+        Assert.DoesNotContain(leader.TakeSent(), static packet => !packet.StartsWith("Ack", StringComparison.Ordinal));
     }
 
     [Theory]
@@ -79,35 +79,35 @@ public sealed class ObserverMasterScriptTests
     public void Observer_with_an_Apache_snapshot_of_an_empty_epoch_synchronizes_without_waiting_for_a_write(int epoch, uint counter)
     {
         (CoreScript script, ScriptLink leader) = Following(Z(epoch, counter));
-        ScriptLink observer = Comes(script, accepted: epoch + 1);
-        observer.Says();
-        observer.Hears($"AckEpoch {Z(epoch + 1, 0)} FFFFFFFF");
-        Assert.Equal([$"Diff {Z(epoch, counter)}", $"NewLeader {Z(epoch + 1, 0)} config"], observer.Says());
+        ScriptLink observer = AcceptLearner(script, accepted: epoch + 1);
+        observer.TakeSent();
+        observer.Receive($"AckEpoch {Z(epoch + 1, 0)} FFFFFFFF");
+        Assert.Equal([$"Diff {Z(epoch, counter)}", $"NewLeader {Z(epoch + 1, 0)} config"], observer.TakeSent());
         Commit(leader, Z(epoch + 1, 1));
-        Assert.Equal([CoreScript.Packet("Inform", Z(epoch + 1, 1))], observer.Says());
+        Assert.Equal([CoreScript.Packet("Inform", Z(epoch + 1, 1))], observer.TakeSent());
     }
 
     [Fact]
     public void Observer_master_announces_the_Apache_protocol_version_under_an_Apache_leader()
     {
         CoreScript script = Looking();
-        ScriptLink leader = script.Reaches();
-        leader.Hears("LeaderInfo 0x100000000 00010000", "Diff 0x0", "NewLeader 0x100000000", "UpToDate -1");
-        Assert.Equal(["LeaderInfo 0x100000000 00010000"], Comes(script).Says());
+        ScriptLink leader = script.ConnectToLeader();
+        leader.Receive("LeaderInfo 0x100000000 00010000", "Diff 0x0", "NewLeader 0x100000000", "UpToDate -1");
+        Assert.Equal(["LeaderInfo 0x100000000 00010000"], AcceptLearner(script).TakeSent());
     }
 
     [Fact]
     public void Observer_that_connects_early_waits_until_its_master_serves()
     {
         CoreScript script = Looking();
-        ScriptLink leader = script.Reaches();
-        ScriptLink observer = Comes(script);
-        leader.Hears("LeaderInfo 0x100000000 00010001", "Diff 0x0", "NewLeader 0x100000000");
-        Assert.Empty(observer.Says());
-        leader.Hears("UpToDate -1");
-        Assert.Equal(["LeaderInfo 0x100000000 00010001"], observer.Says());
+        ScriptLink leader = script.ConnectToLeader();
+        ScriptLink observer = AcceptLearner(script);
+        leader.Receive("LeaderInfo 0x100000000 00010001", "Diff 0x0", "NewLeader 0x100000000");
+        Assert.Empty(observer.TakeSent());
+        leader.Receive("UpToDate -1");
+        Assert.Equal(["LeaderInfo 0x100000000 00010001"], observer.TakeSent());
 
-        ScriptLink late = Comes(Looking());
+        ScriptLink late = AcceptLearner(Looking());
         Assert.False(late.IsClosed);
     }
 
@@ -115,14 +115,14 @@ public sealed class ObserverMasterScriptTests
     public void Waiting_observers_do_not_use_the_connection_slots_of_followers()
     {
         CoreScript script = new(sid: 3, voters: 3, observers: 1, options: static options => options with { HasObserverMasters = true });
-        ScriptLink[] strangers = [.. Enumerable.Range(300, 256).Select(sid => Comes(script, sid))];
-        Assert.Equal((false, true), (strangers[254].IsClosed, strangers[255].IsClosed));
-        ScriptLink follower = script.Comes(isOwn: true, sid: 1, accepted: 0);
+        ScriptLink[] outsiders = [.. Enumerable.Range(300, 256).Select(sid => AcceptLearner(script, sid))];
+        Assert.Equal((false, true), (outsiders[254].IsClosed, outsiders[255].IsClosed));
+        ScriptLink follower = script.AcceptLearner(isOwn: true, sid: 1, accepted: 0);
         Assert.False(follower.IsClosed);
         script.Vote(from: 1, leader: 3);
         script.Vote(from: 2, leader: 3);
         Assert.Equal(PeerState.Leading, script.Core.Status.State);
-        Assert.Equal((true, false), (strangers[0].IsClosed, follower.IsClosed));
+        Assert.Equal((true, false), (outsiders[0].IsClosed, follower.IsClosed));
     }
 
     [Fact]
@@ -130,46 +130,46 @@ public sealed class ObserverMasterScriptTests
     {
         (CoreScript script, ScriptLink leader) = Following();
         ScriptLink observer = Served(script);
-        script.Turn(static core => core.TryForward(new ForwardedRequestHeader(8, 1, OpCode.Sync), [0, 0, 0, 1, 0x2F], null));
-        script.Turn(static core => core.TryAskRevalidation(new RevalidateRequest(8, 1000)));
-        observer.Hears(Sync, "Revalidate -1 0000000000000007000003E8");
+        script.RunIteration(static core => core.TryForward(new ForwardedRequestHeader(8, 1, OpCode.Sync), [0, 0, 0, 1, 0x2F], null));
+        script.RunIteration(static core => core.TryAskRevalidation(new RevalidateRequest(8, 1000)));
+        observer.Receive(Sync, "Revalidate -1 0000000000000007000003E8");
         Assert.Equal(
             [
                 "Request -1 00000000000000080000000100000009000000012F", "Revalidate -1 0000000000000008000003E8", Sync,
                 "Revalidate -1 0000000000000007000003E8",
             ],
-            leader.Says());
+            leader.TakeSent());
 
-        script.Told.Clear();
-        leader.Hears("Sync 0x0", "Revalidate -1 000000000000000801");
-        Assert.Equal(["sync answered", "revalidated 8 True"], script.Told);
-        Assert.Empty(observer.Says());
-        leader.HearsAtOnce(CoreScript.Packet("Proposal", Z(1, 1)), "Commit 0x100000001", "Sync 0x0");
-        leader.HearsAtOnce(CoreScript.Packet("Proposal", Z(1, 2)), "Commit 0x100000002", "Revalidate -1 000000000000000701");
+        script.Reported.Clear();
+        leader.Receive("Sync 0x0", "Revalidate -1 000000000000000801");
+        Assert.Equal(["sync answered", "revalidated 8 True"], script.Reported);
+        Assert.Empty(observer.TakeSent());
+        leader.ReceiveTogether(CoreScript.Packet("Proposal", Z(1, 1)), "Commit 0x100000001", "Sync 0x0");
+        leader.ReceiveTogether(CoreScript.Packet("Proposal", Z(1, 2)), "Commit 0x100000002", "Revalidate -1 000000000000000701");
         Assert.Equal(
-            [CoreScript.Packet("Inform", Z(1, 1)), "Sync 0x0", CoreScript.Packet("Inform", Z(1, 2)), "Revalidate -1 000000000000000701"], observer.Says());
-        Assert.Equal(2, script.Told.Count);
+            [CoreScript.Packet("Inform", Z(1, 1)), "Sync 0x0", CoreScript.Packet("Inform", Z(1, 2)), "Revalidate -1 000000000000000701"], observer.TakeSent());
+        Assert.Equal(2, script.Reported.Count);
     }
 
     /// <summary>
     /// The zxid lets the leader recognize late requests from a client's previous server. An Apache leader does not read the field.
     /// </summary>
     /// <param name="version">The protocol version that the leader announces.</param>
-    /// <param name="told">The zxid expected in the forwarded requests.</param>
+    /// <param name="reported">The zxid expected in the forwarded requests.</param>
     [Theory]
     [InlineData("00010001", "0x100000005")]
     [InlineData("00010000", "-1")]
-    public void Forwarded_requests_carry_their_zxid_only_to_a_Coordination_leader(string version, string told)
+    public void Forwarded_requests_carry_their_zxid_only_to_a_Coordination_leader(string version, string reported)
     {
         CoreScript script = Looking();
-        ScriptLink leader = script.Reaches();
-        leader.Hears($"LeaderInfo 0x100000000 {version}", "Diff 0x0", "NewLeader 0x100000000", "UpToDate -1");
+        ScriptLink leader = script.ConnectToLeader();
+        leader.Receive($"LeaderInfo 0x100000000 {version}", "Diff 0x0", "NewLeader 0x100000000", "UpToDate -1");
         ScriptLink observer = Served(script);
-        leader.Says();
+        leader.TakeSent();
         const string Write = "00000000000000070000000200000005AA";
-        script.Turn(static core => core.TryForward(new ForwardedRequestHeader(7, 2, OpCode.SetData), [0xAA], null, Z(1, 5)));
-        observer.Hears($"Request 0x100000005 {Write}");
-        Assert.Equal([$"Request {told} {Write}", $"Request {told} {Write}"], leader.Says());
+        script.RunIteration(static core => core.TryForward(new ForwardedRequestHeader(7, 2, OpCode.SetData), [0xAA], null, Z(1, 5)));
+        observer.Receive($"Request 0x100000005 {Write}");
+        Assert.Equal([$"Request {reported} {Write}", $"Request {reported} {Write}"], leader.TakeSent());
     }
 
     /// <summary>A Coordination leader confirms a live session immediately, but asks a quorum before it reports an expired one.</summary>
@@ -178,21 +178,21 @@ public sealed class ObserverMasterScriptTests
     {
         (CoreScript script, ScriptLink leader) = Following();
         ScriptLink observer = Served(script);
-        observer.Hears("Revalidate -1 0000000000000007000003E8");
-        script.Turn(static core => core.TryAskRevalidation(new RevalidateRequest(8, 1000)));
+        observer.Receive("Revalidate -1 0000000000000007000003E8");
+        script.RunIteration(static core => core.TryAskRevalidation(new RevalidateRequest(8, 1000)));
 
         // A client moves from the observer to this server. Responses for the same session keep their order.
-        observer.Hears("Revalidate -1 0000000000000009000003E8");
-        script.Turn(static core => core.TryAskRevalidation(new RevalidateRequest(9, 1000)));
-        script.Told.Clear();
-        leader.Hears("Revalidate -1 000000000000000801");
-        Assert.Equal(["revalidated 8 True"], script.Told);
-        Assert.Empty(observer.Says());
-        leader.Hears("Revalidate -1 000000000000000901");
-        Assert.Equal(["Revalidate -1 000000000000000901"], observer.Says());
-        leader.Hears("Revalidate -1 000000000000000901", "Revalidate -1 000000000000000700");
-        Assert.Equal(["Revalidate -1 000000000000000700"], observer.Says());
-        Assert.Equal(["revalidated 8 True", "revalidated 9 True"], script.Told);
+        observer.Receive("Revalidate -1 0000000000000009000003E8");
+        script.RunIteration(static core => core.TryAskRevalidation(new RevalidateRequest(9, 1000)));
+        script.Reported.Clear();
+        leader.Receive("Revalidate -1 000000000000000801");
+        Assert.Equal(["revalidated 8 True"], script.Reported);
+        Assert.Empty(observer.TakeSent());
+        leader.Receive("Revalidate -1 000000000000000901");
+        Assert.Equal(["Revalidate -1 000000000000000901"], observer.TakeSent());
+        leader.Receive("Revalidate -1 000000000000000901", "Revalidate -1 000000000000000700");
+        Assert.Equal(["Revalidate -1 000000000000000700"], observer.TakeSent());
+        Assert.Equal(["revalidated 8 True", "revalidated 9 True"], script.Reported);
     }
 
     [Fact]
@@ -202,10 +202,10 @@ public sealed class ObserverMasterScriptTests
         ScriptLink observer = Served(script, isOwn: false);
         const string Write = "Request -1 00000000000000070000000200000002000000022F61FFFFFFFF";
         const string Question = "Revalidate -1 0000000000000007000003E8";
-        observer.Hears(Sync, Write, Question);
-        Assert.Equal([Sync], leader.Says());
-        leader.Hears("Sync 0x0");
-        Assert.Equal([Write, Question], leader.Says());
+        observer.Receive(Sync, Write, Question);
+        Assert.Equal([Sync], leader.TakeSent());
+        leader.Receive("Sync 0x0");
+        Assert.Equal([Write, Question], leader.TakeSent());
     }
 
     [Fact]
@@ -214,9 +214,9 @@ public sealed class ObserverMasterScriptTests
         (CoreScript script, ScriptLink leader) = Following();
         ScriptLink observer = Served(script, isOwn: false);
         ScriptLink other = Served(script, sid: 4);
-        observer.Hears(Sync, "Request -1");
+        observer.Receive(Sync, "Request -1");
         Assert.Equal(LinkCloseReason.Violation, observer.Link.Close);
-        leader.Hears("Sync 0x0");
+        leader.Receive("Sync 0x0");
         Assert.Equal((false, false, PeerState.Following), (leader.IsClosed, other.IsClosed, script.Core.Status.State));
     }
 
@@ -225,18 +225,18 @@ public sealed class ObserverMasterScriptTests
     {
         (CoreScript script, ScriptLink leader) = Following(Z(1, 3));
         Commit(leader, Z(2, 1));
-        ScriptLink ahead = Comes(script, sid: 3);
-        ahead.Says();
-        ahead.Hears("AckEpoch 0x200000002 FFFFFFFF");
-        Assert.Empty(ahead.Says());
+        ScriptLink ahead = AcceptLearner(script, sid: 3);
+        ahead.TakeSent();
+        ahead.Receive("AckEpoch 0x200000002 FFFFFFFF");
+        Assert.Empty(ahead.TakeSent());
         Commit(leader, Z(2, 2));
-        Assert.Equal(["Diff 0x200000002", "NewLeader 0x200000000 config"], ahead.Says());
+        Assert.Equal(["Diff 0x200000002", "NewLeader 0x200000000 config"], ahead.TakeSent());
 
         (script, _) = Following(Z(1, 3));
-        ScriptLink astray = Comes(script, sid: 4);
-        astray.Says();
-        astray.Hears("AckEpoch 0x100000005 00000001");
-        Assert.Equal(["Truncate 0x100000003", "NewLeader 0x200000000 config"], astray.Says());
+        ScriptLink astray = AcceptLearner(script, sid: 4);
+        astray.TakeSent();
+        astray.Receive("AckEpoch 0x100000005 00000001");
+        Assert.Equal(["Truncate 0x100000003", "NewLeader 0x200000000 config"], astray.TakeSent());
     }
 
     [Fact]
@@ -245,11 +245,11 @@ public sealed class ObserverMasterScriptTests
         (CoreScript script, _) = Following(options: static options => options with { MaxObservers = 2 });
         ScriptLink first = Served(script, sid: 3);
         ScriptLink second = Served(script, sid: 4);
-        Assert.True(Comes(script, sid: 5).IsClosed);
-        ScriptLink again = Comes(script, sid: 4);
+        Assert.True(AcceptLearner(script, sid: 5).IsClosed);
+        ScriptLink again = AcceptLearner(script, sid: 4);
         Assert.Equal((false, true, false), (first.IsClosed, second.IsClosed, again.IsClosed));
-        Assert.True(script.Comes(isOwn: true, sid: 6, accepted: 0, isObserver: false, isForObservers: true).IsClosed);
-        Assert.True(Comes(script, sid: 3, accepted: 2).IsClosed);
+        Assert.True(script.AcceptLearner(isOwn: true, sid: 6, accepted: 0, isObserver: false, isForObservers: true).IsClosed);
+        Assert.True(AcceptLearner(script, sid: 3, accepted: 2).IsClosed);
     }
 
     [Fact]
@@ -261,16 +261,16 @@ public sealed class ObserverMasterScriptTests
         for (uint i = 1; !observers[2].IsClosed; i++)
         {
             Assert.True(waiting <= 2000);
-            observers[0].Says();
+            observers[0].TakeSent();
             if (i > 3)
-                observers[1].Says();
+                observers[1].TakeSent();
             Commit(leader, Z(1, i));
             if (Waiting() > 2000)
             {
                 // Observers get one tick to read their backlog.
                 Assert.DoesNotContain(observers, static observer => observer.IsClosed);
                 script.Advance(1000);
-                leader.Hears("Ping 0x100000000");
+                leader.Receive("Ping 0x100000000");
                 script.Advance(500);
             }
 
@@ -282,15 +282,15 @@ public sealed class ObserverMasterScriptTests
         Assert.Equal((false, false, 0), (observers[0].IsClosed, observers[1].IsClosed, observers[2].Link.Output.Length));
 
         // A new observer is not synchronized while others have a backlog.
-        observers[0].Says();
-        observers[1].Says();
+        observers[0].TakeSent();
+        observers[1].TakeSent();
         observers[1].Link.Unsent = 1001;
-        ScriptLink late = Comes(script, sid: 6);
-        late.Says();
-        late.Hears("AckEpoch 0x0 00000000");
+        ScriptLink late = AcceptLearner(script, sid: 6);
+        late.TakeSent();
+        late.Receive("AckEpoch 0x0 00000000");
         Assert.Empty(script.Transfers);
         observers[1].Link.Unsent = 0;
-        leader.Hears("Ping 0x100000000");
+        leader.Receive("Ping 0x100000000");
         script.Advance(500);
         Assert.Single(script.Transfers);
     }
@@ -303,14 +303,14 @@ public sealed class ObserverMasterScriptTests
         ScriptLink lively = Served(script, sid: 4);
         for (int i = 0; i < 12; i++)
         {
-            leader.Hears("Ping 0x100000000");
+            leader.Receive("Ping 0x100000000");
             script.Advance(500);
-            Assert.Equal(["Ping 0x0"], lively.Says());
-            lively.Hears("Ping 0x0 0000000000000007000003E8");
+            Assert.Equal(["Ping 0x0"], lively.TakeSent());
+            lively.Receive("Ping 0x0 0000000000000007000003E8");
         }
 
         Assert.Equal((true, false), (silent.IsClosed, lively.IsClosed));
-        Assert.Contains("touches 0000000000000007000003E8", script.Told);
+        Assert.Contains("touches 0000000000000007000003E8", script.Reported);
         Assert.Equal(PeerState.Following, script.Core.Status.State);
     }
 
@@ -319,21 +319,21 @@ public sealed class ObserverMasterScriptTests
     {
         (CoreScript script, ScriptLink leader) = Following();
         ScriptLink observer = Served(script);
-        script.Turn(core => core.Lost(leader.Link));
+        script.RunIteration(core => core.Lost(leader.Link));
         Assert.True(observer.IsClosed);
-        Assert.Empty(observer.Says());
+        Assert.Empty(observer.TakeSent());
 
         (script, leader) = Following();
         observer = Served(script);
-        leader.HearsAtOnce(CoreScript.Packet("Proposal", Z(1, 1)), "Commit 0x100000001", "256 -1 0000000000000001");
-        Assert.Equal([CoreScript.Packet("Inform", Z(1, 1)), "256 -1 0000000000000001"], observer.Says());
+        leader.ReceiveTogether(CoreScript.Packet("Proposal", Z(1, 1)), "Commit 0x100000001", "256 -1 0000000000000001");
+        Assert.Equal([CoreScript.Packet("Inform", Z(1, 1)), "256 -1 0000000000000001"], observer.TakeSent());
         Assert.True(observer.IsClosed);
     }
 
     [Fact]
     public void Observer_tries_each_follower_before_the_leader()
     {
-        QuorumConfiguration configuration = new SmallWorld(4, 1).Configuration;
+        QuorumConfiguration configuration = new SimulatedEnsemble(4, 1).Configuration;
         var choice = new MasterChoice(own: 5);
         List<long?> tried = [];
         for (int i = 0; i < 5; i++)
@@ -362,7 +362,7 @@ public sealed class ObserverMasterScriptTests
         Assert.Equal(4, choice.Next(configuration, leader: 2, static sid => sid == 4));
         Assert.Null(choice.Next(configuration, leader: 2, static _ => false));
 
-        Assert.Null(choice.Next(new SmallWorld(1, 1).Configuration, leader: 1, All));
+        Assert.Null(choice.Next(new SimulatedEnsemble(1, 1).Configuration, leader: 1, All));
         Assert.NotEqual(new MasterChoice(own: 6).Next(configuration, leader: 2, All), new MasterChoice(own: 7).Next(configuration, leader: 2, All));
     }
 }

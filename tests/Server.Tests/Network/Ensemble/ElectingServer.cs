@@ -35,7 +35,7 @@ internal sealed class ElectingServer : IElectionEvents, IAsyncDisposable
     /// <summary>How long the election waits for a better vote, in milliseconds.</summary>
     public int FinalWait { get; init; } = 200;
 
-    public List<string> Complaints { get; } = [];
+    public List<string> Warnings { get; } = [];
 
     public LeaderElection Election => _election!;
 
@@ -68,11 +68,11 @@ internal sealed class ElectingServer : IElectionEvents, IAsyncDisposable
 
     public void Arrived() => _inputs.Writer.TryWrite(TakeArrivals);
 
-    public void OpenFailed(long server, string reason) => Complain($"{server}: {reason}");
+    public void OpenFailed(long server, string reason) => RecordWarning($"{server}: {reason}");
 
-    public void Refused(EndPoint? remote, string reason) => Complain($"refused: {reason}");
+    public void Refused(EndPoint? remote, string reason) => RecordWarning($"refused: {reason}");
 
-    public void Failed(Exception reason) => Complain(reason.ToString());
+    public void Failed(Exception reason) => RecordWarning(reason.ToString());
 
     public async ValueTask DisposeAsync()
     {
@@ -119,9 +119,9 @@ internal sealed class ElectingServer : IElectionEvents, IAsyncDisposable
         }
     }
 
-    private void Complain(string what)
+    private void RecordWarning(string what)
     {
-        lock (Complaints)
-            Complaints.Add(what);
+        lock (Warnings)
+            Warnings.Add(what);
     }
 }

@@ -6,7 +6,7 @@ namespace Coordination.Server.Tests.Network.Ensemble;
 
 public sealed class ElectionLinksTests
 {
-    private static readonly HostPort Somewhere = new("10.0.0.1", 3888);
+    private static readonly HostPort PeerAddress = new("10.0.0.1", 3888);
     private readonly ElectionLinks _links = new(5);
 
     public ElectionLinksTests() => _links.SetMembers([1, 2, 5, 8, 9]);
@@ -62,11 +62,11 @@ public sealed class ElectionLinksTests
     [Fact]
     public void Lower_id_is_called_back_at_the_address_in_its_greeting()
     {
-        _links.Accepted(77, From(2, new HostPort("0.0.0.0", 3888), Somewhere));
+        _links.Accepted(77, From(2, new HostPort("0.0.0.0", 3888), PeerAddress));
         ElectionLinkAction[] actions = Take();
         Assert.Equal([Close, Open], actions.Select(static action => action.Kind));
         Assert.Equal((2, 77), (actions[0].Server, actions[0].Number));
-        Assert.Equal([Somewhere], actions[1].Addresses!);
+        Assert.Equal([PeerAddress], actions[1].Addresses!);
     }
 
     [Fact]
@@ -122,7 +122,7 @@ public sealed class ElectionLinksTests
         _links.Send(2, Message(1));
         Take();
         _links.OpenFailed(2);
-        Assert.Equal([Do(Unreachable, 2), Do(LookAgain, 2, 5000)], Take());
+        Assert.Equal([Do(Unreachable, 2), Do(Reconnect, 2, 5000)], Take());
         _links.Send(2, Message(1));
         _links.OpenFailed(2);
         Assert.Equal([Do(Open, 2)], Take());
@@ -145,14 +145,14 @@ public sealed class ElectionLinksTests
     {
         _links.Send(2, Message(1));
         Take();
-        _links.Accepted(77, From(2, Somewhere));
+        _links.Accepted(77, From(2, PeerAddress));
         Assert.Equal([Do(Close, 2, 77)], Take());
         _links.OpenFailed(2);
         ElectionLinkAction action = Assert.Single(Take());
         Assert.Equal(Open, action.Kind);
-        Assert.Equal([Somewhere], action.Addresses!);
+        Assert.Equal([PeerAddress], action.Addresses!);
         _links.OpenFailed(2);
-        Assert.Equal([Do(Unreachable, 2), Do(LookAgain, 2, 5000)], Take());
+        Assert.Equal([Do(Unreachable, 2), Do(Reconnect, 2, 5000)], Take());
     }
 
     [Theory]
@@ -170,13 +170,13 @@ public sealed class ElectionLinksTests
         Assert.Equal([Do(Open, server)], Take());
         for (int i = 0; i < 3; i++)
         {
-            _links.LookAgain(server);
+            _links.Reconnect(server);
             Assert.Equal([Do(Open, server)], Take());
             _links.OpenFailed(server);
-            Assert.Equal([Do(LookAgain, server, 5000)], Take());
+            Assert.Equal([Do(Reconnect, server, 5000)], Take());
         }
 
-        _links.LookAgain(server);
+        _links.Reconnect(server);
         _links.Accepted(77, From(server));
         Take();
         _links.Opened(server, 78);
@@ -190,7 +190,7 @@ public sealed class ElectionLinksTests
         _links.Lost(2, 77);
         Take();
         _links.OpenFailed(2);
-        Assert.Equal([Do(Unreachable, 2), Do(LookAgain, 2, 5000)], Take());
+        Assert.Equal([Do(Unreachable, 2), Do(Reconnect, 2, 5000)], Take());
     }
 
     [Fact]
@@ -203,13 +203,13 @@ public sealed class ElectionLinksTests
         _links.Accepted(78, From(8));
         Take();
         _links.Lost(8, 78);
-        Assert.Equal([Do(LookAgain, 8, 20)], Take());
-        _links.LookAgain(8);
+        Assert.Equal([Do(Reconnect, 8, 20)], Take());
+        _links.Reconnect(8);
         Assert.Equal([Do(Open, 8)], Take());
 
         _links.Accepted(79, From(8));
         Take();
-        _links.LookAgain(8);
+        _links.Reconnect(8);
         Assert.Empty(Take());
     }
 
@@ -222,12 +222,12 @@ public sealed class ElectionLinksTests
             Connect(2, 100 + i);
             _links.Lost(2, 100 + i);
             ElectionLinkAction action = Assert.Single(Take());
-            pauses.Add(action.Kind == LookAgain ? action.Number : 0);
+            pauses.Add(action.Kind == Reconnect ? action.Number : 0);
         }
 
         Assert.Equal([0, 40, 80, 160, 320, 640, 1280, 2560, 5000, 5000, 5000, 5000], pauses);
         Connect(2, 200);
-        _links.Heard(2);
+        _links.Received(2);
         _links.Lost(2, 200);
         Assert.Equal(Open, Take()[0].Kind);
     }
@@ -235,7 +235,7 @@ public sealed class ElectionLinksTests
     [Fact]
     public void Non_members_are_accepted_up_to_a_limit()
     {
-        for (int i = 0; i < ElectionLinks.MaxStrangers; i++)
+        for (int i = 0; i < ElectionLinks.MaxUnknownPeers; i++)
         {
             _links.Accepted(1000 + i, From(100 + i));
             Assert.Equal([Do(Use, 100 + i, 1000 + i)], Take());
@@ -256,7 +256,7 @@ public sealed class ElectionLinksTests
     {
         for (int i = 0; i < 1000; i++)
         {
-            _links.Accepted(i, From(-1000 - i, Somewhere));
+            _links.Accepted(i, From(-1000 - i, PeerAddress));
             Assert.Equal([Close, Open], Take().Select(static action => action.Kind));
             _links.OpenFailed(-1000 - i);
             Take();
@@ -266,8 +266,8 @@ public sealed class ElectionLinksTests
     [Fact]
     public void Anonymous_observers_get_distinct_ids()
     {
-        _links.Accepted(1, From(ElectionGreeting.AnonymousObserver, Somewhere));
-        _links.Accepted(2, From(ElectionGreeting.AnonymousObserver, Somewhere));
+        _links.Accepted(1, From(ElectionGreeting.AnonymousObserver, PeerAddress));
+        _links.Accepted(2, From(ElectionGreeting.AnonymousObserver, PeerAddress));
         Assert.Equal([-1, -1, -2, -2], Take().Select(static action => action.Server));
     }
 

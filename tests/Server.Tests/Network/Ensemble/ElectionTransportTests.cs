@@ -129,9 +129,9 @@ public sealed class ElectionTransportTests
         await using var server = new ElectingServer(3);
         await server.ListenAsync();
         server.Begin(Configuration((1, 1), (3, server.Port), (9, 1)));
-        using Socket stranger = await DialAsync(server.Port);
-        await stranger.SendAsync(Convert.FromHexString(hex.Replace(" ", "", StringComparison.Ordinal)));
-        await ReadToEndAsync(stranger);
+        using Socket outsider = await DialAsync(server.Port);
+        await outsider.SendAsync(Convert.FromHexString(hex.Replace(" ", "", StringComparison.Ordinal)));
+        await ReadToEndAsync(outsider);
 
         using Socket peer = await DialAsync(server.Port);
         await peer.SendAsync(Greeting(9, 1));
@@ -187,7 +187,7 @@ public sealed class ElectionTransportTests
     public async Task Listening_on_a_specific_address_succeeds_after_binding_the_wildcard()
     {
         await using var server = new ElectingServer(1, new ElectionTransportOptions { MyId = 1, BindAttempts = 1 });
-        foreach (IPAddress every in new[] { IPAddress.Any, EveryInterface.Address })
+        foreach (IPAddress every in new[] { IPAddress.Any, WildcardAddress.Address })
         {
             await server.ListenAsync(new IPEndPoint(every, 0));
             await server.ListenAsync(server.Port);

@@ -72,7 +72,7 @@ public sealed class LearnerTransportTests : IAsyncDisposable
     public void Listening_on_a_specific_address_succeeds_after_binding_the_wildcard()
     {
         LearnerTransport transport = Create(TransportKind.Streams, new());
-        foreach (IPAddress every in new[] { IPAddress.Any, EveryInterface.Address })
+        foreach (IPAddress every in new[] { IPAddress.Any, WildcardAddress.Address })
         {
             IPEndPoint bound = transport.Start(new IPEndPoint(every, 0));
             Assert.Equal(bound.Port, transport.Start(new IPEndPoint(IPAddress.Loopback, bound.Port)).Port);

@@ -100,9 +100,9 @@ internal sealed class PeerPair : IDisposable
     public async Task AssertRejectedAsync(string explanation)
     {
         Assert.False(await ConnectsAsync());
-        string said = $"{Log}\n{LearnerError}";
-        Assert.True(said.Contains(explanation, StringComparison.Ordinal), said);
-        Assert.DoesNotContain("canary", said, StringComparison.Ordinal);
+        string output = $"{Log}\n{LearnerError}";
+        Assert.True(output.Contains(explanation, StringComparison.Ordinal), output);
+        Assert.DoesNotContain("canary", output, StringComparison.Ordinal);
     }
 
     public static async Task<(Socket Outgoing, Socket Incoming)> ConnectSocketsAsync()

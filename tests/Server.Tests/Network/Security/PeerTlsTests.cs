@@ -233,19 +233,19 @@ public sealed class PeerTlsTests : IDisposable
         LinuxOnly.Require();
         using SecretVolume volume = new();
         using TestAuthority next = new("CN=Next Root");
-        await using TlsWorld world = await TlsWorld.StartAsync((options, world) =>
+        await using TlsFixture fixture = await TlsFixture.StartAsync((options, fixture) =>
         {
-            volume.Update(options.Tls.Certificate!, world.Authority.Root);
+            volume.Update(options.Tls.Certificate!, fixture.Authority.Root);
             options.Tls.Certificate = null;
             options.Tls.TrustedRoots.Clear();
             (options.Tls.KeyStore.Location, options.Tls.TrustStore.Location) = (volume.KeyStore, volume.TrustStore);
             options.Tls.ReloadCertificates = true;
         });
         using X509Certificate2 client = next.Issue("CN=client");
-        Assert.False(await world.IsServedAsync(client));
-        volume.Update(world.Authority.Issue("CN=renewed"), next.Root);
-        world.Server.Time.Advance(TimeSpan.FromSeconds(1));
-        await Eventually.HoldsAsync(() => world.IsServedAsync(client), Hang.Limit, static () => "The new root is not trusted.");
+        Assert.False(await fixture.IsServedAsync(client));
+        volume.Update(fixture.Authority.Issue("CN=renewed"), next.Root);
+        fixture.Server.Time.Advance(TimeSpan.FromSeconds(1));
+        await Eventually.HoldsAsync(() => fixture.IsServedAsync(client), Hang.Limit, static () => "The new root is not trusted.");
     }
 
     [Fact]

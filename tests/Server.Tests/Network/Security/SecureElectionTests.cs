@@ -61,18 +61,18 @@ public sealed class SecureElectionTests : IDisposable
         await RunAsync(async (one, two) =>
         {
             await Eventually.HoldsAsync(
-                () => ComplaintsOf(one).Any(line => line.StartsWith("refused", StringComparison.Ordinal) && line.Contains(explanation, StringComparison.Ordinal)),
+                () => WarningsOf(one).Any(line => line.StartsWith("refused", StringComparison.Ordinal) && line.Contains(explanation, StringComparison.Ordinal)),
                 Hang.Limit,
-                () => string.Join('\n', ComplaintsOf(one)));
+                () => string.Join('\n', WarningsOf(one)));
             Assert.False(one.Outcome.IsCompleted || two.Outcome.IsCompleted);
-            Assert.DoesNotContain("canary", string.Join('\n', [_pair.Log.ToString(), .. ComplaintsOf(one), .. ComplaintsOf(two)]), StringComparison.Ordinal);
+            Assert.DoesNotContain("canary", string.Join('\n', [_pair.Log.ToString(), .. WarningsOf(one), .. WarningsOf(two)]), StringComparison.Ordinal);
         });
     }
 
-    private static string[] ComplaintsOf(ElectingServer server)
+    private static string[] WarningsOf(ElectingServer server)
     {
-        lock (server.Complaints)
-            return [.. server.Complaints];
+        lock (server.Warnings)
+            return [.. server.Warnings];
     }
 
     private ElectionTransportOptions TransportOptions(long id, CoordinationServerOptions options) => new()

@@ -79,8 +79,8 @@ public sealed class CertificateValidityTests : IDisposable
     [Fact]
     public async Task Time_to_expiry_is_exported()
     {
-        await using TlsWorld world = await TlsWorld.StartAsync();
-        ServerStatus status = await world.Server.Host.Status.GetAsync();
+        await using TlsFixture fixture = await TlsFixture.StartAsync();
+        ServerStatus status = await fixture.Server.Host.Status.GetAsync();
         NumberMetric expiry = Assert.Single(status.Find<NumberMetric>("tls_certificate_expiry_seconds"));
         Assert.Equal(("client", 10), (expiry.Key, Math.Round(TimeSpan.FromSeconds(expiry.Value).TotalDays)));
     }

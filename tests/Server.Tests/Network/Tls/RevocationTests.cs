@@ -15,12 +15,12 @@ public sealed class RevocationTests
     {
         ServerConfiguration configuration = ServerConfigurationOf([$"-Dzookeeper.{key}={(asks ? "true" : "false")}"]);
         Assert.Equal(asks, configuration.Options.Tls.ChecksRevocation);
-        await using TlsWorld world = await TlsWorld.StartAsync((options, _) =>
+        await using TlsFixture fixture = await TlsFixture.StartAsync((options, _) =>
         {
             options.Tls.CheckRevocation = configuration.Options.Tls.CheckRevocation;
-            options.Tls.AsksOcsp = configuration.Options.Tls.AsksOcsp;
+            options.Tls.UsesOcsp = configuration.Options.Tls.UsesOcsp;
         });
-        Assert.Equal(!asks, await world.IsServedAsync(world.Authority.Issue("CN=bob")));
+        Assert.Equal(!asks, await fixture.IsServedAsync(fixture.Authority.Issue("CN=bob")));
     }
 
     [Theory]

@@ -15,9 +15,9 @@ public sealed class TlsTests
     [InlineData(SslProtocols.Tls13)]
     internal async Task A_clients_certificate_is_its_identity(SslProtocols version)
     {
-        await using TlsWorld world = await TlsWorld.StartAsync();
-        using X509Certificate2 bob = world.Authority.Issue("CN=bob, O=\"Example, Inc.\"", use: TestAuthority.ClientUse);
-        using RawClient client = await world.DialAsync(bob, protocols: version);
+        await using TlsFixture fixture = await TlsFixture.StartAsync();
+        using X509Certificate2 bob = fixture.Authority.Issue("CN=bob, O=\"Example, Inc.\"", use: TestAuthority.ClientUse);
+        using RawClient client = await fixture.DialAsync(bob, protocols: version);
         await client.HandshakeAsync(new ConnectRequest(0, 0, 10_000, 0, new byte[16], false));
         RawReply made = await client.CallAsync(OpCode.Create, new CreateRequest("/mine", [1], Acl.Creator, CreateMode.Persistent));
         Assert.Equal(ErrorCode.Ok, made.Header.Error);
@@ -25,24 +25,24 @@ public sealed class TlsTests
         Assert.Equal([new Acl(Permissions.All, "x509", "CN=bob,O=Example\\, Inc.")], acl.Acl!);
 
         // The plain port serves the same tree, but grants no certificate identity.
-        using RawClient plain = await world.Server.ConnectAsync();
+        using RawClient plain = await fixture.Server.ConnectAsync();
         Assert.Equal(ErrorCode.NoAuth, (await plain.CallAsync(OpCode.GetData, new GetDataRequest("/mine", false))).Header.Error);
     }
 
     [Fact]
     public async Task Client_without_a_trusted_certificate_is_rejected()
     {
-        await using TlsWorld world = await TlsWorld.StartAsync();
-        TestAuthority good = world.Authority;
+        await using TlsFixture fixture = await TlsFixture.StartAsync();
+        TestAuthority good = fixture.Authority;
         using TestAuthority other = new("CN=Test Root");
-        Assert.False(await world.IsServedAsync(null), "without a certificate");
-        Assert.False(await world.IsServedAsync(other.Issue("CN=bob", use: TestAuthority.ClientUse)), "another issuer with the same name");
-        Assert.False(await world.IsServedAsync(good.Issue("CN=bob", use: TestAuthority.ClientUse, from: -3, until: -1)), "expired");
-        Assert.False(await world.IsServedAsync(good.Issue("CN=bob", use: TestAuthority.ClientUse, from: 1)), "not valid yet");
-        Assert.False(await world.IsServedAsync(good.Issue("CN=bob", use: TestAuthority.ServerUse)), "for another use");
-        Assert.True(await world.IsServedAsync(good.Issue("CN=bob", use: TestAuthority.ClientUse)), "a good one");
-        Assert.True(await world.IsServedAsync(good.Issue("CN=bob")), "for every use");
-        await DiskFullTests.BecomesAsync(world.Server, "205 ");
+        Assert.False(await fixture.IsServedAsync(null), "without a certificate");
+        Assert.False(await fixture.IsServedAsync(other.Issue("CN=bob", use: TestAuthority.ClientUse)), "another issuer with the same name");
+        Assert.False(await fixture.IsServedAsync(good.Issue("CN=bob", use: TestAuthority.ClientUse, from: -3, until: -1)), "expired");
+        Assert.False(await fixture.IsServedAsync(good.Issue("CN=bob", use: TestAuthority.ClientUse, from: 1)), "not valid yet");
+        Assert.False(await fixture.IsServedAsync(good.Issue("CN=bob", use: TestAuthority.ServerUse)), "for another use");
+        Assert.True(await fixture.IsServedAsync(good.Issue("CN=bob", use: TestAuthority.ClientUse)), "a good one");
+        Assert.True(await fixture.IsServedAsync(good.Issue("CN=bob")), "for every use");
+        await DiskFullTests.WaitForValueAsync(fixture.Server, "205 ");
     }
 
     [Theory]
@@ -50,25 +50,25 @@ public sealed class TlsTests
     [InlineData(SslProtocols.Tls13)]
     internal async Task Client_without_a_certificate_is_rejected_in_every_TLS_version(SslProtocols version)
     {
-        await using TlsWorld world = await TlsWorld.StartAsync();
-        Assert.False(await world.IsServedAsync(null, version));
+        await using TlsFixture fixture = await TlsFixture.StartAsync();
+        Assert.False(await fixture.IsServedAsync(null, version));
     }
 
     [Fact]
     public async Task ClientAuth_want_accepts_a_missing_certificate_but_rejects_an_untrusted_one()
     {
-        await using TlsWorld world = await TlsWorld.StartAsync((options, _) => options.Tls.ClientCertificates = ClientCertificates.Want);
+        await using TlsFixture fixture = await TlsFixture.StartAsync((options, _) => options.Tls.ClientCertificates = ClientCertificates.Want);
         using TestAuthority other = new();
-        Assert.True(await world.IsServedAsync(null));
-        Assert.True(await world.IsServedAsync(world.Authority.Issue("CN=bob")));
-        Assert.False(await world.IsServedAsync(other.Issue("CN=bob")));
+        Assert.True(await fixture.IsServedAsync(null));
+        Assert.True(await fixture.IsServedAsync(fixture.Authority.Issue("CN=bob")));
+        Assert.False(await fixture.IsServedAsync(other.Issue("CN=bob")));
     }
 
     [Fact]
     public async Task ClientAuth_none_grants_no_certificate_identity()
     {
-        await using TlsWorld world = await TlsWorld.StartAsync((options, _) => options.Tls.ClientCertificates = ClientCertificates.None);
-        using RawClient client = await world.ConnectAsync(world.Authority.Issue("CN=bob"));
+        await using TlsFixture fixture = await TlsFixture.StartAsync((options, _) => options.Tls.ClientCertificates = ClientCertificates.None);
+        using RawClient client = await fixture.ConnectAsync(fixture.Authority.Issue("CN=bob"));
         WhoAmIResponse me = (await client.CallAsync(OpCode.WhoAmI, default(EmptyRecord))).As<WhoAmIResponse>();
         Assert.Equal(["ip"], me.Identities!.Select(static identity => identity.Scheme!));
     }
@@ -76,8 +76,8 @@ public sealed class TlsTests
     [Fact]
     public async Task Client_certificate_is_accepted_only_with_its_chain_of_intermediates()
     {
-        await using TlsWorld world = await TlsWorld.StartAsync();
-        TestAuthority issuer = world.Authority;
+        await using TlsFixture fixture = await TlsFixture.StartAsync();
+        TestAuthority issuer = fixture.Authority;
         X509Certificate2Collection chain = [];
         for (int i = 0; i < 8; i++)
         {
@@ -86,30 +86,30 @@ public sealed class TlsTests
         }
 
         using X509Certificate2 bob = issuer.Issue("CN=bob", use: TestAuthority.ClientUse);
-        Assert.False(await world.IsServedAsync(bob), "the server must not fetch a missing chain");
-        using RawClient client = await RawClient.DialAsync(world.Secure);
-        await client.BeginTlsAsync(world.OptionsOf(bob, chain: chain));
+        Assert.False(await fixture.IsServedAsync(bob), "the server must not fetch a missing chain");
+        using RawClient client = await RawClient.DialAsync(fixture.Secure);
+        await client.BeginTlsAsync(fixture.OptionsOf(bob, chain: chain));
         Assert.NotEqual(0, (await client.HandshakeAsync(new ConnectRequest(0, 0, 10_000, 0, new byte[16], false))).SessionId);
     }
 
     [Fact]
     public async Task Superuser_certificate_bypasses_ACLs()
     {
-        await using TlsWorld world = await TlsWorld.StartAsync((options, _) => options.Security.SuperSubject = "CN=root");
-        using RawClient bob = await world.ConnectAsync(world.Authority.Issue("CN=bob"));
+        await using TlsFixture fixture = await TlsFixture.StartAsync((options, _) => options.Security.SuperSubject = "CN=root");
+        using RawClient bob = await fixture.ConnectAsync(fixture.Authority.Issue("CN=bob"));
         await bob.CallAsync(OpCode.Create, new CreateRequest("/closed", [1], [new(Permissions.None, "world", "anyone")], CreateMode.Persistent));
         Assert.Null(await bob.ReadAsync("/closed"));
-        using RawClient root = await world.ConnectAsync(world.Authority.Issue("CN=root"));
+        using RawClient root = await fixture.ConnectAsync(fixture.Authority.Issue("CN=root"));
         Assert.Equal([1], await root.ReadAsync("/closed"));
     }
 
     [Fact]
     public async Task Client_certificate_must_contain_the_clients_address_if_verification_is_on()
     {
-        await using TlsWorld world = await TlsWorld.StartAsync((options, _) => options.Tls.VerifyClientAddress = true);
-        Assert.True(await world.IsServedAsync(world.Authority.Issue("CN=bob")));
-        Assert.False(await world.IsServedAsync(world.Authority.Issue("CN=127.0.0.1", static _ => { })), "a subject does not count as an address");
-        Assert.False(await world.IsServedAsync(world.Authority.Issue("CN=bob", static request =>
+        await using TlsFixture fixture = await TlsFixture.StartAsync((options, _) => options.Tls.VerifyClientAddress = true);
+        Assert.True(await fixture.IsServedAsync(fixture.Authority.Issue("CN=bob")));
+        Assert.False(await fixture.IsServedAsync(fixture.Authority.Issue("CN=127.0.0.1", static _ => { })), "a subject does not count as an address");
+        Assert.False(await fixture.IsServedAsync(fixture.Authority.Issue("CN=bob", static request =>
         {
             SubjectAlternativeNameBuilder names = new();
             names.AddIpAddress(IPAddress.Parse("127.0.0.2"));
@@ -120,11 +120,11 @@ public sealed class TlsTests
     [Fact]
     public async Task Session_can_move_from_the_TLS_port_to_the_plain_port()
     {
-        await using TlsWorld world = await TlsWorld.StartAsync();
-        using RawClient secure = await world.ConnectAsync(world.Authority.Issue("CN=bob"));
+        await using TlsFixture fixture = await TlsFixture.StartAsync();
+        using RawClient secure = await fixture.ConnectAsync(fixture.Authority.Issue("CN=bob"));
         await secure.CreateAsync("/a", [1], CreateMode.Ephemeral);
         using RawClient plain = await RawClient.ConnectAsync(
-            world.Server.Endpoint, 10_000, secure.Session.SessionId, secure.Session.Password);
+            fixture.Server.Endpoint, 10_000, secure.Session.SessionId, secure.Session.Password);
         Assert.Equal(secure.Session.SessionId, plain.Session.SessionId);
         Assert.Null(await secure.ReadFrameAsync());
         Assert.Equal([1], await plain.ReadAsync("/a"));
@@ -133,37 +133,37 @@ public sealed class TlsTests
     [Fact]
     public async Task Unified_port_accepts_TLS_and_plain_text()
     {
-        await using TlsWorld world = await TlsWorld.StartAsync((options, _) =>
+        await using TlsFixture fixture = await TlsFixture.StartAsync((options, _) =>
         {
             options.Tls.Port = null;
             options.Tls.OnClientPort = true;
         });
-        Assert.Null(world.Server.Host.SecureEndpoint);
-        IPEndPoint both = world.Server.Endpoint;
-        Assert.Equal("imok", await FourLetterWord.AskAsync(both.Port, "ruok", TestContext.Current.CancellationToken));
-        using RawClient plain = await world.Server.ConnectAsync();
+        Assert.Null(fixture.Server.Host.SecureEndpoint);
+        IPEndPoint both = fixture.Server.Endpoint;
+        Assert.Equal("imok", await FourLetterWord.SendCommandAsync(both.Port, "ruok", TestContext.Current.CancellationToken));
+        using RawClient plain = await fixture.Server.ConnectAsync();
         await plain.CreateAsync("/a", [1]);
-        using RawClient secure = await world.ConnectAsync(world.Authority.Issue("CN=bob"), both);
+        using RawClient secure = await fixture.ConnectAsync(fixture.Authority.Issue("CN=bob"), both);
         Assert.Equal([1], await secure.ReadAsync("/a"));
-        await Assert.ThrowsAnyAsync<Exception>(async () => await world.ConnectAsync(null, both));
+        await Assert.ThrowsAnyAsync<Exception>(async () => await fixture.ConnectAsync(null, both));
     }
 
     [Fact]
     public async Task TLS_may_be_the_only_port()
     {
-        await using TlsWorld world = await TlsWorld.StartAsync((options, _) =>
+        await using TlsFixture fixture = await TlsFixture.StartAsync((options, _) =>
         {
             options.PlainPort = false;
             options.Tls.HandshakeTimeout = TimeSpan.FromSeconds(1);
         });
-        Assert.Equal(world.Secure, world.Server.Endpoint);
+        Assert.Equal(fixture.Secure, fixture.Server.Endpoint);
 
-        X509Certificate2 bob = world.Authority.Issue("CN=bob");
-        Assert.True(await world.IsServedAsync(bob));
-        using RawClient plain = await RawClient.DialAsync(world.Server.Endpoint);
+        X509Certificate2 bob = fixture.Authority.Issue("CN=bob");
+        Assert.True(await fixture.IsServedAsync(bob));
+        using RawClient plain = await RawClient.DialAsync(fixture.Server.Endpoint);
         await plain.SendBytesAsync(Encoding.ASCII.GetBytes("ruok"));
         Task<byte[]> reply = plain.ReadToEndAsync();
-        await world.Server.Time.AdvanceUntilAsync(reply, TimeSpan.FromSeconds(1));
+        await fixture.Server.Time.AdvanceUntilAsync(reply, TimeSpan.FromSeconds(1));
         Assert.DoesNotContain("imok", Encoding.ASCII.GetString(await reply), StringComparison.Ordinal);
     }
 }

@@ -15,42 +15,42 @@ public sealed class EnsembleDiskTests
     [MemberData(nameof(Seeds))]
     public void Follower_with_a_full_disk_is_suspended_and_catches_up_when_space_is_freed(int seed)
     {
-        ScriptedEnsemble world = new(seed);
-        ScriptedMember full = world.Followers[seed % 2];
+        ScriptedEnsemble cluster = new(seed);
+        ScriptedMember full = cluster.Followers[seed % 2];
         TestClient its = full.Connect();
-        TestClient other = world.Leader.Connect();
+        TestClient other = cluster.Leader.Connect();
         Fill(full);
-        world.Until(() => full.Replica!.Status.IsResting, "it rests");
+        cluster.Until(() => full.Replica!.Status.IsSuspendedForDisk, "it rests");
         Assert.Equal(CloseReason.NotServing, its.Closed);
         Zxid end = full.Replica!.Ensemble!.History.Last;
         for (int i = 0; i < 20; i++)
-            other.Made($"/n{i}");
-        world.Pass(5_000);
+            other.CreateOrFail($"/n{i}");
+        cluster.Pass(5_000);
         Assert.Equal(end, full.Replica!.Ensemble!.History.Last);
-        Assert.Null(TryConnect(world, full));
+        Assert.Null(TryConnect(cluster, full));
 
         Empty(full);
-        world.Settle();
+        cluster.Settle();
         Assert.Equal(ErrorCode.Ok, full.Connect().Exists("/n19").Error);
-        Assert.Equal("/again", full.Connect().Made("/again"));
+        Assert.Equal("/again", full.Connect().CreateOrFail("/again"));
     }
 
     [Theory]
     [MemberData(nameof(Seeds))]
     public void Leader_with_a_full_disk_transfers_leadership_and_is_suspended(int seed)
     {
-        ScriptedEnsemble world = new(seed, historyBytes: 1 << 20);
-        ScriptedMember full = world.Leader;
-        TestClient[] clients = [.. world.Followers.Select(static member => member.Connect())];
+        ScriptedEnsemble cluster = new(seed, historyBytes: 1 << 20);
+        ScriptedMember full = cluster.Leader;
+        TestClient[] clients = [.. cluster.Followers.Select(static member => member.Connect())];
         int[] sent = [.. clients.Select((client, i) => client.Send(OpCode.Create, new CreateRequest($"/c{i}", [], Acl.Open, CreateMode.Persistent)))];
         Fill(full);
-        world.Until(() => full.Replica!.Status.IsResting && world.Members.Any(static member => member.IsLeading), "another one leads, and it rests");
-        world.Pass(1_000);
+        cluster.Until(() => full.Replica!.Status.IsSuspendedForDisk && cluster.Members.Any(static member => member.IsLeading), "another one leads, and it rests");
+        cluster.Pass(1_000);
         for (int i = 0; i < clients.Length; i++)
         {
             Reply reply = clients[i].Next();
             Assert.Equal((sent[i], ErrorCode.Ok), (reply.Header.Xid, reply.Error));
-            Assert.Equal($"/after{i}", clients[i].Made($"/after{i}"));
+            Assert.Equal($"/after{i}", clients[i].CreateOrFail($"/after{i}"));
         }
     }
 
@@ -58,66 +58,66 @@ public sealed class EnsembleDiskTests
     [MemberData(nameof(Seeds))]
     public void Writes_are_refused_but_sessions_work_if_no_quorum_has_free_space(int seed)
     {
-        ScriptedEnsemble world = new(seed);
-        Dictionary<ScriptedMember, TestClient> clients = world.Members.ToDictionary(static member => member, static member => member.Connect());
-        clients[world.Leader].Made("/a");
-        world.Settle();
-        ScriptedMember[] full = [.. world.Members.OrderBy(member => (member.Sid + seed) % 3).Take(2)];
-        ScriptedMember roomy = world.Members.Single(member => !full.Contains(member));
+        ScriptedEnsemble cluster = new(seed);
+        Dictionary<ScriptedMember, TestClient> clients = cluster.Members.ToDictionary(static member => member, static member => member.Connect());
+        clients[cluster.Leader].CreateOrFail("/a");
+        cluster.Settle();
+        ScriptedMember[] full = [.. cluster.Members.OrderBy(member => (member.Sid + seed) % 3).Take(2)];
+        ScriptedMember roomy = cluster.Members.Single(member => !full.Contains(member));
         foreach (ScriptedMember member in full)
-            member.Turn(static replica => replica.SetDiskReserve(true));
-        world.Pass(3_000);
+            member.RunIteration(static replica => replica.SetDiskReserve(true));
+        cluster.Pass(3_000);
 
         // One of the two may have been suspended before the other's disk filled, and the quorum does not need it.
-        ScriptedMember[] serving = [.. world.Members.Where(static member => member.Replica!.IsServing)];
+        ScriptedMember[] serving = [.. cluster.Members.Where(static member => member.Replica!.IsServing)];
         Assert.True(serving.Length >= 2);
-        Zxid end = world.Leader.Replica!.Ensemble!.History.Last;
+        Zxid end = cluster.Leader.Replica!.Ensemble!.History.Last;
         foreach (ScriptedMember member in serving)
         {
             TestClient client = clients[member].Closed == CloseReason.None ? clients[member] : member.Connect();
-            end = world.Leader.Replica!.Ensemble!.History.Last;
+            end = cluster.Leader.Replica!.Ensemble!.History.Last;
             Assert.Equal(ErrorCode.NotReadOnly, client.Create("/b").Error);
             Assert.Equal(ErrorCode.NotReadOnly, client.Delete("/a").Error);
             Assert.Equal(ErrorCode.Ok, client.Exists("/a").Error);
-            Assert.Equal(end, world.Leader.Replica!.Ensemble!.History.Last);
+            Assert.Equal(end, cluster.Leader.Replica!.Ensemble!.History.Last);
 
             // A lock holder's request to confirm its session must still reach a quorum.
             Assert.Equal(ErrorCode.BadVersion, Assert.Single(client.MultiResults(new MultiOperation(OpCode.Check, "/", Version: -2))).Error);
-            Assert.NotEqual(end, world.Leader.Replica!.Ensemble!.History.Last);
+            Assert.NotEqual(end, cluster.Leader.Replica!.Ensemble!.History.Last);
             TestClient passing = member.Connect();
             Assert.Equal(ErrorCode.Ok, passing.Call(OpCode.CloseSession, default(EmptyRecord)).Error);
         }
 
         Empty(full[0]);
-        world.Until(() => world.Members.Count(static member => member.Replica is { IsServing: true, RefusesWrites: false }) >= 2, "writes are taken");
-        world.Pass(1_000);
-        Assert.Equal("/b", roomy.Connect().Made("/b"));
+        cluster.Until(() => cluster.Members.Count(static member => member.Replica is { IsServing: true, RefusesWrites: false }) >= 2, "writes are taken");
+        cluster.Pass(1_000);
+        Assert.Equal("/b", roomy.Connect().CreateOrFail("/b"));
     }
 
     [Theory]
     [MemberData(nameof(Seeds))]
     public void Suspended_member_rejoins_when_the_quorum_needs_it(int seed)
     {
-        ScriptedEnsemble world = new(seed);
-        world.Leader.Connect().Made("/a");
-        ScriptedMember full = world.Followers[seed % 2];
+        ScriptedEnsemble cluster = new(seed);
+        cluster.Leader.Connect().CreateOrFail("/a");
+        ScriptedMember full = cluster.Followers[seed % 2];
         Fill(full);
-        world.Until(() => full.Replica!.Status.IsResting, "it rests");
-        ScriptedMember dead = seed % 3 == 0 ? world.Leader : world.Followers[0];
-        world.Crash(dead);
-        world.Until(() => full.Replica!.IsServing, "it is back");
+        cluster.Until(() => full.Replica!.Status.IsSuspendedForDisk, "it rests");
+        ScriptedMember dead = seed % 3 == 0 ? cluster.Leader : cluster.Followers[0];
+        cluster.Crash(dead);
+        cluster.Until(() => full.Replica!.IsServing, "it is back");
 
         // The crashed member may only be restarting, so writes use the reserve for a limited time.
-        world.Pass(1_000);
-        Assert.Equal("/during", full.Connect().Made("/during"));
-        world.Pass(2_000);
+        cluster.Pass(1_000);
+        Assert.Equal("/during", full.Connect().CreateOrFail("/during"));
+        cluster.Pass(2_000);
         Assert.Equal(ErrorCode.NotReadOnly, full.Connect().Create("/b").Error);
         Assert.Equal(ErrorCode.Ok, full.Connect().Exists("/a").Error);
 
         dead.Start();
-        world.Until(() => full.Replica!.Status.IsResting, "it rests again");
-        world.Pass(1_000);
-        Assert.Equal("/b", dead.Connect().Made("/b"));
+        cluster.Until(() => full.Replica!.Status.IsSuspendedForDisk, "it rests again");
+        cluster.Pass(1_000);
+        Assert.Equal("/b", dead.Connect().CreateOrFail("/b"));
     }
 
     /// <summary>The leader's election port is briefly unreachable, and the suspended member assumes that the leader has failed.</summary>
@@ -125,21 +125,21 @@ public sealed class EnsembleDiskTests
     [MemberData(nameof(Seeds))]
     public void Suspended_member_that_wakes_needlessly_receives_no_entries(int seed)
     {
-        ScriptedEnsemble world = new(seed, historyBytes: seed % 2 == 0 ? 4000 : 1 << 20);
-        ScriptedMember full = world.Followers[seed % 2];
-        TestClient other = world.Leader.Connect();
+        ScriptedEnsemble cluster = new(seed, historyBytes: seed % 2 == 0 ? 4000 : 1 << 20);
+        ScriptedMember full = cluster.Followers[seed % 2];
+        TestClient other = cluster.Leader.Connect();
         Fill(full);
-        world.Until(() => full.Replica!.Status.IsResting, "it rests");
+        cluster.Until(() => full.Replica!.Status.IsSuspendedForDisk, "it rests");
         Zxid end = full.Replica!.Ensemble!.History.Last;
         for (int i = 0; i < 50; i++)
-            other.Made($"/n{i}");
-        full.Turn(replica => replica.Ensemble!.SetReachable(world.Leader.Sid, false));
-        Assert.False(full.Replica!.Status.IsResting);
-        world.Until(() => full.Replica!.Status.IsResting, "it rests again");
+            other.CreateOrFail($"/n{i}");
+        full.RunIteration(replica => replica.Ensemble!.SetReachable(cluster.Leader.Sid, false));
+        Assert.False(full.Replica!.Status.IsSuspendedForDisk);
+        cluster.Until(() => full.Replica!.Status.IsSuspendedForDisk, "it rests again");
         Assert.Equal(end, full.Replica!.Ensemble!.History.Last);
-        Assert.Equal("/after", other.Made("/after"));
+        Assert.Equal("/after", other.CreateOrFail("/after"));
         Empty(full);
-        world.Settle();
+        cluster.Settle();
         Assert.Equal(ErrorCode.Ok, full.Connect().Exists("/n49").Error);
     }
 
@@ -148,19 +148,19 @@ public sealed class EnsembleDiskTests
     [MemberData(nameof(Seeds))]
     public void Briefly_lost_link_causes_no_election_while_a_member_is_suspended(int seed)
     {
-        ScriptedEnsemble world = new(seed);
-        ScriptedMember full = world.Followers[seed % 2];
+        ScriptedEnsemble cluster = new(seed);
+        ScriptedMember full = cluster.Followers[seed % 2];
         Fill(full);
-        world.Until(() => full.Replica!.Status.IsResting, "it rests");
-        ScriptedMember leader = world.Leader;
-        ScriptedMember other = world.Followers.Single();
+        cluster.Until(() => full.Replica!.Status.IsSuspendedForDisk, "it rests");
+        ScriptedMember leader = cluster.Leader;
+        ScriptedMember other = cluster.Followers.Single();
         int epoch = leader.Replica!.Status.Epoch;
-        world.Cut(leader, other);
-        world.Heal();
-        world.Until(() => !other.Replica!.IsServing, "the link is lost");
-        world.Until(() => other.Replica!.IsServing, "it follows again");
-        world.Pass(2_000);
-        Assert.Equal((true, true, epoch), (leader.IsLeading, full.Replica!.Status.IsResting, leader.Replica!.Status.Epoch));
+        cluster.Cut(leader, other);
+        cluster.Heal();
+        cluster.Until(() => !other.Replica!.IsServing, "the link is lost");
+        cluster.Until(() => other.Replica!.IsServing, "it follows again");
+        cluster.Pass(2_000);
+        Assert.Equal((true, true, epoch), (leader.IsLeading, full.Replica!.Status.IsSuspendedForDisk, leader.Replica!.Status.Epoch));
     }
 
     /// <summary>The trees must stay equal throughout, and all members must serve at the end.</summary>
@@ -168,38 +168,38 @@ public sealed class EnsembleDiskTests
     [MemberData(nameof(Seeds))]
     public void Ensemble_serves_after_disks_fill_and_empty_at_random(int seed)
     {
-        ScriptedEnsemble world = new(seed, voters: seed % 2 == 0 ? 3 : 5, observers: seed % 3);
-        Random chance = new(seed);
-        ScriptedMember[] members = [.. world.Members];
+        ScriptedEnsemble cluster = new(seed, voters: seed % 2 == 0 ? 3 : 5, observers: seed % 3);
+        Random random = new(seed);
+        ScriptedMember[] members = [.. cluster.Members];
         int written = 0;
         for (int round = 0; round < 25; round++)
         {
-            ScriptedMember member = members[chance.Next(members.Length)];
-            bool isFull = chance.Next(2) == 0;
-            member.Turn(replica => replica.SetDiskReserve(isFull));
-            for (int steps = chance.Next(200); steps > 0; steps--)
-                world.Step();
-            if (TryConnect(world, members[chance.Next(members.Length)]) is not { } client)
+            ScriptedMember member = members[random.Next(members.Length)];
+            bool isFull = random.Next(2) == 0;
+            member.RunIteration(replica => replica.SetDiskReserve(isFull));
+            for (int steps = random.Next(200); steps > 0; steps--)
+                cluster.Step();
+            if (TryConnect(cluster, members[random.Next(members.Length)]) is not { } client)
                 continue;
 
             client.Send(OpCode.Create, new CreateRequest($"/r{round}", [], Acl.Open, CreateMode.Persistent));
-            world.Until(() => client.Waiting > 0 || client.Closed != CloseReason.None, "an answer");
+            cluster.Until(() => client.Waiting > 0 || client.Closed != CloseReason.None, "an answer");
             written += client.Waiting > 0 && client.Next().Error == ErrorCode.Ok ? 1 : 0;
         }
 
         foreach (ScriptedMember member in members)
             Empty(member);
-        world.Settle();
-        Assert.Equal("/end", members[^1].Connect().Made("/end"));
+        cluster.Settle();
+        Assert.Equal("/end", members[^1].Connect().CreateOrFail("/end"));
         Assert.True(written > 0);
     }
 
     /// <summary>Opens a session, or returns null if the server rejects the connection.</summary>
-    private static TestClient? TryConnect(ScriptedEnsemble world, ScriptedMember member)
+    private static TestClient? TryConnect(ScriptedEnsemble cluster, ScriptedMember member)
     {
         TestClient client = member.Accept();
         client.SendConnect(new ConnectRequest(0, 0, 30_000, 0, new byte[16], false));
-        world.Until(() => client.Waiting > 0 || client.Closed != CloseReason.None, "an answer to the handshake");
+        cluster.Until(() => client.Waiting > 0 || client.Closed != CloseReason.None, "an answer to the handshake");
         if (client.Waiting == 0)
             return null;
 
@@ -207,7 +207,7 @@ public sealed class EnsembleDiskTests
         return client;
     }
 
-    private static void Fill(ScriptedMember member) => member.Turn(static replica => replica.SetDiskReserve(true));
+    private static void Fill(ScriptedMember member) => member.RunIteration(static replica => replica.SetDiskReserve(true));
 
-    private static void Empty(ScriptedMember member) => member.Turn(static replica => replica.SetDiskReserve(false));
+    private static void Empty(ScriptedMember member) => member.RunIteration(static replica => replica.SetDiskReserve(false));
 }

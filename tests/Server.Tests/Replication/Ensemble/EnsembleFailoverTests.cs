@@ -8,28 +8,28 @@ namespace Coordination.Server.Tests.Replication.Ensemble;
 /// <summary>Clients during a change of leader, and servers that rejoin with uncommitted entries.</summary>
 public sealed class EnsembleFailoverTests
 {
-    public static TheoryData<int> Seeds => [.. Enumerable.Range(1, ProofScale.Of(8, 20, 20))];
+    public static TheoryData<int> Seeds => [.. Enumerable.Range(1, TestScale.Of(8, 20, 20))];
 
     [Theory]
     [MemberData(nameof(Seeds))]
     public void Clients_of_followers_stay_connected_when_the_leader_dies(int seed)
     {
-        ScriptedEnsemble world = new(seed);
-        ScriptedMember dead = world.Leader;
-        TestClient[] clients = [.. world.Followers.Select(static member => member.Connect())];
-        clients[0].Made("/mine", CreateMode.Ephemeral);
-        world.Settle();
-        world.Crash(dead);
-        world.Settle();
+        ScriptedEnsemble cluster = new(seed);
+        ScriptedMember dead = cluster.Leader;
+        TestClient[] clients = [.. cluster.Followers.Select(static member => member.Connect())];
+        clients[0].CreateOrFail("/mine", CreateMode.Ephemeral);
+        cluster.Settle();
+        cluster.Crash(dead);
+        cluster.Settle();
         for (int i = 0; i < clients.Length; i++)
         {
             Assert.Equal(CloseReason.None, clients[i].Closed);
-            Assert.Equal($"/after-{i}", clients[i].Made($"/after-{i}"));
+            Assert.Equal($"/after-{i}", clients[i].CreateOrFail($"/after-{i}"));
         }
 
         Assert.Equal(clients[0].SessionId, clients[1].Stat("/mine").EphemeralOwner);
         dead.Start();
-        world.Settle();
+        cluster.Settle();
         Assert.Equal(ErrorCode.Ok, dead.Connect().Exists("/after-1").Error);
     }
 
@@ -39,13 +39,13 @@ public sealed class EnsembleFailoverTests
     [Fact]
     public void Clients_must_reconnect_when_an_Apache_leader_dies()
     {
-        ScriptedEnsemble world = new(protocolVersion: LearnerInfo.ApacheVersion);
-        ScriptedMember[] followers = world.Followers;
+        ScriptedEnsemble cluster = new(protocolVersion: LearnerInfo.ApacheVersion);
+        ScriptedMember[] followers = cluster.Followers;
         TestClient client = followers[0].Connect();
-        client.Made("/mine", CreateMode.Ephemeral);
-        world.Settle();
-        world.Crash(world.Leader);
-        world.Until(() => followers.All(static member => !member.Replica!.IsServing), "the loss is noticed");
+        client.CreateOrFail("/mine", CreateMode.Ephemeral);
+        cluster.Settle();
+        cluster.Crash(cluster.Leader);
+        cluster.Until(() => followers.All(static member => !member.Replica!.IsServing), "the loss is noticed");
         Assert.Equal(CloseReason.NotServing, client.Closed);
         TestClient back = followers[1].Reattach(client);
         Assert.Equal(client.SessionId, back.SessionId);
@@ -56,32 +56,32 @@ public sealed class EnsembleFailoverTests
     [MemberData(nameof(Seeds))]
     public void Failover_disconnects_clients_with_writes_in_flight_and_keeps_acknowledged_writes(int seed)
     {
-        ScriptedEnsemble world = new(seed);
-        ScriptedMember dead = world.Leader;
+        ScriptedEnsemble cluster = new(seed);
+        ScriptedMember dead = cluster.Leader;
         List<(TestClient Client, List<string> Sent)> clients = [];
-        foreach (ScriptedMember member in world.Followers)
+        foreach (ScriptedMember member in cluster.Followers)
         {
             for (int i = 0; i < 3; i++)
                 clients.Add((member.Connect(), []));
         }
 
-        TestClient idle = world.Followers[0].Connect();
-        Random chance = new(seed);
+        TestClient idle = cluster.Followers[0].Connect();
+        Random random = new(seed);
         for (int i = 0; i < 40; i++)
         {
-            (TestClient client, List<string> sent) = clients[chance.Next(clients.Count)];
+            (TestClient client, List<string> sent) = clients[random.Next(clients.Count)];
             sent.Add($"/w{i}");
             client.Send(OpCode.Create, new CreateRequest($"/w{i}", [], Acl.Open, CreateMode.Persistent));
-            for (int steps = chance.Next(8); steps > 0; steps--)
-                world.Step();
+            for (int steps = random.Next(8); steps > 0; steps--)
+                cluster.Step();
         }
 
         bool isDead = clients.Any(pair => pair.Client.Waiting < pair.Sent.Count);
         Assert.True(isDead, "No request is in flight.");
-        world.Crash(dead);
-        world.Settle();
+        cluster.Crash(dead);
+        cluster.Settle();
         Assert.Equal(CloseReason.None, idle.Closed);
-        TestClient reader = world.Leader.Connect();
+        TestClient reader = cluster.Leader.Connect();
         foreach ((TestClient client, List<string> sent) in clients)
         {
             int answered = client.Waiting;
@@ -97,106 +97,106 @@ public sealed class EnsembleFailoverTests
     [Fact]
     public void Leader_without_a_quorum_acknowledges_nothing_and_disconnects_its_clients_in_time()
     {
-        ScriptedEnsemble world = new();
-        ScriptedMember alone = world.Leader;
+        ScriptedEnsemble cluster = new();
+        ScriptedMember alone = cluster.Leader;
         TestClient idle = alone.Connect();
         TestClient writing = alone.Connect();
         TestClient syncing = alone.Connect();
-        idle.Made("/a");
-        world.Isolate(alone);
-        long cutAt = world.Now;
+        idle.CreateOrFail("/a");
+        cluster.Isolate(alone);
+        long cutAt = cluster.Now;
         writing.Send(OpCode.SetData, new SetDataRequest("/a", [1], -1));
         syncing.Send(OpCode.Sync, new SyncRequest("/a"));
-        world.Until(() => writing.Closed != CloseReason.None, "the leader has given up");
+        cluster.Until(() => writing.Closed != CloseReason.None, "the leader has given up");
         Assert.Equal(CloseReason.OutcomeUnknown, writing.Closed);
         Assert.Equal(CloseReason.OutcomeUnknown, syncing.Closed);
         Assert.Equal(CloseReason.None, idle.Closed);
-        world.Until(() => idle.Closed != CloseReason.None, "the idle client is sent away");
+        cluster.Until(() => idle.Closed != CloseReason.None, "the idle client is sent away");
         Assert.Equal(CloseReason.NotServing, idle.Closed);
         Assert.Equal(0, writing.Waiting + syncing.Waiting + idle.Waiting);
-        Assert.InRange(world.Now - cutAt, 0, world.SyncMilliseconds + 400);
+        Assert.InRange(cluster.Now - cutAt, 0, cluster.SyncMilliseconds + 400);
 
         TestClient late = alone.Accept();
         late.SendConnect(new ConnectRequest(0, 0, 10_000, 0, new byte[16], false));
         Assert.Equal(CloseReason.NotServing, late.Closed);
-        world.Heal();
-        world.Settle();
+        cluster.Heal();
+        cluster.Settle();
     }
 
     [Theory]
     [MemberData(nameof(Seeds))]
     public void Clients_stay_connected_during_a_leadership_transfer(int seed)
     {
-        ScriptedEnsemble world = new(seed);
-        TestClient[] clients = [.. world.Members.Select(static member => member.Connect())];
+        ScriptedEnsemble cluster = new(seed);
+        TestClient[] clients = [.. cluster.Members.Select(static member => member.Connect())];
         for (int round = 0; round < 4; round++)
         {
-            ScriptedMember successor = world.Followers[round % 2];
-            world.Leader.Turn(replica => replica.Ensemble!.HandOverTo(successor.Sid));
-            world.Until(() => successor.IsLeading, "the successor leads");
+            ScriptedMember successor = cluster.Followers[round % 2];
+            cluster.Leader.RunIteration(replica => replica.Ensemble!.HandOverTo(successor.Sid));
+            cluster.Until(() => successor.IsLeading, "the successor leads");
             foreach (TestClient client in clients)
-                Assert.Equal($"/{round}-{client.SessionId >> 56}", client.Made($"/{round}-{client.SessionId >> 56}"));
-            world.Settle();
+                Assert.Equal($"/{round}-{client.SessionId >> 56}", client.CreateOrFail($"/{round}-{client.SessionId >> 56}"));
+            cluster.Settle();
         }
     }
 
     [Fact]
     public void Forwarded_requests_are_queued_up_to_a_limit_during_a_leadership_transfer()
     {
-        ScriptedEnsemble world = new(maxHeldBytes: 3000);
-        ScriptedMember leader = world.Leader;
-        ScriptedMember successor = world.Followers[0];
-        TestClient client = world.Followers[1].Connect();
-        client.Made("/a");
-        world.StallTransfer(successor, leader.Connect());
+        ScriptedEnsemble cluster = new(maxHeldBytes: 3000);
+        ScriptedMember leader = cluster.Leader;
+        ScriptedMember successor = cluster.Followers[0];
+        TestClient client = cluster.Followers[1].Connect();
+        client.CreateOrFail("/a");
+        cluster.StallTransfer(successor, leader.Connect());
         for (int i = 0; i < 20; i++)
             client.Send(OpCode.SetData, new SetDataRequest("/a", new byte[200], -1));
-        world.Drain();
+        cluster.Drain();
         Assert.Contains(leader.Trace, static line => line.Contains("queued during a leadership transfer", StringComparison.Ordinal));
         successor.IsDiskHeld = false;
-        world.Until(() => !leader.IsLeading, "leadership is handed over");
-        world.Settle();
+        cluster.Until(() => !leader.IsLeading, "leadership is handed over");
+        cluster.Settle();
         Assert.Equal(CloseReason.OutcomeUnknown, client.Closed);
-        Assert.Equal("/b", world.Followers[0].Connect().Made("/b"));
+        Assert.Equal("/b", cluster.Followers[0].Connect().CreateOrFail("/b"));
     }
 
     [Fact]
     public void Handshake_waits_for_a_new_leader()
     {
-        ScriptedEnsemble world = new();
-        ScriptedMember follower = world.Followers[0];
-        world.Crash(world.Leader);
-        world.Until(() => !follower.Replica!.IsServing, "the loss is noticed");
+        ScriptedEnsemble cluster = new();
+        ScriptedMember follower = cluster.Followers[0];
+        cluster.Crash(cluster.Leader);
+        cluster.Until(() => !follower.Replica!.IsServing, "the loss is noticed");
         TestClient client = follower.Accept();
         client.SendConnect(new ConnectRequest(0, 0, 30_000, 0, new byte[16], false));
         Assert.Equal(0, client.Waiting);
         client.Handshake = client.ReadConnectResponse();
-        Assert.Equal("/a", client.Made("/a"));
+        Assert.Equal("/a", client.CreateOrFail("/a"));
     }
 
     [Theory]
     [MemberData(nameof(Seeds))]
     public void Entry_logged_only_by_a_deposed_leader_is_discarded_when_it_rejoins(int seed)
     {
-        ScriptedEnsemble world = new(seed);
-        ScriptedMember deposed = world.Leader;
+        ScriptedEnsemble cluster = new(seed);
+        ScriptedMember deposed = cluster.Leader;
         TestClient lost = deposed.Connect();
-        lost.Made("/kept");
-        world.Settle();
-        world.Isolate(deposed);
+        lost.CreateOrFail("/kept");
+        cluster.Settle();
+        cluster.Isolate(deposed);
         lost.Send(OpCode.Create, new CreateRequest("/lost", [], Acl.Open, CreateMode.Persistent));
-        ScriptedMember[] others = [.. world.Members.Where(member => member != deposed)];
-        world.Until(() => others.Count(static member => member.IsLeading) == 1 && !deposed.IsLeading && !deposed.IsDiskBusy, "another leads");
+        ScriptedMember[] others = [.. cluster.Members.Where(member => member != deposed)];
+        cluster.Until(() => others.Count(static member => member.IsLeading) == 1 && !deposed.IsLeading && !deposed.IsDiskBusy, "another leads");
         Assert.Contains(deposed.Log, entry => entry.Zxid > others[0].Log[^1].Zxid || entry.Zxid.Epoch < others[0].Replica!.Status.Epoch);
 
         // After the restart, the old leader's tree contains the lost write. It must not serve until that write is truncated.
-        world.Crash(deposed);
+        cluster.Crash(deposed);
         TestClient survivor = others.Single(static member => member.IsLeading).Connect();
-        survivor.Made("/new");
+        survivor.CreateOrFail("/new");
         deposed.Start();
         Assert.NotNull(deposed.Replica!.State.Tree.Find("/lost"));
-        world.Heal();
-        world.Settle();
+        cluster.Heal();
+        cluster.Settle();
         TestClient reader = deposed.Connect();
         Assert.Equal(["kept", "new", "zookeeper"], reader.Children("/").Order(StringComparer.Ordinal));
     }
@@ -204,21 +204,21 @@ public sealed class EnsembleFailoverTests
     [Fact]
     public void Client_reconnects_after_a_snapshot_install_and_receives_the_missed_watch_event()
     {
-        ScriptedEnsemble world = new();
-        ScriptedMember away = world.Followers[0];
+        ScriptedEnsemble cluster = new();
+        ScriptedMember away = cluster.Followers[0];
         TestClient watching = away.Connect();
-        TestClient writing = world.Leader.Connect();
-        writing.Made("/a");
+        TestClient writing = cluster.Leader.Connect();
+        writing.CreateOrFail("/a");
         watching.Call(OpCode.Sync, new SyncRequest("/"));
         long seen = watching.GetData("/a", watch: true).Zxid;
-        world.Isolate(away);
-        world.Until(() => !away.Replica!.IsServing, "it has noticed");
+        cluster.Isolate(away);
+        cluster.Until(() => !away.Replica!.IsServing, "it has noticed");
         for (int i = 0; i < 5; i++)
             Assert.Equal(ErrorCode.Ok, writing.SetData("/a", new byte[2000]).Error);
-        world.Heal();
-        world.Until(() => watching.Closed != CloseReason.None, "the tree is replaced");
+        cluster.Heal();
+        cluster.Until(() => watching.Closed != CloseReason.None, "the tree is replaced");
         Assert.Equal(CloseReason.StateReplaced, watching.Closed);
-        world.Settle();
+        cluster.Settle();
 
         TestClient again = away.Reattach(watching, seen);
         Assert.Equal(watching.SessionId, again.SessionId);
@@ -231,35 +231,35 @@ public sealed class EnsembleFailoverTests
     [Fact]
     public void Requests_to_a_new_leader_are_answered_once_it_has_applied_all_commits()
     {
-        ScriptedEnsemble world = new();
-        ScriptedMember former = world.Leader;
-        ScriptedMember next = world.Followers[^1];
-        ScriptedMember other = world.Followers[0];
+        ScriptedEnsemble cluster = new();
+        ScriptedMember former = cluster.Leader;
+        ScriptedMember next = cluster.Followers[^1];
+        ScriptedMember other = cluster.Followers[0];
         TestClient writer = other.Connect();
         TestClient moving = former.Connect();
         TestClient slow = next.Connect();
-        world.Settle();
+        cluster.Settle();
 
         // A read that waits for its output budget blocks the write after it.
         next.Replica!.AnswerShare = new NoShare();
         slow.Send(OpCode.Create, new CreateRequest("/a", [], Acl.Open, CreateMode.Persistent));
         slow.Send(OpCode.Exists, new ExistsRequest("/a", false));
         slow.Send(OpCode.Create, new CreateRequest("/b", [], Acl.Open, CreateMode.Persistent));
-        world.Drain();
+        cluster.Drain();
         Assert.True(next.Replica.LastProcessed < next.Replica.Ensemble!.LastCommitted);
-        world.Crash(former);
-        world.Until(() => next.Replica.Status is { State: PeerState.Leading, IsEstablished: true } && other.Replica!.IsServing, "another leader");
+        cluster.Crash(former);
+        cluster.Until(() => next.Replica.Status is { State: PeerState.Leading, IsEstablished: true } && other.Replica!.IsServing, "another leader");
         writer.Send(OpCode.Create, new CreateRequest("/c", [], Acl.Open, CreateMode.Persistent));
         TestClient moved = other.Accept();
         moved.SendConnect(new ConnectRequest(0, 0, 30_000, moving.SessionId, moving.Handshake.Password, false));
-        world.Drain();
+        cluster.Drain();
         Assert.False(next.Replica.IsServing);
 
         next.Replica.AnswerShare = null;
-        next.Turn(static replica => replica.AnswerWaiting());
+        next.RunIteration(static replica => replica.AnswerWaiting());
         Assert.Equal("/c", writer.Next().Read<CreateResponse>().Path);
         Assert.Equal(moving.SessionId, moved.ReadConnectResponse().SessionId);
-        world.Settle();
+        cluster.Settle();
     }
 
     private sealed class NoShare : IAnswerShare

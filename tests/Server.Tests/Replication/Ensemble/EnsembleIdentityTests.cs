@@ -16,8 +16,8 @@ public sealed class EnsembleIdentityTests
     [Fact]
     public void Leader_rejects_every_client_write_to_the_ensemble_identity()
     {
-        ScriptedEnsemble world = Start();
-        foreach (TestClient client in (TestClient[])[world.Leader.Connect(), world.Followers[0].Connect()])
+        ScriptedEnsemble cluster = Start();
+        foreach (TestClient client in (TestClient[])[cluster.Leader.Connect(), cluster.Followers[0].Connect()])
         {
             Assert.Equal(ErrorCode.BadArguments, client.SetData(Path, [1]).Error);
             Assert.Equal(ErrorCode.BadArguments, client.SetData(Path, null).Error);
@@ -26,7 +26,7 @@ public sealed class EnsembleIdentityTests
             Assert.Equal(ErrorCode.BadArguments, client.Delete(Path).Error);
         }
 
-        AssertIdentity(world, New, version: 1);
+        AssertIdentity(cluster, New, version: 1);
     }
 
     [Fact]
@@ -51,12 +51,12 @@ public sealed class EnsembleIdentityTests
     [InlineData(Old, $"ensemble={Old}", $"ensemble={Other} zxid=500000001")]
     public void Leader_restores_an_ensemble_identity_that_a_client_overwrote(string expected, params string[] values)
     {
-        ScriptedEnsemble world = Start(values);
-        AssertIdentity(world, expected, values.Length + 1);
-        Assert.Equal(values.Length, Assert.Single(world.Leader.Facts, static fact => fact.Kind == TraceKind.IdentityRecovered).Id);
+        ScriptedEnsemble cluster = Start(values);
+        AssertIdentity(cluster, expected, values.Length + 1);
+        Assert.Equal(values.Length, Assert.Single(cluster.Leader.TraceEvents, static fact => fact.Kind == TraceKind.IdentityRecovered).Id);
 
-        world.Crash(world.Leader);
-        AssertIdentity(world, expected, values.Length + 1);
+        cluster.Crash(cluster.Leader);
+        AssertIdentity(cluster, expected, values.Length + 1);
     }
 
     [Theory]
@@ -64,17 +64,17 @@ public sealed class EnsembleIdentityTests
     [InlineData("x", "y")]
     public void Client_value_is_kept_if_the_znode_never_held_an_identity(params string[] values)
     {
-        ScriptedEnsemble world = Start(values);
+        ScriptedEnsemble cluster = Start(values);
 
-        GetDataResponse znode = world.Leader.Connect().GetData(Path).Read<GetDataResponse>();
+        GetDataResponse znode = cluster.Leader.Connect().GetData(Path).Read<GetDataResponse>();
         Assert.Equal((values[^1], values.Length), (Encoding.ASCII.GetString(znode.Data!), znode.Stat.Version));
-        Assert.Contains(world.Leader.Facts, static fact => fact.Kind == TraceKind.IdentityLost);
+        Assert.Contains(cluster.Leader.TraceEvents, static fact => fact.Kind == TraceKind.IdentityLost);
     }
 
-    private static void AssertIdentity(ScriptedEnsemble world, string id, int version)
+    private static void AssertIdentity(ScriptedEnsemble cluster, string id, int version)
     {
-        world.Settle();
-        foreach (Replica replica in world.Members.Select(static member => member.Replica).OfType<Replica>())
+        cluster.Settle();
+        foreach (Replica replica in cluster.Members.Select(static member => member.Replica).OfType<Replica>())
         {
             Assert.Equal(Guid.Parse(id), EnsembleIdentity.Read(replica.State.Tree, replica.LastProcessed).Id);
             Assert.Equal(Guid.Parse(id), replica.Ensemble!.Guard.Identity.Id);
@@ -85,8 +85,8 @@ public sealed class EnsembleIdentityTests
     /// <summary>Starts members whose logs set the znode to these values.</summary>
     private static ScriptedEnsemble Start(params string[] values)
     {
-        ScriptedEnsemble world = new(options: static options => options with { NewEnsembleId = Guid.Parse(New) }, starts: false);
-        foreach (ScriptedMember member in world.Members)
+        ScriptedEnsemble cluster = new(options: static options => options with { NewEnsembleId = Guid.Parse(New) }, starts: false);
+        foreach (ScriptedMember member in cluster.Members)
         {
             for (int version = 1; version <= values.Length; version++)
             {
@@ -102,7 +102,7 @@ public sealed class EnsembleIdentityTests
             member.Start();
         }
 
-        world.Settle();
-        return world;
+        cluster.Settle();
+        return cluster;
     }
 }

@@ -16,30 +16,30 @@ public sealed class EnsembleReconfigurationTests
     [MemberData(nameof(Seeds))]
     public void Added_server_counts_toward_the_quorum(int seed)
     {
-        ScriptedEnsemble world = new(seed, spares: 1);
-        TestClient client = world.Followers[0].Connect();
+        ScriptedEnsemble cluster = new(seed, spares: 1);
+        TestClient client = cluster.Followers[0].Connect();
         Reply reply = client.Call(OpCode.Reconfig, Join(4));
         QuorumConfiguration next = Shown(reply);
         Assert.Equal(reply.Zxid, next.Version);
         Assert.Equal([1L, 2, 3, 4], next.Members.Select(static member => member.Id));
         GetDataResponse response = reply.Read<GetDataResponse>();
         Assert.Equal((reply.Zxid, -1), (response.Stat.Mzxid, response.Stat.Version));
-        world.Settle();
-        foreach (ScriptedMember member in world.Members)
+        cluster.Settle();
+        foreach (ScriptedMember member in cluster.Members)
         {
             Assert.Equal(next.Version, member.Replica!.Ensemble!.Membership.Committed.Version);
             Assert.Null(member.Replica.Ensemble.Membership.Proposed);
             Assert.Equal(next.Version, Shown(member.Connect().Call(OpCode.GetData, new GetDataRequest(ConfigPath, false))).Version);
-            world.Until(() => !member.IsDiskBusy, "the disk is quiet");
+            cluster.Until(() => !member.IsDiskBusy, "the disk is quiet");
             (QuorumConfiguration? committed, QuorumConfiguration? proposed) = member.Server.ReadConfigurations();
             Assert.Equal((next.Version, null), (committed!.Version, proposed));
         }
 
         // The quorum is now three of four, including the new member.
-        world.Crash(world.Followers.First(static member => member.Sid != 4));
-        Assert.Equal("/a", client.Closed == CloseReason.None ? client.Made("/a") : world.Followers[0].Connect().Made("/a"));
-        world.Crash(world.Followers.First(static member => member.Sid != 4));
-        world.Until(() => !world.Members.Any(static member => member.IsLeading), "two of four lead nobody");
+        cluster.Crash(cluster.Followers.First(static member => member.Sid != 4));
+        Assert.Equal("/a", client.Closed == CloseReason.None ? client.CreateOrFail("/a") : cluster.Followers[0].Connect().CreateOrFail("/a"));
+        cluster.Crash(cluster.Followers.First(static member => member.Sid != 4));
+        cluster.Until(() => !cluster.Members.Any(static member => member.IsLeading), "two of four lead nobody");
     }
 
     /// <summary>
@@ -63,57 +63,57 @@ public sealed class EnsembleReconfigurationTests
     [MemberData(nameof(Seeds))]
     public void Removed_leader_transfers_leadership_and_no_write_fails(int seed)
     {
-        ScriptedEnsemble world = new(seed, spares: 0);
-        ScriptedMember old = world.Leader;
-        TestClient[] clients = [.. world.Members.Select(static member => member.Connect())];
+        ScriptedEnsemble cluster = new(seed, spares: 0);
+        ScriptedMember old = cluster.Leader;
+        TestClient[] clients = [.. cluster.Members.Select(static member => member.Connect())];
         Reply reply = clients[0].Call(OpCode.Reconfig, Leave(old.Sid));
         Assert.Equal(ErrorCode.Ok, reply.Error);
-        world.Until(() => world.Members.Any(member => member.IsLeading && member != old), "another one leads");
+        cluster.Until(() => cluster.Members.Any(member => member.IsLeading && member != old), "another one leads");
         foreach (TestClient client in clients)
-            Assert.Equal($"/w{client.SessionId:x}", client.Made($"/w{client.SessionId:x}"));
-        world.Settle();
+            Assert.Equal($"/w{client.SessionId:x}", client.CreateOrFail($"/w{client.SessionId:x}"));
+        cluster.Settle();
         Assert.Equal(PeerState.Following, old.Replica!.Status.State);
 
         // The removed server has no vote: the other two work without it, and it cannot form a quorum with just one of them.
-        world.Crash(old);
-        Assert.Equal("/without", world.Leader.Connect().Made("/without"));
+        cluster.Crash(old);
+        Assert.Equal("/without", cluster.Leader.Connect().CreateOrFail("/without"));
         old.Start();
-        world.Settle();
-        world.Crash(world.Followers.Single(member => member != old));
-        world.Until(() => !world.Members.Any(static member => member.IsLeading), "one of two leads nobody");
+        cluster.Settle();
+        cluster.Crash(cluster.Followers.Single(member => member != old));
+        cluster.Until(() => !cluster.Members.Any(static member => member.IsLeading), "one of two leads nobody");
     }
 
     [Theory]
     [MemberData(nameof(Seeds))]
     public void Voter_can_become_an_observer_and_an_observer_a_voter(int seed)
     {
-        ScriptedEnsemble world = new(seed, voters: 3, observers: 1, spares: 0);
-        ScriptedMember voter = world.Followers[0];
-        TestClient client = world.Leader.Connect();
+        ScriptedEnsemble cluster = new(seed, voters: 3, observers: 1, spares: 0);
+        ScriptedMember voter = cluster.Followers[0];
+        TestClient client = cluster.Leader.Connect();
         string joining = $"server.{voter.Sid}={ScriptedEnsemble.MemberOf(voter.Sid, votes: false)}";
         Assert.Equal(ErrorCode.BadArguments, client.Error(OpCode.Reconfig, new ReconfigRequest("server.7=nonsense", null, null, -1)));
         Assert.Equal(ErrorCode.Ok, client.Call(OpCode.Reconfig, new ReconfigRequest(joining, null, null, -1)).Error);
-        world.Until(() => voter.Replica is { IsServing: true, Status.State: PeerState.Observing }, "the voter observes");
+        cluster.Until(() => voter.Replica is { IsServing: true, Status.State: PeerState.Observing }, "the voter observes");
         Assert.Equal(ErrorCode.Ok, client.Call(OpCode.Reconfig, Join(4)).Error);
-        world.Until(() => world[4].Replica is { IsServing: true, Status.State: PeerState.Following }, "the observer votes");
-        world.Settle();
-        Assert.Equal("/a", voter.Connect().Made("/a"));
-        world.Crash(voter);
-        world.Crash(world.Leader);
-        world.Until(() => world.Members.Any(static member => member.IsLeading), "two voters of three are enough");
+        cluster.Until(() => cluster[4].Replica is { IsServing: true, Status.State: PeerState.Following }, "the observer votes");
+        cluster.Settle();
+        Assert.Equal("/a", voter.Connect().CreateOrFail("/a"));
+        cluster.Crash(voter);
+        cluster.Crash(cluster.Leader);
+        cluster.Until(() => cluster.Members.Any(static member => member.IsLeading), "two voters of three are enough");
     }
 
     [Fact]
     public void Invalid_reconfiguration_is_refused_with_Apaches_error_code()
     {
-        ScriptedEnsemble world = new(spares: 1);
-        TestClient client = world.Leader.Connect();
+        ScriptedEnsemble cluster = new(spares: 1);
+        TestClient client = cluster.Leader.Connect();
         long version = Shown(client.Call(OpCode.GetData, new GetDataRequest(ConfigPath, false))).Version;
         Assert.Equal(Zxid.Create(1, 0).Value, version);
         Assert.Equal(ErrorCode.BadVersion, client.Error(OpCode.Reconfig, Join(4) with { ExpectedConfigId = version + 1 }));
         Assert.Equal(ErrorCode.BadArguments, client.Error(OpCode.Reconfig, new ReconfigRequest(null, "1,2", null, -1)));
-        world.Crash(world[4]);
-        world.Pass(10_000);
+        cluster.Crash(cluster[4]);
+        cluster.Pass(10_000);
         string alone = $"server.4={ScriptedEnsemble.MemberOf(4)},server.1={ScriptedEnsemble.MemberOf(1)}";
         Assert.Equal(ErrorCode.NewConfigNoQuorum, client.Error(OpCode.Reconfig, new ReconfigRequest(null, null, alone, -1)));
         Assert.Equal(ErrorCode.Ok, client.Call(OpCode.Reconfig, Join(4) with { ExpectedConfigId = version }).Error);
@@ -127,8 +127,8 @@ public sealed class EnsembleReconfigurationTests
     [InlineData(true)]
     public void Member_list_that_could_not_be_parsed_after_logging_is_refused(bool throughFollower)
     {
-        ScriptedEnsemble world = new(spares: 1);
-        TestClient client = (throughFollower ? world.Followers[0] : world.Leader).Connect();
+        ScriptedEnsemble cluster = new(spares: 1);
+        TestClient client = (throughFollower ? cluster.Followers[0] : cluster.Leader).Connect();
         Assert.Equal(ErrorCode.BadArguments, client.Error(OpCode.Reconfig, new ReconfigRequest(@"server.4=a\u003a5:1:2;3", null, null, -1)));
         Assert.Equal(ErrorCode.Ok, client.Call(OpCode.Reconfig, Join(4)).Error);
     }
@@ -137,15 +137,15 @@ public sealed class EnsembleReconfigurationTests
     [Fact]
     public void Member_list_larger_than_the_buffer_limit_is_refused()
     {
-        ScriptedEnsemble world = new(spares: 0, options: static options => options with { MaxBufferBytes = 4096 });
-        TestClient client = world.Leader.Connect();
+        ScriptedEnsemble cluster = new(spares: 0, options: static options => options with { MaxBufferBytes = 4096 });
+        TestClient client = cluster.Leader.Connect();
         ErrorCode last = ErrorCode.Ok;
         int joined = 0;
         for (; last == ErrorCode.Ok && joined < 10; joined++)
         {
             string host = new((char)('a' + joined), 500);
             last = client.Call(OpCode.Reconfig, new ReconfigRequest($"server.{10 + joined}={host}:1:2:observer;{host}:3", null, null, -1)).Error;
-            world.Settle();
+            cluster.Settle();
         }
 
         Assert.Equal(ErrorCode.BadArguments, last);
@@ -156,14 +156,14 @@ public sealed class EnsembleReconfigurationTests
     [Fact]
     public void Second_reconfiguration_is_refused_while_the_first_is_in_progress()
     {
-        ScriptedEnsemble world = new(spares: 1);
-        TestClient client = world.Leader.Connect();
-        ScriptedMember[] followers = [.. world.Members.Where(member => member != world.Leader)];
+        ScriptedEnsemble cluster = new(spares: 1);
+        TestClient client = cluster.Leader.Connect();
+        ScriptedMember[] followers = [.. cluster.Members.Where(member => member != cluster.Leader)];
         foreach (ScriptedMember follower in followers)
             follower.IsDiskHeld = true;
         int first = client.Send(OpCode.Reconfig, Join(4));
         int second = client.Send(OpCode.Reconfig, Leave(4));
-        world.Drain();
+        cluster.Drain();
         Assert.Equal(0, client.Waiting);
         foreach (ScriptedMember follower in followers)
             follower.IsDiskHeld = false;
@@ -176,12 +176,12 @@ public sealed class EnsembleReconfigurationTests
     [Fact]
     public void Watch_on_the_configuration_fires_once_on_a_follower()
     {
-        ScriptedEnsemble world = new(spares: 1);
-        TestClient watcher = world.Followers[0].Connect();
+        ScriptedEnsemble cluster = new(spares: 1);
+        TestClient watcher = cluster.Followers[0].Connect();
         watcher.Call(OpCode.GetData, new GetDataRequest(ConfigPath, true));
-        TestClient client = world.Leader.Connect();
+        TestClient client = cluster.Leader.Connect();
         Assert.Equal(ErrorCode.Ok, client.Call(OpCode.Reconfig, Join(4)).Error);
-        world.Settle();
+        cluster.Settle();
         Assert.Equal([(WatchEventType.NodeDataChanged, ConfigPath)], watcher.Events());
     }
 
@@ -189,21 +189,21 @@ public sealed class EnsembleReconfigurationTests
     [MemberData(nameof(Seeds))]
     public void Reconfiguration_interrupted_by_a_leader_crash_is_completed_or_discarded_everywhere(int seed)
     {
-        ScriptedEnsemble world = new(seed, spares: 2);
-        Random chance = new(seed);
-        ScriptedMember leader = world.Leader;
+        ScriptedEnsemble cluster = new(seed, spares: 2);
+        Random random = new(seed);
+        ScriptedMember leader = cluster.Leader;
         TestClient client = leader.Connect();
         client.Send(OpCode.Reconfig, new ReconfigRequest(null, null, Members(1, 2, 4, 5), -1));
-        for (int steps = chance.Next(40); steps > 0; steps--)
-            world.Step();
+        for (int steps = random.Next(40); steps > 0; steps--)
+            cluster.Step();
         if (client.Waiting == 0)
-            world.Crash(leader);
-        world.Until(() => world.Members.Any(static member => member.IsLeading), "somebody leads");
-        foreach (ScriptedMember member in world.Members.Where(static member => member.Replica is null))
+            cluster.Crash(leader);
+        cluster.Until(() => cluster.Members.Any(static member => member.IsLeading), "somebody leads");
+        foreach (ScriptedMember member in cluster.Members.Where(static member => member.Replica is null))
             member.Start();
-        world.Settle();
-        Assert.Single(world.Members.Select(static member => member.Replica!.Ensemble!.Membership.Committed.Version).Distinct());
-        Assert.All(world.Members, static member => Assert.Null(member.Replica!.Ensemble!.Membership.Proposed));
+        cluster.Settle();
+        Assert.Single(cluster.Members.Select(static member => member.Replica!.Ensemble!.Membership.Committed.Version).Distinct());
+        Assert.All(cluster.Members, static member => Assert.Null(member.Replica!.Ensemble!.Membership.Proposed));
     }
 
     internal static ReconfigRequest Join(long sid) => new($"server.{sid}={ScriptedEnsemble.MemberOf(sid)}", null, null, -1);

@@ -11,17 +11,17 @@ public sealed class EnsembleServiceTests
     [MemberData(nameof(Seeds))]
     public void Write_on_any_member_is_immediately_readable_on_the_same_connection(int seed)
     {
-        ScriptedEnsemble world = new(seed);
-        foreach (ScriptedMember member in world.Members)
+        ScriptedEnsemble cluster = new(seed);
+        foreach (ScriptedMember member in cluster.Members)
         {
             TestClient client = member.Connect();
             Assert.Equal(member.Sid, client.SessionId >> 56);
-            string path = client.Made($"/of-{member.Sid}");
+            string path = client.CreateOrFail($"/of-{member.Sid}");
             Assert.Empty(client.GetData(path).Read<GetDataResponse>().Data!);
         }
 
-        world.Settle();
-        foreach (ScriptedMember member in world.Members)
+        cluster.Settle();
+        foreach (ScriptedMember member in cluster.Members)
             Assert.Equal(["of-1", "of-2", "of-3", "zookeeper"], member.Connect().Children("/").Order(StringComparer.Ordinal));
     }
 
@@ -29,21 +29,21 @@ public sealed class EnsembleServiceTests
     [MemberData(nameof(Seeds))]
     public void Replies_arrive_in_request_order(int seed)
     {
-        ScriptedEnsemble world = new(seed);
-        TestClient[] clients = [.. world.Members.Select(static member => member.Connect())];
+        ScriptedEnsemble cluster = new(seed);
+        TestClient[] clients = [.. cluster.Members.Select(static member => member.Connect())];
         foreach (TestClient client in clients)
-            client.Made($"/n{client.SessionId >> 56}");
+            client.CreateOrFail($"/n{client.SessionId >> 56}");
 
-        Random chance = new(seed);
+        Random random = new(seed);
         Dictionary<TestClient, List<(int Xid, int Version)>> sent = [];
         foreach (TestClient client in clients)
             sent[client] = [];
         for (int i = 0; i < 120; i++)
         {
-            TestClient client = clients[chance.Next(clients.Length)];
+            TestClient client = clients[random.Next(clients.Length)];
             string path = $"/n{client.SessionId >> 56}";
             int version = sent[client].Count == 0 ? 0 : sent[client][^1].Version;
-            switch (chance.Next(4))
+            switch (random.Next(4))
             {
                 case 0:
                     sent[client].Add((client.Send(OpCode.SetData, new SetDataRequest(path, [1], -1)), version + 1));
@@ -59,8 +59,8 @@ public sealed class EnsembleServiceTests
                     break;
             }
 
-            for (int steps = chance.Next(12); steps > 0; steps--)
-                world.Step();
+            for (int steps = random.Next(12); steps > 0; steps--)
+                cluster.Step();
         }
 
         foreach (TestClient client in clients)
@@ -77,15 +77,15 @@ public sealed class EnsembleServiceTests
             }
         }
 
-        world.Settle();
+        cluster.Settle();
     }
 
     [Fact]
     public void Errors_from_the_leader_reach_the_client_of_a_follower()
     {
-        ScriptedEnsemble world = new();
-        TestClient client = world.Followers[0].Connect();
-        client.Made("/a");
+        ScriptedEnsemble cluster = new();
+        TestClient client = cluster.Followers[0].Connect();
+        client.CreateOrFail("/a");
         Assert.Equal(ErrorCode.NodeExists, client.Create("/a").Error);
         Assert.Equal(ErrorCode.NoNode, client.Delete("/absent").Error);
         Assert.Equal(ErrorCode.BadVersion, client.SetData("/a", [], 7).Error);
@@ -97,42 +97,42 @@ public sealed class EnsembleServiceTests
     [Fact]
     public void Undecodable_request_on_a_follower_fails_without_blocking_the_next_one()
     {
-        ScriptedEnsemble world = new();
-        TestClient client = world.Followers[0].Connect();
+        ScriptedEnsemble cluster = new();
+        TestClient client = cluster.Followers[0].Connect();
         Assert.Equal(ErrorCode.MarshallingError, client.Error(OpCode.SetData, default(EmptyRecord)));
-        Assert.Equal("/next", client.Made("/next"));
+        Assert.Equal("/next", client.CreateOrFail("/next"));
     }
 
     [Fact]
     public void Identities_are_forwarded_with_each_request()
     {
-        ScriptedEnsemble world = new();
-        ScriptedMember follower = world.Followers[0];
+        ScriptedEnsemble cluster = new();
+        ScriptedMember follower = cluster.Followers[0];
         TestClient owner = follower.Connect();
         Assert.Equal(ErrorCode.Ok, owner.AddDigest("alice:secret").Error);
         Acl[] own = [new Acl(Permissions.All, "auth", "")];
         Assert.Equal(ErrorCode.Ok, owner.Create("/private", acl: own).Error);
         Assert.Equal(ErrorCode.Ok, owner.SetData("/private", [1]).Error);
 
-        TestClient stranger = world.Followers[1].Connect();
-        world.Settle();
-        Assert.Equal(ErrorCode.NoAuth, stranger.SetData("/private", [2]).Error);
-        Assert.Equal(ErrorCode.Ok, stranger.AddDigest("alice:secret").Error);
-        Assert.Equal(ErrorCode.Ok, stranger.SetData("/private", [2]).Error);
+        TestClient outsider = cluster.Followers[1].Connect();
+        cluster.Settle();
+        Assert.Equal(ErrorCode.NoAuth, outsider.SetData("/private", [2]).Error);
+        Assert.Equal(ErrorCode.Ok, outsider.AddDigest("alice:secret").Error);
+        Assert.Equal(ErrorCode.Ok, outsider.SetData("/private", [2]).Error);
     }
 
     [Theory]
     [MemberData(nameof(Seeds))]
     public void Watch_event_arrives_before_any_reply_that_shows_the_change(int seed)
     {
-        ScriptedEnsemble world = new(seed);
-        TestClient watching = world.Followers[0].Connect();
-        TestClient writing = world.Followers[1].Connect();
-        writing.Made("/a");
+        ScriptedEnsemble cluster = new(seed);
+        TestClient watching = cluster.Followers[0].Connect();
+        TestClient writing = cluster.Followers[1].Connect();
+        writing.CreateOrFail("/a");
         watching.Call(OpCode.Sync, new SyncRequest("/"));
         Assert.Equal(ErrorCode.Ok, watching.GetData("/a", watch: true).Error);
         writing.Send(OpCode.SetData, new SetDataRequest("/a", [7], -1));
-        bool isTold = false;
+        bool isReported = false;
         while (true)
         {
             watching.Send(OpCode.GetData, new GetDataRequest("/a", false));
@@ -140,26 +140,26 @@ public sealed class EnsembleServiceTests
             if (next.IsEvent)
             {
                 Assert.Equal(WatchEventType.NodeDataChanged, next.Event().Type);
-                isTold = true;
+                isReported = true;
                 next = watching.Next();
             }
 
             if (next.Read<GetDataResponse>().Data!.Length == 1)
                 break;
-            world.Step();
+            cluster.Step();
         }
 
-        Assert.True(isTold);
+        Assert.True(isReported);
     }
 
     [Theory]
     [MemberData(nameof(Seeds))]
     public void Sync_on_a_follower_reveals_writes_acknowledged_by_other_members(int seed)
     {
-        ScriptedEnsemble world = new(seed);
-        TestClient writing = world.Leader.Connect();
-        writing.Made("/a");
-        TestClient[] reading = [.. world.Followers.Select(static member => member.Connect())];
+        ScriptedEnsemble cluster = new(seed);
+        TestClient writing = cluster.Leader.Connect();
+        writing.CreateOrFail("/a");
+        TestClient[] reading = [.. cluster.Followers.Select(static member => member.Connect())];
         for (int i = 1; i <= 10; i++)
         {
             Assert.Equal(ErrorCode.Ok, writing.SetData("/a", [1]).Error);
@@ -176,11 +176,11 @@ public sealed class EnsembleServiceTests
     [Fact]
     public void An_observer_serves_clients_like_a_follower()
     {
-        ScriptedEnsemble world = new(seed: 3, observers: 1);
-        TestClient client = world[4].Connect();
-        Assert.Equal("/a", client.Made("/a", CreateMode.Ephemeral));
+        ScriptedEnsemble cluster = new(seed: 3, observers: 1);
+        TestClient client = cluster[4].Connect();
+        Assert.Equal("/a", client.CreateOrFail("/a", CreateMode.Ephemeral));
         Assert.Equal(ErrorCode.Ok, client.Call(OpCode.Sync, new SyncRequest("/")).Error);
         Assert.Equal(client.SessionId, client.Stat("/a").EphemeralOwner);
-        world.Settle();
+        cluster.Settle();
     }
 }

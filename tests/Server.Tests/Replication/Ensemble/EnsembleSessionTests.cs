@@ -13,93 +13,93 @@ public sealed class EnsembleSessionTests
     [Fact]
     public void Old_connection_of_a_moved_session_can_read_but_not_write()
     {
-        ScriptedEnsemble world = new();
-        TestClient old = world.Followers[0].Connect();
-        old.Made("/a");
-        world.Settle();
-        TestClient moved = world.Followers[1].Reattach(old);
+        ScriptedEnsemble cluster = new();
+        TestClient old = cluster.Followers[0].Connect();
+        old.CreateOrFail("/a");
+        cluster.Settle();
+        TestClient moved = cluster.Followers[1].Reattach(old);
         Assert.Equal(old.SessionId, moved.SessionId);
         Assert.Equal(ErrorCode.Ok, old.Exists("/a").Error);
-        Assert.Equal("/b", moved.Made("/b"));
+        Assert.Equal("/b", moved.CreateOrFail("/b"));
 
         old.Send(OpCode.SetData, new SetDataRequest("/a", [1], -1));
-        world.Pass(100);
+        cluster.Pass(100);
         Assert.Equal(0, old.Waiting);
         Assert.Equal(CloseReason.SessionMovedAway, old.Closed);
         Assert.Equal(0, moved.Stat("/a").Version);
-        world.Settle();
+        cluster.Settle();
     }
 
     [Fact]
     public void Session_can_move_from_the_leader_to_a_follower_and_back()
     {
-        ScriptedEnsemble world = new();
-        TestClient atLeader = world.Leader.Connect();
-        atLeader.Made("/a");
-        world.Settle();
-        TestClient atFollower = world.Followers[0].Reattach(atLeader);
+        ScriptedEnsemble cluster = new();
+        TestClient atLeader = cluster.Leader.Connect();
+        atLeader.CreateOrFail("/a");
+        cluster.Settle();
+        TestClient atFollower = cluster.Followers[0].Reattach(atLeader);
         atLeader.Send(OpCode.SetData, new SetDataRequest("/a", [1], -1));
-        world.Pass(100);
+        cluster.Pass(100);
         Assert.Equal(CloseReason.SessionMovedAway, atLeader.Closed);
 
-        TestClient again = world.Leader.Reattach(atFollower);
+        TestClient again = cluster.Leader.Reattach(atFollower);
         Assert.Equal(ErrorCode.Ok, again.SetData("/a", [1]).Error);
         atFollower.Send(OpCode.SetData, new SetDataRequest("/a", [2], -1), xid: 1000);
-        world.Pass(100);
+        cluster.Pass(100);
         Assert.Equal(CloseReason.SessionMovedAway, atFollower.Closed);
         Assert.Equal(1, again.Stat("/a").Version);
     }
 
     /// <summary>The old server has kept the connection open, and the next leader does not know which server owns each session.</summary>
-    /// <param name="isOrderly">Whether leadership is transferred. Otherwise the leader crashes.</param>
+    /// <param name="isGraceful">Whether leadership is transferred. Otherwise the leader crashes.</param>
     /// <param name="hasWritten">Whether the client has written since it moved.</param>
     [Theory]
     [InlineData(true, true)]
     [InlineData(true, false)]
     [InlineData(false, true)]
     [InlineData(false, false)]
-    public void Late_write_from_a_moved_sessions_old_connection_is_rejected_under_the_next_leader(bool isOrderly, bool hasWritten)
+    public void Late_write_from_a_moved_sessions_old_connection_is_rejected_under_the_next_leader(bool isGraceful, bool hasWritten)
     {
-        ScriptedEnsemble world = new(historyBytes: 1 << 20);
-        ScriptedMember leader = world.Leader;
-        ScriptedMember[] followers = world.Followers;
+        ScriptedEnsemble cluster = new(historyBytes: 1 << 20);
+        ScriptedMember leader = cluster.Leader;
+        ScriptedMember[] followers = cluster.Followers;
         TestClient old = followers[0].Connect();
         TestClient staying = followers[0].Connect();
-        old.Made("/a");
-        world.Settle();
+        old.CreateOrFail("/a");
+        cluster.Settle();
         TestClient moved = followers[1].Reattach(old);
         if (hasWritten)
             Assert.Equal(ErrorCode.Ok, moved.SetData("/a", [2]).Error);
-        if (isOrderly)
-            leader.Turn(replica => replica.Ensemble!.HandOverTo(followers[1].Sid));
+        if (isGraceful)
+            leader.RunIteration(replica => replica.Ensemble!.HandOverTo(followers[1].Sid));
         else
-            world.Crash(leader);
-        world.Until(() => followers.Any(static member => member.IsLeading), "another one leads");
-        world.Settle();
+            cluster.Crash(leader);
+        cluster.Until(() => followers.Any(static member => member.IsLeading), "another one leads");
+        cluster.Settle();
 
         old.Send(OpCode.SetData, new SetDataRequest("/a", [1], -1));
-        world.Pass(100);
+        cluster.Pass(100);
         Assert.Equal(CloseReason.SessionMovedAway, old.Closed);
         Assert.Equal(hasWritten ? 1 : 0, moved.Stat("/a").Version);
         Assert.Equal(ErrorCode.Ok, moved.SetData("/a", [3]).Error);
-        Assert.Equal("/b", staying.Made("/b"));
+        Assert.Equal("/b", staying.CreateOrFail("/b"));
     }
 
     [Fact]
     public void Late_write_from_a_moved_session_is_rejected_on_the_former_leader()
     {
-        ScriptedEnsemble world = new(historyBytes: 1 << 20);
-        ScriptedMember former = world.Leader;
-        ScriptedMember[] followers = world.Followers;
+        ScriptedEnsemble cluster = new(historyBytes: 1 << 20);
+        ScriptedMember former = cluster.Leader;
+        ScriptedMember[] followers = cluster.Followers;
         TestClient old = former.Connect();
-        old.Made("/a");
-        world.Settle();
+        old.CreateOrFail("/a");
+        cluster.Settle();
         TestClient moved = followers[0].Reattach(old);
-        former.Turn(replica => replica.Ensemble!.HandOverTo(followers[1].Sid));
-        world.Until(() => followers[1].IsLeading, "the successor leads");
-        world.Settle();
+        former.RunIteration(replica => replica.Ensemble!.HandOverTo(followers[1].Sid));
+        cluster.Until(() => followers[1].IsLeading, "the successor leads");
+        cluster.Settle();
         old.Send(OpCode.SetData, new SetDataRequest("/a", [1], -1));
-        world.Pass(100);
+        cluster.Pass(100);
         Assert.Equal(CloseReason.SessionMovedAway, old.Closed);
         Assert.Equal(0, moved.Stat("/a").Version);
     }
@@ -110,39 +110,39 @@ public sealed class EnsembleSessionTests
     [Fact]
     public void Leader_with_a_slow_disk_accepts_a_session_that_the_followers_have_committed()
     {
-        ScriptedEnsemble world = new();
-        ScriptedMember leader = world.Leader;
+        ScriptedEnsemble cluster = new();
+        ScriptedMember leader = cluster.Leader;
         leader.IsDiskHeld = true;
-        TestClient atFollower = world.Followers[0].Connect();
-        TestClient atLeader = Return(atFollower, leader);
-        world.Drain();
+        TestClient atFollower = cluster.Followers[0].Connect();
+        TestClient atLeader = BeginResume(atFollower, leader);
+        cluster.Drain();
         Assert.Equal(0, atLeader.Waiting);
         Assert.Equal(CloseReason.None, atLeader.Closed);
 
         leader.IsDiskHeld = false;
         Assert.Equal(atFollower.SessionId, atLeader.ReadConnectResponse().SessionId);
-        Assert.Equal("/a", atLeader.Made("/a"));
+        Assert.Equal("/a", atLeader.CreateOrFail("/a"));
     }
 
     /// <summary>The client moves to another server before the session's creation is durable on the leader.</summary>
     [Fact]
     public void Session_move_takes_effect_before_the_session_is_durable_on_the_leader()
     {
-        ScriptedEnsemble world = new();
-        ScriptedMember leader = world.Leader;
-        ScriptedMember[] followers = world.Followers;
+        ScriptedEnsemble cluster = new();
+        ScriptedMember leader = cluster.Leader;
+        ScriptedMember[] followers = cluster.Followers;
         leader.IsDiskHeld = true;
         TestClient old = followers[0].Connect();
-        TestClient back = Return(old, followers[1]);
-        world.Drain();
+        TestClient back = BeginResume(old, followers[1]);
+        cluster.Drain();
         Assert.Equal(0, back.Waiting);
         old.Send(OpCode.Create, new CreateRequest("/late", [], Acl.Open, CreateMode.Persistent));
-        world.Drain();
+        cluster.Drain();
         Assert.Equal(CloseReason.SessionMovedAway, old.Closed);
 
         leader.IsDiskHeld = false;
         Assert.Equal(old.SessionId, back.ReadConnectResponse().SessionId);
-        Assert.Equal("/a", back.Made("/a"));
+        Assert.Equal("/a", back.CreateOrFail("/a"));
         Assert.Equal(["a", "zookeeper"], back.Children("/").Order(StringComparer.Ordinal));
     }
 
@@ -152,21 +152,21 @@ public sealed class EnsembleSessionTests
     [Fact]
     public void Leader_with_a_hanging_disk_is_replaced()
     {
-        ScriptedEnsemble world = new();
-        ScriptedMember hung = world.Leader;
-        ScriptedMember[] followers = world.Followers;
+        ScriptedEnsemble cluster = new();
+        ScriptedMember hung = cluster.Leader;
+        ScriptedMember[] followers = cluster.Followers;
         TestClient client = followers[0].Connect();
-        world.Settle();
+        cluster.Settle();
         hung.IsDiskHeld = true;
-        client.Made("/a");
-        TestClient back = Return(client, followers[1]);
-        world.Pass(3 * world.SyncMilliseconds);
-        Assert.Contains(world.Leader, followers);
+        client.CreateOrFail("/a");
+        TestClient back = BeginResume(client, followers[1]);
+        cluster.Pass(3 * cluster.SyncMilliseconds);
+        Assert.Contains(cluster.Leader, followers);
         Assert.Equal(client.SessionId, back.ReadConnectResponse().SessionId);
-        Assert.Equal("/b", back.Made("/b"));
+        Assert.Equal("/b", back.CreateOrFail("/b"));
 
         hung.IsDiskHeld = false;
-        world.Settle();
+        cluster.Settle();
     }
 
     /// <summary>No other member could lead, so stepping down would disconnect clients for nothing.</summary>
@@ -176,21 +176,21 @@ public sealed class EnsembleSessionTests
     [InlineData(3)]
     public void Leader_with_a_hanging_disk_keeps_leading_if_the_quorum_needs_it(int voters)
     {
-        ScriptedEnsemble world = new(voters: voters);
-        ScriptedMember hung = world.Leader;
-        ScriptedMember[] followers = world.Followers;
+        ScriptedEnsemble cluster = new(voters: voters);
+        ScriptedMember hung = cluster.Leader;
+        ScriptedMember[] followers = cluster.Followers;
         TestClient client = followers[0].Connect();
-        world.Settle();
+        cluster.Settle();
         foreach (ScriptedMember down in followers[1..])
         {
-            world.Crash(down);
-            hung.Turn(replica => replica.Ensemble!.SetReachable(down.Sid, false));
+            cluster.Crash(down);
+            hung.RunIteration(replica => replica.Ensemble!.SetReachable(down.Sid, false));
         }
 
         hung.IsDiskHeld = true;
         client.Send(OpCode.Create, new CreateRequest("/a", [], Acl.Open, CreateMode.Persistent));
-        world.Pass(5 * world.SyncMilliseconds);
-        Assert.Equal((hung, 0, CloseReason.None), (world.Leader, client.Waiting, client.Closed));
+        cluster.Pass(5 * cluster.SyncMilliseconds);
+        Assert.Equal((hung, 0, CloseReason.None), (cluster.Leader, client.Waiting, client.Closed));
 
         hung.IsDiskHeld = false;
         Assert.Equal("/a", client.Next().Read<CreateResponse>().Path);
@@ -200,15 +200,15 @@ public sealed class EnsembleSessionTests
     [Fact]
     public void Session_expiry_is_not_mistaken_for_the_reply_to_a_write_with_xid_zero()
     {
-        ScriptedEnsemble world = new();
-        TestClient client = world.Followers[0].Connect();
-        world.Settle();
+        ScriptedEnsemble cluster = new();
+        TestClient client = cluster.Followers[0].Connect();
+        cluster.Settle();
         client.Send(OpCode.Create, new CreateRequest("/a", [], Acl.Open, CreateMode.Persistent), xid: 0);
-        world.Leader.Turn(replica => Assert.True(replica.ExpireSession(client.SessionId)));
-        world.Drain();
+        cluster.Leader.RunIteration(replica => Assert.True(replica.ExpireSession(client.SessionId)));
+        cluster.Drain();
         Assert.Equal((0, CloseReason.SessionExpired), (client.Waiting, client.Closed));
-        world.Settle();
-        Assert.All(world.Members, static member => Assert.Null(member.Replica!.State.Tree.Find("/a")));
+        cluster.Settle();
+        Assert.All(cluster.Members, static member => Assert.Null(member.Replica!.State.Tree.Find("/a")));
     }
 
     /// <summary>
@@ -217,22 +217,22 @@ public sealed class EnsembleSessionTests
     [Fact]
     public void A_session_does_not_expire_while_its_client_waits_for_a_followers_slow_disk()
     {
-        ScriptedEnsemble world = new(syncLimit: 100);
-        ScriptedMember slow = world.Followers[1];
-        TestClient old = world.Followers[0].Connect(timeout: Timeout);
-        world.Settle();
+        ScriptedEnsemble cluster = new(syncLimit: 100);
+        ScriptedMember slow = cluster.Followers[1];
+        TestClient old = cluster.Followers[0].Connect(timeout: Timeout);
+        cluster.Settle();
         slow.IsDiskHeld = true;
-        old.Made("/a");
+        old.CreateOrFail("/a");
         old.Disconnect();
         TestClient back = slow.Accept();
         back.SendConnect(new ConnectRequest(0, 0, Timeout, old.SessionId, old.Handshake.Password, false));
-        world.Pass(3 * Timeout);
+        cluster.Pass(3 * Timeout);
         Assert.Equal(0, back.Waiting);
-        Assert.Equal(0, world.Leader.Replica!.Statistics.SessionsExpired);
+        Assert.Equal(0, cluster.Leader.Replica!.Statistics.SessionsExpired);
 
         slow.IsDiskHeld = false;
         Assert.Equal(old.SessionId, back.ReadConnectResponse().SessionId);
-        Assert.Equal("/b", back.Made("/b"));
+        Assert.Equal("/b", back.CreateOrFail("/b"));
     }
 
     /// <summary>
@@ -241,99 +241,99 @@ public sealed class EnsembleSessionTests
     [Fact]
     public void Session_survives_a_failed_leadership_transfer()
     {
-        ScriptedEnsemble world = new(options: static options => options with { MinSessionTimeoutMilliseconds = 50 });
-        ScriptedMember leader = world.Leader;
+        ScriptedEnsemble cluster = new(options: static options => options with { MinSessionTimeoutMilliseconds = 50 });
+        ScriptedMember leader = cluster.Leader;
         TestClient client = leader.Connect(timeout: 50);
-        world.StallTransfer(world.Followers[0], client);
-        world.Pass(3 * 50);
+        cluster.StallTransfer(cluster.Followers[0], client);
+        cluster.Pass(3 * 50);
         Assert.False(leader.Replica!.Ensemble!.MayPropose);
 
-        world.Until(() => leader.Replica!.Ensemble!.MayPropose, "the hand-over has come to nothing");
+        cluster.Until(() => leader.Replica!.Ensemble!.MayPropose, "the hand-over has come to nothing");
         Assert.Equal(0, leader.Replica!.Statistics.SessionsExpired);
         Assert.Equal(ErrorCode.Ok, client.Next().Error);
-        Assert.Equal("/b", client.Made("/b"));
+        Assert.Equal("/b", client.CreateOrFail("/b"));
     }
 
     /// <summary>The old server reports the session to the leader once more, with the shorter timeout that it negotiated.</summary>
     [Fact]
     public void Session_that_moves_with_a_longer_timeout_keeps_that_timeout()
     {
-        ScriptedEnsemble world = new();
-        TestClient old = world.Followers[0].Connect(timeout: Timeout);
-        world.Settle();
+        ScriptedEnsemble cluster = new();
+        TestClient old = cluster.Followers[0].Connect(timeout: Timeout);
+        cluster.Settle();
         Assert.Equal(ErrorCode.Ok, old.Exists("/").Error);
-        TestClient moved = world.Followers[1].Reattach(old);
+        TestClient moved = cluster.Followers[1].Reattach(old);
         Assert.True(moved.Handshake.TimeoutMilliseconds > 10 * Timeout);
-        world.Pass(5 * Timeout);
-        Assert.Equal((0L, CloseReason.None), (world.Leader.Replica!.Statistics.SessionsExpired, moved.Closed));
+        cluster.Pass(5 * Timeout);
+        Assert.Equal((0L, CloseReason.None), (cluster.Leader.Replica!.Statistics.SessionsExpired, moved.Closed));
     }
 
     /// <summary>
     /// The old server has unread bytes from the client, so it keeps the session alive during the transfer. The next leader knows no timeout
     /// yet and would adopt the first one that is reported.
     /// </summary>
-    /// <param name="isCutOff">Whether the old server is partitioned, and so never learns that the client has moved.</param>
+    /// <param name="isPartitioned">Whether the old server is partitioned, and so never learns that the client has moved.</param>
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void Next_leader_does_not_adopt_the_shorter_timeout_from_a_moved_sessions_old_server(bool isCutOff)
+    public void Next_leader_does_not_adopt_the_shorter_timeout_from_a_moved_sessions_old_server(bool isPartitioned)
     {
-        ScriptedEnsemble world = new(syncLimit: 100, historyBytes: 1 << 20);
-        ScriptedMember leader = world.Leader;
-        ScriptedMember left = world.Followers[0];
-        ScriptedMember next = world.Followers[1];
+        ScriptedEnsemble cluster = new(syncLimit: 100, historyBytes: 1 << 20);
+        ScriptedMember leader = cluster.Leader;
+        ScriptedMember left = cluster.Followers[0];
+        ScriptedMember next = cluster.Followers[1];
         TestClient old = left.Connect(timeout: Timeout);
-        world.Settle();
-        if (isCutOff)
+        cluster.Settle();
+        if (isPartitioned)
         {
-            world.Isolate(left);
-            world.Until(() => !left.Replica!.IsServing, "the server that it leaves is cut off");
+            cluster.Isolate(left);
+            cluster.Until(() => !left.Replica!.IsServing, "the server that it leaves is cut off");
         }
 
         TestClient moved = next.Reattach(old);
-        if (!isCutOff)
-            world.Settle();
-        leader.Turn(replica => Assert.True(replica.Ensemble!.HandOverTo(next.Sid)));
-        if (isCutOff)
+        if (!isPartitioned)
+            cluster.Settle();
+        leader.RunIteration(replica => Assert.True(replica.Ensemble!.HandOverTo(next.Sid)));
+        if (isPartitioned)
         {
-            world.Until(() => next.IsLeading, "the successor leads");
-            world.Heal();
+            cluster.Until(() => next.IsLeading, "the successor leads");
+            cluster.Heal();
         }
 
-        world.Until(() => left.Replica is { IsServing: false, Status.State: PeerState.Following }, "the server that it has left finds the leader");
+        cluster.Until(() => left.Replica is { IsServing: false, Status.State: PeerState.Following }, "the server that it has left finds the leader");
         Assert.Equal(CloseReason.None, old.Closed);
-        left.Turn(replica => replica.Excuse(old.Link));
-        world.Until(() => next.IsLeading, "the successor leads");
-        world.Settle();
-        world.Pass(5 * Timeout);
+        left.RunIteration(replica => replica.KeepAlive(old.Link));
+        cluster.Until(() => next.IsLeading, "the successor leads");
+        cluster.Settle();
+        cluster.Pass(5 * Timeout);
         Assert.Equal((0L, CloseReason.None), (next.Replica!.Statistics.SessionsExpired, moved.Closed));
     }
 
     [Fact]
     public void Closing_a_session_on_its_old_connection_closes_its_new_connection()
     {
-        ScriptedEnsemble world = new();
-        TestClient old = world.Followers[0].Connect();
-        old.Made("/mine", CreateMode.Ephemeral);
-        TestClient moved = world.Followers[1].Reattach(old);
+        ScriptedEnsemble cluster = new();
+        TestClient old = cluster.Followers[0].Connect();
+        old.CreateOrFail("/mine", CreateMode.Ephemeral);
+        TestClient moved = cluster.Followers[1].Reattach(old);
         Assert.Equal(ErrorCode.Ok, old.Call(OpCode.CloseSession, default(EmptyRecord)).Error);
-        world.Settle();
+        cluster.Settle();
         Assert.Equal(CloseReason.SessionClosed, old.Closed);
         Assert.Equal(CloseReason.SessionExpired, moved.Closed);
-        Assert.Equal(ErrorCode.NoNode, world.Leader.Connect().Exists("/mine").Error);
+        Assert.Equal(ErrorCode.NoNode, cluster.Leader.Connect().Exists("/mine").Error);
     }
 
     [Fact]
     public void Unknown_sessions_and_wrong_passwords_are_refused_at_a_follower()
     {
-        ScriptedEnsemble world = new();
-        TestClient client = world.Followers[0].Connect();
-        TestClient stranger = world.Followers[1].Accept();
-        stranger.SendConnect(new ConnectRequest(0, 0, 10_000, client.SessionId, new byte[16], false));
-        Assert.Equal(0, stranger.ReadConnectResponse().SessionId);
+        ScriptedEnsemble cluster = new();
+        TestClient client = cluster.Followers[0].Connect();
+        TestClient outsider = cluster.Followers[1].Accept();
+        outsider.SendConnect(new ConnectRequest(0, 0, 10_000, client.SessionId, new byte[16], false));
+        Assert.Equal(0, outsider.ReadConnectResponse().SessionId);
 
         Assert.Equal(ErrorCode.Ok, client.Call(OpCode.CloseSession, default(EmptyRecord)).Error);
-        TestClient late = world.Followers[1].Reattach(client);
+        TestClient late = cluster.Followers[1].Reattach(client);
         Assert.Equal(0, late.SessionId);
         Assert.Equal(0, late.Handshake.TimeoutMilliseconds);
         Assert.Equal(CloseReason.HandshakeRefused, late.Closed);
@@ -342,21 +342,21 @@ public sealed class EnsembleSessionTests
     [Fact]
     public void Session_stays_alive_through_pings_to_a_follower_and_expires_on_all_members()
     {
-        ScriptedEnsemble world = new();
-        TestClient client = world.Followers[0].Connect(timeout: 1000);
-        client.Made("/mine", CreateMode.Ephemeral);
+        ScriptedEnsemble cluster = new();
+        TestClient client = cluster.Followers[0].Connect(timeout: 1000);
+        client.CreateOrFail("/mine", CreateMode.Ephemeral);
         for (int i = 0; i < 20; i++)
         {
-            world.Pass(400);
+            cluster.Pass(400);
             client.Send(OpCode.Ping, default(EmptyRecord));
             Assert.Equal(WellKnownXid.Ping, client.Next().Header.Xid);
         }
 
-        world.Pass(2500);
+        cluster.Pass(2500);
         Assert.Equal(CloseReason.SessionExpired, client.Closed);
-        world.Settle();
-        Assert.Single(world.Members, static member => member.Facts.Exists(static fact => fact.Kind == TraceKind.SessionExpired));
-        foreach (ScriptedMember member in world.Members)
+        cluster.Settle();
+        Assert.Single(cluster.Members, static member => member.TraceEvents.Exists(static fact => fact.Kind == TraceKind.SessionExpired));
+        foreach (ScriptedMember member in cluster.Members)
         {
             Assert.Null(member.Replica!.State.Tree.Find("/mine"));
             Transaction end = member.Log.Select(static entry => TransactionCodec.Read(entry.Bytes)).Last();
@@ -367,25 +367,25 @@ public sealed class EnsembleSessionTests
     [Fact]
     public void Server_refuses_a_client_that_has_seen_a_later_zxid()
     {
-        ScriptedEnsemble world = new();
-        ScriptedMember slow = world.Followers[0];
+        ScriptedEnsemble cluster = new();
+        ScriptedMember slow = cluster.Followers[0];
         slow.IsDiskHeld = true;
-        TestClient client = world.Leader.Connect();
+        TestClient client = cluster.Leader.Connect();
         long seen = client.Create("/a").Zxid;
         TestClient refused = slow.Accept();
         refused.SendConnect(new ConnectRequest(0, seen, 10_000, client.SessionId, client.Handshake.Password, false));
         Assert.Equal(CloseReason.ClientAhead, refused.Closed);
         slow.IsDiskHeld = false;
-        world.Settle();
+        cluster.Settle();
         Assert.Equal(client.SessionId, slow.Reattach(client, seen).SessionId);
     }
 
     [Fact]
     public void Client_that_has_seen_the_start_zxid_of_the_epoch_is_accepted()
     {
-        ScriptedEnsemble world = new();
-        int epoch = world.Leader.Replica!.Status.Epoch;
-        foreach (ScriptedMember member in world.Members)
+        ScriptedEnsemble cluster = new();
+        int epoch = cluster.Leader.Replica!.Status.Epoch;
+        foreach (ScriptedMember member in cluster.Members)
             Assert.NotEqual(0, member.Connect(seen: Zxid.Create(epoch, 0).Value).SessionId);
     }
 
@@ -400,15 +400,15 @@ public sealed class EnsembleSessionTests
         writer.Flush();
         byte[] entry = bytes.WrittenSpan.ToArray();
 
-        ScriptedEnsemble world = new(starts: false);
-        foreach (ScriptedMember member in world.Members)
+        ScriptedEnsemble cluster = new(starts: false);
+        foreach (ScriptedMember member in cluster.Members)
         {
             member.Preload(header.Zxid, entry);
             member.Start();
         }
 
-        world.Settle();
-        foreach (ScriptedMember member in world.Members)
+        cluster.Settle();
+        foreach (ScriptedMember member in cluster.Members)
         {
             Assert.Null(member.Replica!.State.Tree.Find("/orphan"));
             Assert.Single(member.Log, static logged => TransactionCodec.Read(logged.Bytes).Record is CloseSessionTransaction);
@@ -416,7 +416,7 @@ public sealed class EnsembleSessionTests
     }
 
     /// <summary>Sends a handshake that resumes a session, without waiting for the response.</summary>
-    private static TestClient Return(TestClient earlier, ScriptedMember member)
+    private static TestClient BeginResume(TestClient earlier, ScriptedMember member)
     {
         TestClient client = member.Accept();
         client.SendConnect(new ConnectRequest(0, 0, 30_000, earlier.SessionId, earlier.Handshake.Password, false));

@@ -9,31 +9,31 @@ public sealed class LeaderlessHandshakeTests
     [Fact]
     public void Leaderless_member_closes_a_new_connection_within_a_second_and_keeps_existing_clients()
     {
-        ScriptedEnsemble world = new(syncLimit: 50);
-        ScriptedMember alone = world.Followers[0];
+        ScriptedEnsemble cluster = new(syncLimit: 50);
+        ScriptedMember alone = cluster.Followers[0];
         TestClient existing = alone.Connect();
-        world.Isolate(alone);
-        world.Until(() => !alone.Replica!.IsServing, "the leader is lost");
+        cluster.Isolate(alone);
+        cluster.Until(() => !alone.Replica!.IsServing, "the leader is lost");
 
         TestClient first = Dial(alone);
         Assert.Equal(CloseReason.None, first.Closed);
-        world.Pass(999);
+        cluster.Pass(999);
         Assert.Equal((CloseReason.NotServing, 0), (first.Closed, first.Waiting));
         Assert.Equal(CloseReason.NotServing, Dial(alone).Closed);
 
-        world.Heal();
-        world.Settle();
-        Assert.Equal("/kept", existing.Made("/kept"));
-        Assert.Equal("/new", alone.Connect().Made("/new"));
+        cluster.Heal();
+        cluster.Settle();
+        Assert.Equal("/kept", existing.CreateOrFail("/kept"));
+        Assert.Equal("/new", alone.Connect().CreateOrFail("/new"));
     }
 
     [Fact]
     public void Leader_without_followers_closes_a_new_connection_even_before_it_steps_down()
     {
-        ScriptedEnsemble world = new(syncLimit: 50);
-        ScriptedMember leader = world.Leader;
-        world.Isolate(leader);
-        world.Drain();
+        ScriptedEnsemble cluster = new(syncLimit: 50);
+        ScriptedMember leader = cluster.Leader;
+        cluster.Isolate(leader);
+        cluster.Drain();
         Assert.True(leader.IsLeading);
         Assert.Equal(CloseReason.NotServing, Dial(leader).Closed);
     }

@@ -15,30 +15,30 @@ public sealed class LostDiskTests
     [MemberData(nameof(Seeds))]
     public void Member_with_a_lost_disk_does_not_help_elect_an_outdated_member(int seed)
     {
-        ScriptedEnsemble world = new(seed);
-        ScriptedMember away = world.Followers[seed % 2];
-        world.Crash(away);
-        world.Leader.Connect().Made("/a");
-        world.Settle();
-        (ScriptedMember intact, ScriptedMember lost) = seed % 3 == 0 ? (world.Leader, world.Followers[0]) : (world.Followers[0], world.Leader);
-        world.Crash(intact);
-        world.Crash(lost);
+        ScriptedEnsemble cluster = new(seed);
+        ScriptedMember away = cluster.Followers[seed % 2];
+        cluster.Crash(away);
+        cluster.Leader.Connect().CreateOrFail("/a");
+        cluster.Settle();
+        (ScriptedMember intact, ScriptedMember lost) = seed % 3 == 0 ? (cluster.Leader, cluster.Followers[0]) : (cluster.Followers[0], cluster.Leader);
+        cluster.Crash(intact);
+        cluster.Crash(lost);
         lost.Server.LoseDisk();
         lost.Start();
         away.Start();
-        world.Pass(10_000);
-        Assert.DoesNotContain(world.Members, static member => member.Replica is { IsServing: true });
+        cluster.Pass(10_000);
+        Assert.DoesNotContain(cluster.Members, static member => member.Replica is { IsServing: true });
 
         intact.Start();
-        world.Settle();
-        Assert.Same(intact, world.Leader);
-        foreach (ScriptedMember member in world.Members)
+        cluster.Settle();
+        Assert.Same(intact, cluster.Leader);
+        foreach (ScriptedMember member in cluster.Members)
             Assert.Equal(ErrorCode.Ok, member.Connect().Exists("/a").Error);
 
         // Once synchronized, the member votes normally.
-        world.Crash(intact);
-        world.Settle();
-        Assert.Equal("/b", lost.Connect().Made("/b"));
+        cluster.Crash(intact);
+        cluster.Settle();
+        Assert.Equal("/b", lost.Connect().CreateOrFail("/b"));
     }
 
     /// <summary>Follows the manual: the new members that can vote must not form a quorum without the server that has the data.</summary>
@@ -46,46 +46,46 @@ public sealed class LostDiskTests
     [MemberData(nameof(Seeds))]
     public void Ensemble_grown_from_a_standalone_server_elects_no_leader_without_that_server(int seed)
     {
-        ScriptedEnsemble world = new(seed, starts: false);
-        ScriptedMember[] order = [.. world.Members];
+        ScriptedEnsemble cluster = new(seed, starts: false);
+        ScriptedMember[] order = [.. cluster.Members];
         new Random(seed).Shuffle(order);
-        ScriptedMember old = world[1];
+        ScriptedMember old = cluster[1];
         var written = Zxid.Create(0, 1);
         old.Preload(written, Entries.Session(written.Value));
-        world[2].Server.LoseDisk();
-        world[3].Server.LoseDisk();
+        cluster[2].Server.LoseDisk();
+        cluster[3].Server.LoseDisk();
         foreach (ScriptedMember member in order)
             member.Start();
-        world.Pass(10_000);
-        Assert.DoesNotContain(world.Members, static member => member.Replica is { IsServing: true });
+        cluster.Pass(10_000);
+        Assert.DoesNotContain(cluster.Members, static member => member.Replica is { IsServing: true });
 
         foreach (ScriptedMember member in order)
-            world.Crash(member);
-        world[2].Server.Condition.IsWiped = false;
+            cluster.Crash(member);
+        cluster[2].Server.Condition.IsWiped = false;
         foreach (ScriptedMember member in order)
         {
             member.Start();
-            world.Pass(10_000);
+            cluster.Pass(10_000);
         }
 
-        world.Settle();
-        Assert.Same(old, world.Leader);
-        Assert.All(world.Members, member => Assert.Equal(written, member.Log[0].Zxid));
+        cluster.Settle();
+        Assert.Same(old, cluster.Leader);
+        Assert.All(cluster.Members, member => Assert.Equal(written, member.Log[0].Zxid));
     }
 
     [Fact]
     public void Member_with_a_lost_disk_does_not_serve_an_empty_tree_in_read_only_mode()
     {
-        ScriptedEnsemble world = new(
+        ScriptedEnsemble cluster = new(
             options: static options => options with { ReadOnlyMode = true, LocalSessions = true, UpgradesLocalSessions = true });
-        world.Leader.Connect().Made("/a");
-        world.Settle();
-        ScriptedMember lost = world.Followers[0];
-        foreach (ScriptedMember member in world.Members)
-            world.Crash(member);
+        cluster.Leader.Connect().CreateOrFail("/a");
+        cluster.Settle();
+        ScriptedMember lost = cluster.Followers[0];
+        foreach (ScriptedMember member in cluster.Members)
+            cluster.Crash(member);
         lost.Server.LoseDisk();
         lost.Start();
-        world.Pass(10_000);
+        cluster.Pass(10_000);
         TestClient client = lost.Accept();
         client.SendConnect(new ConnectRequest(0, 0, 10_000, 0, new byte[16], true));
         Assert.Equal((CloseReason.NotServing, 0), (client.Closed, client.Waiting));

@@ -8,16 +8,16 @@ namespace Coordination.Server.Tests.Replication.Ensemble;
 /// <summary>Clients of observers that replicate from a follower see the same behavior as on any other member.</summary>
 public sealed class ObserverMasterTests
 {
-    private static (ScriptedEnsemble World, ScriptedMember Observer, ScriptedMember Master) Begin(int voters = 3, int observers = 1)
+    private static (ScriptedEnsemble Cluster, ScriptedMember Observer, ScriptedMember Master) Begin(int voters = 3, int observers = 1)
     {
-        ScriptedEnsemble world = new(voters: voters, observers: observers, observerMasters: true);
-        ScriptedMember observer = world[voters + 1];
-        return (world, observer, MasterOf(world, observer));
+        ScriptedEnsemble cluster = new(voters: voters, observers: observers, observerMasters: true);
+        ScriptedMember observer = cluster[voters + 1];
+        return (cluster, observer, MasterOf(cluster, observer));
     }
 
-    private static ScriptedMember MasterOf(ScriptedEnsemble world, ScriptedMember observer)
+    private static ScriptedMember MasterOf(ScriptedEnsemble cluster, ScriptedMember observer)
     {
-        ScriptedMember master = world[observer.Replica!.Status.Master!.Value];
+        ScriptedMember master = cluster[observer.Replica!.Status.Master!.Value];
         Assert.False(master.IsLeading);
         return master;
     }
@@ -25,66 +25,66 @@ public sealed class ObserverMasterTests
     [Fact]
     public void Observer_serves_reads_writes_and_syncs_through_its_master()
     {
-        (ScriptedEnsemble world, ScriptedMember observer, ScriptedMember master) = Begin();
+        (ScriptedEnsemble cluster, ScriptedMember observer, ScriptedMember master) = Begin();
         TestClient client = observer.Connect();
         TestClient atMaster = master.Connect();
-        Assert.Equal("/a", client.Made("/a"));
-        Assert.Equal("/b", atMaster.Made("/b"));
+        Assert.Equal("/a", client.CreateOrFail("/a"));
+        Assert.Equal("/b", atMaster.CreateOrFail("/b"));
         Assert.Equal(ErrorCode.Ok, atMaster.Call(OpCode.Sync, new SyncRequest("/")).Error);
         Assert.Equal(ErrorCode.Ok, client.Call(OpCode.Sync, new SyncRequest("/")).Error);
         Assert.Equal(ErrorCode.Ok, client.Exists("/b").Error);
         Assert.Equal(ErrorCode.Ok, atMaster.Exists("/a").Error);
         Assert.Equal(ErrorCode.NodeExists, client.Create("/b").Error);
-        world.Settle();
+        cluster.Settle();
     }
 
     [Fact]
     public void Clients_stay_connected_when_their_observer_changes_its_master()
     {
-        (ScriptedEnsemble world, ScriptedMember observer, ScriptedMember master) = Begin();
+        (ScriptedEnsemble cluster, ScriptedMember observer, ScriptedMember master) = Begin();
         TestClient client = observer.Connect();
-        Assert.Equal("/mine", client.Made("/mine", CreateMode.Ephemeral));
-        world.Crash(master);
-        world.Until(() => observer.Replica is { IsServing: true } replica && replica.Status.Master != master.Sid, "another master");
-        Assert.Equal("/after", client.Made("/after"));
+        Assert.Equal("/mine", client.CreateOrFail("/mine", CreateMode.Ephemeral));
+        cluster.Crash(master);
+        cluster.Until(() => observer.Replica is { IsServing: true } replica && replica.Status.Master != master.Sid, "another master");
+        Assert.Equal("/after", client.CreateOrFail("/after"));
         Assert.Equal(CloseReason.None, client.Closed);
 
         // Switch again, to a follower that the leader does not consider the session's owner.
         master.Start();
-        world.Settle();
-        world.Cut(observer, MasterOf(world, observer));
-        world.Until(() => observer.Replica is { IsServing: true } replica && replica.Status.Master == master.Sid, "the first master again");
-        Assert.Equal("/again", client.Made("/again"));
+        cluster.Settle();
+        cluster.Cut(observer, MasterOf(cluster, observer));
+        cluster.Until(() => observer.Replica is { IsServing: true } replica && replica.Status.Master == master.Sid, "the first master again");
+        Assert.Equal("/again", client.CreateOrFail("/again"));
         Assert.Equal(CloseReason.None, client.Closed);
     }
 
     [Fact]
     public void Observers_replicate_from_followers_again_after_a_failover()
     {
-        (ScriptedEnsemble world, _, _) = Begin(observers: 4);
+        (ScriptedEnsemble cluster, _, _) = Begin(observers: 4);
         for (int i = 0; i < 4; i++)
         {
             // Every observer must have noticed that the previous leader is reachable again.
-            world.Drain();
-            ScriptedMember leader = world.Leader;
-            world.Crash(leader);
-            world.Settle();
-            Assert.All([4, 5, 6, 7], sid => MasterOf(world, world[sid]));
+            cluster.Drain();
+            ScriptedMember leader = cluster.Leader;
+            cluster.Crash(leader);
+            cluster.Settle();
+            Assert.All([4, 5, 6, 7], sid => MasterOf(cluster, cluster[sid]));
             leader.Start();
-            world.Settle();
+            cluster.Settle();
         }
     }
 
     [Fact]
     public void Session_on_an_observer_lives_only_while_its_client_is_active()
     {
-        (ScriptedEnsemble world, ScriptedMember observer, _) = Begin();
+        (ScriptedEnsemble cluster, ScriptedMember observer, _) = Begin();
         TestClient lively = observer.Connect(timeout: 400);
         TestClient silent = observer.Connect(timeout: 400);
         for (int i = 0; i < 40; i++)
         {
             Assert.Equal(ErrorCode.Ok, lively.Exists("/").Error);
-            world.Pass(130);
+            cluster.Pass(130);
         }
 
         Assert.Equal(CloseReason.None, lively.Closed);
@@ -94,65 +94,65 @@ public sealed class ObserverMasterTests
     [Fact]
     public void Session_on_an_observer_stays_alive_before_its_master_has_applied_its_creation()
     {
-        ScriptedEnsemble world = new(observers: 1, observerMasters: true, syncLimit: 20);
-        ScriptedMember master = MasterOf(world, world[4]);
+        ScriptedEnsemble cluster = new(observers: 1, observerMasters: true, syncLimit: 20);
+        ScriptedMember master = MasterOf(cluster, cluster[4]);
         master.IsDiskHeld = true;
-        TestClient client = world[4].Connect(timeout: 400);
+        TestClient client = cluster[4].Connect(timeout: 400);
         for (int i = 0; i < 20; i++)
         {
             Assert.Equal(ErrorCode.Ok, client.Exists("/").Error);
-            world.Pass(130);
+            cluster.Pass(130);
         }
 
         Assert.False(master.Replica!.State.Sessions.TryGet(client.SessionId, out _));
         master.IsDiskHeld = false;
-        world.Settle();
+        cluster.Settle();
         Assert.Equal(ErrorCode.Ok, client.Exists("/").Error);
     }
 
     [Fact]
     public void Write_from_a_moved_sessions_old_observer_is_rejected()
     {
-        (ScriptedEnsemble world, ScriptedMember first, ScriptedMember master) = Begin(voters: 2, observers: 2);
-        ScriptedMember second = world[4];
-        Assert.Equal(master, MasterOf(world, second));
+        (ScriptedEnsemble cluster, ScriptedMember first, ScriptedMember master) = Begin(voters: 2, observers: 2);
+        ScriptedMember second = cluster[4];
+        Assert.Equal(master, MasterOf(cluster, second));
         TestClient old = first.Connect();
-        old.Made("/a");
-        world.Settle();
+        old.CreateOrFail("/a");
+        cluster.Settle();
         TestClient moved = second.Reattach(old);
         Assert.Equal(old.SessionId, moved.SessionId);
         old.Send(OpCode.SetData, new SetDataRequest("/a", [1], -1));
-        world.Pass(100);
+        cluster.Pass(100);
         Assert.Equal(CloseReason.SessionMovedAway, old.Closed);
         Assert.Equal(0, moved.Stat("/a").Version);
 
         // Move the session to the master itself, and then away from it.
         TestClient atMaster = master.Reattach(moved);
         moved.Send(OpCode.SetData, new SetDataRequest("/a", [2], -1), xid: 1000);
-        world.Pass(100);
+        cluster.Pass(100);
         Assert.Equal(0, atMaster.Stat("/a").Version);
         TestClient back = first.Reattach(atMaster);
         Assert.NotEqual(CloseReason.None, atMaster.Closed);
         Assert.Equal(ErrorCode.Ok, back.SetData("/a", [3]).Error);
-        world.Settle();
+        cluster.Settle();
     }
 
     [Fact]
     public void Half_open_connection_does_not_reclaim_a_moved_session_after_its_observer_changes_master()
     {
-        (ScriptedEnsemble world, ScriptedMember first, ScriptedMember master) = Begin(observers: 2);
-        ScriptedMember second = world[5];
+        (ScriptedEnsemble cluster, ScriptedMember first, ScriptedMember master) = Begin(observers: 2);
+        ScriptedMember second = cluster[5];
         TestClient old = first.Connect();
-        old.Made("/a");
-        world.Settle();
+        old.CreateOrFail("/a");
+        cluster.Settle();
         TestClient moved = second.Reattach(old);
         Assert.Equal(ErrorCode.Ok, moved.SetData("/a", [1]).Error);
 
         // The first observer does not know about the move, and connects to another follower.
-        world.Cut(first, master);
-        world.Until(() => first.Replica is { IsServing: true } replica && replica.Status.Master != master.Sid, "another master");
+        cluster.Cut(first, master);
+        cluster.Until(() => first.Replica is { IsServing: true } replica && replica.Status.Master != master.Sid, "another master");
         old.Send(OpCode.SetData, new SetDataRequest("/a", [9], -1));
-        world.Pass(100);
+        cluster.Pass(100);
         Assert.Equal(CloseReason.SessionMovedAway, old.Closed);
         Assert.Equal(ErrorCode.Ok, moved.SetData("/a", [2]).Error);
         Assert.Equal(2, moved.Stat("/a").Version);
@@ -163,35 +163,35 @@ public sealed class ObserverMasterTests
     [Fact]
     public void Local_session_with_a_write_in_flight_expires_when_the_observer_loses_its_master()
     {
-        ScriptedEnsemble world = new(
+        ScriptedEnsemble cluster = new(
             observers: 1, observerMasters: true, options: static options => options with { LocalSessions = true, UpgradesLocalSessions = true });
-        ScriptedMember observer = world[4];
-        ScriptedMember master = MasterOf(world, observer);
+        ScriptedMember observer = cluster[4];
+        ScriptedMember master = MasterOf(cluster, observer);
         TestClient idle = observer.Connect();
         TestClient writing = observer.Connect();
         writing.Send(OpCode.Create, new CreateRequest("/late", [], Acl.Open, CreateMode.Persistent));
-        world.Cut(observer, master);
-        world.Until(() => observer.Replica is { IsServing: true } replica && replica.Status.Master != master.Sid, "another master");
+        cluster.Cut(observer, master);
+        cluster.Until(() => observer.Replica is { IsServing: true } replica && replica.Status.Master != master.Sid, "another master");
         Assert.Equal((CloseReason.None, CloseReason.SessionExpired), (idle.Closed, writing.Closed));
         Assert.Equal(0, observer.Reattach(writing).SessionId);
-        Assert.Equal("/a", idle.Made("/a"));
+        Assert.Equal("/a", idle.CreateOrFail("/a"));
     }
 
     /// <summary>The upgrade may have reached the leader, so only a leader can tell whether the session still exists.</summary>
     [Fact]
     public void Read_only_observer_does_not_report_expiry_for_a_session_with_an_upgrade_in_flight()
     {
-        ScriptedEnsemble world = new(
+        ScriptedEnsemble cluster = new(
             observers: 1,
             observerMasters: true,
             options: static options => options with { LocalSessions = true, UpgradesLocalSessions = true, ReadOnlyMode = true });
-        ScriptedMember observer = world[4];
+        ScriptedMember observer = cluster[4];
         TestClient client = observer.Connect();
         long seen = client.Exists("/").Zxid;
         Assert.True(seen > 0);
         client.Send(OpCode.Create, new CreateRequest("/e", [], Acl.Open, CreateMode.Ephemeral));
-        world.Isolate(observer);
-        world.Until(() => observer.Replica!.IsReadOnly, "it is read-only");
+        cluster.Isolate(observer);
+        cluster.Until(() => observer.Replica!.IsReadOnly, "it is read-only");
         Assert.Equal(CloseReason.SessionExpired, client.Closed);
         TestClient back = observer.Accept();
         back.SendConnect(new ConnectRequest(0, seen, 10_000, client.SessionId, client.Handshake.Password, true));
@@ -206,19 +206,19 @@ public sealed class ObserverMasterTests
     [InlineData(LearnerInfo.ApacheVersion, ErrorCode.BadArguments)]
     public void Request_forwarded_without_its_identities_fails_under_any_leader(int version, ErrorCode expected)
     {
-        ScriptedEnsemble world = new(observers: 1, observerMasters: true, protocolVersion: version);
-        TestClient client = world[4].Connect();
+        ScriptedEnsemble cluster = new(observers: 1, observerMasters: true, protocolVersion: version);
+        TestClient client = cluster[4].Connect();
         using var request = new FrameBuffer();
         var writer = new JuteWriter(request);
         QuorumPacketWriter.WriteRequest(ref writer, new ForwardedRequestHeader(client.SessionId, 9, OpCode.Auth), [], null);
         writer.Flush();
-        MasterOf(world, world[4]).Turn(replica =>
+        MasterOf(cluster, cluster[4]).RunIteration(replica =>
         {
             Assert.True(QuorumPacketReader.TryRead(request.WrittenSpan, 100, out QuorumPacketView packet));
             ((IPeerEvents)replica).Requested(new PeerLink(0, isIncoming: true, isForObservers: true) { Sid = 4 }, packet);
         });
-        world.Drain();
-        Transaction last = TransactionCodec.Read(world.Leader.Log[^1].Bytes);
+        cluster.Drain();
+        Transaction last = TransactionCodec.Read(cluster.Leader.Log[^1].Bytes);
         Assert.Equal((client.SessionId, 9), (last.Header.SessionId, last.Header.Cxid));
         Assert.Equal(expected, Assert.IsType<ErrorTransaction>(last.Record).Code);
     }
@@ -226,15 +226,15 @@ public sealed class ObserverMasterTests
     [Fact]
     public void Graceful_leadership_transfer_does_not_affect_an_observers_client()
     {
-        (ScriptedEnsemble world, ScriptedMember observer, _) = Begin();
+        (ScriptedEnsemble cluster, ScriptedMember observer, _) = Begin();
         TestClient client = observer.Connect();
-        ScriptedMember leader = world.Leader;
-        leader.Turn(static replica => replica.Ensemble!.HandOverTo(null));
+        ScriptedMember leader = cluster.Leader;
+        leader.RunIteration(static replica => replica.Ensemble!.HandOverTo(null));
         client.Send(OpCode.Create, new CreateRequest("/during", [], Acl.Open, CreateMode.Persistent));
-        world.Until(() => client.Waiting > 0 || client.Closed != CloseReason.None, "an answer");
+        cluster.Until(() => client.Waiting > 0 || client.Closed != CloseReason.None, "an answer");
         Assert.Equal(CloseReason.None, client.Closed);
-        world.Settle();
-        Assert.NotEqual(leader, world.Leader);
-        Assert.NotNull(world.Leader.Replica!.State.Tree.Find("/during"));
+        cluster.Settle();
+        Assert.NotEqual(leader, cluster.Leader);
+        Assert.NotNull(cluster.Leader.Replica!.State.Tree.Find("/during"));
     }
 }

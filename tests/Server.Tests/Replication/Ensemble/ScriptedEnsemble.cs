@@ -19,7 +19,7 @@ internal sealed class ScriptedEnsemble
     // Longer than any delay of a link or a disk, in microseconds.
     private const int DrainHorizon = 1000;
 
-    private readonly SimulatedWorld _world;
+    private readonly SimulatedCluster _cluster;
     private readonly ScriptedMember[] _members;
 
     /// <param name="seed">Decides the order of events.</param>
@@ -47,7 +47,7 @@ internal sealed class ScriptedEnsemble
         bool starts = true)
     {
         bool reconfigures = spares is not null;
-        _world = new SimulatedWorld(RunPlan.Calm((ulong)seed) with
+        _cluster = new SimulatedCluster(RunPlan.Calm((ulong)seed) with
         {
             Voters = voters,
             Observers = observers,
@@ -73,7 +73,7 @@ internal sealed class ScriptedEnsemble
                 }),
                 zab => zab with { MaxHeldBytes = maxHeldBytes }),
         });
-        _members = [.. _world.Servers.Select(server => new ScriptedMember(this, server))];
+        _members = [.. _cluster.Servers.Select(server => new ScriptedMember(this, server))];
         if (!starts)
             return;
 
@@ -82,9 +82,9 @@ internal sealed class ScriptedEnsemble
     }
 
     /// <summary>Simulated milliseconds.</summary>
-    public long Now => _world.Now / 1000;
+    public long Now => _cluster.Now / 1000;
 
-    public long SyncMilliseconds => (long)Tick * _world.Plan.SyncLimit;
+    public long SyncMilliseconds => (long)Tick * _cluster.Plan.SyncLimit;
 
     public IReadOnlyCollection<ScriptedMember> Members => _members;
 
@@ -102,14 +102,14 @@ internal sealed class ScriptedEnsemble
     public ScriptedMember this[long sid] => _members[sid - 1];
 
     public static QuorumMember MemberOf(long sid, bool votes = true) =>
-        SimulatedWorld.MemberOf(sid, votes ? QuorumRole.Participant : QuorumRole.Observer);
+        SimulatedCluster.MemberOf(sid, votes ? QuorumRole.Participant : QuorumRole.Observer);
 
     /// <summary>Partitions two members, and resets their connection.</summary>
     public void Cut(ScriptedMember left, ScriptedMember right)
     {
-        _world.Network.Cut(left.Sid, right.Sid);
-        _world.Network.Cut(right.Sid, left.Sid);
-        _world.Network.Reset(left.Sid, right.Sid);
+        _cluster.Network.Cut(left.Sid, right.Sid);
+        _cluster.Network.Cut(right.Sid, left.Sid);
+        _cluster.Network.Reset(left.Sid, right.Sid);
     }
 
     public void Isolate(ScriptedMember member)
@@ -118,14 +118,14 @@ internal sealed class ScriptedEnsemble
             Cut(member, other);
     }
 
-    public void Heal() => _world.Network.Heal();
+    public void Heal() => _cluster.Network.Heal();
 
     /// <summary>Cuts a member's power. Packets in flight are lost, and its peers notice at once.</summary>
     public void Crash(ScriptedMember member)
     {
         foreach (ScriptedMember other in _members)
-            _world.Network.Reset(member.Sid, other.Sid);
-        _world.Faults.Stop(member.Server, isPower: true, new PowerLoss(Operations: null, Survival: 0));
+            _cluster.Network.Reset(member.Sid, other.Sid);
+        _cluster.Faults.Stop(member.Server, isPower: true, new PowerLoss(Operations: null, Survival: 0));
         member.DisconnectClients();
     }
 
@@ -135,20 +135,20 @@ internal sealed class ScriptedEnsemble
     public void StallTransfer(ScriptedMember successor, TestClient client)
     {
         ZabPeer leader = Leader.Replica!.Ensemble!;
-        Leader.Turn(replica => Assert.True(replica.Ensemble!.HandOverTo(successor.Sid)));
+        Leader.RunIteration(replica => Assert.True(replica.Ensemble!.HandOverTo(successor.Sid)));
         Until(() => successor.LastDurable == leader.History.Last, "the successor has logged the probe");
         successor.IsDiskHeld = true;
         client.Send(OpCode.Create, new CreateRequest("/last", [], Acl.Open, CreateMode.Persistent));
         Drain();
-        Assert.Equal((false, true), (leader.MayPropose, leader.IsHandingOver));
+        Assert.Equal((false, true), (leader.MayPropose, leader.IsTransferringLeadership));
     }
 
-    public override string ToString() => $"{_world.Describe()}\n{_world.Trace.Dump(150)}";
+    public override string ToString() => $"{_cluster.Describe()}\n{_cluster.Trace.Dump(150)}";
 
     public void Step()
     {
-        if (_world.Events.Count > 0)
-            _world.Step();
+        if (_cluster.Events.Count > 0)
+            _cluster.Step();
         foreach (ScriptedMember member in _members)
             member.DeliverFrames();
     }
@@ -164,20 +164,20 @@ internal sealed class ScriptedEnsemble
     }
 
     /// <summary>Runs until nothing is in flight.</summary>
-    public void Drain() => Until(() => _world.Events.NextTime > _world.Now + DrainHorizon, "nothing is in flight");
+    public void Drain() => Until(() => _cluster.Events.NextTime > _cluster.Now + DrainHorizon, "nothing is in flight");
 
     public void Pass(long milliseconds)
     {
-        bool isOver = false;
-        _world.Events.Add(_world.Now + (milliseconds * 1000), new SimulatedEvent(EventKind.Call, null, (Action)(() => isOver = true)));
-        while (!isOver)
+        bool isClosed = false;
+        _cluster.Events.Add(_cluster.Now + (milliseconds * 1000), new SimulatedEvent(EventKind.Call, null, (Action)(() => isClosed = true)));
+        while (!isClosed)
             Step();
         Drain();
     }
 
     /// <summary>Runs until all running members serve under one leader and have applied all its proposals.</summary>
     public void Settle() => Until(
-        () => _world.Leader?.Replica is { Ensemble: { } peer } leader && peer.LastCommitted == peer.History.Last
+        () => _cluster.Leader?.Replica is { Ensemble: { } peer } leader && peer.LastCommitted == peer.History.Last
             && _members.All(member => member.Replica is not { } replica
                 || (replica.IsServing && replica.Status.Epoch == leader.Status.Epoch && replica.LastProcessed == leader.LastProcessed
                     && !member.IsDiskBusy)),

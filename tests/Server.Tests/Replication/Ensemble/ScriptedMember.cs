@@ -48,7 +48,7 @@ internal sealed class ScriptedMember : IClientHost
     public List<string> Trace { get; } = [];
 
     /// <summary>The events that the replica has logged.</summary>
-    public List<TraceEvent> Facts { get; } = [];
+    public List<TraceEvent> TraceEvents { get; } = [];
 
     public override string ToString() => Server.ToString();
 
@@ -61,9 +61,9 @@ internal sealed class ScriptedMember : IClientHost
         Server.Preload(zxid, entry);
     }
 
-    public void Turn(Action<Replica> inputs)
+    public void RunIteration(Action<Replica> inputs)
     {
-        Server.Turn(inputs);
+        Server.RunIteration(inputs);
         DeliverFrames();
     }
 
@@ -72,7 +72,7 @@ internal sealed class ScriptedMember : IClientHost
     {
         var link = new ClientLink(++_ensemble.LastLink, new IPEndPoint(IPAddress.Loopback, 40_000));
         _clients.Add((link, new Queue<byte[]>()));
-        Turn(replica => replica.Accept(link));
+        RunIteration(replica => replica.Accept(link));
         return new TestClient(this, link);
     }
 
@@ -99,10 +99,10 @@ internal sealed class ScriptedMember : IClientHost
     public void DeliverFrames()
     {
         while (_clients.Find(IsReadable) is ({ } link, { } frames))
-            Server.Turn(replica => replica.Receive(link, frames.Dequeue()));
+            Server.RunIteration(replica => replica.Receive(link, frames.Dequeue()));
     }
 
-    void IClientHost.Hand(ClientLink link, byte[] frame)
+    void IClientHost.Deliver(ClientLink link, byte[] frame)
     {
         _clients.Find(client => client.Link == link).Frames?.Enqueue(frame);
         DeliverFrames();
@@ -111,7 +111,7 @@ internal sealed class ScriptedMember : IClientHost
     void IClientHost.Drop(ClientLink link)
     {
         if (_clients.RemoveAll(client => client.Link == link) > 0)
-            Turn(replica => replica.Disconnected(link));
+            RunIteration(replica => replica.Disconnected(link));
     }
 
     void IClientHost.WaitFor(Func<bool> condition) => _ensemble.Until(condition, $"a frame from server {Sid}");
@@ -129,7 +129,7 @@ internal sealed class ScriptedMember : IClientHost
 
     private void Record(Replica replica)
     {
-        Facts.AddRange(replica.Outbox.Trace);
+        TraceEvents.AddRange(replica.Outbox.Trace);
         Trace.AddRange(replica.Ensemble!.Outbox.Trace.Select(static trace => trace.Detail));
         for (int i = 0; i < replica.Ensemble.Outbox.Log.Entries.Count; i++)
             _ensemble.Entries[replica.Ensemble.Outbox.Log.Entries[i].Zxid] = replica.Ensemble.Outbox.Log[i].ToArray();

@@ -15,13 +15,13 @@ public sealed class WrongDigestTests
     [Fact]
     public void Digest_mismatch_under_a_Coordination_leader_stops_the_follower()
     {
-        ScriptedEnsemble world = new();
-        TestClient client = world.Leader.Connect();
-        world.Settle();
-        CorruptFollowers(world);
+        ScriptedEnsemble cluster = new();
+        TestClient client = cluster.Leader.Connect();
+        cluster.Settle();
+        CorruptFollowers(cluster);
         client.Send(OpCode.Create, new CreateRequest("/a", [], Acl.Open, CreateMode.Persistent));
 
-        ViolationException stop = Assert.Throws<ViolationException>(world.Drain);
+        ViolationException stop = Assert.Throws<ViolationException>(cluster.Drain);
         Assert.IsType<InvariantException>(stop.InnerException);
         Assert.Contains("Following", stop.Message, StringComparison.Ordinal);
         Assert.Contains("differs from the leader's", stop.Message, StringComparison.Ordinal);
@@ -30,43 +30,43 @@ public sealed class WrongDigestTests
     [Fact]
     public void Digest_mismatch_under_an_Apache_leader_is_logged_and_counted()
     {
-        ScriptedEnsemble world = new(protocolVersion: LearnerInfo.ApacheVersion);
-        TestClient client = world.Leader.Connect();
-        world.Settle();
-        CorruptFollowers(world);
-        client.Made("/a");
-        world.Settle();
+        ScriptedEnsemble cluster = new(protocolVersion: LearnerInfo.ApacheVersion);
+        TestClient client = cluster.Leader.Connect();
+        cluster.Settle();
+        CorruptFollowers(cluster);
+        client.CreateOrFail("/a");
+        cluster.Settle();
 
-        Assert.Equal([1, 1], world.Followers.Select(static member => member.Replica!.Statistics.DigestMismatches));
-        Assert.All(world.Followers, static member => Assert.Contains(member.Facts, static fact => fact.Kind == TraceKind.DigestMismatch));
+        Assert.Equal([1, 1], cluster.Followers.Select(static member => member.Replica!.Statistics.DigestMismatches));
+        Assert.All(cluster.Followers, static member => Assert.Contains(member.TraceEvents, static fact => fact.Kind == TraceKind.DigestMismatch));
     }
 
     [Fact]
     public void Digest_mismatch_left_by_an_Apache_leader_does_not_stop_the_next_leader()
     {
-        ScriptedEnsemble world = new(protocolVersion: LearnerInfo.ApacheVersion);
-        (ScriptedMember leader, ScriptedMember[] followers) = (world.Leader, world.Followers);
+        ScriptedEnsemble cluster = new(protocolVersion: LearnerInfo.ApacheVersion);
+        (ScriptedMember leader, ScriptedMember[] followers) = (cluster.Leader, cluster.Followers);
         TestClient client = leader.Connect();
-        world.Settle();
+        cluster.Settle();
         Zxid before = leader.LastDurable;
-        CorruptFollowers(world);
+        CorruptFollowers(cluster);
         Array.ForEach(followers, static member => member.IsDiskHeld = true);
         client.Send(OpCode.Create, new CreateRequest("/a", [], Acl.Open, CreateMode.Persistent));
-        world.Drain();
+        cluster.Drain();
 
-        world.Crash(leader);
+        cluster.Crash(leader);
         Array.ForEach(followers, static member => member.IsDiskHeld = false);
-        world.Settle();
+        cluster.Settle();
 
-        Assert.True(world.Leader.Replica!.LastProcessed > before);
-        Assert.Equal(1, world.Leader.Replica.Statistics.DigestMismatches);
-        Assert.Equal(ErrorCode.Ok, world.Leader.Connect().Exists("/a").Error);
+        Assert.True(cluster.Leader.Replica!.LastProcessed > before);
+        Assert.Equal(1, cluster.Leader.Replica.Statistics.DigestMismatches);
+        Assert.Equal(ErrorCode.Ok, cluster.Leader.Connect().Exists("/a").Error);
     }
 
     /// <summary>Changes the followers' trees without a transaction, so that the leader's next digest matches neither.</summary>
-    private static void CorruptFollowers(ScriptedEnsemble world)
+    private static void CorruptFollowers(ScriptedEnsemble cluster)
     {
-        foreach (ScriptedMember follower in world.Followers)
+        foreach (ScriptedMember follower in cluster.Followers)
         {
             DataTree tree = follower.Replica!.State.Tree;
             tree.Overwrite(tree.Find("")!.Value, [1]);

@@ -186,8 +186,8 @@ public sealed class BackupTests : IDisposable
         };
 
         await AssertRefusedAsync(server, file, BackupFailure.Unavailable, "The disk is full");
-        BackupException refusal = await Assert.ThrowsAsync<BackupException>(server.Host.SnapshotAsync);
-        Assert.Contains("The disk is full", refusal.Message, StringComparison.Ordinal);
+        BackupException rejection = await Assert.ThrowsAsync<BackupException>(server.Host.SnapshotAsync);
+        Assert.Contains("The disk is full", rejection.Message, StringComparison.Ordinal);
 
         disk.Calling = null;
         Assert.Equal(await CreateAsync(server, "/after"), (await server.Host.SnapshotAsync()).Zxid);
@@ -243,9 +243,9 @@ public sealed class BackupTests : IDisposable
 
     private static async Task AssertRefusedAsync(TestServer server, byte[] upload, BackupFailure failure, string message)
     {
-        BackupException refusal = await Assert.ThrowsAsync<BackupException>(() => server.Host.RestoreAsync(upload));
-        Assert.Equal(failure, refusal.Failure);
-        Assert.Contains(message, refusal.Message, StringComparison.Ordinal);
+        BackupException rejection = await Assert.ThrowsAsync<BackupException>(() => server.Host.RestoreAsync(upload));
+        Assert.Equal(failure, rejection.Failure);
+        Assert.Contains(message, rejection.Message, StringComparison.Ordinal);
     }
 
     private static async Task<Zxid> CreateAsync(TestServer server, string path)

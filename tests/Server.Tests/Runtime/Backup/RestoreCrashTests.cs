@@ -17,7 +17,7 @@ public sealed class RestoreCrashTests
     private const int OldCount = 12;
     private const int RestoredCount = 7;
 
-    private static readonly double[] Survivals = [0, 1, 0.5, 0.5, 0.2, 0.8];
+    private static readonly double[] SurvivalRates = [0, 1, 0.5, 0.5, 0.2, 0.8];
     private static readonly long Now = TestHistory.Start.AddHours(1).ToUnixTimeMilliseconds();
 
     [Theory]
@@ -71,9 +71,9 @@ public sealed class RestoreCrashTests
             SimulatedDisk disk = history.Disk.Copy();
             disk.CrashAt = crashAt;
             Assert.Throws<SimulatedCrashException>(() => restore(disk, options, Tree()));
-            for (int round = 0; round < ProofScale.Of(6, 30, 200); round++)
+            for (int round = 0; round < TestScale.Of(6, 30, 200); round++)
             {
-                SimulatedDisk after = disk.AfterCrash(new Random((crashAt * 1000) + round), Survivals[round % Survivals.Length]);
+                SimulatedDisk after = disk.AfterCrash(new Random((crashAt * 1000) + round), SurvivalRates[round % SurvivalRates.Length]);
                 outcomes.Add(Start(after.Copy(), options));
                 restore(after, options, Tree());
                 Assert.Equal(RestoredCount, Start(after, options));

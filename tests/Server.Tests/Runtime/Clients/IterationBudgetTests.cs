@@ -18,7 +18,7 @@ public sealed class IterationBudgetTests : IDisposable
     public async Task Connection_yields_when_its_requests_use_up_the_iteration_budget()
     {
         LinuxOnly.Require();
-        await using TestServer server = await TestServer.StartAsync(TestServer.Options(_directory.Path), time: new HastyTime());
+        await using TestServer server = await TestServer.StartAsync(TestServer.Options(_directory.Path), time: new FastTime());
         using RawClient client = await server.ConnectAsync(60_000);
 
         List<long> received = [];
@@ -54,7 +54,7 @@ public sealed class IterationBudgetTests : IDisposable
     public async Task Reads_queued_after_a_write_also_yield_at_the_iteration_budget()
     {
         LinuxOnly.Require();
-        await using TestServer server = await TestServer.StartAsync(TestServer.Options(_directory.Path), time: new HastyTime());
+        await using TestServer server = await TestServer.StartAsync(TestServer.Options(_directory.Path), time: new FastTime());
         using RawClient client = await server.ConnectAsync(60_000);
         const int reads = 100;
 
@@ -90,7 +90,7 @@ public sealed class IterationBudgetTests : IDisposable
     }
 
     /// <summary>A clock that jumps 3 ms ahead each time it is read.</summary>
-    private sealed class HastyTime : TimeProvider
+    private sealed class FastTime : TimeProvider
     {
         private long _lead;
 

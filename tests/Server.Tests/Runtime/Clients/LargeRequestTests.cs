@@ -26,7 +26,7 @@ public sealed class LargeRequestTests
             reader.Arrive(afterWrites ? [.. SmallWrite, .. Read] : Read);
         writer.Arrive(SmallWrite);
 
-        server.Turn();
+        server.RunIteration();
         Assert.True(writer.SentBytes > before);
         Assert.InRange(readers.Count(static reader => reader.SentBytes > Large), 1, 4);
         server.RunAll();
@@ -46,7 +46,7 @@ public sealed class LargeRequestTests
         foreach (ScriptedConnection reader in readers)
             reader.Arrive(Frame(OpCode.GetAllChildrenNumber, new GetAllChildrenNumberRequest("/p")));
 
-        server.Turn();
+        server.RunIteration();
         Assert.InRange(server.Replica.Statistics.PacketsSent - before, 1, 28);
         server.RunAll();
         Assert.Equal(readers.Length, server.Replica.Statistics.PacketsSent - before);
@@ -114,7 +114,7 @@ public sealed class LargeRequestTests
             Assert.True(reader.SentBytes > before);
         }
 
-        Assert.All(writers, static writer => Assert.Equal(2 * LargeWrite.Length, writer.Untaken));
+        Assert.All(writers, static writer => Assert.Equal(2 * LargeWrite.Length, writer.Unconsumed));
     }
 
     [Fact]
@@ -132,7 +132,7 @@ public sealed class LargeRequestTests
         Assert.Equal([true, false, false, true], writers.Select(IsStalled));
 
         server.Replica.ExpireSession(((ConnectedClient)writers[1].Owner!).Link.SessionId);
-        server.Turn();
+        server.RunIteration();
         server.RunAll();
         Assert.Equal((true, false), (IsStalled(writers[0]), IsStalled(writers[3])));
 

@@ -88,7 +88,7 @@ internal sealed class LoopDriver : IDisposable
         private readonly PostingThreadRunner _inner = new(clock);
         private int _wasReplaced;
 
-        public void Start(Func<bool> turn, Action time) => _inner.Start(turn, time);
+        public void Start(Func<bool> iteration, Action time) => _inner.Start(iteration, time);
 
         public void Wake(bool brief)
         {
@@ -99,7 +99,7 @@ internal sealed class LoopDriver : IDisposable
 
         public void WakeAt(long monotonicMilliseconds) => _inner.WakeAt(monotonicMilliseconds);
 
-        public void GoOnElsewhere() => Volatile.Write(ref _wasReplaced, 1);
+        public void ReplaceThread() => Volatile.Write(ref _wasReplaced, 1);
 
         public void Dispose() => _inner.Dispose();
     }

@@ -22,7 +22,7 @@ internal sealed class ScriptedConnection(int number, Action<ScriptedConnection> 
     public bool IsClosed { get; private set; }
 
     /// <summary>The number of received bytes that the server has not consumed.</summary>
-    public int Untaken => Received.Length;
+    public int Unconsumed => Received.Length;
 
     public override int Unsent => (int)_unsent;
 
@@ -66,14 +66,14 @@ internal sealed class ScriptedConnection(int number, Action<ScriptedConnection> 
 
     public override bool Read()
     {
-        if (Untaken > 0 && !_isWaiting)
+        if (Unconsumed > 0 && !_isWaiting)
         {
             // No new bytes have arrived since the last read.
             _isWaiting = true;
             return false;
         }
 
-        _isWaiting = Untaken == 0;
+        _isWaiting = Unconsumed == 0;
         return !_isWaiting;
     }
 

@@ -43,7 +43,7 @@ internal sealed class TrafficDriver : IDisposable
             Reserve = null!,
         };
         Traffic = new ClientTraffic(Replica, parts, Post, Post, static work => work());
-        Turn();
+        RunIteration();
     }
 
     public Replica Replica { get; }
@@ -80,7 +80,7 @@ internal sealed class TrafficDriver : IDisposable
             it => Post(new LoopInput(LoopInputKind.Readable, it)),
             it => Post(new LoopInput(LoopInputKind.Writable, it)));
         Post(new LoopInput(LoopInputKind.Accepted, connection));
-        Turn();
+        RunIteration();
         return connection;
     }
 
@@ -109,26 +109,26 @@ internal sealed class TrafficDriver : IDisposable
     /// <returns>The number of iterations.</returns>
     public int RunAll()
     {
-        int turns = 0;
-        for (; HasWaiting; turns++)
+        int iterations = 0;
+        for (; HasWaiting; iterations++)
         {
-            Assert.True(turns < 100_000, "The loop never becomes idle.");
-            Turn();
+            Assert.True(iterations < 100_000, "The loop never becomes idle.");
+            RunIteration();
         }
 
-        return turns;
+        return iterations;
     }
 
     /// <summary>Advances the clock and runs all work that becomes due.</summary>
     public void Advance(long milliseconds)
     {
         Now += milliseconds;
-        Turn();
+        RunIteration();
         RunAll();
     }
 
     /// <summary>Runs one iteration: the queued inputs, then the timers, then the outbox.</summary>
-    public void Turn()
+    public void RunIteration()
     {
         List<LoopInput> inputs = _posted;
         _posted = [];
@@ -144,7 +144,7 @@ internal sealed class TrafficDriver : IDisposable
             Traffic.CheckTime();
         if (Ticks && Replica.NextTickAt <= Now)
             Replica.Tick();
-        CarryOut();
+        ProcessOutput();
     }
 
     /// <summary>Reports the log as durable, entirely or up to a zxid.</summary>
@@ -156,7 +156,7 @@ internal sealed class TrafficDriver : IDisposable
         Send();
     }
 
-    private void CarryOut()
+    private void ProcessOutput()
     {
         bool hasLog = Replica.Outbox.Log.Entries.Count > 0;
         if (hasLog)

@@ -83,21 +83,21 @@ public sealed class WaitingClientTests
         {
             pinging.Arrive(Request(WellKnownXid.Ping, OpCode.Ping, default(EmptyRecord)));
             server.Advance(Timeout / 4);
-            Assert.Equal(0, pinging.Untaken);
+            Assert.Equal(0, pinging.Unconsumed);
         }
 
-        Assert.InRange(writer.Untaken, 25 * Large, 35 * Large);
-        Assert.InRange(second.Untaken, Large, 2 * Large);
+        Assert.InRange(writer.Unconsumed, 25 * Large, 35 * Large);
+        Assert.InRange(second.Unconsumed, Large, 2 * Large);
         ScriptedConnection back = server.Dial();
         back.Arrive(TrafficDriver.Handshake(Timeout));
         server.RunAll();
-        Assert.Equal(0, back.Untaken);
+        Assert.Equal(0, back.Unconsumed);
 
         server.AutoPersist = true;
         server.Persist();
         server.RunAll();
         Assert.Equal([false, false, false, true], new[] { writer, second, pinging, silent }.Select(static client => client.IsClosed));
-        Assert.Equal(0, writer.Untaken + second.Untaken);
+        Assert.Equal(0, writer.Unconsumed + second.Unconsumed);
     }
 
     /// <summary>A count can traverse the whole tree, and other clients' writes are not applied until it is answered.</summary>

@@ -19,15 +19,15 @@ public sealed class EnsembleTests
     {
         await using TestEnsemble ensemble = new(size) { Sync = sync, Transport = transport ?? TransportDefault.Kind };
         await ensemble.StartAsync();
-        TestMember leader = await ensemble.ServesAsync();
+        TestMember leader = await ensemble.WaitUntilServingAsync();
         TestMember follower = ensemble.Members.Find(member => member != leader)!;
 
         using RawClient atLeader = await leader.ConnectAsync();
         using RawClient atFollower = await follower.ConnectAsync();
-        int writes = ProofScale.Of(1_000, 5_000, 5_000);
+        int writes = TestScale.Of(1_000, 5_000, 5_000);
         await CreateManyAsync(atLeader, "a", writes);
         await CreateManyAsync(atFollower, "b", writes);
-        await ensemble.AgreeAsync();
+        await ensemble.WaitForAgreementAsync();
 
         Assert.Equal([1], await atLeader.ReadAsync($"/b{writes - 1}"));
         Assert.Equal([1], await atFollower.ReadAsync($"/a{writes - 1}"));
@@ -46,18 +46,18 @@ public sealed class EnsembleTests
             Transport = transport ?? TransportDefault.Kind,
         };
         await ensemble.StartAsync();
-        TestMember leader = await ensemble.ServesAsync();
+        TestMember leader = await ensemble.WaitUntilServingAsync();
         TestMember follower = ensemble.Members.Find(member => member != leader)!;
         using RawClient client = await leader.ConnectAsync();
         await CreateManyAsync(client, "before", 500);
-        await ensemble.AgreeAsync();
+        await ensemble.WaitForAgreementAsync();
 
         await follower.KillAsync();
-        await CreateManyAsync(client, "away", ProofScale.Of(1_500, 5_000, 5_000));
+        await CreateManyAsync(client, "away", TestScale.Of(1_500, 5_000, 5_000));
         await follower.StartAsync();
-        await ensemble.ServesAsync();
+        await ensemble.WaitUntilServingAsync();
         await CreateManyAsync(client, "after", 100);
-        await ensemble.AgreeAsync();
+        await ensemble.WaitForAgreementAsync();
 
         Assert.Equal(bySnapshot ? 1 : 0, follower.Store.Installed);
         Assert.Equal(!bySnapshot && memory < 1 << 20, leader.Store.HistoriesRead > 0);
@@ -65,7 +65,7 @@ public sealed class EnsembleTests
         // A restart must recover the installed state.
         await follower.KillAsync();
         await follower.StartAsync();
-        await ensemble.AgreeAsync();
+        await ensemble.WaitForAgreementAsync();
     }
 
     [Theory]
@@ -75,12 +75,12 @@ public sealed class EnsembleTests
     {
         await using TestEnsemble ensemble = new(3) { Transport = transport };
         await ensemble.StartAsync();
-        TestMember leader = await ensemble.ServesAsync();
+        TestMember leader = await ensemble.WaitUntilServingAsync();
         using (RawClient client = await leader.ConnectAsync())
             await CreateManyAsync(client, "first", 500);
 
         await leader.KillAsync();
-        TestMember next = await ensemble.ServesAsync();
+        TestMember next = await ensemble.WaitUntilServingAsync();
         Assert.NotSame(leader, next);
         using (RawClient client = await next.ConnectAsync())
         {
@@ -89,14 +89,14 @@ public sealed class EnsembleTests
         }
 
         await leader.StartAsync();
-        await ensemble.AgreeAsync();
-        Assert.Same(next, await ensemble.ServesAsync());
+        await ensemble.WaitForAgreementAsync();
+        Assert.Same(next, await ensemble.WaitUntilServingAsync());
     }
 
     [Fact]
     public async Task Links_reset_at_random_offsets_lose_no_acknowledged_write()
     {
-        Random chance = new(7);
+        Random random = new(7);
         bool isHealed = false;
         await using TestEnsemble ensemble = new(3);
         List<FaultProxy> proxies = [];
@@ -106,22 +106,22 @@ public sealed class EnsembleTests
             FaultProxy proxy = LinkProxy.Cut(
                 ensemble.QuorumPortOf(sid), () => Volatile.Read(ref isHealed) ? long.MaxValue : NextLimit(), () => Interlocked.Increment(ref resets));
             proxies.Add(proxy);
-            ensemble.Detour(viewer, sid, proxy.Port);
+            ensemble.Redirect(viewer, sid, proxy.Port);
         }
 
         await ensemble.StartAsync();
         List<string> acknowledged = [];
-        int writes = ProofScale.Of(150, 1_000, 1_000);
-        int cuts = ProofScale.Of(8, 20, 20);
+        int writes = TestScale.Of(150, 1_000, 1_000);
+        int cuts = TestScale.Of(8, 20, 20);
         for (int i = 0; i < writes || Volatile.Read(ref resets) < cuts; i++)
             await TryCreateAsync(ensemble.Members[i % 3], $"/cut{i}", acknowledged);
         Volatile.Write(ref isHealed, true);
-        await ensemble.ServesAsync();
-        await ensemble.AgreeAsync();
+        await ensemble.WaitUntilServingAsync();
+        await ensemble.WaitForAgreementAsync();
 
         foreach (TestMember member in ensemble.Members)
         {
-            string? missing = await member.LookAsync(replica => acknowledged.Find(path => replica.State.Tree.Find(path) is null));
+            string? missing = await member.InspectAsync(replica => acknowledged.Find(path => replica.State.Tree.Find(path) is null));
             Assert.Null(missing);
         }
 
@@ -131,8 +131,8 @@ public sealed class EnsembleTests
 
         long NextLimit()
         {
-            lock (chance)
-                return chance.Next(1, 20_000);
+            lock (random)
+                return random.Next(1, 20_000);
         }
     }
 
@@ -140,18 +140,18 @@ public sealed class EnsembleTests
     [InlineData(0x16, "sslQuorum")]
     [InlineData(0x5F, "quorum.auth.enableSasl")]
     [InlineData(0x7F, "703 Disconnected")]
-    public async Task Wrong_protocol_on_the_quorum_port_is_logged_and_disconnected(byte first, string said)
+    public async Task Wrong_protocol_on_the_quorum_port_is_logged_and_disconnected(byte first, string output)
     {
         await using TestEnsemble ensemble = new(1);
         await ensemble.StartAsync();
-        using Socket stranger = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
-        await stranger.ConnectAsync(IPAddress.Loopback, ensemble.QuorumPortOf(1), TestContext.Current.CancellationToken);
+        using Socket outsider = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+        await outsider.ConnectAsync(IPAddress.Loopback, ensemble.QuorumPortOf(1), TestContext.Current.CancellationToken);
         byte[] hello = new byte[32];
         hello.AsSpan().Fill(first);
-        await stranger.SendAsync(hello, TestContext.Current.CancellationToken);
+        await outsider.SendAsync(hello, TestContext.Current.CancellationToken);
 
-        Assert.True(await EndsAsync(stranger));
-        Assert.Contains(ensemble[1].Log, line => line.Contains(said, StringComparison.Ordinal));
+        Assert.True(await EndsAsync(outsider));
+        Assert.Contains(ensemble[1].Log, line => line.Contains(output, StringComparison.Ordinal));
     }
 
     [Fact]
@@ -159,10 +159,10 @@ public sealed class EnsembleTests
     {
         await using TestEnsemble ensemble = new(1) { Tick = 20 };
         await ensemble.StartAsync();
-        using Socket stranger = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+        using Socket outsider = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
         try
         {
-            await stranger.ConnectAsync(IPAddress.Loopback, ensemble.QuorumPortOf(1), TestContext.Current.CancellationToken);
+            await outsider.ConnectAsync(IPAddress.Loopback, ensemble.QuorumPortOf(1), TestContext.Current.CancellationToken);
         }
         catch (SocketException e) when (e.SocketErrorCode == SocketError.ConnectionReset)
         {
@@ -170,7 +170,7 @@ public sealed class EnsembleTests
             return;
         }
 
-        Assert.True(await EndsAsync(stranger));
+        Assert.True(await EndsAsync(outsider));
     }
 
     [Fact]
@@ -178,13 +178,13 @@ public sealed class EnsembleTests
     {
         await using TestEnsemble ensemble = new(1);
         await ensemble.StartAsync();
-        using Socket stranger = new(SocketType.Stream, ProtocolType.Tcp);
-        await stranger.ConnectAsync(IPAddress.Loopback, ensemble.QuorumPortOf(1), TestContext.Current.CancellationToken);
+        using Socket outsider = new(SocketType.Stream, ProtocolType.Tcp);
+        await outsider.ConnectAsync(IPAddress.Loopback, ensemble.QuorumPortOf(1), TestContext.Current.CancellationToken);
         byte[] announcement = new byte[16];
         announcement[3] = (byte)QuorumPacketType.FollowerInfo;
         announcement[14] = 0x10;
-        await stranger.SendAsync(announcement, TestContext.Current.CancellationToken);
-        Assert.True(await EndsAsync(stranger));
+        await outsider.SendAsync(announcement, TestContext.Current.CancellationToken);
+        Assert.True(await EndsAsync(outsider));
         Assert.Contains(ensemble[1].Log, static line => line.Contains("length 4096 exceeds the limit", StringComparison.Ordinal));
     }
 

@@ -19,13 +19,13 @@ public sealed class HangingDiskTests
         using ManualResetEventSlim answers = new();
         await using TestEnsemble ensemble = new(3) { Sync = SyncStrategy.InPlace };
         await ensemble.StartAsync();
-        TestMember leader = await ensemble.ServesAsync();
+        TestMember leader = await ensemble.WaitUntilServingAsync();
         TestMember follower = ensemble.Members.Find(member => member != leader)!;
         (TestMember slow, TestMember quick) = isLeaders ? (leader, follower) : (follower, leader);
         using RawClient atSlow = await slow.ConnectAsync();
         using RawClient atQuick = await quick.ConnectAsync();
         await atSlow.CreateAsync("/before", [1]);
-        await ensemble.AgreeAsync();
+        await ensemble.WaitForAgreementAsync();
         try
         {
             slow.Store.Flushing = () =>
@@ -46,7 +46,7 @@ public sealed class HangingDiskTests
             answers.Set();
         }
 
-        await ensemble.AgreeAsync();
+        await ensemble.WaitForAgreementAsync();
         Assert.Equal([2], await atSlow.ReadAsync("/meanwhile"));
         Assert.Equal(ErrorCode.Ok, (await atSlow.CreateAsync("/after", [3])).Header.Error);
     }

@@ -22,7 +22,7 @@ public sealed class ManyIdentitiesTests
     {
         await using TestEnsemble ensemble = new(2);
         await ensemble.StartAsync();
-        TestMember leader = await ensemble.ServesAsync();
+        TestMember leader = await ensemble.WaitUntilServingAsync();
         using RawClient client = await leader.ConnectAsync();
         await EnsembleTests.CreateManyAsync(client, "a", 1);
         using Socket socket = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);

@@ -18,7 +18,7 @@ public sealed class SlowLearnerTests
     {
         await using TestEnsemble ensemble = new(2) { MaxBacklogBytes = 1 << 20, Transport = transport };
         await ensemble.StartAsync();
-        TestMember leader = await ensemble.ServesAsync();
+        TestMember leader = await ensemble.WaitUntilServingAsync();
         using Socket observer = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp) { ReceiveBufferSize = 4096 };
         await observer.ConnectAsync(IPAddress.Loopback, ensemble.QuorumPortOf(leader.Sid), TestContext.Current.CancellationToken);
         await BecomeObserverAsync(observer);
@@ -36,7 +36,7 @@ public sealed class SlowLearnerTests
             TestContext.Current.CancellationToken);
 
         Assert.True(await EnsembleTests.EndsAsync(observer));
-        await ensemble.AgreeAsync();
+        await ensemble.WaitForAgreementAsync();
     }
 
     [Fact]
@@ -45,7 +45,7 @@ public sealed class SlowLearnerTests
         // With this tick, the observer would time out on its own only after 80 s.
         await using TestEnsemble ensemble = new(3, static _ => new MemoryStore { PrefersSnapshots = true }) { MaxHistoryBytes = 100_000, Tick = 2_000 };
         await ensemble.StartAsync();
-        TestMember leader = await ensemble.ServesAsync();
+        TestMember leader = await ensemble.WaitUntilServingAsync();
         TestMember late = ensemble.Members.First(member => member != leader);
         await late.KillAsync();
         using RawClient client = await leader.ConnectAsync();
@@ -55,7 +55,7 @@ public sealed class SlowLearnerTests
         await observer.ConnectAsync(IPAddress.Loopback, ensemble.QuorumPortOf(leader.Sid), TestContext.Current.CancellationToken);
         await BecomeObserverAsync(observer, until: QuorumPacketType.Snapshot);
         await late.StartAsync();
-        await ensemble.ServesAsync();
+        await ensemble.WaitUntilServingAsync();
         Assert.Contains(leader.Log, static line => line.Contains("is a voter and also needs a snapshot", StringComparison.Ordinal));
         Assert.True(await EnsembleTests.EndsAsync(observer));
     }

@@ -23,12 +23,12 @@ internal sealed class TestEnsemble : IAsyncDisposable
     }
 
     /// <summary>Creates one member of an ensemble whose other members run in other processes, with real election connections.</summary>
-    public TestEnsemble(QuorumConfiguration configuration, long ours)
+    public TestEnsemble(QuorumConfiguration configuration, long localId)
     {
         Configuration = configuration;
         Time = TimeProvider.System;
-        _ports[ours] = configuration.Find(ours)!.Addresses[0].QuorumPort;
-        Members.Add(new TestMember(this, ours, new MemoryStore()));
+        _ports[localId] = configuration.Find(localId)!.Addresses[0].QuorumPort;
+        Members.Add(new TestMember(this, localId, new MemoryStore()));
     }
 
     /// <summary>The configuration if elections use real connections; otherwise null.</summary>
@@ -51,12 +51,12 @@ internal sealed class TestEnsemble : IAsyncDisposable
     /// <summary>The members' clock. By default it is frozen, so no session expires and no member times out.</summary>
     public TimeProvider Time { get; init; } = new FakeTimeProvider();
 
-    public bool IsTimeGiven => Time is FakeTimeProvider;
+    public bool UsesManualTime => Time is FakeTimeProvider;
 
     public int QuorumPortOf(long sid) => _ports[sid];
 
     /// <summary>Routes one member's connections to another through a different port, from its next start on.</summary>
-    public void Detour(long viewer, long sid, int port) => _detours[(viewer, sid)] = port;
+    public void Redirect(long viewer, long sid, int port) => _detours[(viewer, sid)] = port;
 
     public ZabOptions OptionsOf(long sid) => new()
     {
@@ -64,7 +64,7 @@ internal sealed class TestEnsemble : IAsyncDisposable
         Tick = Tick,
         InitLimit = 40,
         SyncLimit = 10,
-        WaitsForSilentPeers = IsTimeGiven,
+        WaitsForSilentPeers = UsesManualTime,
         MaxHistoryBytes = MaxHistoryBytes,
         MaxBacklogBytes = MaxBacklogBytes,
     };
@@ -72,7 +72,7 @@ internal sealed class TestEnsemble : IAsyncDisposable
     public QuorumConfiguration ConfigurationOf(long viewer) => Configuration ?? QuorumConfiguration.Parse(string.Join(
         '\n', _ports.Select(port => $"server.{port.Key}=127.0.0.1:{_detours.GetValueOrDefault((viewer, port.Key), port.Value)}:{port.Key}:participant")));
 
-    public void Carry(long from, long to, ElectionNotification notification) => this[to].Hear(from, notification);
+    public void Carry(long from, long to, ElectionNotification notification) => this[to].ReceiveNotification(from, notification);
 
     public async Task StartAsync()
     {
@@ -81,7 +81,7 @@ internal sealed class TestEnsemble : IAsyncDisposable
     }
 
     /// <summary>Waits until all running members serve, and returns the leader.</summary>
-    public async Task<TestMember> ServesAsync()
+    public async Task<TestMember> WaitUntilServingAsync()
     {
         TestMember? leader = null;
         await Eventually.HoldsAsync(
@@ -90,7 +90,7 @@ internal sealed class TestEnsemble : IAsyncDisposable
                 leader = null;
                 foreach (TestMember member in Members.Where(static member => member.IsUp))
                 {
-                    (bool isServing, bool isLeading) = await member.LookAsync(
+                    (bool isServing, bool isLeading) = await member.InspectAsync(
                         static replica => (replica.IsServing, replica.Status is { State: PeerState.Leading, IsEstablished: true }));
                     if (!isServing)
                         return false;
@@ -107,7 +107,7 @@ internal sealed class TestEnsemble : IAsyncDisposable
     }
 
     /// <summary>Waits until all running members have the same tree, at or after the given zxid.</summary>
-    public async Task AgreeAsync(Zxid atLeast = default)
+    public async Task WaitForAgreementAsync(Zxid atLeast = default)
     {
         List<(Zxid Zxid, ulong Digest)> states = [];
         await Eventually.HoldsAsync(
@@ -115,7 +115,7 @@ internal sealed class TestEnsemble : IAsyncDisposable
             {
                 states.Clear();
                 foreach (TestMember member in Members.Where(static member => member.IsUp))
-                    states.Add(await member.LookAsync(static replica => (replica.LastProcessed, replica.State.Tree.Digest)));
+                    states.Add(await member.InspectAsync(static replica => (replica.LastProcessed, replica.State.Tree.Digest)));
                 return states.TrueForAll(state => state == states[0]) && states[0].Zxid >= atLeast;
             },
             Hang.Limit,

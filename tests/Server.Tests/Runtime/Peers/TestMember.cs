@@ -42,8 +42,8 @@ internal sealed class TestMember(TestEnsemble ensemble, long sid, MemoryStore st
 
     public async Task StartAsync()
     {
-        MonotonicClock clock = new(ensemble.Time, ensemble.IsTimeGiven);
-        MonotonicClock sleeping = clock.IsGiven ? MonotonicClock.Real : clock;
+        MonotonicClock clock = new(ensemble.Time, ensemble.UsesManualTime);
+        MonotonicClock sleeping = clock.IsManual ? MonotonicClock.Real : clock;
         PollingThread? poll = ensemble.Transport == TransportKind.Polling && NativeLinux.IsEnabled ? new(sleeping) : null;
         ILoopRunner runner = poll ?? (ILoopRunner)new DedicatedThreadRunner(sleeping);
         RecoveredState state = store.Recover();
@@ -71,7 +71,7 @@ internal sealed class TestMember(TestEnsemble ensemble, long sid, MemoryStore st
                 new HashSet<string> { "*" }, new CommandContext(replica, null!, new CoordinationServerOptions(), _metrics, clock, new TraceMask())),
             Chance = static () => 0.5,
             Storage = null!,
-            Runner = clock.IsGiven ? new ManualTimeRunner(runner, clock, isMember: true) : runner,
+            Runner = clock.IsManual ? new ManualTimeRunner(runner, clock, isMember: true) : runner,
             Reserve = new DiskReserve(PhysicalDisk.Instance, new StorageOptions { DataDirectory = Path.GetTempPath() }, 0),
             Sync = ensemble.Sync,
             Member = new MemberDependencies
@@ -122,7 +122,7 @@ internal sealed class TestMember(TestEnsemble ensemble, long sid, MemoryStore st
     public Task<RawClient> ConnectAsync() => RawClient.ConnectAsync(Endpoint, SessionTimeout);
 
     /// <summary>Runs a function on the replica between loop iterations.</summary>
-    public async Task<T?> LookAsync<T>(Func<Replica, T> look)
+    public async Task<T?> InspectAsync<T>(Func<Replica, T> look)
     {
         if (_loop is not { } loop)
             return default;
@@ -131,7 +131,7 @@ internal sealed class TestMember(TestEnsemble ensemble, long sid, MemoryStore st
     }
 
     /// <summary>Delivers an election notification from another member.</summary>
-    public void Hear(long from, ElectionNotification notification) => _loop?.PostToMember(peer => peer.Receive(from, notification));
+    public void ReceiveNotification(long from, ElectionNotification notification) => _loop?.PostToMember(peer => peer.Receive(from, notification));
 
     public async ValueTask DisposeAsync() => await KillAsync();
 

@@ -77,10 +77,10 @@ public sealed class CommitDelayTests
         ReplicaDriver driver = new();
         TestClient client = driver.Connect();
         foreach (string path in (string[])["/busy", "/busy/holder", "/busy/waiter", "/free", "/free/holder"])
-            client.Made(path);
+            client.CreateOrFail(path);
         client.Delete(deleted);
         RecoveredState afterDelete = driver.Recover();
-        client.Made(created, mode);
+        client.CreateOrFail(created, mode);
         TransactionRecord[] records = [.. driver.Transactions.Select(static transaction => transaction.Record)];
         HandoverDetector detector = new();
 

@@ -8,8 +8,8 @@ namespace Coordination.Server.Tests.Hosting;
 /// <summary>A full disk blocks only writes. Reads, watches and sessions continue, and writes resume automatically.</summary>
 public sealed class DiskFullTests : IDisposable
 {
-    internal static readonly DiskSpace Plenty = new(1L << 30, 1L << 32);
-    internal static readonly DiskSpace Scarce = new(8L << 20, 1L << 32);
+    internal static readonly DiskSpace AmpleSpace = new(1L << 30, 1L << 32);
+    internal static readonly DiskSpace LowSpace = new(8L << 20, 1L << 32);
 
     /// <summary>The request that a Coordination client sends to confirm its session with a quorum.</summary>
     private static readonly MultiRequest Probe = new([new MultiOperation(OpCode.Check, "/", Version: -2)]);
@@ -21,7 +21,7 @@ public sealed class DiskFullTests : IDisposable
     [Fact]
     public async Task Server_below_its_disk_reserve_refuses_writes_and_serves_reads_until_space_is_freed()
     {
-        FailingDisk disk = new() { Room = Plenty };
+        FailingDisk disk = new() { Room = AmpleSpace };
         CoordinationServerOptions options = TestServer.Options(_directory.Path);
         options.DiskReserve = 16 << 20;
         options.DiskReserveCheckInterval = TimeSpan.FromMilliseconds(20);
@@ -30,8 +30,8 @@ public sealed class DiskFullTests : IDisposable
         Assert.Equal(ErrorCode.Ok, (await client.CreateAsync("/a", [1])).Header.Error);
         Assert.Equal(ErrorCode.Ok, (await client.CreateAsync("/a/e", [], CreateMode.Ephemeral)).Header.Error);
 
-        disk.Room = Scarce;
-        await BecomesAsync(server, "405 ");
+        disk.Room = LowSpace;
+        await WaitForValueAsync(server, "405 ");
         long zxid = (await client.CallAsync(OpCode.Exists, new ExistsRequest("/a", false))).Header.Zxid;
         Assert.Equal(ErrorCode.NotReadOnly, (await client.CreateAsync("/b", [1])).Header.Error);
         Assert.Equal(ErrorCode.NotReadOnly, (await client.CallAsync(OpCode.Delete, new DeleteRequest("/a/e", -1))).Header.Error);
@@ -47,15 +47,15 @@ public sealed class DiskFullTests : IDisposable
         Assert.NotNull(await other.ReadReplyAsync());
         Assert.Null(await other.ReadFrameAsync());
 
-        disk.Room = Plenty;
-        await BecomesAsync(server, "406 ");
+        disk.Room = AmpleSpace;
+        await WaitForValueAsync(server, "406 ");
         Assert.Equal(ErrorCode.Ok, (await client.CreateAsync("/b", [1])).Header.Error);
     }
 
     [Fact]
     public async Task Disk_full_error_is_sent_after_the_sessions_earlier_writes()
     {
-        FailingDisk disk = new() { Room = Plenty };
+        FailingDisk disk = new() { Room = AmpleSpace };
         CoordinationServerOptions options = TestServer.Options(_directory.Path);
         options.DiskReserve = 16 << 20;
         options.DiskReserveCheckInterval = TimeSpan.FromMilliseconds(20);
@@ -72,8 +72,8 @@ public sealed class DiskFullTests : IDisposable
         };
         int write = await client.SendAsync(OpCode.Create, RawRequests.Create("/a", [1]));
         await Eventually.HoldsAsync(() => Volatile.Read(ref syncs) > 0, Hang.Limit, () => "no sync");
-        disk.Room = Scarce;
-        await BecomesAsync(server, "405 ");
+        disk.Room = LowSpace;
+        await WaitForValueAsync(server, "405 ");
         int refused = await client.SendAsync(OpCode.Create, RawRequests.Create("/b", [1]));
         int read = await client.SendAsync(OpCode.Exists, new ExistsRequest("/a", false));
         scarce.Set();
@@ -90,7 +90,7 @@ public sealed class DiskFullTests : IDisposable
     {
         CoordinationServerOptions options = TestServer.Options(_directory.Path);
         options.DiskReserve = 16 << 20;
-        FailingDisk disk = new() { Room = Scarce };
+        FailingDisk disk = new() { Room = LowSpace };
         await using TestServer server = await TestServer.StartAsync(options, disk);
         using RawClient client = await server.ConnectAsync();
         Assert.Equal(ErrorCode.NotReadOnly, (await client.CreateAsync("/b", [1])).Header.Error);
@@ -100,7 +100,7 @@ public sealed class DiskFullTests : IDisposable
     [Fact]
     public async Task Last_quarter_of_the_disk_reserve_is_kept_for_existing_sessions()
     {
-        FailingDisk disk = new() { Room = Scarce };
+        FailingDisk disk = new() { Room = LowSpace };
         CoordinationServerOptions options = TestServer.Options(_directory.Path);
         options.DiskReserve = 16 << 20;
         options.DiskReserveCheckInterval = TimeSpan.FromMilliseconds(20);
@@ -110,14 +110,14 @@ public sealed class DiskFullTests : IDisposable
 
         disk.Room = new DiskSpace(3L << 20, 1L << 32);
         await Eventually.HoldsAsync(async () => !await TakesSessionAsync(server), Hang.Limit, () => string.Join('\n', server.Log));
-        await BecomesAsync(server, "213 ");
+        await WaitForValueAsync(server, "213 ");
         using RawClient again = await RawClient.ConnectAsync(server.Endpoint, 30_000, first.Session.SessionId, first.Session.Password);
         Assert.Equal(first.Session.SessionId, again.Session.SessionId);
         Assert.Equal(ErrorCode.NotReadOnly, (await again.CallAsync(OpCode.Multi, Probe)).Header.Error);
         await second.SendFrameAsync(new RequestHeader(9, OpCode.CloseSession));
         Assert.NotNull(await second.ReadReplyAsync());
 
-        disk.Room = Scarce;
+        disk.Room = LowSpace;
         await Eventually.HoldsAsync(() => TakesSessionAsync(server), Hang.Limit, () => string.Join('\n', server.Log));
         Assert.Equal(ErrorCode.Ok, (await again.CallAsync(OpCode.Multi, Probe)).Header.Error);
     }
@@ -145,12 +145,12 @@ public sealed class DiskFullTests : IDisposable
             File.Copy(snapshot, Path.Combine(versions, $"snapshot.{i:x}00000000"));
 
         options.PurgeOldFiles = purge;
-        FailingDisk disk = new() { Room = Plenty };
+        FailingDisk disk = new() { Room = AmpleSpace };
         await using TestServer server = await TestServer.StartAsync(options, disk);
         int before = Snapshots().Length;
         Assert.True(before >= 9);
-        disk.Room = Scarce;
-        await BecomesAsync(server, "405 ");
+        disk.Room = LowSpace;
+        await WaitForValueAsync(server, "405 ");
         if (purge)
             await Eventually.HoldsAsync(() => Snapshots().Length == 1, Hang.Limit, () => string.Join('\n', Snapshots()));
         else
@@ -163,7 +163,7 @@ public sealed class DiskFullTests : IDisposable
     [InlineData("pwrite")]
     public async Task Snapshot_is_abandoned_on_a_full_disk_and_writes_continue(string call)
     {
-        FailingDisk disk = new() { Room = Plenty };
+        FailingDisk disk = new() { Room = AmpleSpace };
         CoordinationServerOptions options = TestServer.Options(_directory.Path);
         options.SnapshotEvery = 100;
         await using TestServer server = await TestServer.StartAsync(options, disk);
@@ -180,12 +180,12 @@ public sealed class DiskFullTests : IDisposable
         disk.Calling = null;
         await WriteUntilAsync("401 ");
 
-        async Task WriteUntilAsync(string said)
+        async Task WriteUntilAsync(string output)
         {
-            for (int i = 0; !server.Log.Any(line => line.StartsWith(said, StringComparison.Ordinal)); i++)
+            for (int i = 0; !server.Log.Any(line => line.StartsWith(output, StringComparison.Ordinal)); i++)
             {
                 Assert.True(i < 10_000, string.Join('\n', server.Log));
-                Assert.Equal(ErrorCode.Ok, (await client.CreateAsync($"/{said.Trim()}-{i}", [1])).Header.Error);
+                Assert.Equal(ErrorCode.Ok, (await client.CreateAsync($"/{output.Trim()}-{i}", [1])).Header.Error);
             }
         }
     }
@@ -204,7 +204,7 @@ public sealed class DiskFullTests : IDisposable
         for (int i = 0; i < 500; i++)
             Assert.Equal(ErrorCode.Ok, await SetAsync(client, i));
 
-        await BecomesAsync(server, "401 ");
+        await WaitForValueAsync(server, "401 ");
         Assert.InRange(server.Log.Count(static line => line.StartsWith("401 ", StringComparison.Ordinal)), 1, 3);
     }
 
@@ -222,7 +222,7 @@ public sealed class DiskFullTests : IDisposable
 
     private static byte[] Value(int number) => [.. Enumerable.Repeat((byte)number, 100_000)];
 
-    internal static Task BecomesAsync(TestServer server, string line) =>
+    internal static Task WaitForValueAsync(TestServer server, string line) =>
         Eventually.HoldsAsync(
-            () => server.Log.Any(said => said.StartsWith(line, StringComparison.Ordinal)), Hang.Limit, () => string.Join('\n', server.Log));
+            () => server.Log.Any(output => output.StartsWith(line, StringComparison.Ordinal)), Hang.Limit, () => string.Join('\n', server.Log));
 }

@@ -10,7 +10,7 @@ namespace Coordination.Server.Tests.Hosting;
 
 public sealed class DurabilityTests : IDisposable
 {
-    private static readonly int Writes = ProofScale.Of(50, 200, 200);
+    private static readonly int Writes = TestScale.Of(50, 200, 200);
 
     private readonly TempDirectory _directory = new();
 
@@ -103,8 +103,8 @@ public sealed class DurabilityTests : IDisposable
     public async Task Second_server_cannot_open_a_directory_that_is_in_use()
     {
         await using TestServer first = await TestServer.StartAsync(TestServer.Options(_directory.Path));
-        DataDirectoryLockedException refusal = await Assert.ThrowsAsync<DataDirectoryLockedException>(
+        DataDirectoryLockedException rejection = await Assert.ThrowsAsync<DataDirectoryLockedException>(
             () => TestServer.StartAsync(TestServer.Options(_directory.Path)));
-        Assert.Contains($"{Environment.ProcessId}", refusal.Message, StringComparison.Ordinal);
+        Assert.Contains($"{Environment.ProcessId}", rejection.Message, StringComparison.Ordinal);
     }
 }

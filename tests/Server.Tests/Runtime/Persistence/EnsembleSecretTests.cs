@@ -78,13 +78,13 @@ public sealed class EnsembleSecretTests : IDisposable
         await server.StopAsync(TestContext.Current.CancellationToken);
 
         File.WriteAllText(_directory.Combine("session-passwords"), "damaged");
-        ServerConfigurationException refusal = await Assert.ThrowsAsync<ServerConfigurationException>(async () => await StartAsync(null));
+        ServerConfigurationException rejection = await Assert.ThrowsAsync<ServerConfigurationException>(async () => await StartAsync(null));
         File.WriteAllText(_directory.Combine("session-passwords"), "0\n");
         await server.RestartAsync(TestContext.Current.CancellationToken);
 
         Assert.Equal(0, await AttachAsync(server, id, SessionPassword.For(id)));
         Assert.Equal(id, await AttachAsync(server, id, client.Session.Password!));
-        Assert.Contains("Write 0", refusal.Message, StringComparison.Ordinal);
+        Assert.Contains("Write 0", rejection.Message, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -117,10 +117,10 @@ public sealed class EnsembleSecretTests : IDisposable
         File.WriteAllText(file, text);
         if (!OperatingSystem.IsWindows())
             File.SetUnixFileMode(file, (UnixFileMode)mode);
-        ServerConfigurationException refusal = await Assert.ThrowsAsync<ServerConfigurationException>(
+        ServerConfigurationException rejection = await Assert.ThrowsAsync<ServerConfigurationException>(
             async () => await StartAsync(options => options.Security.EnsembleSecretFile = file));
-        Assert.Contains(file, refusal.Message, StringComparison.Ordinal);
-        Assert.DoesNotContain(text, refusal.Message, StringComparison.Ordinal);
+        Assert.Contains(file, rejection.Message, StringComparison.Ordinal);
+        Assert.DoesNotContain(text, rejection.Message, StringComparison.Ordinal);
     }
 
     private ValueTask<EmbeddedServer> StartAsync(Action<CoordinationServerOptions>? configure) => EmbeddedServer.StartAsync(

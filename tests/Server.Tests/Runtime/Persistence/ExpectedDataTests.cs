@@ -16,8 +16,8 @@ public sealed class ExpectedDataTests : IDisposable
     {
         CoordinationServerOptions options = TestServer.Options(_directory.Combine("data"));
         options.CreateDataDirectory = false;
-        DataDirectoryException refusal = await Assert.ThrowsAsync<DataDirectoryException>(() => TestServer.StartAsync(options));
-        Assert.Contains(_directory.Combine("data/version-2"), refusal.Message, StringComparison.Ordinal);
+        DataDirectoryException rejection = await Assert.ThrowsAsync<DataDirectoryException>(() => TestServer.StartAsync(options));
+        Assert.Contains(_directory.Combine("data/version-2"), rejection.Message, StringComparison.Ordinal);
         Assert.False(Directory.Exists(_directory.Combine("data")));
     }
 
@@ -27,8 +27,8 @@ public sealed class ExpectedDataTests : IDisposable
         CoordinationServerOptions options = TestServer.Options(_directory.Path);
         options.CreateDatabase = false;
         string permission = _directory.Combine("initialize");
-        DataDirectoryException refusal = await Assert.ThrowsAsync<DataDirectoryException>(() => TestServer.StartAsync(options));
-        Assert.Contains(permission, refusal.Message, StringComparison.Ordinal);
+        DataDirectoryException rejection = await Assert.ThrowsAsync<DataDirectoryException>(() => TestServer.StartAsync(options));
+        Assert.Contains(permission, rejection.Message, StringComparison.Ordinal);
 
         await File.WriteAllTextAsync(permission, "", TestContext.Current.CancellationToken);
         await using (TestServer server = await TestServer.StartAsync(options))
@@ -123,8 +123,8 @@ public sealed class ExpectedDataTests : IDisposable
         Directory.CreateDirectory(log);
         for (int start = 1; start <= 2; start++)
         {
-            DataDirectoryException refusal = await Assert.ThrowsAsync<DataDirectoryException>(() => TestServer.StartAsync(options));
-            Assert.Contains(_directory.Combine("log/version-2"), refusal.Message, StringComparison.Ordinal);
+            DataDirectoryException rejection = await Assert.ThrowsAsync<DataDirectoryException>(() => TestServer.StartAsync(options));
+            Assert.Contains(_directory.Combine("log/version-2"), rejection.Message, StringComparison.Ordinal);
         }
 
         // Follow the advice in the message.

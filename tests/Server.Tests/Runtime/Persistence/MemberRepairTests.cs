@@ -86,7 +86,7 @@ public sealed class MemberRepairTests
                 Assert.True(start.IsTrusted || !isDone);
                 Assert.Equal(start.IsTrusted ? Zxid.Create(3, 50) : Zxid.Zero, start.Last);
                 Assert.Equal(damaged, after.Get(start.IsTrusted ? Quarantined : Log));
-                Assert.Equal(start.IsTrusted ? 2 : 3, start.QuarantineRoom);
+                Assert.Equal(start.IsTrusted ? 2 : 3, start.QuarantineSlots);
             }
         }
     }

@@ -4,7 +4,7 @@ using Coordination.Server.Consensus.Integrity;
 using Coordination.Server.Replication;
 using Coordination.Server.Runtime.Persistence;
 using Coordination.Server.Storage;
-using Coordination.Server.Tests.Consensus.World;
+using Coordination.Server.Tests.Consensus.Cluster;
 using Coordination.Server.Tests.Storage;
 using Coordination.Server.Tree;
 

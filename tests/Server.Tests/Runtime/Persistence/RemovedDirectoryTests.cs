@@ -89,7 +89,7 @@ public sealed class RemovedDirectoryTests : IDisposable
     {
         LinuxOnly.Require();
         await using TestServer server = await TestServer.StartAsync(TestServer.Options(_home.Combine("data")));
-        await server.ServesOthersAsync();
+        await server.AssertServesNewClientAsync();
         Remove("data", Removal.Delete);
 
         await server.Host.StopAsync(TestContext.Current.CancellationToken);

@@ -34,10 +34,10 @@ public sealed class RenamedSnapshotTests : IDisposable
             return;
         }
 
-        DataDirectoryException refusal = await Assert.ThrowsAsync<DataDirectoryException>(
+        DataDirectoryException rejection = await Assert.ThrowsAsync<DataDirectoryException>(
             () => TestServer.StartAsync(TestServer.Options(_directory.Path)));
-        Assert.Contains($"snapshot.{named:x}", refusal.Message, StringComparison.Ordinal);
-        Assert.Contains("its original name", refusal.Message, StringComparison.Ordinal);
+        Assert.Contains($"snapshot.{named:x}", rejection.Message, StringComparison.Ordinal);
+        Assert.Contains("its original name", rejection.Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -73,10 +73,10 @@ public sealed class RenamedSnapshotTests : IDisposable
 
         foreach (string log in Directory.GetFiles(versions, "log.*"))
             File.Delete(log);
-        DataDirectoryException refusal = await Assert.ThrowsAsync<DataDirectoryException>(
+        DataDirectoryException rejection = await Assert.ThrowsAsync<DataDirectoryException>(
             () => TestServer.StartAsync(TestServer.Options(_directory.Path)));
-        Assert.Contains(renamed, refusal.Message, StringComparison.Ordinal);
-        Assert.Contains(Path.GetFileName(taken), refusal.Message, StringComparison.Ordinal);
+        Assert.Contains(renamed, rejection.Message, StringComparison.Ordinal);
+        Assert.Contains(Path.GetFileName(taken), rejection.Message, StringComparison.Ordinal);
         File.Move(renamed, taken);
         await using (await TestServer.StartAsync(TestServer.Options(_directory.Path)))
         {

@@ -29,10 +29,10 @@ public sealed class SlowDiskTests : IDisposable
         Assert.Equal(ErrorCode.Ok, (await client.CreateAsync("/a", new byte[1000])).Header.Error);
 
         // On a busy machine, the fsync that opened the session may have been slow too.
-        string told = Assert.Single(
+        string reported = Assert.Single(
             server.Log, static line => line.StartsWith("400 ", StringComparison.Ordinal) && BytesOf(line) >= 1000);
-        Assert.Contains("for 1 transactions (", told, StringComparison.Ordinal);
-        Assert.EndsWith(" bytes), and 0 more bytes are queued. Check the disk", told.TrimEnd(), StringComparison.Ordinal);
+        Assert.Contains("for 1 transactions (", reported, StringComparison.Ordinal);
+        Assert.EndsWith(" bytes), and 0 more bytes are queued. Check the disk", reported.TrimEnd(), StringComparison.Ordinal);
     }
 
     /// <summary>A hanging disk may never recover, and nothing else would explain why clients get no responses.</summary>
@@ -48,15 +48,15 @@ public sealed class SlowDiskTests : IDisposable
         options.DiskReserveCheckInterval = TimeSpan.FromMilliseconds(20);
         await using TestServer server = await TestServer.StartAsync(options, disk);
         using RawClient client = await server.ConnectAsync();
-        bool isTold = false;
+        bool isReported = false;
         disk.Delay = () =>
         {
-            isTold = SpinWait.SpinUntil(
+            isReported = SpinWait.SpinUntil(
                 () => server.Log.Any(static line => line.StartsWith("409 ", StringComparison.Ordinal)), Hang.Limit);
             return 0;
         };
         Assert.Equal(ErrorCode.Ok, (await client.CreateAsync("/a", [1])).Header.Error);
-        Assert.True(isTold, string.Join('\n', server.Log));
+        Assert.True(isReported, string.Join('\n', server.Log));
     }
 
     /// <summary>With in-place fsync, the thread that hangs is the one that serves all clients.</summary>

@@ -9,20 +9,20 @@ public sealed class SnapshotPipelineTests
     [Fact]
     public void Snapshot_is_not_written_until_a_leader_confirms_the_tree()
     {
-        ScriptedEnsemble world = new();
-        ScriptedMember member = world.Followers[0];
-        world.Crash(member);
+        ScriptedEnsemble cluster = new();
+        ScriptedMember member = cluster.Followers[0];
+        cluster.Crash(member);
         member.Start();
         List<Action> begun = [];
         using SnapshotPipeline snapshots = new(member.Replica!, static _ => { }, begun.Add, parts: null!, reserve: null!, static () => { });
         RequireNone();
 
-        member.Turn(static replica => replica.SetDiskReserve(true));
-        world.Until(() => member.Replica!.Status.IsResting, "it rests");
+        member.RunIteration(static replica => replica.SetDiskReserve(true));
+        cluster.Until(() => member.Replica!.Status.IsSuspendedForDisk, "it rests");
         RequireNone();
 
-        member.Turn(static replica => replica.SetDiskReserve(false));
-        world.Until(() => member.Replica!.Status.IsEstablished, "it follows");
+        member.RunIteration(static replica => replica.SetDiskReserve(false));
+        cluster.Until(() => member.Replica!.Status.IsEstablished, "it follows");
         snapshots.CheckStatus();
         Assert.Single(begun);
 

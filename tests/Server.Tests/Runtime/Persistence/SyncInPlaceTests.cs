@@ -27,9 +27,9 @@ public sealed class SyncInPlaceTests
 
         Assert.True(pipeline.TryTakeInPlace(batch));
         bool wasLeftEarly = isLeftBehind.Wait(5 * LogPipeline.LookInterval, TestContext.Current.CancellationToken);
-        bool goesOn = pipeline.SyncInPlace();
+        bool continues = pipeline.SyncInPlace();
 
-        Assert.Equal((false, false), (wasLeftEarly, goesOn));
+        Assert.Equal((false, false), (wasLeftEarly, continues));
     }
 
     [Theory]

@@ -29,20 +29,20 @@ public sealed class UnparsableSnapshotTests : IDisposable
     public async Task A_standalone_server_starts_from_an_older_snapshot(bool isOrphan)
     {
         WriteHistory();
-        Spoil(20, isOrphan ? Orphan : NegativeLength);
-        Spoil(10, Orphan);
+        Corrupt(20, isOrphan ? Orphan : NegativeLength);
+        Corrupt(10, Orphan);
 
         await using TestServer server = await TestServer.StartAsync(TestServer.Options(_directory.Path));
         using RawClient client = await server.ConnectAsync();
         Assert.Equal(32, (await client.CreateAsync("/next", [])).Header.Zxid);
-        Assert.Equal(30, await server.Host.AskAsync(static facts => facts.Metrics.Recovery.Transactions));
+        Assert.Equal(30, await server.Host.QueryAsync(static context => context.Metrics.Recovery.Transactions));
     }
 
     [Fact]
     public void A_member_starts_from_an_older_snapshot_and_keeps_the_log_after_it_in_memory()
     {
         WriteHistory();
-        Spoil(20, Orphan);
+        Corrupt(20, Orphan);
 
         using var store = MemberStore.Open(PhysicalDisk.Instance, Options);
         RecoveredMember member = store.Recover(1 << 20);
@@ -58,7 +58,7 @@ public sealed class UnparsableSnapshotTests : IDisposable
     public void Purging_keeps_the_snapshot_that_the_start_used()
     {
         WriteHistory();
-        Spoil(20, Orphan);
+        Corrupt(20, Orphan);
         using (StorageEngine engine = StorageEngine.Open(PhysicalDisk.Instance, Options))
         {
             _ = StateRebuild.Run(engine.Recovery, out _);
@@ -75,7 +75,7 @@ public sealed class UnparsableSnapshotTests : IDisposable
     public void New_snapshot_that_replaces_the_unparsable_one_is_used()
     {
         WriteHistory();
-        Spoil(20, Orphan);
+        Corrupt(20, Orphan);
         using var store = MemberStore.Open(PhysicalDisk.Instance, Options);
         _ = store.Recover(1 << 20);
         Assert.True(store.TryTruncate(new Zxid(20), mustRebuild: true, out RecoveredState? state));
@@ -93,7 +93,7 @@ public sealed class UnparsableSnapshotTests : IDisposable
     public void The_start_is_refused_if_the_other_files_lack_transactions(string missing)
     {
         WriteHistory();
-        Spoil(20, Orphan);
+        Corrupt(20, Orphan);
         foreach (string name in missing.Split(' '))
             File.Delete(Path.Combine(Options.SnapshotFiles, name));
         string[] before = Directory.GetFiles(Options.SnapshotFiles);
@@ -117,7 +117,7 @@ public sealed class UnparsableSnapshotTests : IDisposable
         }
 
         if (isSealed)
-            Spoil(received, Orphan);
+            Corrupt(received, Orphan);
         else
             File.WriteAllBytes(SnapshotPath(received), []);
 
@@ -128,7 +128,7 @@ public sealed class UnparsableSnapshotTests : IDisposable
     public async Task Verify_reports_the_damage_and_that_the_server_can_still_start()
     {
         WriteHistory();
-        Spoil(20, Orphan);
+        Corrupt(20, Orphan);
 
         (int code, string output) = await VerifyAsync(_directory.Path);
         Assert.Equal(ExitCode.DataRefused, code);
@@ -191,7 +191,7 @@ public sealed class UnparsableSnapshotTests : IDisposable
         return StateRebuild.Run(engine.Recovery, out _);
     }
 
-    private void Spoil(long zxid, string replacement) => SealedSnapshot.Replace(SnapshotPath(zxid), Quota, replacement);
+    private void Corrupt(long zxid, string replacement) => SealedSnapshot.Replace(SnapshotPath(zxid), Quota, replacement);
 
     private string SnapshotPath(long zxid) => Path.Combine(Options.SnapshotFiles, DataFileName.Snapshot(new Zxid(zxid)));
 }

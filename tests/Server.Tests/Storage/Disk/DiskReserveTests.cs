@@ -48,14 +48,14 @@ public sealed class DiskReserveTests
         {
             _disk.Room = new DiskSpace(free, Gibi);
             reserve.Check();
-            Assert.Equal((isShort, sessions), (reserve.IsShort, reserve.HasRoomForSessions));
+            Assert.Equal((isShort, sessions), (reserve.IsShort, reserve.HasSpaceForSessions));
         }
 
         _disk.Room = new DiskSpace(110 * Mebi, Gibi);
-        Assert.True(reserve.HasRoomForSnapshot(10 * Mebi, makesRoom: false));
-        Assert.False(reserve.HasRoomForSnapshot(11 * Mebi, makesRoom: false));
-        Assert.True(reserve.HasRoomForSnapshot(85 * Mebi, makesRoom: true));
-        Assert.False(reserve.HasRoomForSnapshot(86 * Mebi, makesRoom: true));
+        Assert.True(reserve.HasSpaceForSnapshot(10 * Mebi, freesSpace: false));
+        Assert.False(reserve.HasSpaceForSnapshot(11 * Mebi, freesSpace: false));
+        Assert.True(reserve.HasSpaceForSnapshot(85 * Mebi, freesSpace: true));
+        Assert.False(reserve.HasSpaceForSnapshot(86 * Mebi, freesSpace: true));
     }
 
     [Fact]
@@ -64,12 +64,12 @@ public sealed class DiskReserveTests
         DiskReserve reserve = Reserve(100 * Mebi);
         _disk.Room = new DiskSpace(120 * Mebi, Gibi);
         reserve.Check();
-        Assert.True(reserve.HasRoomForSnapshot(20 * Mebi, makesRoom: true));
-        Assert.False(reserve.HasRoomForSnapshot(30 * Mebi, makesRoom: true));
+        Assert.True(reserve.HasSpaceForSnapshot(20 * Mebi, freesSpace: true));
+        Assert.False(reserve.HasSpaceForSnapshot(30 * Mebi, freesSpace: true));
 
         _disk.Room = new DiskSpace(99 * Mebi, Gibi);
         reserve.Check();
-        Assert.True(reserve.HasRoomForSnapshot(30 * Mebi, makesRoom: true));
+        Assert.True(reserve.HasSpaceForSnapshot(30 * Mebi, freesSpace: true));
     }
 
     [Fact]
@@ -77,9 +77,9 @@ public sealed class DiskReserveTests
     {
         DiskReserve reserve = Reserve(100 * Mebi);
         _disk.Room = new DiskSpace(Gibi, Gibi, 4);
-        Assert.True(reserve.HasRoomForSnapshot(Mebi, makesRoom: true));
+        Assert.True(reserve.HasSpaceForSnapshot(Mebi, freesSpace: true));
         _disk.Room = new DiskSpace(Gibi, Gibi, 3);
-        Assert.False(reserve.HasRoomForSnapshot(Mebi, makesRoom: true));
+        Assert.False(reserve.HasSpaceForSnapshot(Mebi, freesSpace: true));
     }
 
     [Theory]
@@ -105,7 +105,7 @@ public sealed class DiskReserveTests
         {
             _disk.Room = new DiskSpace(Gibi, Gibi, files);
             reserve.Check();
-            Assert.Equal((files, isReached, sessions), (files, reserve.IsReached, reserve.HasRoomForSessions));
+            Assert.Equal((files, isReached, sessions), (files, reserve.IsReached, reserve.HasSpaceForSessions));
         }
     }
 

@@ -10,7 +10,7 @@ namespace Coordination.Server.Tests.Security;
 public sealed class FileModeTests : IDisposable
 {
     private const string Members = "server.1=zk1:2888:3888\nserver.2=zk2:2888:3888\n";
-    private const int Stranger = 54321;
+    private const int OtherUserId = 54321;
 
     private readonly TempDirectory _directory = new();
 
@@ -26,7 +26,7 @@ public sealed class FileModeTests : IDisposable
     public void Rewritten_configuration_and_its_copies_have_the_mode_and_owner_of_the_original(string mode, bool isPortable)
     {
         string file = Write("zoo.cfg", "ssl.keyStore.password=secret\n" + Members, mode);
-        _ = UnixOwner.TrySet(file, Stranger, Stranger + 1);
+        _ = UnixOwner.TrySet(file, OtherUserId, OtherUserId + 1);
         (int, int) owner = UnixOwner.Of(file);
         Write("zoo.cfg.tmp", "left by a crash", "444");
 
@@ -78,9 +78,9 @@ public sealed class FileModeTests : IDisposable
     public async Task Secret_file_with_any_other_access_is_refused(string mode, bool hasOtherGroup, string cause)
     {
         string file = Write("secret", "a secret that is long enough", mode);
-        Assert.SkipWhen(hasOtherGroup && !UnixOwner.TrySet(file, -1, Stranger), "Only the superuser can choose any group.");
-        ServerConfigurationException refusal = await Assert.ThrowsAsync<ServerConfigurationException>(async () => await StartAsync(file));
-        Assert.Contains(cause, refusal.Message, StringComparison.Ordinal);
+        Assert.SkipWhen(hasOtherGroup && !UnixOwner.TrySet(file, -1, OtherUserId), "Only the superuser can choose any group.");
+        ServerConfigurationException rejection = await Assert.ThrowsAsync<ServerConfigurationException>(async () => await StartAsync(file));
+        Assert.Contains(cause, rejection.Message, StringComparison.Ordinal);
     }
 
     private static UnixFileMode Mode(string octal) => (UnixFileMode)Convert.ToInt32(octal, 8);

@@ -64,8 +64,8 @@ public sealed class PortableDiskTests : IDisposable
         PhysicalDisk second = secondIsPortable ? _disk : PhysicalDisk.Instance;
         using (DataDirectoryLock.Take(firstIsPortable ? _disk : PhysicalDisk.Instance, _directory.Path))
         {
-            var refusal = Assert.Throws<DataDirectoryLockedException>(() => DataDirectoryLock.Take(second, _directory.Path));
-            Assert.Contains($"pid {Environment.ProcessId}", refusal.Message, StringComparison.Ordinal);
+            var rejection = Assert.Throws<DataDirectoryLockedException>(() => DataDirectoryLock.Take(second, _directory.Path));
+            Assert.Contains($"pid {Environment.ProcessId}", rejection.Message, StringComparison.Ordinal);
         }
 
         DataDirectoryLock.Take(second, _directory.Path).Dispose();

@@ -25,7 +25,7 @@ public sealed class LogTailTests
         disk.Put(Log, log);
 
         Outcome outcome = Outcome.Of(disk);
-        Assert.Null(outcome.Refusal);
+        Assert.Null(outcome.Error);
         Assert.Equal(3, outcome.Last);
         Assert.Contains("where a write was interrupted", Assert.Single(outcome.Notes), StringComparison.Ordinal);
     }
@@ -43,7 +43,7 @@ public sealed class LogTailTests
             log.AsSpan(start + length).Clear();
             disk.Put(Log, log);
             Outcome outcome = Outcome.Of(disk);
-            Assert.True(outcome.Refusal is null && outcome.Last == 3, $"{length} bytes: {outcome.Refusal?.Message}");
+            Assert.True(outcome.Error is null && outcome.Last == 3, $"{length} bytes: {outcome.Error?.Message}");
         }
     }
 
@@ -73,8 +73,8 @@ public sealed class LogTailTests
                         continue;
 
                     disk.Put(Log, changed);
-                    CorruptLogException? refusal = Outcome.Of(disk).Refusal as CorruptLogException;
-                    Assert.True(refusal?.Offset == start, $"byte {index} of the length is {value:x2}, second change {second:x2}: {refusal?.Message}");
+                    CorruptLogException? rejection = Outcome.Of(disk).Error as CorruptLogException;
+                    Assert.True(rejection?.Offset == start, $"byte {index} of the length is {value:x2}, second change {second:x2}: {rejection?.Message}");
                 }
             }
         }
@@ -97,7 +97,7 @@ public sealed class LogTailTests
                 torn.AsSpan(sector * Sector, Sector).Clear();
                 SimulatedDisk left = disk.Copy();
                 left.Put(Log, torn);
-                refused += Outcome.Of(left).Refusal is null ? 0 : 1;
+                refused += Outcome.Of(left).Error is null ? 0 : 1;
             }
         }
 

@@ -18,7 +18,7 @@ public sealed class RestoreProcessTests : IAsyncLifetime
     public async ValueTask InitializeAsync()
     {
         // The source of every restore. Its short sessions keep the hold short.
-        await using OwnServer server = await OwnServer.StartAsync(Standalone("source", ("maxSessionTimeout", "2000")), Cancellation);
+        await using CoordinationProcess server = await CoordinationProcess.StartAsync(Standalone("source", ("maxSessionTimeout", "2000")), Cancellation);
         await Eventually.HoldsAsync(
             async () => (await _tool.RunAsync("create", "/key", "--server", server.ConnectionString)).ExitCode is ExitCodes.Success or ExitCodes.Conflict,
             static () => "the source has no data");
@@ -29,8 +29,8 @@ public sealed class RestoreProcessTests : IAsyncLifetime
     [Fact]
     public async Task An_emptied_member_that_joins_again_does_not_elect_a_leader_without_acknowledged_writes()
     {
-        await using ProgramEnsemble ensemble = CreateEnsemble(("db.autocreate", "no"), ("maxSessionTimeout", "5000"));
-        (ProgramMember first, ProgramMember second, ProgramMember third) = (ensemble.Members[0], ensemble.Members[1], ensemble.Members[2]);
+        await using ProcessEnsemble ensemble = CreateEnsemble(("db.autocreate", "no"), ("maxSessionTimeout", "5000"));
+        (MemberProcess first, MemberProcess second, MemberProcess third) = (ensemble.Members[0], ensemble.Members[1], ensemble.Members[2]);
         string snapshot = await RestoreAsync(first.DataDirectory);
         await JoinAsync(snapshot, second, third);
         ensemble.StartAll();
@@ -53,7 +53,7 @@ public sealed class RestoreProcessTests : IAsyncLifetime
     [Fact]
     public async Task Joined_members_elect_only_with_the_restored_member()
     {
-        await using ProgramEnsemble ensemble = CreateEnsemble(("maxSessionTimeout", "5000"));
+        await using ProcessEnsemble ensemble = CreateEnsemble(("maxSessionTimeout", "5000"));
         string snapshot = await RestoreAsync(ensemble.Members[0].DataDirectory);
         await JoinAsync(snapshot, [.. ensemble.Members]);
 
@@ -69,7 +69,7 @@ public sealed class RestoreProcessTests : IAsyncLifetime
         await _tool.SucceedAsync("restore", await RestoreAsync("first"), "--join", "--data-dir", "joined");
 
         InvalidOperationException refusal = await Assert.ThrowsAsync<InvalidOperationException>(
-            async () => await (await OwnServer.StartAsync(Standalone("joined"), Cancellation)).DisposeAsync());
+            async () => await (await CoordinationProcess.StartAsync(Standalone("joined"), Cancellation)).DisposeAsync());
 
         Assert.Contains("fencing tokens", refusal.Message, StringComparison.Ordinal);
     }
@@ -79,9 +79,9 @@ public sealed class RestoreProcessTests : IAsyncLifetime
     [InlineData(true)]
     public async Task The_old_logs_of_a_separate_log_directory_remain_restorable(bool readsConfiguration)
     {
-        await using ProgramEnsemble ensemble = await ProgramEnsemble.StartAsync(
-            new() { Kinds = [MemberKind.Own], SeparateLogDirectory = true, Configuration = Settings(("standaloneEnabled", "false")) }, Cancellation);
-        ProgramMember member = ensemble.Members[0];
+        await using ProcessEnsemble ensemble = await ProcessEnsemble.StartAsync(
+            new() { Kinds = [MemberKind.Current], SeparateLogDirectory = true, Configuration = Settings(("standaloneEnabled", "false")) }, Cancellation);
+        MemberProcess member = ensemble.Members[0];
         await CreateAsync(member.ConnectionString, "/undo");
         Assert.True(await member.StopAsync());
 
@@ -93,7 +93,7 @@ public sealed class RestoreProcessTests : IAsyncLifetime
         member.Start();
         await ensemble.ServesAsync(Cancellation);
 
-        await using OwnServer other = await OwnServer.StartAsync(cancellationToken: Cancellation);
+        await using CoordinationProcess other = await CoordinationProcess.StartAsync(cancellationToken: Cancellation);
         await _tool.SucceedAsync("restore", previous, "--log-dir", logs, "--subtree", "/undo", "--server", other.ConnectionString);
         await _tool.SucceedAsync("stat", "/undo", "--server", other.ConnectionString);
     }
@@ -102,7 +102,7 @@ public sealed class RestoreProcessTests : IAsyncLifetime
     public async Task A_restore_over_HTTP_keeps_the_previous_data()
     {
         int port = LoopbackPort.Free();
-        await using OwnServer server = await OwnServer.StartAsync(Standalone("data", Admin(port)), Cancellation);
+        await using CoordinationProcess server = await CoordinationProcess.StartAsync(Standalone("data", Admin(port)), Cancellation);
         await _tool.SucceedAsync(["backup", "empty.snapshot", .. Superuser(port)]);
         await CreateAsync(server.ConnectionString, "/undo");
 
@@ -122,8 +122,8 @@ public sealed class RestoreProcessTests : IAsyncLifetime
     public async Task A_long_hold_is_reported_and_an_authorized_operator_can_end_it_on_a_follower()
     {
         int port = LoopbackPort.Free();
-        await using ProgramEnsemble ensemble = CreateEnsemble(("maxSessionTimeout", "60000000"));
-        ProgramMember follower = ensemble.Members[1];
+        await using ProcessEnsemble ensemble = CreateEnsemble(("maxSessionTimeout", "60000000"));
+        MemberProcess follower = ensemble.Members[1];
         follower.WriteConfiguration();
         await File.AppendAllLinesAsync(follower.ConfigurationFile, Admin(port).Select(static setting => $"{setting.Key}={setting.Value}"), Cancellation);
         await JoinAsync(await RestoreAsync(ensemble.Members[0].DataDirectory), follower, ensemble.Members[2]);
@@ -135,7 +135,7 @@ public sealed class RestoreProcessTests : IAsyncLifetime
         await Eventually.HoldsAsync(async () => await ReadinessAsync(http) is not null, ensemble.ToString);
         Assert.Contains("restore", await ReadinessAsync(http), StringComparison.Ordinal);
         await follower.Process.WaitForTextAsync("no session opens for up to 16:", Hang.Limit, Cancellation);
-        Assert.Matches(@"zk_restore_hold_remaining_ms\t(59|60)\d{6}\n", await follower.AskAsync("mntr", Cancellation));
+        Assert.Matches(@"zk_restore_hold_remaining_ms\t(59|60)\d{6}\n", await follower.SendCommandAsync("mntr", Cancellation));
         (await _tool.RunAsync(["status", .. servers])).Expect(ExitCodes.CheckFailed, "end-hold");
         CommandResult doctor = (await _tool.RunAsync(["doctor", .. servers])).Expect(ExitCodes.CheckFailed);
         Assert.Contains("end-hold", doctor.Output, StringComparison.Ordinal);
@@ -172,8 +172,8 @@ public sealed class RestoreProcessTests : IAsyncLifetime
     private static Dictionary<string, string> Settings(params (string Key, string Value)[] settings) =>
         settings.ToDictionary(static setting => setting.Key, static setting => setting.Value);
 
-    private static ProgramEnsemble CreateEnsemble(params (string Key, string Value)[] settings) =>
-        ProgramEnsemble.Create(new() { Configuration = Settings(settings) });
+    private static ProcessEnsemble CreateEnsemble(params (string Key, string Value)[] settings) =>
+        ProcessEnsemble.Create(new() { Configuration = Settings(settings) });
 
     private static (string Key, string Value)[] Admin(int port) =>
     [
@@ -196,7 +196,7 @@ public sealed class RestoreProcessTests : IAsyncLifetime
     }
 
     /// <summary>Starts two of three members. They hear each other, and the second reports that it is still waiting.</summary>
-    private static async Task AssertNoLeaderAsync(ProgramMember other, ProgramMember joined)
+    private static async Task AssertNoLeaderAsync(MemberProcess other, MemberProcess joined)
     {
         other.Start();
         joined.Start();
@@ -234,9 +234,9 @@ public sealed class RestoreProcessTests : IAsyncLifetime
         return copy;
     }
 
-    private async Task JoinAsync(string snapshot, params ProgramMember[] members)
+    private async Task JoinAsync(string snapshot, params MemberProcess[] members)
     {
-        foreach (ProgramMember member in members)
+        foreach (MemberProcess member in members)
             await _tool.SucceedAsync("restore", snapshot, "--join", "--data-dir", member.DataDirectory, "--overwrite");
     }
 }

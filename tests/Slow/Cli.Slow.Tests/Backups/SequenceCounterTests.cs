@@ -86,7 +86,7 @@ public sealed class SequenceCounterTests : IAsyncLifetime
 
     private async Task StartAsync(bool isApache)
     {
-        _server = isApache ? await ApacheServer.StartAsync(cancellationToken: Cancellation) : await OwnServer.StartAsync(cancellationToken: Cancellation);
+        _server = isApache ? await ApacheServer.StartAsync(cancellationToken: Cancellation) : await CoordinationProcess.StartAsync(cancellationToken: Cancellation);
         _tool.Variables["COORDINATION_SERVER"] = _server.ConnectionString;
     }
 

@@ -15,7 +15,7 @@ public sealed class ApacheEnsembleTests
         int[] ports = LoopbackPort.Free(8);
         string[] lines =
             [.. Enumerable.Range(0, 2).Select(i => $"server.{i + 1}=127.0.0.1:{ports[i + 2]}:{ports[i + 4]};127.0.0.1:{ports[i]}")];
-        ProgramMember Start(int id) => ProgramMember.StartApache(id, ports[id - 1], lines, new()
+        MemberProcess Start(int id) => MemberProcess.StartApache(id, ports[id - 1], lines, new()
         {
             Steady = false,
             Configuration = new Dictionary<string, string>
@@ -31,8 +31,8 @@ public sealed class ApacheEnsembleTests
                 ["zookeeper.DigestAuthenticationProvider.superDigest"] = DigestIdentity.Create("super", "secret"),
             },
         });
-        await using ProgramMember first = Start(1);
-        await using ProgramMember second = Start(2);
+        await using MemberProcess first = Start(1);
+        await using MemberProcess second = Start(2);
         await using var tool = new TestTool();
         tool.Variables["COORDINATION_SERVER"] = $"localhost:{ports[0]}";
 

@@ -14,20 +14,20 @@ public sealed class DiagnosisTests : IAsyncDisposable
     public ValueTask DisposeAsync() => _tool.DisposeAsync();
 
     [Theory]
-    [InlineData(MemberKind.Own, "mntr")]
-    [InlineData(MemberKind.Own, "srvr")]
+    [InlineData(MemberKind.Current, "mntr")]
+    [InlineData(MemberKind.Current, "srvr")]
     [InlineData(MemberKind.Apache, "srvr")]
     public async Task Servers_of_two_ensembles_are_an_error(MemberKind kind, string whitelist)
     {
-        ProgramEnsembleOptions options = new()
+        ProcessEnsembleOptions options = new()
         {
             Kinds = [kind, kind],
             Configuration = new Dictionary<string, string> { ["4lw.commands.whitelist"] = whitelist },
         };
-        await using ProgramEnsemble one = await ProgramEnsemble.StartAsync(options, Cancellation);
-        await using ProgramEnsemble other = await ProgramEnsemble.StartAsync(options, Cancellation);
-        ProgramMember[] leaders = [await one.ServesAsync(Cancellation), await other.ServesAsync(Cancellation)];
-        IEnumerable<ProgramMember> followers = one.Members.Concat(other.Members).Except(leaders);
+        await using ProcessEnsemble one = await ProcessEnsemble.StartAsync(options, Cancellation);
+        await using ProcessEnsemble other = await ProcessEnsemble.StartAsync(options, Cancellation);
+        MemberProcess[] leaders = [await one.ServesAsync(Cancellation), await other.ServesAsync(Cancellation)];
+        IEnumerable<MemberProcess> followers = one.Members.Concat(other.Members).Except(leaders);
 
         foreach (string servers in new[] { leaders, followers }.Select(static pair => string.Join(',', pair.Select(m => m.ConnectionString))))
         {
@@ -44,12 +44,12 @@ public sealed class DiagnosisTests : IAsyncDisposable
     [Fact]
     public async Task Two_Apache_leaders_are_an_error_although_their_member_lists_overlap()
     {
-        await using ProgramEnsemble ensemble = ProgramEnsemble.Create(new()
+        await using ProcessEnsemble ensemble = ProcessEnsemble.Create(new()
         {
             Kinds = [MemberKind.Apache, MemberKind.Apache, MemberKind.Apache],
             Configuration = new Dictionary<string, string> { ["standaloneEnabled"] = "false" },
         });
-        ProgramMember alone = ensemble.Members[0];
+        MemberProcess alone = ensemble.Members[0];
         alone.WriteConfiguration();
         await File.WriteAllLinesAsync(
             alone.ConfigurationFile, (await File.ReadAllLinesAsync(alone.ConfigurationFile, Cancellation)).Except(ensemble.Lines.Skip(1)),
@@ -66,14 +66,14 @@ public sealed class DiagnosisTests : IAsyncDisposable
     [Fact]
     public async Task A_member_reports_why_it_does_not_serve_and_forgets_causes_that_have_ended()
     {
-        await using ProgramEnsemble earlier =
-            await ProgramEnsemble.StartAsync(new() { Kinds = [MemberKind.Own, MemberKind.Own] }, Cancellation);
+        await using ProcessEnsemble earlier =
+            await ProcessEnsemble.StartAsync(new() { Kinds = [MemberKind.Current, MemberKind.Current] }, Cancellation);
         await _tool.SucceedAsync("create", "/earlier", "--server", earlier.Members[0].ConnectionString);
         await earlier.Members[0].StopAsync();
         await earlier.Members[1].KillAsync();
-        await using ProgramEnsemble ensemble = ProgramEnsemble.Create(
+        await using ProcessEnsemble ensemble = ProcessEnsemble.Create(
             new() { Configuration = new Dictionary<string, string> { ["coordination.heartbeatTimeout"] = "0" } });
-        (ProgramMember first, ProgramMember second, ProgramMember stranger) = (ensemble.Members[0], ensemble.Members[1], ensemble.Members[2]);
+        (MemberProcess first, MemberProcess second, MemberProcess stranger) = (ensemble.Members[0], ensemble.Members[1], ensemble.Members[2]);
 
         first.Start();
         await LoggedAsync(first, "Cannot reach a quorum");
@@ -99,11 +99,11 @@ public sealed class DiagnosisTests : IAsyncDisposable
     [InlineData("srvr", "4lw.commands.whitelist")]
     public async Task A_cause_that_is_logged_only_at_the_start_is_shown_if_the_whitelist_allows_it(string whitelist, string expected)
     {
-        await using ProgramEnsemble ensemble = ProgramEnsemble.Create(new()
+        await using ProcessEnsemble ensemble = ProcessEnsemble.Create(new()
         {
             Configuration = new Dictionary<string, string> { ["db.autocreate"] = "no", ["4lw.commands.whitelist"] = whitelist },
         });
-        ProgramMember member = ensemble.Members[0];
+        MemberProcess member = ensemble.Members[0];
         Directory.CreateDirectory(Path.Combine(member.DataDirectory, "version-2"));
         member.Start();
         await LoggedAsync(member, "last transaction");
@@ -111,14 +111,14 @@ public sealed class DiagnosisTests : IAsyncDisposable
         ILookup<string, string> findings = await FindingsAsync(member.ConnectionString);
 
         Assert.Contains(findings["serving error"], Mentions(expected));
-        Assert.Equal(whitelist == "mntr", (await member.AskAsync("diag", Cancellation)).Contains(member.DataDirectory, StringComparison.Ordinal));
+        Assert.Equal(whitelist == "mntr", (await member.SendCommandAsync("diag", Cancellation)).Contains(member.DataDirectory, StringComparison.Ordinal));
     }
 
     [Fact]
     public async Task Doctor_flags_unsafe_settings_and_hard_quotas_that_are_not_enforced()
     {
-        await using OwnServer careful = await OwnServer.StartAsync(cancellationToken: Cancellation);
-        await using OwnServer careless = await OwnServer.StartAsync(
+        await using CoordinationProcess careful = await CoordinationProcess.StartAsync(cancellationToken: Cancellation);
+        await using CoordinationProcess careless = await CoordinationProcess.StartAsync(
             new() { Configuration = new Dictionary<string, string> { ["forceSync"] = "no", ["skipACL"] = "yes" } }, Cancellation);
         await using CoordinationClient client = TestClient.Create(careless.ConnectionString);
         await client.CreateAsync(
@@ -135,12 +135,12 @@ public sealed class DiagnosisTests : IAsyncDisposable
     [Fact]
     public async Task Doctor_names_the_largest_subtrees_when_memory_is_short()
     {
-        await using OwnServer server = await OwnServer.StartAsync(
+        await using CoordinationProcess server = await CoordinationProcess.StartAsync(
             new() { Configuration = new Dictionary<string, string> { ["coordination.memoryLimitInKb"] = "65536" } }, Cancellation);
         await using CoordinationClient client = TestClient.Create(server.ConnectionString);
         await client.CreateAsync("/small", "value", cancellationToken: Cancellation);
         Assert.Empty((await FindingsAsync(server.ConnectionString))["largest-subtrees note"]);
-        string limit = (await server.AskAsync("mntr", Cancellation)).Split("zk_memory_tree_limit_bytes\t")[1].Split('\n')[0];
+        string limit = (await server.SendCommandAsync("mntr", Cancellation)).Split("zk_memory_tree_limit_bytes\t")[1].Split('\n')[0];
         for (int i = 0; i < 0.85 * long.Parse(limit, CultureInfo.InvariantCulture) / 100_000; i++)
             await client.CreateAsync($"/uploads/a/{i}", new byte[100_000], new() { CreateParents = true }, Cancellation);
 
@@ -152,7 +152,7 @@ public sealed class DiagnosisTests : IAsyncDisposable
     private static Predicate<string> Mentions(params string[] parts) =>
         text => Array.TrueForAll(parts, part => text.Contains(part, StringComparison.Ordinal));
 
-    private static Task LoggedAsync(ProgramMember member, string text) =>
+    private static Task LoggedAsync(MemberProcess member, string text) =>
         Eventually.HoldsAsync(() => member.ToString().Contains(text, StringComparison.Ordinal), member.ToString);
 
     /// <summary>Runs <c>doctor</c>, and returns each message with its advice under its check and severity.</summary>

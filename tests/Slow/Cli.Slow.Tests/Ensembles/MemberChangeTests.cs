@@ -7,11 +7,11 @@ namespace Coordination.Cli.Slow.Tests.Ensembles;
 public sealed class MemberChangeTests
 {
     [Theory]
-    [InlineData(MemberKind.Own, "mntr")]
+    [InlineData(MemberKind.Current, "mntr")]
     [InlineData(MemberKind.Apache, "srvr")]
     public async Task An_unsafe_change_needs_force(MemberKind kind, string whitelist)
     {
-        await using ProgramEnsemble ensemble = await ProgramEnsemble.StartAsync(
+        await using ProcessEnsemble ensemble = await ProcessEnsemble.StartAsync(
             new()
             {
                 Kinds = [kind, kind, kind],
@@ -24,9 +24,9 @@ public sealed class MemberChangeTests
                 },
             },
             Cancellation);
-        ProgramMember leader = await ensemble.ServesAsync(Cancellation);
-        ProgramMember[] followers = [.. ensemble.Members.Where(member => member != leader)];
-        (ProgramMember moved, ProgramMember other) = (followers[0], followers[1]);
+        MemberProcess leader = await ensemble.ServesAsync(Cancellation);
+        MemberProcess[] followers = [.. ensemble.Members.Where(member => member != leader)];
+        (MemberProcess moved, MemberProcess other) = (followers[0], followers[1]);
         string line = ensemble.Lines[(int)moved.Id - 1];
         int[] unused = LoopbackPort.Free(4);
         string nowhere = $"127.0.0.1:{unused[0]}:{unused[1]}";

@@ -17,7 +17,7 @@ public sealed class QuotaTests : IAsyncDisposable
     public ValueTask DisposeAsync() => _tool.DisposeAsync();
 
     [Theory]
-    [InlineData(MemberKind.Own)]
+    [InlineData(MemberKind.Current)]
     [InlineData(MemberKind.Apache)]
     public async Task Quotas_are_enforced_and_interchangeable_with_those_of_zkCli(MemberKind kind)
     {
@@ -48,7 +48,7 @@ public sealed class QuotaTests : IAsyncDisposable
     }
 
     [Theory]
-    [InlineData(MemberKind.Own)]
+    [InlineData(MemberKind.Current)]
     [InlineData(MemberKind.Apache)]
     public async Task A_quota_follows_the_chroot_and_is_as_protected_as_the_other_quotas(MemberKind kind)
     {
@@ -73,7 +73,7 @@ public sealed class QuotaTests : IAsyncDisposable
     [Fact]
     public async Task A_quota_that_would_have_no_effect_is_refused_or_reported()
     {
-        await using ServerProcess server = await StartAsync(MemberKind.Own, new());
+        await using ServerProcess server = await StartAsync(MemberKind.Current, new());
         await _tool.SucceedAsync("create", "-p", "/app/zookeeper_limits");
 
         (await _tool.RunAsync("quota", "set", "/", "--count", "5")).Expect(ExitCodes.Usage, "root");
@@ -88,11 +88,11 @@ public sealed class QuotaTests : IAsyncDisposable
         await _tool.SucceedAsync("create", "/app/more");
         await Eventually.HoldsAsync(
             () => server.Process.Output.Contains("QuotaExceeded", StringComparison.Ordinal), () => server.Process.Output);
-        Assert.DoesNotContain("QuotaExceeded", await server.AskAsync("diag", Cancellation), StringComparison.Ordinal);
+        Assert.DoesNotContain("QuotaExceeded", await server.SendCommandAsync("diag", Cancellation), StringComparison.Ordinal);
     }
 
     [Theory]
-    [InlineData(MemberKind.Own)]
+    [InlineData(MemberKind.Current)]
     [InlineData(MemberKind.Apache)]
     public async Task Du_adds_up_each_subtree_and_reports_what_it_cannot_read(MemberKind kind)
     {
@@ -126,7 +126,7 @@ public sealed class QuotaTests : IAsyncDisposable
     {
         ServerProcess server = kind == MemberKind.Apache
             ? await ApacheServer.StartAsync(options, Cancellation)
-            : await OwnServer.StartAsync(options, Cancellation);
+            : await CoordinationProcess.StartAsync(options, Cancellation);
         _tool.Variables["COORDINATION_SERVER"] = server.ConnectionString;
         return server;
     }

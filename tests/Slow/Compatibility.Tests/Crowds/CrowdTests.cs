@@ -17,7 +17,7 @@ public sealed class CrowdTests
     private const int KazooVisitors = 7;
 
     /// <summary>How often each visitor must enter its section between two faults.</summary>
-    private static readonly int Turns = ProofScale.Of(1, 1, 3);
+    private static readonly int Turns = TestScale.Of(1, 1, 3);
 
     /// <summary>Shorter than any session timeout here, so a paused holder keeps its lock.</summary>
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(2);
@@ -51,7 +51,7 @@ public sealed class CrowdTests
         await EverybodyGetsInAsync(referee);
 
         // The server process needs fewer rounds, because only the server's pauses distinguish it from the embedded server.
-        int rounds = ProofScale.Of(1, 1, kind == PeerServerKind.Program ? 5 : 20);
+        int rounds = TestScale.Of(1, 1, kind == PeerServerKind.Program ? 5 : 20);
         for (int round = 1; round <= rounds; round++)
         {
             await members.KillAllAsync(Hang.Limit);

@@ -11,7 +11,7 @@ namespace Coordination.Compatibility.Tests.Ensembles;
 /// <param name="ensemble">The ensemble.</param>
 /// <param name="number">The writer's number.</param>
 /// <param name="window">The maximum number of requests in flight.</param>
-internal sealed class AcknowledgedWrites(ProgramEnsemble ensemble, int number, int window)
+internal sealed class AcknowledgedWrites(ProcessEnsemble ensemble, int number, int window)
 {
     /// <summary>
     /// The number of digits in a connection's number. A server that rejects connections at once causes hundreds per round.
@@ -46,10 +46,10 @@ internal sealed class AcknowledgedWrites(ProgramEnsemble ensemble, int number, i
     {
         while (!enough.IsCancellationRequested)
         {
-            ProgramMember member = ensemble.Members[(number + _connections++) % ensemble.Members.Count];
-            if (!member.GoesOn.IsCompleted)
+            MemberProcess member = ensemble.Members[(number + _connections++) % ensemble.Members.Count];
+            if (!member.Running.IsCompleted)
             {
-                Task another = Task.WhenAny(ensemble.Members.Select(static one => one.GoesOn)).WaitAsync(enough);
+                Task another = Task.WhenAny(ensemble.Members.Select(static one => one.Running)).WaitAsync(enough);
                 await another.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
                 continue;
             }

@@ -17,27 +17,27 @@ public sealed class ApacheAheadTests
     public async Task An_uncommitted_write_on_an_Apache_member_stays_discarded_across_restarts()
     {
         Peers.Require(Peer.Apache);
-        ProgramEnsembleOptions options = new()
+        ProcessEnsembleOptions options = new()
         {
-            Kinds = [MemberKind.Own, MemberKind.Own, MemberKind.Apache],
+            Kinds = [MemberKind.Current, MemberKind.Current, MemberKind.Apache],
         };
-        await using ProgramEnsemble ensemble = await ProgramEnsemble.StartAsync(options, Cancellation);
-        ProgramMember apache = ensemble.Members[2];
-        ProgramMember[] ours = [ensemble.Members[0], ensemble.Members[1]];
+        await using ProcessEnsemble ensemble = await ProcessEnsemble.StartAsync(options, Cancellation);
+        MemberProcess apache = ensemble.Members[2];
+        MemberProcess[] ours = [ensemble.Members[0], ensemble.Members[1]];
         await LetLeadAsync(ensemble, apache);
         using (RawClient client = await EnsembleLook.ConnectAsync(apache))
         {
             await EnsembleLook.CreateAsync(client, "/before");
-            foreach (ProgramMember member in ours)
+            foreach (MemberProcess member in ours)
                 member.Pause();
             await client.SendAsync(OpCode.Create, new CreateRequest(Lonely, [], Acl.Open, CreateMode.Persistent));
             await Eventually.HoldsAsync(() => HasLogged(apache), apache.ToString);
         }
 
         await Task.WhenAll(ensemble.Members.Select(static member => member.KillAsync()));
-        foreach (ProgramMember member in ours)
+        foreach (MemberProcess member in ours)
             member.Start();
-        ProgramMember leader = await ensemble.ServesAsync(Cancellation);
+        MemberProcess leader = await ensemble.ServesAsync(Cancellation);
         for (int start = 1; start <= 2; start++)
         {
             apache.Start();
@@ -56,9 +56,9 @@ public sealed class ApacheAheadTests
     /// <summary>
     /// Makes the last member the leader. Coordination servers start faster, but with equal histories the highest ID wins.
     /// </summary>
-    private static async Task LetLeadAsync(ProgramEnsemble ensemble, ProgramMember last)
+    private static async Task LetLeadAsync(ProcessEnsemble ensemble, MemberProcess last)
     {
-        ProgramMember leader = await ensemble.ServesAsync(Cancellation);
+        MemberProcess leader = await ensemble.ServesAsync(Cancellation);
         if (leader == last)
             return;
 
@@ -68,7 +68,7 @@ public sealed class ApacheAheadTests
         Assert.Equal(last, await ensemble.ServesAsync(Cancellation));
     }
 
-    private static bool HasLogged(ProgramMember member) => Directory
+    private static bool HasLogged(MemberProcess member) => Directory
         .EnumerateFiles(Path.Combine(member.DataDirectory, "version-2"), "log.*")
         .Any(static file => File.ReadAllBytes(file).AsSpan().IndexOf(Encoding.ASCII.GetBytes(Lonely)) >= 0);
 }

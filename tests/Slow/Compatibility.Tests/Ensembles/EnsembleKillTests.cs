@@ -23,8 +23,8 @@ public sealed class EnsembleKillTests
     [Fact]
     public async Task Acknowledged_writes_survive_the_failure_of_any_or_all_members()
     {
-        int rounds = ProofScale.Of("COORDINATION_ENSEMBLE_ROUNDS", quick: 2, middle: 7, full: 200);
-        ProgramEnsembleOptions options = new()
+        int rounds = TestScale.Of("COORDINATION_ENSEMBLE_ROUNDS", quick: 2, middle: 7, full: 200);
+        ProcessEnsembleOptions options = new()
         {
             Steady = false,
             TickTime = 200,
@@ -36,9 +36,9 @@ public sealed class EnsembleKillTests
     [Fact]
     public async Task Acknowledged_writes_survive_network_partitions()
     {
-        int rounds = ProofScale.Of("COORDINATION_DIVIDED_ROUNDS", quick: 1, middle: 2, full: 200);
+        int rounds = TestScale.Of("COORDINATION_DIVIDED_ROUNDS", quick: 1, middle: 2, full: 200);
         await using DividedNetwork network = await DividedNetwork.CreateAsync(3);
-        ProgramEnsembleOptions options = new()
+        ProcessEnsembleOptions options = new()
         {
             Network = network,
             Steady = false,
@@ -49,12 +49,12 @@ public sealed class EnsembleKillTests
     }
 
     /// <summary>An all-Apache ensemble runs only for comparison. Its first loss is reported and ends the run without failing it.</summary>
-    internal static async Task RunAsync(ProgramEnsembleOptions options, int rounds, int window, Func<int, Random, MemberFault> choose)
+    internal static async Task RunAsync(ProcessEnsembleOptions options, int rounds, int window, Func<int, Random, MemberFault> choose)
     {
         string what = $"kill rounds, {string.Join(' ', options.Kinds)}{(options.Network is null ? "" : " in a network that is divided")}";
-        int seed = ProofSeed.Value;
+        int seed = TestSeed.Value;
         Random random = new(seed);
-        await using ProgramEnsemble ensemble = await ProgramEnsemble.StartAsync(options, TestContext.Current.CancellationToken);
+        await using ProcessEnsemble ensemble = await ProcessEnsemble.StartAsync(options, TestContext.Current.CancellationToken);
         using FaultRounds work = new(ensemble, random, options.Network, window);
         await work.BeginAsync();
         try
@@ -63,16 +63,16 @@ public sealed class EnsembleKillTests
                 await work.RunAsync(round, choose(round, random));
             await work.EndAsync();
         }
-        catch (Exception loss) when (!options.Kinds.Contains(MemberKind.Own) && IsLoss(loss))
+        catch (Exception loss) when (!options.Kinds.Contains(MemberKind.Current) && IsLoss(loss))
         {
             string lost = loss.Message.Split('\n')[0];
-            ProofReport.Line($"{what}: seed {seed}, {work.Acknowledged} acknowledged writes, {window} under way for each client; {lost}");
+            TestReport.Line($"{what}: seed {seed}, {work.Acknowledged} acknowledged writes, {window} under way for each client; {lost}");
             return;
         }
 
-        if (options.Kinds.Contains(MemberKind.Own) && options.Kinds.Contains(MemberKind.Apache))
+        if (options.Kinds.Contains(MemberKind.Current) && options.Kinds.Contains(MemberKind.Apache))
             await EnsembleLook.ApacheOpensAllAsync(ensemble);
-        ProofReport.Line($"{what}: {rounds}, seed {seed}, {work.Acknowledged} acknowledged writes, {work.Fired} watches fired");
+        TestReport.Line($"{what}: {rounds}, seed {seed}, {work.Acknowledged} acknowledged writes, {work.Fired} watches fired");
     }
 
     /// <summary>An unanswered request also counts as a loss, unless the test itself was cancelled.</summary>

@@ -12,7 +12,7 @@ internal static class EnsembleLook
     private const int Window = 100;
 
     /// <summary>Connects to a member as soon as it serves.</summary>
-    public static Task<RawClient> ConnectAsync(ProgramMember member, int timeout = 40_000) =>
+    public static Task<RawClient> ConnectAsync(MemberProcess member, int timeout = 40_000) =>
         RawClient.ConnectWhenServingAsync(member.Endpoint, timeout, member.ToString);
 
     /// <summary>Returns 100 bytes that are unique to a path, so that data mixed up between servers is detected.</summary>
@@ -95,9 +95,9 @@ internal static class EnsembleLook
     /// <summary>
     /// Asserts that Apache's server reads the same tree from each Coordination member's data. No client may write meanwhile.
     /// </summary>
-    public static async Task ApacheOpensAllAsync(ProgramEnsemble ensemble)
+    public static async Task ApacheOpensAllAsync(ProcessEnsemble ensemble)
     {
-        foreach (ProgramMember member in ensemble.Members.Where(static member => member.Kind == MemberKind.Own))
+        foreach (MemberProcess member in ensemble.Members.Where(static member => member.Kind == MemberKind.Current))
         {
             using RawClient served = await ConnectAsync(member);
             await SyncAsync(served);
@@ -116,9 +116,9 @@ internal static class EnsembleLook
     /// disagree even with each other (in 3.8.0, after a follower was killed and restarted).
     /// </summary>
     /// <returns>The number of zxids at which digests were compared.</returns>
-    public static async Task<int> HaveOneTreeAsync(ProgramEnsemble ensemble)
+    public static async Task<int> HaveOneTreeAsync(ProcessEnsemble ensemble)
     {
-        ProgramMember[] own = [.. ensemble.Members.Where(static member => member.Kind == MemberKind.Own)];
+        MemberProcess[] own = [.. ensemble.Members.Where(static member => member.Kind == MemberKind.Current)];
         if (own.Length == 0)
             return 0;
 
@@ -126,7 +126,7 @@ internal static class EnsembleLook
         await Eventually.HoldsAsync(
             async () =>
             {
-                digests = Array.ConvertAll(await Task.WhenAll(own.Select(static member => member.AskAsync("hash"))), Parse);
+                digests = Array.ConvertAll(await Task.WhenAll(own.Select(static member => member.SendCommandAsync("hash"))), Parse);
                 bool isComparable = digests.All(one => one.Keys.Any(zxid => digests.All(other => other.ContainsKey(zxid))));
                 if (!isComparable)
                     await WriteOnAsync(own[0]);
@@ -160,7 +160,7 @@ internal static class EnsembleLook
     /// <summary>
     /// Only every 128th transaction has a digest, and a busy round may write fewer. This adds transactions that change nothing.
     /// </summary>
-    private static async Task WriteOnAsync(ProgramMember member)
+    private static async Task WriteOnAsync(MemberProcess member)
     {
         const int Interval = 128;
         try

@@ -7,7 +7,7 @@ namespace Coordination.Compatibility.Tests.Ensembles;
 /// Checks ephemeral znodes across member faults. On every member, those of live sessions must remain, and those of closed or abandoned
 /// sessions must be deleted.
 /// </summary>
-internal sealed class EphemeralCensus(ProgramEnsemble ensemble) : IDisposable
+internal sealed class EphemeralCensus(ProcessEnsemble ensemble) : IDisposable
 {
     private const string Parent = "/census";
     private const int Short = 1_500;

@@ -29,7 +29,7 @@ internal enum MemberFault
 /// <param name="random">Chooses the timing and the affected members.</param>
 /// <param name="network">The members' network, or null if it cannot be partitioned.</param>
 /// <param name="window">The maximum number of requests in flight per writer.</param>
-internal sealed class FaultRounds(ProgramEnsemble ensemble, Random random, DividedNetwork? network, int window) : IDisposable
+internal sealed class FaultRounds(ProcessEnsemble ensemble, Random random, DividedNetwork? network, int window) : IDisposable
 {
     private const string Watched = "/watched";
 
@@ -52,7 +52,7 @@ internal sealed class FaultRounds(ProgramEnsemble ensemble, Random random, Divid
     {
         await _changing.HaveAsync(Watched);
         await _census.BeginAsync();
-        foreach (ProgramMember member in ensemble.Members)
+        foreach (MemberProcess member in ensemble.Members)
         {
             await LookAsync(member, "at the beginning", EnsembleLook.SyncAsync);
             _witnesses.Add(new WatchWitness(ensemble, Watched));
@@ -63,7 +63,7 @@ internal sealed class FaultRounds(ProgramEnsemble ensemble, Random random, Divid
     public async Task RunAsync(int round, MemberFault fault)
     {
         string where = $"round {round}, {fault}";
-        ProgramMember leader = await ensemble.ServesAsync(TestContext.Current.CancellationToken);
+        MemberProcess leader = await ensemble.ServesAsync(TestContext.Current.CancellationToken);
         foreach (AcknowledgedWrites writer in _writers)
             await writer.BeginAsync(_changing, round);
         await _census.PrepareAsync(round);
@@ -98,10 +98,10 @@ internal sealed class FaultRounds(ProgramEnsemble ensemble, Random random, Divid
         _changing.Dispose();
     }
 
-    private async Task HarmAsync(ProgramMember leader, MemberFault fault)
+    private async Task HarmAsync(MemberProcess leader, MemberFault fault)
     {
-        ProgramMember[] others = [.. ensemble.Members.Where(member => member != leader)];
-        ProgramMember follower = others[random.Next(others.Length)];
+        MemberProcess[] others = [.. ensemble.Members.Where(member => member != leader)];
+        MemberProcess follower = others[random.Next(others.Length)];
         switch (fault)
         {
             case MemberFault.KillAll:
@@ -115,7 +115,7 @@ internal sealed class FaultRounds(ProgramEnsemble ensemble, Random random, Divid
                 await (fault == MemberFault.KillLeader ? leader : follower).KillAsync();
                 break;
             case MemberFault.StopLeader or MemberFault.StopFollower:
-                ProgramMember stopping = fault == MemberFault.StopLeader ? leader : follower;
+                MemberProcess stopping = fault == MemberFault.StopLeader ? leader : follower;
                 Assert.True(await stopping.StopAsync(), $"{stopping} did not stop");
                 break;
             case MemberFault.CutLeader or MemberFault.CutFollower or MemberFault.DivideTwo:
@@ -127,7 +127,7 @@ internal sealed class FaultRounds(ProgramEnsemble ensemble, Random random, Divid
                 await network.HealAsync();
                 return;
             default:
-                ProgramMember[] pausing = fault == MemberFault.PauseAll ? [leader, .. others] : [fault == MemberFault.PauseLeader ? leader : follower];
+                MemberProcess[] pausing = fault == MemberFault.PauseAll ? [leader, .. others] : [fault == MemberFault.PauseLeader ? leader : follower];
                 Array.ForEach(pausing, static member => member.Pause());
                 await Task.Delay(random.Next(100, 4_000));
                 Array.ForEach(pausing, static member => member.Resume());
@@ -174,7 +174,7 @@ internal sealed class FaultRounds(ProgramEnsemble ensemble, Random random, Divid
     {
         int version = 0;
         List<string>? expected = null;
-        foreach (ProgramMember member in ensemble.Members)
+        foreach (MemberProcess member in ensemble.Members)
         {
             (List<string> found, version) = await FindAsync(member, $"{where}, at server {member.Id}");
             expected ??= found;
@@ -186,7 +186,7 @@ internal sealed class FaultRounds(ProgramEnsemble ensemble, Random random, Divid
         return (null, version);
     }
 
-    private async Task<(List<string> Found, int Version)> FindAsync(ProgramMember member, string where)
+    private async Task<(List<string> Found, int Version)> FindAsync(MemberProcess member, string where)
     {
         List<string> found = [];
         int version = 0;
@@ -210,7 +210,7 @@ internal sealed class FaultRounds(ProgramEnsemble ensemble, Random random, Divid
     /// <summary>
     /// Retries, because a member that was paused may notice only now that it lost its quorum, and disconnect its clients.
     /// </summary>
-    private async Task LookAsync(ProgramMember member, string where, Func<RawClient, Task> look)
+    private async Task LookAsync(MemberProcess member, string where, Func<RawClient, Task> look)
     {
         for (int attempt = 1; ; attempt++)
         {

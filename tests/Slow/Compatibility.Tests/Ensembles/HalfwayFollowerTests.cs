@@ -19,7 +19,7 @@ public sealed class HalfwayFollowerTests
     /// The kinds of initial leader. The loss occurs with three Apache servers, and also if the leader is a Coordination server.
     /// </summary>
     public static TheoryData<MemberKind> Leaders =>
-        ProofScale.Of(quick: 1, middle: 1, full: 2) == 1 ? [MemberKind.Apache] : [MemberKind.Apache, MemberKind.Own];
+        TestScale.Of(quick: 1, middle: 1, full: 2) == 1 ? [MemberKind.Apache] : [MemberKind.Apache, MemberKind.Current];
 
     /// <summary>
     /// Confirms a statement about Apache in <c>docs/reference/compatibility.md</c>. If a later release fails this test, update that page.
@@ -28,8 +28,8 @@ public sealed class HalfwayFollowerTests
     [MemberData(nameof(Leaders))]
     public async Task Two_Apache_followers_lose_acknowledged_writes(MemberKind leading)
     {
-        await using ProgramEnsemble ensemble = await StartAsync(MemberKind.Apache, leading);
-        (ProgramMember behind, ProgramMember other, ProgramMember leader) = (ensemble.Members[0], ensemble.Members[1], ensemble.Members[2]);
+        await using ProcessEnsemble ensemble = await StartAsync(MemberKind.Apache, leading);
+        (MemberProcess behind, MemberProcess other, MemberProcess leader) = (ensemble.Members[0], ensemble.Members[1], ensemble.Members[2]);
         await other.KillAsync();
         await using FaultProxy proxy = await LeadHalfwayAsync(ensemble, behind, leader);
 
@@ -44,8 +44,8 @@ public sealed class HalfwayFollowerTests
     [Fact]
     public async Task A_Coordination_follower_with_the_full_history_waits_for_the_leader_and_nothing_is_lost()
     {
-        await using ProgramEnsemble ensemble = await StartAsync(MemberKind.Own, MemberKind.Apache);
-        (ProgramMember behind, ProgramMember other, ProgramMember leader) = (ensemble.Members[0], ensemble.Members[1], ensemble.Members[2]);
+        await using ProcessEnsemble ensemble = await StartAsync(MemberKind.Current, MemberKind.Apache);
+        (MemberProcess behind, MemberProcess other, MemberProcess leader) = (ensemble.Members[0], ensemble.Members[1], ensemble.Members[2]);
         other.Pause();
         await using FaultProxy proxy = await LeadHalfwayAsync(ensemble, behind, leader);
 
@@ -53,22 +53,22 @@ public sealed class HalfwayFollowerTests
         await Eventually.HoldsAsync(() => other.ToString().Contains("VoteRefused", StringComparison.Ordinal), other.ToString);
         leader.Start();
         await ensemble.ServesAsync(Cancellation);
-        foreach (ProgramMember member in ensemble.Members)
+        foreach (MemberProcess member in ensemble.Members)
             Assert.Equal(Missed, await CountAsync(member));
     }
 
     /// <summary>Starts three servers, then kills the first one and lets the other two acknowledge writes that it lacks.</summary>
-    private static async Task<ProgramEnsemble> StartAsync(MemberKind second, MemberKind leading)
+    private static async Task<ProcessEnsemble> StartAsync(MemberKind second, MemberKind leading)
     {
         Peers.Require(Peer.Apache);
 
         // A restart can be slow on a busy machine, and a Coordination member waits for one only until initLimit.
-        ProgramEnsembleOptions options = new()
+        ProcessEnsembleOptions options = new()
         {
             Kinds = [MemberKind.Apache, second, leading],
             Configuration = new Dictionary<string, string> { ["initLimit"] = "120" },
         };
-        ProgramEnsemble ensemble = await ProgramEnsemble.StartAsync(options, Cancellation);
+        ProcessEnsemble ensemble = await ProcessEnsemble.StartAsync(options, Cancellation);
         using (RawClient client = await EnsembleLook.ConnectAsync(ensemble.Members[0]))
             await EnsembleLook.CreateAsync(client, "/earlier");
         await ensemble.Members[0].KillAsync();
@@ -80,7 +80,7 @@ public sealed class HalfwayFollowerTests
 
     /// <summary>Restarts the leader with the lagging follower, and kills it when that follower has acknowledged the history.</summary>
     /// <returns>The proxy through which the follower reaches that server from now on.</returns>
-    private static async Task<FaultProxy> LeadHalfwayAsync(ProgramEnsemble ensemble, ProgramMember behind, ProgramMember leader)
+    private static async Task<FaultProxy> LeadHalfwayAsync(ProcessEnsemble ensemble, MemberProcess behind, MemberProcess leader)
     {
         await leader.KillAsync();
         string line = ensemble.Lines[(int)leader.Id - 1];
@@ -144,7 +144,7 @@ public sealed class HalfwayFollowerTests
         return bytes;
     }
 
-    private static async Task<int> CountAsync(ProgramMember member)
+    private static async Task<int> CountAsync(MemberProcess member)
     {
         using RawClient client = await EnsembleLook.ConnectAsync(member);
         await EnsembleLook.SyncAsync(client);

@@ -126,15 +126,15 @@ public sealed class HostedMemberTests(ITestOutputHelper output)
     }
 
     [Theory]
-    [InlineData(MemberKind.Own)]
+    [InlineData(MemberKind.Current)]
     [InlineData(MemberKind.Apache)]
     public async Task A_hosted_member_replaces_a_server_process_and_keeps_its_data(MemberKind others)
     {
-        await using ProgramEnsemble ensemble = await ProgramEnsemble.StartAsync(
-            new ProgramEnsembleOptions { Kinds = [others, others, MemberKind.Own] }, Cancellation);
+        await using ProcessEnsemble ensemble = await ProcessEnsemble.StartAsync(
+            new ProcessEnsembleOptions { Kinds = [others, others, MemberKind.Current] }, Cancellation);
         await using CoordinationClient client = new(new CoordinationOptions { ConnectionString = ensemble.ConnectionString });
         await ReconfigurationTests.WriteAsync(client, "/by-programs");
-        ProgramMember replaced = ensemble.Members[2];
+        MemberProcess replaced = ensemble.Members[2];
         Assert.True(await replaced.StopAsync());
 
         HostApplicationBuilder builder = Host.CreateApplicationBuilder();

@@ -27,10 +27,10 @@ internal sealed class MemberCredentials : IDisposable
     public IReadOnlyDictionary<string, string> SystemProperties =>
         new Dictionary<string, string> { ["java.security.auth.login.config"] = _directory.Combine("jaas.conf") };
 
-    public string KeyStoreOf(ProgramMember member) => _directory.Combine($"{member.Id}.p12");
+    public string KeyStoreOf(MemberProcess member) => _directory.Combine($"{member.Id}.p12");
 
     /// <summary>Writes a member's key store and <c>zoo.cfg</c> for a round of the rolling change to TLS and SASL. Round 3 requires both.</summary>
-    public void Configure(ProgramMember member, int round, params string[] moreLines)
+    public void Configure(MemberProcess member, int round, params string[] moreLines)
     {
         string keyStore = KeyStoreOf(member);
         SubjectAlternativeNameBuilder names = new();

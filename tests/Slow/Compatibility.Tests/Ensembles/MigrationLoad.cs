@@ -64,7 +64,7 @@ internal sealed class MigrationLoad : IAsyncDisposable
     }
 
     /// <summary>Asserts that a member has every acknowledged write with its zxid, and every session's ephemeral znode.</summary>
-    public async Task VerifyAsync(ProgramMember member)
+    public async Task VerifyAsync(MemberProcess member)
     {
         using RawClient client = await EnsembleLook.ConnectAsync(member);
         await EnsembleLook.SyncAsync(client);

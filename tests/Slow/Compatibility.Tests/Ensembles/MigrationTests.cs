@@ -18,14 +18,14 @@ public sealed class MigrationTests
     public async Task Servers_are_replaced_one_at_a_time_and_clients_lose_nothing(bool emptied)
     {
         Peers.Require(Peer.Apache);
-        int passes = ProofScale.Of(quick: 1, middle: 1, full: 5);
-        bool goesBack = ProofScale.Of(quick: 0, middle: 1, full: 1) == 1;
-        ProgramEnsembleOptions options = new()
+        int passes = TestScale.Of(quick: 1, middle: 1, full: 5);
+        bool goesBack = TestScale.Of(quick: 0, middle: 1, full: 1) == 1;
+        ProcessEnsembleOptions options = new()
         {
             Kinds = [MemberKind.Apache, MemberKind.Apache, MemberKind.Apache],
             Template = StockConfiguration,
         };
-        await using ProgramEnsemble ensemble = await ProgramEnsemble.StartAsync(options, Cancellation);
+        await using ProcessEnsemble ensemble = await ProcessEnsemble.StartAsync(options, Cancellation);
         using (RawClient client = await EnsembleLook.ConnectAsync(ensemble.Members[0]))
             await EnsembleLook.CreateManyAsync(client, Before, 100);
         List<string> before = await TreeAsync(ensemble.Members[0], Before);
@@ -33,23 +33,23 @@ public sealed class MigrationTests
         await using MigrationLoad load = await MigrationLoad.StartAsync(ensemble.ConnectionString);
         for (int pass = 1; pass <= passes; pass++)
         {
-            await ExchangeAsync(ensemble, load, MemberKind.Own, emptied);
+            await ExchangeAsync(ensemble, load, MemberKind.Current, emptied);
             await EnsembleLook.ApacheOpensAllAsync(ensemble);
             if (goesBack)
                 await ExchangeAsync(ensemble, load, MemberKind.Apache, emptied);
         }
 
-        foreach (ProgramMember member in ensemble.Members)
+        foreach (MemberProcess member in ensemble.Members)
             Assert.Equal(before, await TreeAsync(member, Before));
-        ProofReport.Line($"migration: {(goesBack ? 6 : 3) * passes} servers exchanged, {load}");
+        TestReport.Line($"migration: {(goesBack ? 6 : 3) * passes} servers exchanged, {load}");
     }
 
     /// <summary>Replaces the followers first and the leader last, and waits for all members to catch up after each.</summary>
-    private static async Task ExchangeAsync(ProgramEnsemble ensemble, MigrationLoad load, MemberKind kind, bool emptied)
+    private static async Task ExchangeAsync(ProcessEnsemble ensemble, MigrationLoad load, MemberKind kind, bool emptied)
     {
         load.Resume();
-        ProgramMember leader = await ensemble.ServesAsync(Cancellation);
-        foreach (ProgramMember member in ensemble.Members.Where(member => member != leader).Append(leader))
+        MemberProcess leader = await ensemble.ServesAsync(Cancellation);
+        foreach (MemberProcess member in ensemble.Members.Where(member => member != leader).Append(leader))
         {
             await load.ProceedsAsync();
             Assert.True(await member.StopAsync(), member.ToString());
@@ -61,11 +61,11 @@ public sealed class MigrationTests
         }
 
         await load.PauseAsync();
-        foreach (ProgramMember member in ensemble.Members)
+        foreach (MemberProcess member in ensemble.Members)
             await load.VerifyAsync(member);
     }
 
-    private static async Task<List<string>> TreeAsync(ProgramMember member, string root)
+    private static async Task<List<string>> TreeAsync(MemberProcess member, string root)
     {
         using RawClient client = await EnsembleLook.ConnectAsync(member);
         await EnsembleLook.SyncAsync(client);

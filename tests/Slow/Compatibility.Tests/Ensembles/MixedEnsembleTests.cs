@@ -18,18 +18,18 @@ public sealed class MixedEnsembleTests
     /// <param name="observer">Server 4.</param>
     /// <param name="fault">The index of the first fault, so that the cases together cover all faults even with few rounds.</param>
     [Theory]
-    [InlineData(MemberKind.Own, MemberKind.Apache, MemberKind.Apache, MemberKind.Own, 0)]
-    [InlineData(MemberKind.Apache, MemberKind.Apache, MemberKind.Own, MemberKind.Own, 2)]
-    [InlineData(MemberKind.Apache, MemberKind.Own, MemberKind.Own, MemberKind.Apache, 0)]
-    [InlineData(MemberKind.Own, MemberKind.Own, MemberKind.Apache, MemberKind.Own, 1)]
+    [InlineData(MemberKind.Current, MemberKind.Apache, MemberKind.Apache, MemberKind.Current, 0)]
+    [InlineData(MemberKind.Apache, MemberKind.Apache, MemberKind.Current, MemberKind.Current, 2)]
+    [InlineData(MemberKind.Apache, MemberKind.Current, MemberKind.Current, MemberKind.Apache, 0)]
+    [InlineData(MemberKind.Current, MemberKind.Current, MemberKind.Apache, MemberKind.Current, 1)]
     [InlineData(MemberKind.Apache, MemberKind.Apache, MemberKind.Apache, MemberKind.Apache, 0)]
     public async Task Acknowledged_writes_survive_kills_in_a_mixed_ensemble(
         MemberKind first, MemberKind second, MemberKind third, MemberKind observer, int fault)
     {
-        int rounds = ProofScale.Of("COORDINATION_MIXED_ROUNDS", quick: 1, middle: 1, full: 30);
+        int rounds = TestScale.Of("COORDINATION_MIXED_ROUNDS", quick: 1, middle: 1, full: 30);
         bool isControl = (first, second, third) is (MemberKind.Apache, MemberKind.Apache, MemberKind.Apache);
-        int window = isControl ? 8 : ProofScale.Of("COORDINATION_MIXED_WINDOW", quick: 1, middle: 1, full: 1);
-        ProgramEnsembleOptions options = new()
+        int window = isControl ? 8 : TestScale.Of("COORDINATION_MIXED_WINDOW", quick: 1, middle: 1, full: 1);
+        ProcessEnsembleOptions options = new()
         {
             Kinds = [first, second, third, observer],
             Observers = new HashSet<long> { 4 },

@@ -11,11 +11,11 @@ public sealed class MixedRequestSizeTests
     [Fact]
     public async Task Large_write_is_rejected_until_the_last_Apache_member_is_replaced()
     {
-        await using ProgramEnsemble ensemble = await StartAsync(MemberKind.Apache, MemberKind.Own, MemberKind.Own);
-        ProgramMember first = ensemble.Members[0];
+        await using ProcessEnsemble ensemble = await StartAsync(MemberKind.Apache, MemberKind.Current, MemberKind.Current);
+        MemberProcess first = ensemble.Members[0];
         await first.KillAsync();
-        ProgramMember leader = await ensemble.ServesAsync(Cancellation);
-        foreach (ProgramMember member in ensemble.Members.Skip(1))
+        MemberProcess leader = await ensemble.ServesAsync(Cancellation);
+        foreach (MemberProcess member in ensemble.Members.Skip(1))
             Assert.Equal(ErrorCode.BadArguments, await WriteLargeAsync(member, "/rejected"));
         await LogsSettingAsync(leader, $"-D{Setting}");
 
@@ -26,7 +26,7 @@ public sealed class MixedRequestSizeTests
             await EnsembleLook.CreateAsync(client, "/apache");
 
         await first.KillAsync();
-        first.Kind = MemberKind.Own;
+        first.Kind = MemberKind.Current;
         first.Start();
         await ensemble.ServesAsync(Cancellation);
         Assert.Equal(ErrorCode.Ok, await WriteLargeAsync(first, "/accepted"));
@@ -44,8 +44,8 @@ public sealed class MixedRequestSizeTests
     [Fact]
     public async Task Follower_of_an_Apache_leader_rejects_a_large_write_and_keeps_its_clients()
     {
-        await using ProgramEnsemble ensemble = await StartAsync(MemberKind.Own, MemberKind.Apache, MemberKind.Apache);
-        ProgramMember follower = ensemble.Members[0];
+        await using ProcessEnsemble ensemble = await StartAsync(MemberKind.Current, MemberKind.Apache, MemberKind.Apache);
+        MemberProcess follower = ensemble.Members[0];
         await follower.KillAsync();
         await ensemble.ServesAsync(Cancellation);
         follower.Start();
@@ -55,7 +55,7 @@ public sealed class MixedRequestSizeTests
         await LogsSettingAsync(follower, $"-D{Setting}");
     }
 
-    private static Task<ProgramEnsemble> StartAsync(params MemberKind[] kinds)
+    private static Task<ProcessEnsemble> StartAsync(params MemberKind[] kinds)
     {
         Peers.Require(Peer.Apache);
         Dictionary<string, string> configuration = new(StringComparer.Ordinal)
@@ -63,11 +63,11 @@ public sealed class MixedRequestSizeTests
             [Setting] = "4194304",
             ["initLimit"] = "120",
         };
-        return ProgramEnsemble.StartAsync(new ProgramEnsembleOptions { Kinds = kinds, Configuration = configuration }, Cancellation);
+        return ProcessEnsemble.StartAsync(new ProcessEnsembleOptions { Kinds = kinds, Configuration = configuration }, Cancellation);
     }
 
     /// <summary>Writes 3 MB, and checks that the same connection can still write afterward.</summary>
-    private static async Task<ErrorCode> WriteLargeAsync(ProgramMember member, string path)
+    private static async Task<ErrorCode> WriteLargeAsync(MemberProcess member, string path)
     {
         using RawClient client = await EnsembleLook.ConnectAsync(member);
         RawReply reply = await client.CallAsync(OpCode.Create, new CreateRequest(path, new byte[3_000_000], Acl.Open, CreateMode.Persistent));
@@ -75,6 +75,6 @@ public sealed class MixedRequestSizeTests
         return reply.Header.Error;
     }
 
-    private static Task LogsSettingAsync(ProgramMember member, string text) => Eventually.HoldsAsync(
+    private static Task LogsSettingAsync(MemberProcess member, string text) => Eventually.HoldsAsync(
         () => member.ToString().Contains(text, StringComparison.Ordinal), member.ToString);
 }

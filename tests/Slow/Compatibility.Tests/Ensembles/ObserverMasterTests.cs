@@ -11,21 +11,21 @@ public sealed class ObserverMasterTests
     private const string MasterId = "zk_observer_master_id";
 
     [Theory]
-    [InlineData(MemberKind.Own, MemberKind.Own)]
-    [InlineData(MemberKind.Own, MemberKind.Apache)]
-    [InlineData(MemberKind.Apache, MemberKind.Own)]
+    [InlineData(MemberKind.Current, MemberKind.Current)]
+    [InlineData(MemberKind.Current, MemberKind.Apache)]
+    [InlineData(MemberKind.Apache, MemberKind.Current)]
     public async Task An_observer_switches_to_another_follower_and_its_clients_keep_their_sessions(MemberKind voters, MemberKind observing)
     {
-        ProgramEnsembleOptions options = new()
+        ProcessEnsembleOptions options = new()
         {
             Kinds = [voters, voters, voters, observing],
             Observers = new HashSet<long> { Observer },
             ObserverMasters = true,
         };
-        await using ProgramEnsemble ensemble = await ProgramEnsemble.StartAsync(options, Cancellation);
-        ProgramMember leader = await ensemble.ServesAsync(Cancellation);
-        ProgramMember observer = ensemble.Members[Observer - 1];
-        ProgramMember master = await MasterBesideAsync(ensemble, observer, leader);
+        await using ProcessEnsemble ensemble = await ProcessEnsemble.StartAsync(options, Cancellation);
+        MemberProcess leader = await ensemble.ServesAsync(Cancellation);
+        MemberProcess observer = ensemble.Members[Observer - 1];
+        MemberProcess master = await MasterBesideAsync(ensemble, observer, leader);
         Assert.NotEqual(leader, master);
         Assert.Equal("1", await FigureAsync(master, "zk_synced_observers"));
         Assert.Equal("0", await FigureAsync(leader, "zk_synced_observers"));
@@ -65,18 +65,18 @@ public sealed class ObserverMasterTests
     /// <summary>A Coordination follower relays between an Apache leader and an observer.</summary>
     [Theory]
     [InlineData(MemberKind.Apache)]
-    [InlineData(MemberKind.Own)]
+    [InlineData(MemberKind.Current)]
     public async Task A_Coordination_follower_of_an_Apache_leader_serves_an_observer(MemberKind observing)
     {
-        ProgramEnsembleOptions options = new()
+        ProcessEnsembleOptions options = new()
         {
-            Kinds = [MemberKind.Own, MemberKind.Apache, observing],
+            Kinds = [MemberKind.Current, MemberKind.Apache, observing],
             Observers = new HashSet<long> { 3 },
             ObserverMasters = true,
         };
-        await using ProgramEnsemble ensemble = await ProgramEnsemble.StartAsync(options, Cancellation);
+        await using ProcessEnsemble ensemble = await ProcessEnsemble.StartAsync(options, Cancellation);
         Assert.Equal(ensemble.Members[1], await ensemble.ServesAsync(Cancellation));
-        ProgramMember observer = ensemble.Members[2];
+        MemberProcess observer = ensemble.Members[2];
         Assert.Equal(ensemble.Members[0], await MasterBesideAsync(ensemble, observer, ensemble.Members[1]));
         using RawClient client = await EnsembleLook.ConnectAsync(observer);
         using RawClient atLeader = await EnsembleLook.ConnectAsync(ensemble.Members[1]);
@@ -98,7 +98,7 @@ public sealed class ObserverMasterTests
     /// The leader cannot distinguish the observer's clients from the follower's. A late write on a moved session's old connection must
     /// still be rejected, and later requests must be answered.
     /// </summary>
-    private static async Task MovesAsync(ProgramMember observer, ProgramMember master)
+    private static async Task MovesAsync(MemberProcess observer, MemberProcess master)
     {
         using RawClient old = await EnsembleLook.ConnectAsync(observer);
         await EnsembleLook.CreateAsync(old, "/moving");
@@ -111,7 +111,7 @@ public sealed class ObserverMasterTests
         await EnsembleLook.CreateAsync(other, "/behind-it");
     }
 
-    private static async Task<string> FigureAsync(ProgramMember member, string key)
+    private static async Task<string> FigureAsync(MemberProcess member, string key)
     {
         string? figure = await FigureOrNullAsync(member, key);
         Assert.True(figure is not null, $"{member} has no {key}");
@@ -119,9 +119,9 @@ public sealed class ObserverMasterTests
     }
 
     /// <summary>Returns a value from <c>mntr</c>, or null if the server is not serving or its role has no such value.</summary>
-    private static async Task<string?> FigureOrNullAsync(ProgramMember member, string key)
+    private static async Task<string?> FigureOrNullAsync(MemberProcess member, string key)
     {
-        string answer = await member.AskAsync("mntr", Cancellation);
+        string answer = await member.SendCommandAsync("mntr", Cancellation);
         string? line = answer.Split('\n').FirstOrDefault(line => line.StartsWith($"{key}\t", StringComparison.Ordinal));
 
         // Apache prints these values as decimals.
@@ -131,7 +131,7 @@ public sealed class ObserverMasterTests
     }
 
     /// <summary>Restarts the observer if it syncs from the leader, which it does if no follower was up when it started.</summary>
-    private static async Task<ProgramMember> MasterBesideAsync(ProgramEnsemble ensemble, ProgramMember observer, ProgramMember leader)
+    private static async Task<MemberProcess> MasterBesideAsync(ProcessEnsemble ensemble, MemberProcess observer, MemberProcess leader)
     {
         if (await MasterOfAsync(ensemble, observer) == leader)
         {
@@ -143,10 +143,10 @@ public sealed class ObserverMasterTests
         return await MasterOfAsync(ensemble, observer);
     }
 
-    private static async Task<ProgramMember> MasterOfAsync(ProgramEnsemble ensemble, ProgramMember observer) =>
+    private static async Task<MemberProcess> MasterOfAsync(ProcessEnsemble ensemble, MemberProcess observer) =>
         MemberOf(ensemble, await FigureAsync(observer, MasterId));
 
-    private static ProgramMember MemberOf(ProgramEnsemble ensemble, string id) => ensemble.Members[int.Parse(id, CultureInfo.InvariantCulture) - 1];
+    private static MemberProcess MemberOf(ProcessEnsemble ensemble, string id) => ensemble.Members[int.Parse(id, CultureInfo.InvariantCulture) - 1];
 
     private static async Task WorksAsync(RawClient atObserver, RawClient elsewhere, string path)
     {
@@ -163,7 +163,7 @@ public sealed class ObserverMasterTests
     /// <summary>
     /// Session activity reaches the leader through the observer's and the follower's ping replies. A silent session expires.
     /// </summary>
-    private static async Task KeepsSessionsAliveAsync(ProgramMember observer)
+    private static async Task KeepsSessionsAliveAsync(MemberProcess observer)
     {
         const int Timeout = 6000;
         using RawClient lively = await EnsembleLook.ConnectAsync(observer, Timeout);

@@ -7,20 +7,20 @@ namespace Coordination.Compatibility.Tests.Ensembles;
 public sealed class ObserverTests
 {
     [Theory]
-    [InlineData(MemberKind.Own, MemberKind.Own)]
-    [InlineData(MemberKind.Apache, MemberKind.Own)]
-    [InlineData(MemberKind.Own, MemberKind.Apache)]
+    [InlineData(MemberKind.Current, MemberKind.Current)]
+    [InlineData(MemberKind.Apache, MemberKind.Current)]
+    [InlineData(MemberKind.Current, MemberKind.Apache)]
     public async Task An_observer_serves_reads_forwards_writes_and_catches_up(MemberKind voters, MemberKind observing)
     {
-        ProgramEnsembleOptions options = new()
+        ProcessEnsembleOptions options = new()
         {
             Kinds = [voters, voters, observing],
             Observers = new HashSet<long> { 3 },
         };
-        await using ProgramEnsemble ensemble = await ProgramEnsemble.StartAsync(options, Cancellation);
-        ProgramMember observer = ensemble.Members[2];
+        await using ProcessEnsemble ensemble = await ProcessEnsemble.StartAsync(options, Cancellation);
+        MemberProcess observer = ensemble.Members[2];
         Assert.Equal("observer", await observer.ModeAsync(Cancellation));
-        ProgramMember leader = await ensemble.ServesAsync(Cancellation);
+        MemberProcess leader = await ensemble.ServesAsync(Cancellation);
         Assert.NotEqual(observer, leader);
 
         using RawClient atObserver = await EnsembleLook.ConnectAsync(observer);
@@ -54,7 +54,7 @@ public sealed class ObserverTests
     }
 
     /// <summary>Session activity reaches the leader through the observer's ping replies. A silent session expires on all members.</summary>
-    private static async Task KeepsSessionsAliveAsync(ProgramMember observer, ProgramMember leader, RawClient atLeader)
+    private static async Task KeepsSessionsAliveAsync(MemberProcess observer, MemberProcess leader, RawClient atLeader)
     {
         const int Timeout = 6000;
         RawClient lively = await EnsembleLook.ConnectAsync(observer, Timeout);

@@ -11,12 +11,12 @@ public sealed class OneWayCutTests
     public async Task A_leader_partitioned_in_either_direction_is_replaced()
     {
         await using DividedNetwork network = await DividedNetwork.CreateAsync(3);
-        await using ProgramEnsemble ensemble = await StartAsync(network, syncLimit: 5);
+        await using ProcessEnsemble ensemble = await StartAsync(network, syncLimit: 5);
         foreach (bool isHeard in (bool[])[false, true])
         {
-            ProgramMember old = await ensemble.ServesAsync(Cancellation);
-            ProgramMember[] others = [.. ensemble.Members.Where(member => member != old)];
-            foreach (ProgramMember other in others)
+            MemberProcess old = await ensemble.ServesAsync(Cancellation);
+            MemberProcess[] others = [.. ensemble.Members.Where(member => member != old)];
+            foreach (MemberProcess other in others)
                 await (isHeard ? network.SilenceAsync(other.Id, by: old.Id) : network.SilenceAsync(old.Id, by: other.Id));
             await Eventually.HoldsAsync(
                 async () => (await Task.WhenAll(others.Select(static other => other.ModeAsync(Cancellation)))).Order(StringComparer.Ordinal).SequenceEqual(["follower", "leader"]),
@@ -41,9 +41,9 @@ public sealed class OneWayCutTests
         await using DividedNetwork network = await DividedNetwork.CreateAsync(3);
 
         // A limit of four seconds keeps one leader for the whole test, although a busy machine can stall a member for a second.
-        await using ProgramEnsemble ensemble = await StartAsync(network, syncLimit: 20);
-        ProgramMember leader = await ensemble.ServesAsync(Cancellation);
-        ProgramMember[] followers = [.. ensemble.Members.Where(member => member != leader)];
+        await using ProcessEnsemble ensemble = await StartAsync(network, syncLimit: 20);
+        MemberProcess leader = await ensemble.ServesAsync(Cancellation);
+        MemberProcess[] followers = [.. ensemble.Members.Where(member => member != leader)];
         using RawClient client = await EnsembleLook.ConnectAsync(followers[1]);
         foreach (bool isHeard in (bool[])[false, true])
         {
@@ -69,10 +69,10 @@ public sealed class OneWayCutTests
 
     private static int EpochOf(RawReply reply) => new Zxid(reply.As<ExistsResponse>().Stat.Czxid).Epoch;
 
-    private static CoordinationClient ClientOf(ProgramMember member) => new(new CoordinationOptions { ConnectionString = member.ConnectionString });
+    private static CoordinationClient ClientOf(MemberProcess member) => new(new CoordinationOptions { ConnectionString = member.ConnectionString });
 
-    private static Task<ProgramEnsemble> StartAsync(DividedNetwork network, int syncLimit) => ProgramEnsemble.StartAsync(
-        new ProgramEnsembleOptions
+    private static Task<ProcessEnsemble> StartAsync(DividedNetwork network, int syncLimit) => ProcessEnsemble.StartAsync(
+        new ProcessEnsembleOptions
         {
             Network = network,
             Steady = false,

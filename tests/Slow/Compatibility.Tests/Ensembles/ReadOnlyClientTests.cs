@@ -8,11 +8,11 @@ namespace Coordination.Compatibility.Tests.Ensembles;
 public sealed class ReadOnlyClientTests
 {
     [Theory]
-    [InlineData(MemberKind.Own)]
+    [InlineData(MemberKind.Current)]
     [InlineData(MemberKind.Apache)]
     public async Task The_client_reads_without_a_quorum_and_writes_once_it_returns(MemberKind kind)
     {
-        await using ProgramEnsemble ensemble = await WithoutQuorumAsync(kind);
+        await using ProcessEnsemble ensemble = await WithoutQuorumAsync(kind);
         List<SessionState> states = [];
         await using CoordinationClient client = Reader(ensemble);
         using IDisposable subscription = client.SessionChanges.Subscribe(change =>
@@ -50,11 +50,11 @@ public sealed class ReadOnlyClientTests
 
     /// <summary>The client's session is lost with the quorum, and no server can close it.</summary>
     [Theory]
-    [InlineData(MemberKind.Own)]
+    [InlineData(MemberKind.Current)]
     [InlineData(MemberKind.Apache)]
     public async Task A_connected_client_switches_to_read_only_when_the_quorum_is_lost(MemberKind kind)
     {
-        await using ProgramEnsemble ensemble = await StartAsync(kind);
+        await using ProcessEnsemble ensemble = await StartAsync(kind);
         await using CoordinationClient client = Reader(ensemble);
         SessionInfo session = await client.ConnectAsync(Cancellation);
 
@@ -67,12 +67,12 @@ public sealed class ReadOnlyClientTests
     }
 
     [Theory]
-    [InlineData(MemberKind.Own)]
+    [InlineData(MemberKind.Current)]
     [InlineData(MemberKind.Apache)]
     public async Task Kazoo_reads_without_a_quorum_and_continues_once_it_returns(MemberKind kind)
     {
         Peers.Require(Peer.Kazoo);
-        await using ProgramEnsemble ensemble = await WithoutQuorumAsync(kind);
+        await using ProcessEnsemble ensemble = await WithoutQuorumAsync(kind);
         string script = Path.Combine(AppContext.BaseDirectory, "Clients", "kazoo_read_only.py");
         await using RunningProcess kazoo = RunningProcess.Start(Peers.Python, [script, ensemble.ConnectionString], new ProcessOptions());
         await Eventually.HoldsAsync(
@@ -83,7 +83,7 @@ public sealed class ReadOnlyClientTests
         Assert.True(kazoo.ExitCode == 0 && kazoo.Output.EndsWith("done\n", StringComparison.Ordinal), $"{kazoo.Output}{kazoo.Error}\n{ensemble}");
     }
 
-    private static CoordinationClient Reader(ProgramEnsemble ensemble) => new(new CoordinationOptions
+    private static CoordinationClient Reader(ProcessEnsemble ensemble) => new(new CoordinationOptions
     {
         ConnectionString = ensemble.ConnectionString,
         AllowReadOnly = true,
@@ -92,9 +92,9 @@ public sealed class ReadOnlyClientTests
     });
 
     /// <summary>Starts three members, creates a znode, and kills two, so that the third is read-only.</summary>
-    private static async Task<ProgramEnsemble> WithoutQuorumAsync(MemberKind kind)
+    private static async Task<ProcessEnsemble> WithoutQuorumAsync(MemberKind kind)
     {
-        ProgramEnsemble ensemble = await StartAsync(kind);
+        ProcessEnsemble ensemble = await StartAsync(kind);
         try
         {
             await LoseQuorumAsync(ensemble);
@@ -107,7 +107,7 @@ public sealed class ReadOnlyClientTests
         }
     }
 
-    private static Task<ProgramEnsemble> StartAsync(MemberKind kind) => ProgramEnsemble.StartAsync(
+    private static Task<ProcessEnsemble> StartAsync(MemberKind kind) => ProcessEnsemble.StartAsync(
         new()
         {
             Kinds = [kind, kind, kind],
@@ -120,13 +120,13 @@ public sealed class ReadOnlyClientTests
         },
         Cancellation);
 
-    private static async Task LoseQuorumAsync(ProgramEnsemble ensemble)
+    private static async Task LoseQuorumAsync(ProcessEnsemble ensemble)
     {
-        ProgramMember leader = await ensemble.ServesAsync(Cancellation);
-        ProgramMember alone = ensemble.Members.First(member => member != leader);
+        MemberProcess leader = await ensemble.ServesAsync(Cancellation);
+        MemberProcess alone = ensemble.Members.First(member => member != leader);
         using (RawClient client = await EnsembleLook.ConnectAsync(alone))
             await client.CallAsync(OpCode.Create, new CreateRequest("/a", "data"u8.ToArray(), Acl.Open, CreateMode.Persistent));
-        foreach (ProgramMember member in ensemble.Members.Where(member => member != alone))
+        foreach (MemberProcess member in ensemble.Members.Where(member => member != alone))
             await member.KillAsync();
         await SessionScript.AnswersAsync(alone, "isro", "ro");
     }

@@ -17,8 +17,8 @@ public sealed class ReconfigurationTests
     [InlineData("oaoa")]
     public async Task Membership_changes_apply_while_clients_work_and_survive_a_restart(string kinds)
     {
-        await using ProgramEnsemble ensemble = await StartAsync(kinds);
-        ProgramMember old = await ensemble.ServesAsync(Cancellation);
+        await using ProcessEnsemble ensemble = await StartAsync(kinds);
+        MemberProcess old = await ensemble.ServesAsync(Cancellation);
         await using CoordinationClient client = new(new CoordinationOptions { ConnectionString = ensemble.ConnectionString });
         await client.CreateAsync("/before", cancellationToken: Cancellation);
         QuorumConfiguration first = (await client.GetConfigAsync(Cancellation))!;
@@ -28,13 +28,13 @@ public sealed class ReconfigurationTests
 
         // The leader is removed, designates a successor, and follows without a vote. The request goes to a Coordination member, because a
         // designated Apache server disconnects its clients, sometimes before it responds.
-        ProgramMember asked = ensemble.Members.First(member => member != old && member.Kind == MemberKind.Own);
-        string said = await AskAsync(asked, "reconfig", "-remove", $"{old.Id}");
+        MemberProcess asked = ensemble.Members.First(member => member != old && member.Kind == MemberKind.Current);
+        string said = await SendCommandAsync(asked, "reconfig", "-remove", $"{old.Id}");
         Assert.True(said.Contains("Committed new configuration", StringComparison.Ordinal), $"{said}\n{ensemble}");
         await NextAsync(seen, ensemble);
         Assert.Null(seen.Current.Find(old.Id));
         Assert.Contains($"version={seen.Current.Version:x}", said, StringComparison.Ordinal);
-        ProgramMember next = await ensemble.ServesAsync(Cancellation);
+        MemberProcess next = await ensemble.ServesAsync(Cancellation);
         Assert.NotEqual(old.Id, next.Id);
         await WriteAsync(client, "/without");
 
@@ -44,7 +44,7 @@ public sealed class ReconfigurationTests
         await ChangeAsync(client, back, whole => whole.Find(old.Id) is not null);
 
         // A voter becomes an observer.
-        ProgramMember observer = ensemble.Members.First(member => member != old && member != next);
+        MemberProcess observer = ensemble.Members.First(member => member != old && member != next);
         QuorumConfiguration last = await ChangeAsync(
             client,
             new Reconfiguration { Joining = [MemberOf(ensemble, observer, QuorumRole.Observer)] },
@@ -58,7 +58,7 @@ public sealed class ReconfigurationTests
         Assert.Equal("observer", await observer.ModeAsync(Cancellation));
         await WriteAsync(client, "/after");
         Assert.Equal($"{last}", $"{await client.GetConfigAsync(Cancellation)}");
-        foreach (ProgramMember member in ensemble.Members)
+        foreach (MemberProcess member in ensemble.Members)
         {
             Assert.Contains($".dynamic.{last.Version:x}", await File.ReadAllTextAsync(member.ConfigurationFile, Cancellation), StringComparison.Ordinal);
             Assert.False(File.Exists(member.ConfigurationFile + ".dynamic.next"));
@@ -68,11 +68,11 @@ public sealed class ReconfigurationTests
     [Fact]
     public async Task A_follower_that_requests_leadership_becomes_the_leader()
     {
-        await using ProgramEnsemble ensemble = await StartAsync("oooo");
-        ProgramMember old = await ensemble.ServesAsync(Cancellation);
-        ProgramMember next = ensemble.Members.First(member => member != old);
-        Assert.Contains("not in the whitelist", await next.AskAsync("ydld", Cancellation), StringComparison.Ordinal);
-        Assert.Equal("Sent leadership request to leader.\n", await next.AskAsync("rqld", Cancellation));
+        await using ProcessEnsemble ensemble = await StartAsync("oooo");
+        MemberProcess old = await ensemble.ServesAsync(Cancellation);
+        MemberProcess next = ensemble.Members.First(member => member != old);
+        Assert.Contains("not in the whitelist", await next.SendCommandAsync("ydld", Cancellation), StringComparison.Ordinal);
+        Assert.Equal("Sent leadership request to leader.\n", await next.SendCommandAsync("rqld", Cancellation));
         long asked = Stopwatch.GetTimestamp();
         await Eventually.HoldsAsync(
             async () =>
@@ -83,7 +83,7 @@ public sealed class ReconfigurationTests
                 // One slow fsync can make the leader reject the transfer, so the request is repeated.
                 if (Stopwatch.GetElapsedTime(asked) > TimeSpan.FromSeconds(1))
                 {
-                    await next.AskAsync("rqld", Cancellation);
+                    await next.SendCommandAsync("rqld", Cancellation);
                     asked = Stopwatch.GetTimestamp();
                 }
 
@@ -96,7 +96,7 @@ public sealed class ReconfigurationTests
     [Fact]
     public async Task A_client_with_FollowEnsemble_survives_the_replacement_of_all_its_initial_servers()
     {
-        await using ProgramEnsemble ensemble = await StartAsync("oooo");
+        await using ProcessEnsemble ensemble = await StartAsync("oooo");
         await using CoordinationClient administrator = new(new CoordinationOptions { ConnectionString = ensemble.ConnectionString });
         await ChangeAsync(administrator, new Reconfiguration { Leaving = [3, 4] }, static whole => whole.Members.Count == 2);
         string told = $"{ensemble.Members[0].ConnectionString},{ensemble.Members[1].ConnectionString}";
@@ -124,14 +124,14 @@ public sealed class ReconfigurationTests
     [Fact]
     public async Task A_member_whose_ports_are_changed_while_it_runs_can_lead()
     {
-        await using ProgramEnsemble ensemble = await StartAsync("ooo");
-        ProgramMember moved = ensemble.Members[^1];
+        await using ProcessEnsemble ensemble = await StartAsync("ooo");
+        MemberProcess moved = ensemble.Members[^1];
         int[] ports = LoopbackPort.Free(2);
         QuorumMember next = new(
             moved.Id, QuorumRole.Participant, [new QuorumAddress("127.0.0.1", ports[0], ports[1])], new HostPort("127.0.0.1", moved.ClientPort));
         await using CoordinationClient client = new(new CoordinationOptions { ConnectionString = ensemble.ConnectionString });
         await ChangeAsync(client, new Reconfiguration { Joining = [next] }, whole => next.Equals(whole.Find(moved.Id)));
-        ProgramMember old = await ensemble.ServesAsync(Cancellation);
+        MemberProcess old = await ensemble.ServesAsync(Cancellation);
         Assert.NotEqual(moved.Id, old.Id);
 
         // After this write the moved member has the full history, and with equal histories the highest ID is elected.
@@ -144,10 +144,10 @@ public sealed class ReconfigurationTests
         await ensemble.ServesAsync(Cancellation);
     }
 
-    internal static Task<ProgramEnsemble> StartAsync(string kinds) => ProgramEnsemble.StartAsync(
-        new ProgramEnsembleOptions
+    internal static Task<ProcessEnsemble> StartAsync(string kinds) => ProcessEnsemble.StartAsync(
+        new ProcessEnsembleOptions
         {
-            Kinds = [.. kinds.Select(static kind => kind == 'o' ? MemberKind.Own : MemberKind.Apache)],
+            Kinds = [.. kinds.Select(static kind => kind == 'o' ? MemberKind.Current : MemberKind.Apache)],
             Configuration = new Dictionary<string, string>
             {
                 ["reconfigEnabled"] = "true",
@@ -160,14 +160,14 @@ public sealed class ReconfigurationTests
         },
         Cancellation);
 
-    internal static QuorumMember MemberOf(ProgramEnsemble ensemble, ProgramMember member, QuorumRole role)
+    internal static QuorumMember MemberOf(ProcessEnsemble ensemble, MemberProcess member, QuorumRole role)
     {
         string line = ensemble.Lines[(int)member.Id - 1];
         QuorumMember plain = QuorumMember.Parse(member.Id, line[(line.IndexOf('=', StringComparison.Ordinal) + 1)..]);
         return new QuorumMember(member.Id, role, plain.Addresses, new HostPort("127.0.0.1", member.ClientPort));
     }
 
-    private static async Task NextAsync(IAsyncEnumerator<QuorumConfiguration> seen, ProgramEnsemble ensemble)
+    private static async Task NextAsync(IAsyncEnumerator<QuorumConfiguration> seen, ProcessEnsemble ensemble)
     {
         Task<bool> next = seen.MoveNextAsync().AsTask();
         Assert.True(await Task.WhenAny(next, Task.Delay(Hang.Limit, Cancellation)) == next, $"the configuration is not seen\n{ensemble}");
@@ -235,7 +235,7 @@ public sealed class ReconfigurationTests
     }
 
     /// <summary>Runs a command in Apache's shell and returns its output.</summary>
-    internal static async Task<string> AskAsync(ProgramMember member, params string[] words)
+    internal static async Task<string> SendCommandAsync(MemberProcess member, params string[] words)
     {
         ProcessResult result = await ProcessRunner.RunAsync(
             Peers.Java,

@@ -16,15 +16,15 @@ public sealed class ReconfigurationUnderLoadTests
     [InlineData("aoao")]
     public async Task Reconfiguration_under_load_loses_no_acknowledged_write(string kinds)
     {
-        int rounds = ProofScale.Of(quick: 1, middle: 1, full: 10);
-        await using ProgramEnsemble ensemble = await ReconfigurationTests.StartAsync(kinds);
+        int rounds = TestScale.Of(quick: 1, middle: 1, full: 10);
+        await using ProcessEnsemble ensemble = await ReconfigurationTests.StartAsync(kinds);
         await using CoordinationClient client = new(new CoordinationOptions { ConnectionString = ensemble.ConnectionString });
         await using MigrationLoad load = await MigrationLoad.StartAsync(ensemble.ConnectionString);
         load.Resume();
         for (int round = 0; round < rounds; round++)
         {
             // The current leader leaves and then rejoins, so that each removal forces a change of leader.
-            ProgramMember old = await ensemble.ServesAsync(Cancellation);
+            MemberProcess old = await ensemble.ServesAsync(Cancellation);
             await ShellAsync(ensemble, old, "-members", string.Join(',', Others(ensemble, old).Select(Line)));
             await load.ProceedsAsync();
             await ShellAsync(ensemble, old, "-add", Line(Participant(ensemble, old)));
@@ -36,7 +36,7 @@ public sealed class ReconfigurationUnderLoadTests
             await load.ProceedsAsync();
 
             // One member joins and another leaves in the same step.
-            ProgramMember next = await ensemble.ServesAsync(Cancellation);
+            MemberProcess next = await ensemble.ServesAsync(Cancellation);
             Reconfiguration exchange = new() { Joining = [Participant(ensemble, old)], Leaving = [next.Id] };
             await ReconfigurationTests.ChangeAsync(client, exchange, whole => whole.Find(old.Id) is not null && whole.Find(next.Id) is null);
             await load.ProceedsAsync();
@@ -45,8 +45,8 @@ public sealed class ReconfigurationUnderLoadTests
             await load.ProceedsAsync();
 
             // A voter becomes an observer, and then a voter again.
-            ProgramMember leader = await ensemble.ServesAsync(Cancellation);
-            ProgramMember turning = ensemble.Members.First(member => member != leader);
+            MemberProcess leader = await ensemble.ServesAsync(Cancellation);
+            MemberProcess turning = ensemble.Members.First(member => member != leader);
             foreach (QuorumRole role in (QuorumRole[])[QuorumRole.Observer, QuorumRole.Participant])
             {
                 Reconfiguration turn = new() { Joining = [ReconfigurationTests.MemberOf(ensemble, turning, role)] };
@@ -60,32 +60,32 @@ public sealed class ReconfigurationUnderLoadTests
         await Task.WhenAll(ensemble.Members.Select(static member => member.KillAsync()));
         ensemble.StartAll();
         await VerifyAsync(ensemble, load);
-        ProofReport.Line($"reconfiguration, {kinds}: {7 * rounds} changes of members, {load}");
+        TestReport.Line($"reconfiguration, {kinds}: {7 * rounds} changes of members, {load}");
     }
 
-    private static async Task VerifyAsync(ProgramEnsemble ensemble, MigrationLoad load)
+    private static async Task VerifyAsync(ProcessEnsemble ensemble, MigrationLoad load)
     {
         await ensemble.ServesAsync(Cancellation);
-        foreach (ProgramMember member in ensemble.Members)
+        foreach (MemberProcess member in ensemble.Members)
             await load.VerifyAsync(member);
     }
 
-    private static async Task ShellAsync(ProgramEnsemble ensemble, ProgramMember old, params string[] words)
+    private static async Task ShellAsync(ProcessEnsemble ensemble, MemberProcess old, params string[] words)
     {
         // An Apache server disconnects its clients during a change, sometimes before it responds.
-        ProgramMember asked = ensemble.Members.First(member => member != old && member.Kind == MemberKind.Own);
+        MemberProcess asked = ensemble.Members.First(member => member != old && member.Kind == MemberKind.Current);
         string said;
         long started = Stopwatch.GetTimestamp();
         do
-            said = await ReconfigurationTests.AskAsync(asked, ["reconfig", .. words]);
+            said = await ReconfigurationTests.SendCommandAsync(asked, ["reconfig", .. words]);
         while (said.Contains("No quorum of new config", StringComparison.Ordinal) && Stopwatch.GetElapsedTime(started) < Hang.Limit);
         Assert.True(said.Contains("Committed new configuration", StringComparison.Ordinal), $"{string.Join(' ', words)}: {said}\n{ensemble}");
     }
 
-    private static IEnumerable<QuorumMember> Others(ProgramEnsemble ensemble, ProgramMember one) =>
+    private static IEnumerable<QuorumMember> Others(ProcessEnsemble ensemble, MemberProcess one) =>
         ensemble.Members.Where(member => member != one).Select(member => Participant(ensemble, member));
 
-    private static QuorumMember Participant(ProgramEnsemble ensemble, ProgramMember member) =>
+    private static QuorumMember Participant(ProcessEnsemble ensemble, MemberProcess member) =>
         ReconfigurationTests.MemberOf(ensemble, member, QuorumRole.Participant);
 
     private static string Line(QuorumMember member) => $"server.{member.Id}={member}";

@@ -13,13 +13,13 @@ public sealed class RollingRestartTests
     /// <summary>
     /// A leader stops without a transfer if its successor needs more than a tick to catch up, which can happen on a busy machine.
     /// </summary>
-    private static readonly int TriesToHandOver = ProofScale.Of(quick: 3, middle: 3, full: 1);
+    private static readonly int TriesToHandOver = TestScale.Of(quick: 3, middle: 3, full: 1);
 
     [Fact]
     public async Task A_rolling_restart_transfers_leadership_and_every_session_keeps_writing()
     {
-        int rounds = ProofScale.Of(quick: 1, middle: 1, full: 10);
-        await using ProgramEnsemble ensemble = await ProgramEnsemble.StartAsync(new(), TestContext.Current.CancellationToken);
+        int rounds = TestScale.Of(quick: 1, middle: 1, full: 10);
+        await using ProcessEnsemble ensemble = await ProcessEnsemble.StartAsync(new(), TestContext.Current.CancellationToken);
         using CancellationTokenSource enough = new();
         List<CoordinationClient> clients = [];
         List<Task> writing = [];
@@ -38,8 +38,8 @@ public sealed class RollingRestartTests
         long[] sessions = [.. clients.Select(static client => client.Session.Id)];
         for (int round = 0; round < rounds; round++)
         {
-            ProgramMember leader = await ensemble.ServesAsync(TestContext.Current.CancellationToken);
-            foreach (ProgramMember follower in ensemble.Members.Where(member => member != leader))
+            MemberProcess leader = await ensemble.ServesAsync(TestContext.Current.CancellationToken);
+            foreach (MemberProcess follower in ensemble.Members.Where(member => member != leader))
                 await RestartAsync(ensemble, follower, writes);
 
             // The length of the pause in writes is measured by `bench ensemble`.
@@ -58,7 +58,7 @@ public sealed class RollingRestartTests
 
     /// <summary>Restarts a member and waits until every client has written again.</summary>
     /// <returns>What the member logged until it stopped.</returns>
-    private static async Task<string> RestartAsync(ProgramEnsemble ensemble, ProgramMember member, long[] writes)
+    private static async Task<string> RestartAsync(ProcessEnsemble ensemble, MemberProcess member, long[] writes)
     {
         Assert.True(await member.StopAsync(), member.ToString());
         string said = member.ToString();

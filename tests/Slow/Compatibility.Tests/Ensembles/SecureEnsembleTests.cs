@@ -14,9 +14,9 @@ public sealed class SecureEnsembleTests : IDisposable
     [Fact]
     public async Task Secured_Apache_ensemble_is_migrated_with_its_files_unchanged_and_nothing_lost()
     {
-        await using ProgramEnsemble ensemble = Create(MemberKind.Apache, MemberKind.Apache, MemberKind.Apache);
+        await using ProcessEnsemble ensemble = Create(MemberKind.Apache, MemberKind.Apache, MemberKind.Apache);
         Dictionary<long, int> adminPorts = ensemble.Members.ToDictionary(static member => member.Id, static _ => LoopbackPort.Free());
-        foreach (ProgramMember member in ensemble.Members)
+        foreach (MemberProcess member in ensemble.Members)
         {
             _credentials.Configure(
                 member, round: 3, "audit.enable=true", "admin.enableServer=true", "admin.serverAddress=127.0.0.1",
@@ -25,55 +25,55 @@ public sealed class SecureEnsembleTests : IDisposable
 
         string[] files = Files(ensemble);
         ensemble.StartAll();
-        ProgramMember leader = await ensemble.ServesAsync(Cancellation);
+        MemberProcess leader = await ensemble.ServesAsync(Cancellation);
         await AssertOperableAsync(leader, adminPorts[leader.Id]);
         await using MigrationLoad load = await MigrationLoad.StartAsync(ensemble.ConnectionString);
         load.Resume();
 
         // The followers go first, so they join an Apache leader.
-        foreach (ProgramMember member in ensemble.Members.Where(member => member != leader).Append(leader))
+        foreach (MemberProcess member in ensemble.Members.Where(member => member != leader).Append(leader))
         {
-            await RestartAsync(ensemble, member, load, () => member.Kind = MemberKind.Own);
+            await RestartAsync(ensemble, member, load, () => member.Kind = MemberKind.Current);
             await AssertOperableAsync(member, adminPorts[member.Id]);
         }
 
-        foreach (ProgramMember member in ensemble.Members)
+        foreach (MemberProcess member in ensemble.Members)
         {
-            string said = string.Join('\n', member.Process.Output, member.Process.Error, await member.AskAsync("conf"), await member.AskAsync("envi"));
+            string said = string.Join('\n', member.Process.Output, member.Process.Error, await member.SendCommandAsync("conf"), await member.SendCommandAsync("envi"));
             Assert.Contains("TLS is required and SASL is required", said, StringComparison.Ordinal);
             Assert.DoesNotContain(MemberCredentials.Secret, said, StringComparison.Ordinal);
         }
 
         // Rolling one member back makes Apache join a Coordination leader.
         leader = await ensemble.ServesAsync(Cancellation);
-        ProgramMember rolledBack = ensemble.Members.First(member => member != leader);
+        MemberProcess rolledBack = ensemble.Members.First(member => member != leader);
         await RestartAsync(ensemble, rolledBack, load, () => rolledBack.Kind = MemberKind.Apache);
 
         await VerifyAsync(ensemble, load);
         Assert.Equal(files, Files(ensemble));
-        ProofReport.Line($"secured migration: {load}");
+        TestReport.Line($"secured migration: {load}");
     }
 
     [Fact]
     public async Task Mixed_ensemble_turns_on_TLS_and_SASL_in_three_rounds()
     {
         // Two members need fewer restarts, and have a quorum only if every mixed pair of rounds connects.
-        MemberKind[] kinds = [MemberKind.Own, MemberKind.Apache, MemberKind.Own];
-        await using ProgramEnsemble ensemble = Create(kinds[..ProofScale.Of(quick: 2, middle: 3, full: 3)]);
+        MemberKind[] kinds = [MemberKind.Current, MemberKind.Apache, MemberKind.Current];
+        await using ProcessEnsemble ensemble = Create(kinds[..TestScale.Of(quick: 2, middle: 3, full: 3)]);
         ensemble.StartAll();
         await ensemble.ServesAsync(Cancellation);
         await using MigrationLoad load = await MigrationLoad.StartAsync(ensemble.ConnectionString);
         load.Resume();
         for (int round = 1; round <= 3; round++)
         {
-            foreach (ProgramMember member in ensemble.Members)
+            foreach (MemberProcess member in ensemble.Members)
                 await RestartAsync(ensemble, member, load, () => _credentials.Configure(member, round));
         }
 
         await VerifyAsync(ensemble, load);
 
         // A line is server.N=host:quorumPort:electionPort.
-        ProgramMember own = ensemble.Members[0];
+        MemberProcess own = ensemble.Members[0];
         string[] ports = ensemble.Lines[0].Split(':')[1..];
         foreach ((string port, string message) in ports.Zip(["Rejected the quorum connection", "Closed the election connection"]))
         {
@@ -83,22 +83,22 @@ public sealed class SecureEnsembleTests : IDisposable
             await LogsAsync(own, message);
         }
 
-        ProofReport.Line($"rolling change to TLS and SASL: {load}");
+        TestReport.Line($"rolling change to TLS and SASL: {load}");
     }
 
     [Fact]
     public async Task Observer_is_admitted_only_with_its_own_certificate_and_then_receives_a_snapshot()
     {
         LinuxOnly.Require();
-        await using ProgramEnsemble ensemble = ProgramEnsemble.Create(new ProgramEnsembleOptions
+        await using ProcessEnsemble ensemble = ProcessEnsemble.Create(new ProcessEnsembleOptions
         {
             Observers = new HashSet<long> { 3 },
             ObserverMasters = true,
             Configuration = new Dictionary<string, string> { ["coordination.bindCertificateToServerId"] = "true" },
             SystemProperties = _credentials.SystemProperties,
         });
-        (ProgramMember first, ProgramMember observer) = (ensemble.Members[0], ensemble.Members[2]);
-        foreach (ProgramMember voter in ensemble.Members.Take(2))
+        (MemberProcess first, MemberProcess observer) = (ensemble.Members[0], ensemble.Members[2]);
+        foreach (MemberProcess voter in ensemble.Members.Take(2))
         {
             _credentials.Configure(voter, round: 3, "forceSnapshotSync=true");
             voter.Start();
@@ -121,7 +121,7 @@ public sealed class SecureEnsembleTests : IDisposable
         Assert.Equal(expected, await EnsembleLook.TreeAsync(reader, "/many"));
     }
 
-    private static async Task RestartAsync(ProgramEnsemble ensemble, ProgramMember member, MigrationLoad load, Action change)
+    private static async Task RestartAsync(ProcessEnsemble ensemble, MemberProcess member, MigrationLoad load, Action change)
     {
         await load.ProceedsAsync();
         await StopAsync(ensemble, member, load);
@@ -134,16 +134,16 @@ public sealed class SecureEnsembleTests : IDisposable
     /// An Apache 3.8.0 follower applies writes before it has logged them, and may never log them if its leader stops (ZOOKEEPER-4541). They
     /// are then missing after its next restart. So the clients pause while a leader stops, once its Apache followers have logged everything.
     /// </summary>
-    private static async Task StopAsync(ProgramEnsemble ensemble, ProgramMember member, MigrationLoad load)
+    private static async Task StopAsync(ProcessEnsemble ensemble, MemberProcess member, MigrationLoad load)
     {
-        string[] caughtUp = member.Kind == MemberKind.Own && await member.ModeAsync(Cancellation) == "leader"
+        string[] caughtUp = member.Kind == MemberKind.Current && await member.ModeAsync(Cancellation) == "leader"
             ? [.. ensemble.Members.Where(static other => other.Kind == MemberKind.Apache).Select(static other => $"zk_{other.Id}_learner_lag_transactions\t0")]
             : [];
         if (caughtUp.Length > 0)
         {
             await load.PauseAsync();
             await Eventually.HoldsAsync(
-                async () => !caughtUp.Except((await member.AskAsync("mntr", Cancellation)).Split('\n'), StringComparer.Ordinal).Any(),
+                async () => !caughtUp.Except((await member.SendCommandAsync("mntr", Cancellation)).Split('\n'), StringComparer.Ordinal).Any(),
                 () => $"An Apache follower has not acknowledged everything to {member}");
         }
 
@@ -152,16 +152,16 @@ public sealed class SecureEnsembleTests : IDisposable
             load.Resume();
     }
 
-    private static async Task VerifyAsync(ProgramEnsemble ensemble, MigrationLoad load)
+    private static async Task VerifyAsync(ProcessEnsemble ensemble, MigrationLoad load)
     {
         await load.ProceedsAsync();
         await load.PauseAsync();
-        foreach (ProgramMember member in ensemble.Members)
+        foreach (MemberProcess member in ensemble.Members)
             await load.VerifyAsync(member);
     }
 
     /// <summary>The same probe and the same audit line work for either kind of server.</summary>
-    private static async Task AssertOperableAsync(ProgramMember member, int adminPort)
+    private static async Task AssertOperableAsync(MemberProcess member, int adminPort)
     {
         string path = $"/audited-{member.Kind}-{member.Id}";
         using (RawClient client = await EnsembleLook.ConnectAsync(member))
@@ -169,7 +169,7 @@ public sealed class SecureEnsembleTests : IDisposable
         await LogsAsync(member, $"operation=create\tznode={path}\tznode_type=persistent\tresult=success");
 
         // Coordination opens the AdminServer's port after the client port, so a member can serve before that.
-        if (member.Kind == MemberKind.Own)
+        if (member.Kind == MemberKind.Current)
             await LogsAsync(member, "The AdminServer is listening");
 
         using HttpClient http = new(new SocketsHttpHandler { UseProxy = false });
@@ -179,17 +179,17 @@ public sealed class SecureEnsembleTests : IDisposable
         Assert.DoesNotContain(MemberCredentials.Secret, reply, StringComparison.Ordinal);
     }
 
-    private static Task LogsAsync(ProgramMember member, string text) => Eventually.HoldsAsync(
+    private static Task LogsAsync(MemberProcess member, string text) => Eventually.HoldsAsync(
         () => member.Process.Output.Contains(text, StringComparison.Ordinal) || member.Process.Error.Contains(text, StringComparison.Ordinal),
         () => $"'{text}' is not in the log of {member}");
 
-    private string[] Files(ProgramEnsemble ensemble) =>
+    private string[] Files(ProcessEnsemble ensemble) =>
         [.. _credentials.Contents(), .. ensemble.Members.Select(static member => File.ReadAllText(member.ConfigurationFile))];
 
-    private ProgramEnsemble Create(params MemberKind[] kinds)
+    private ProcessEnsemble Create(params MemberKind[] kinds)
     {
         Peers.Require(Peer.Apache);
-        return ProgramEnsemble.Create(new ProgramEnsembleOptions
+        return ProcessEnsemble.Create(new ProcessEnsembleOptions
         {
             Kinds = kinds,
             SystemProperties = _credentials.SystemProperties,

@@ -6,7 +6,7 @@ using Coordination.Testing;
 namespace Coordination.Compatibility.Tests.Ensembles;
 
 /// <summary>Sends session-related requests to an ensemble, and records a transcript of the responses without their random parts.</summary>
-internal sealed class SessionScript(ProgramEnsemble ensemble) : IDisposable
+internal sealed class SessionScript(ProcessEnsemble ensemble) : IDisposable
 {
     private readonly List<RawClient> _clients = [];
     private readonly Dictionary<long, string> _names = [];
@@ -21,7 +21,7 @@ internal sealed class SessionScript(ProgramEnsemble ensemble) : IDisposable
 
     /// <summary>Performs a handshake and records the response.</summary>
     public async Task<RawClient> ConnectAsync(
-        string what, ProgramMember member, RawClient? earlier = null, bool? readOnly = false, byte[]? password = null, long seen = 0, int timeout = 8000)
+        string what, MemberProcess member, RawClient? earlier = null, bool? readOnly = false, byte[]? password = null, long seen = 0, int timeout = 8000)
     {
         RawClient client = await RawClient.DialAsync(member.Endpoint);
         _clients.Add(client);
@@ -46,7 +46,7 @@ internal sealed class SessionScript(ProgramEnsemble ensemble) : IDisposable
     /// Performs a handshake for a session that has just ended. Apache closes connections by session ID when it applies the close, which can
     /// also hit a connection opened just before. In that case the handshake is repeated.
     /// </summary>
-    public async Task ConnectAfterEndAsync(string what, ProgramMember member, RawClient ended)
+    public async Task ConnectAfterEndAsync(string what, MemberProcess member, RawClient ended)
     {
         for (int attempt = 1; ; attempt++)
         {
@@ -59,7 +59,7 @@ internal sealed class SessionScript(ProgramEnsemble ensemble) : IDisposable
 
     /// <summary>Sends a request and records the response.</summary>
     /// <returns>The reply's zxid; 0 if there is none.</returns>
-    public async Task<long> AskAsync<T>(RawClient client, OpCode type, T request)
+    public async Task<long> SendCommandAsync<T>(RawClient client, OpCode type, T request)
         where T : IJuteRecord<T>
     {
         try
@@ -76,18 +76,18 @@ internal sealed class SessionScript(ProgramEnsemble ensemble) : IDisposable
     }
 
     /// <summary>Sends a request, and also records how many transactions it caused.</summary>
-    public async Task CountAsync<T>(RawClient client, ProgramMember member, OpCode type, T request)
+    public async Task CountAsync<T>(RawClient client, MemberProcess member, OpCode type, T request)
         where T : IJuteRecord<T>
     {
         long before = await ZxidAsync(member);
-        await AskAsync(client, type, request);
+        await SendCommandAsync(client, type, request);
         Note($"    {await ZxidAsync(member) - before} transactions");
     }
 
     /// <summary>Returns the last zxid that a member reports.</summary>
-    public static async Task<long> ZxidAsync(ProgramMember member)
+    public static async Task<long> ZxidAsync(MemberProcess member)
     {
-        string line = (await member.AskAsync("srvr")).Split('\n').First(static line => line.StartsWith("Zxid: 0x", StringComparison.Ordinal));
+        string line = (await member.SendCommandAsync("srvr")).Split('\n').First(static line => line.StartsWith("Zxid: 0x", StringComparison.Ordinal));
         return long.Parse(line["Zxid: 0x".Length..], NumberStyles.HexNumber, CultureInfo.InvariantCulture);
     }
 
@@ -95,12 +95,12 @@ internal sealed class SessionScript(ProgramEnsemble ensemble) : IDisposable
     public async Task AwaitEndAsync(string what, RawClient client) => Note($"{what}: {(await client.ReadToEndAsync()).Length} bytes, then closed");
 
     /// <summary>Waits until a member's response to a four-letter command contains a text.</summary>
-    public static Task AnswersAsync(ProgramMember member, string word, string answer) => Eventually.HoldsAsync(
+    public static Task AnswersAsync(MemberProcess member, string word, string answer) => Eventually.HoldsAsync(
         async () =>
         {
             try
             {
-                return (await member.AskAsync(word)).Contains(answer, StringComparison.Ordinal);
+                return (await member.SendCommandAsync(word)).Contains(answer, StringComparison.Ordinal);
             }
             catch (Exception e) when (e is SocketException or IOException)
             {
@@ -110,13 +110,13 @@ internal sealed class SessionScript(ProgramEnsemble ensemble) : IDisposable
         member.ToString);
 
     /// <summary>Returns the leader and one follower.</summary>
-    public async Task<(ProgramMember Leader, ProgramMember Follower)> RolesAsync()
+    public async Task<(MemberProcess Leader, MemberProcess Follower)> RolesAsync()
     {
-        ProgramMember leader = await ensemble.ServesAsync(TestContext.Current.CancellationToken);
+        MemberProcess leader = await ensemble.ServesAsync(TestContext.Current.CancellationToken);
         return (leader, ensemble.Members.First(member => member != leader));
     }
 
-    private string NameOf(long id, ProgramMember member)
+    private string NameOf(long id, MemberProcess member)
     {
         if (id == 0)
             return "no session";

@@ -20,13 +20,13 @@ public sealed class SessionScriptTests
     public Task Local_sessions_behave_as_in_Apache(bool upgrades) => CompareAsync(LocalSessionsAsync, upgrades);
 
     [Theory]
-    [InlineData(MemberKind.Own, MemberKind.Apache)]
-    [InlineData(MemberKind.Apache, MemberKind.Own)]
+    [InlineData(MemberKind.Current, MemberKind.Apache)]
+    [InlineData(MemberKind.Apache, MemberKind.Current)]
     public async Task Local_sessions_behave_the_same_with_either_leader_in_a_mixed_ensemble(MemberKind first, MemberKind last)
     {
         // With equal histories, the member with the highest ID leads. The script uses the first member as its follower.
         List<string> mixed = await RunAsync([first, first, last], LocalSessionsAsync, upgrades: true);
-        List<string> ours = await RunAsync([MemberKind.Own, MemberKind.Own, MemberKind.Own], LocalSessionsAsync, upgrades: true);
+        List<string> ours = await RunAsync([MemberKind.Current, MemberKind.Current, MemberKind.Current], LocalSessionsAsync, upgrades: true);
         Assert.Equal(string.Join('\n', ours), string.Join('\n', mixed));
     }
 
@@ -43,20 +43,20 @@ public sealed class SessionScriptTests
         Assert.Equal(string.Join('\n', theirs), string.Join('\n', ours));
     }
 
-    private static async Task CompareAsync(Func<ProgramEnsemble, SessionScript, Task> run, bool upgrades)
+    private static async Task CompareAsync(Func<ProcessEnsemble, SessionScript, Task> run, bool upgrades)
     {
         (List<string> theirs, List<string> ours) = await RunBothAsync(run, upgrades);
         Assert.Equal(string.Join('\n', theirs), string.Join('\n', ours));
         Assert.NotEmpty(theirs);
     }
 
-    private static async Task<(List<string> Theirs, List<string> Ours)> RunBothAsync(Func<ProgramEnsemble, SessionScript, Task> run, bool upgrades) =>
+    private static async Task<(List<string> Theirs, List<string> Ours)> RunBothAsync(Func<ProcessEnsemble, SessionScript, Task> run, bool upgrades) =>
         (await RunAsync([MemberKind.Apache, MemberKind.Apache, MemberKind.Apache], run, upgrades),
-            await RunAsync([MemberKind.Own, MemberKind.Own, MemberKind.Own], run, upgrades));
+            await RunAsync([MemberKind.Current, MemberKind.Current, MemberKind.Current], run, upgrades));
 
-    private static async Task<List<string>> RunAsync(MemberKind[] kinds, Func<ProgramEnsemble, SessionScript, Task> run, bool upgrades)
+    private static async Task<List<string>> RunAsync(MemberKind[] kinds, Func<ProcessEnsemble, SessionScript, Task> run, bool upgrades)
     {
-        ProgramEnsembleOptions options = new()
+        ProcessEnsembleOptions options = new()
         {
             Kinds = kinds,
             Configuration = new Dictionary<string, string>
@@ -69,23 +69,23 @@ public sealed class SessionScriptTests
             },
             SystemProperties = new Dictionary<string, string> { ["readonlymode.enabled"] = "true" },
         };
-        await using ProgramEnsemble ensemble = await ProgramEnsemble.StartAsync(options, TestContext.Current.CancellationToken);
+        await using ProcessEnsemble ensemble = await ProcessEnsemble.StartAsync(options, TestContext.Current.CancellationToken);
         using SessionScript script = new(ensemble);
         await run(ensemble, script);
         return script.Protocol;
     }
 
-    private static async Task LocalSessionsAsync(ProgramEnsemble ensemble, SessionScript script)
+    private static async Task LocalSessionsAsync(ProcessEnsemble ensemble, SessionScript script)
     {
-        (ProgramMember leader, ProgramMember follower) = await script.RolesAsync();
-        ProgramMember other = ensemble.Members.First(member => member != leader && member != follower);
-        foreach ((string role, ProgramMember member) in new[] { ("leader", leader), ("follower", follower) })
+        (MemberProcess leader, MemberProcess follower) = await script.RolesAsync();
+        MemberProcess other = ensemble.Members.First(member => member != leader && member != follower);
+        foreach ((string role, MemberProcess member) in new[] { ("leader", leader), ("follower", follower) })
         {
             script.Note($"at the {role}");
             RawClient client = await script.ConnectAsync("new", member);
 
             // Only a leader reports the start of an epoch as its zxid. After one transaction, all members report the same.
-            await script.AskAsync(client, OpCode.Create, Create($"/{role}", CreateMode.Persistent));
+            await script.SendCommandAsync(client, OpCode.Create, Create($"/{role}", CreateMode.Persistent));
             long before = await SessionScript.ZxidAsync(member);
             RawClient another = await script.ConnectAsync("another", member, timeout: 90_000);
             script.Note($"  {await SessionScript.ZxidAsync(member) - before} transactions");
@@ -107,29 +107,29 @@ public sealed class SessionScriptTests
             await script.CountAsync(fresh, member, OpCode.Create, Create($"/{role}/x/y", CreateMode.Ephemeral));
             await script.CountAsync(fresh, member, OpCode.Create, Create($"/{role}/s", CreateMode.EphemeralSequential));
             RawClient moved = await script.ConnectAsync("fresh, elsewhere", other, fresh);
-            await script.AskAsync(moved, OpCode.Sync, new SyncRequest("/"));
-            await script.AskAsync(moved, OpCode.Exists, new ExistsRequest($"/{role}/e", false));
-            await script.AskAsync(moved, OpCode.CloseSession, default(EmptyRecord));
+            await script.SendCommandAsync(moved, OpCode.Sync, new SyncRequest("/"));
+            await script.SendCommandAsync(moved, OpCode.Exists, new ExistsRequest($"/{role}/e", false));
+            await script.SendCommandAsync(moved, OpCode.CloseSession, default(EmptyRecord));
             RawClient silent = await script.ConnectAsync("silent", member, timeout: 100);
             await script.AwaitEndAsync("silent", silent);
             await script.ConnectAfterEndAsync("silent, again", member, silent);
         }
     }
 
-    private static async Task ReadOnlyAsync(ProgramEnsemble ensemble, SessionScript script)
+    private static async Task ReadOnlyAsync(ProcessEnsemble ensemble, SessionScript script)
     {
-        (ProgramMember leader, ProgramMember alone) = await script.RolesAsync();
-        ProgramMember other = ensemble.Members.First(member => member != leader && member != alone);
+        (MemberProcess leader, MemberProcess alone) = await script.RolesAsync();
+        MemberProcess other = ensemble.Members.First(member => member != leader && member != alone);
         RawClient owner = await script.ConnectAsync("owner", alone);
-        await script.AskAsync(owner, OpCode.Create, Create("/e", CreateMode.Ephemeral));
-        await script.AskAsync(owner, OpCode.Create, Create("/a", CreateMode.Persistent));
+        await script.SendCommandAsync(owner, OpCode.Create, Create("/e", CreateMode.Ephemeral));
+        await script.SendCommandAsync(owner, OpCode.Create, Create("/a", CreateMode.Persistent));
         RawClient stranger = await script.ConnectAsync("stranger", other);
-        script.Note($"isro {await alone.AskAsync("isro")}");
+        script.Note($"isro {await alone.SendCommandAsync("isro")}");
         await leader.KillAsync();
         await other.KillAsync();
         await script.AwaitEndAsync("owner", owner);
         await SessionScript.AnswersAsync(alone, "isro", "ro");
-        string[] lines = (await alone.AskAsync("srvr")).Split('\n');
+        string[] lines = (await alone.SendCommandAsync("srvr")).Split('\n');
         script.Note(string.Join(", ", lines.Where(static line => line.StartsWith("READ", StringComparison.Ordinal) || line.StartsWith("Mode", StringComparison.Ordinal))));
 
         await script.ConnectAsync("a writer", alone);
@@ -143,12 +143,12 @@ public sealed class SessionScriptTests
         RawClient again = await script.ConnectAsync("reader, again", alone, reader, readOnly: true);
         await script.AwaitEndAsync("the earlier connection", reader);
         RawClient second = await script.ConnectAsync("second", alone, readOnly: true, timeout: 60_000);
-        await script.AskAsync(second, OpCode.CloseSession, default(EmptyRecord));
+        await script.SendCommandAsync(second, OpCode.CloseSession, default(EmptyRecord));
         await script.AwaitEndAsync("second", second);
         RawClient silent = await script.ConnectAsync("silent", alone, readOnly: true, timeout: 1000);
         await script.AwaitEndAsync("silent", silent);
         RawClient last = await script.ConnectAsync("last", alone, readOnly: true, timeout: 60_000);
-        await script.AskAsync(again, OpCode.Exists, new ExistsRequest("/a", true));
+        await script.SendCommandAsync(again, OpCode.Exists, new ExistsRequest("/a", true));
 
         leader.Start();
         other.Start();
@@ -156,28 +156,28 @@ public sealed class SessionScriptTests
         await SessionScript.AnswersAsync(alone, "isro", "rw");
         await script.ConnectAsync("last, again", alone, last, readOnly: true);
         RawClient back = await script.ConnectAsync("owner, again", alone, owner, readOnly: true);
-        await script.AskAsync(back, OpCode.Exists, new ExistsRequest("/e", false));
+        await script.SendCommandAsync(back, OpCode.Exists, new ExistsRequest("/e", false));
     }
 
     private static async Task ReadAndWriteAsync(SessionScript script, RawClient reader)
     {
-        await script.AskAsync(reader, OpCode.GetData, new GetDataRequest("/a", true));
-        await script.AskAsync(reader, OpCode.Exists, new ExistsRequest("/e", true));
-        await script.AskAsync(reader, OpCode.GetChildren2, new GetChildren2Request("/", true));
-        await script.AskAsync(reader, OpCode.GetAllChildrenNumber, new GetAllChildrenNumberRequest("/"));
-        await script.AskAsync(reader, OpCode.GetEphemerals, new GetEphemeralsRequest("/"));
-        await script.AskAsync(reader, OpCode.AddWatch, new AddWatchRequest("/a", AddWatchMode.Persistent));
-        await script.AskAsync(reader, OpCode.Ping, default(EmptyRecord));
-        await script.AskAsync(reader, OpCode.MultiRead, new MultiRequest([new MultiOperation(OpCode.GetData, "/a")]));
-        await script.AskAsync(reader, OpCode.Create, Create("/b", CreateMode.Persistent));
-        await script.AskAsync(reader, OpCode.Create2, Create("/b", CreateMode.Ephemeral));
-        await script.AskAsync(reader, OpCode.CreateContainer, Create("/b", CreateMode.Container));
-        await script.AskAsync(reader, OpCode.Delete, new DeleteRequest("/a", -1));
-        await script.AskAsync(reader, OpCode.SetData, new SetDataRequest("/a", [], -1));
-        await script.AskAsync(reader, OpCode.SetAcl, new SetAclRequest("/a", Acl.Open, -1));
-        await script.AskAsync(reader, OpCode.Multi, new MultiRequest([Operation("/b", CreateMode.Persistent)]));
-        await script.AskAsync(reader, OpCode.Sync, new SyncRequest("/"));
-        await script.AskAsync(reader, OpCode.GetData, new GetDataRequest("/none", false));
+        await script.SendCommandAsync(reader, OpCode.GetData, new GetDataRequest("/a", true));
+        await script.SendCommandAsync(reader, OpCode.Exists, new ExistsRequest("/e", true));
+        await script.SendCommandAsync(reader, OpCode.GetChildren2, new GetChildren2Request("/", true));
+        await script.SendCommandAsync(reader, OpCode.GetAllChildrenNumber, new GetAllChildrenNumberRequest("/"));
+        await script.SendCommandAsync(reader, OpCode.GetEphemerals, new GetEphemeralsRequest("/"));
+        await script.SendCommandAsync(reader, OpCode.AddWatch, new AddWatchRequest("/a", AddWatchMode.Persistent));
+        await script.SendCommandAsync(reader, OpCode.Ping, default(EmptyRecord));
+        await script.SendCommandAsync(reader, OpCode.MultiRead, new MultiRequest([new MultiOperation(OpCode.GetData, "/a")]));
+        await script.SendCommandAsync(reader, OpCode.Create, Create("/b", CreateMode.Persistent));
+        await script.SendCommandAsync(reader, OpCode.Create2, Create("/b", CreateMode.Ephemeral));
+        await script.SendCommandAsync(reader, OpCode.CreateContainer, Create("/b", CreateMode.Container));
+        await script.SendCommandAsync(reader, OpCode.Delete, new DeleteRequest("/a", -1));
+        await script.SendCommandAsync(reader, OpCode.SetData, new SetDataRequest("/a", [], -1));
+        await script.SendCommandAsync(reader, OpCode.SetAcl, new SetAclRequest("/a", Acl.Open, -1));
+        await script.SendCommandAsync(reader, OpCode.Multi, new MultiRequest([Operation("/b", CreateMode.Persistent)]));
+        await script.SendCommandAsync(reader, OpCode.Sync, new SyncRequest("/"));
+        await script.SendCommandAsync(reader, OpCode.GetData, new GetDataRequest("/none", false));
     }
 
     private static CreateRequest Create(string path, CreateMode mode) => new(path, [], Acl.Open, mode);

@@ -10,7 +10,7 @@ namespace Coordination.Compatibility.Tests.Ensembles;
 /// </summary>
 /// <param name="ensemble">The ensemble.</param>
 /// <param name="timeout">The session timeout in milliseconds.</param>
-internal sealed class SteadySession(ProgramEnsemble ensemble, int timeout) : IDisposable
+internal sealed class SteadySession(ProcessEnsemble ensemble, int timeout) : IDisposable
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(3);
     private RawClient? _client;
@@ -130,7 +130,7 @@ internal sealed class SteadySession(ProgramEnsemble ensemble, int timeout) : IDi
             if (limit.IsCancellationRequested)
                 throw new InvalidOperationException($"No member lets session 0x{Id:x} in.\n{ensemble}");
 
-            ProgramMember member = ensemble.Members[_next++ % ensemble.Members.Count];
+            MemberProcess member = ensemble.Members[_next++ % ensemble.Members.Count];
             RawClient? client = null;
             try
             {

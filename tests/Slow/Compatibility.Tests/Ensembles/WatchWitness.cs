@@ -16,7 +16,7 @@ internal sealed class WatchWitness : IDisposable
     private int _fired;
     private int _version = -1;
 
-    public WatchWitness(ProgramEnsemble ensemble, string path)
+    public WatchWitness(ProcessEnsemble ensemble, string path)
     {
         _path = path;
         _session = new SteadySession(ensemble, 60_000)

@@ -20,7 +20,7 @@ public sealed class LockstepTests
             SystemProperties = new Dictionary<string, string> { ["zookeeper.enforceQuota"] = "true" },
         };
         await using ApacheServer apache = await ApacheServer.StartAsync(options, cancellationToken);
-        await using OwnServer own = await OwnServer.StartAsync(options, cancellationToken);
+        await using CoordinationProcess own = await CoordinationProcess.StartAsync(options, cancellationToken);
 
         IReadOnlyDictionary<string, LockstepAnswer> theirs = await AnswersAsync(IPEndPoint.Parse(apache.ConnectionString));
         IReadOnlyDictionary<string, LockstepAnswer> ours = await AnswersAsync(IPEndPoint.Parse(own.ConnectionString));

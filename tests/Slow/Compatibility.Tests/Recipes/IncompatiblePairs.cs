@@ -19,12 +19,12 @@ internal static class IncompatiblePairs
             ["kazoo's `Lock`; our lock or Curator's"] = static async (scene, path) =>
             {
                 await using IDistributedLockHandle held = await scene.Client.CreateLock(path).AcquireAsync();
-                Assert.Equal("True", await scene[1].AskAsync($"lock-try {path}"));
+                Assert.Equal("True", await scene[1].SendCommandAsync($"lock-try {path}"));
                 Assert.True(await held.ConfirmAsync());
             },
             ["kazoo's `Lock` with `extra_lock_patterns=[\"lock-\"]`; our lock or Curator's"] = static async (scene, path) =>
             {
-                Assert.Equal("True", await scene[1].AskAsync($"patient-lock-try {path}"));
+                Assert.Equal("True", await scene[1].SendCommandAsync($"patient-lock-try {path}"));
                 foreach (ContenderNaming naming in (ContenderNaming[])[ContenderNaming.Curator, ContenderNaming.Medallion])
                 {
                     await using IDistributedLockHandle held = await scene.Client.CreateLock(path, new() { Naming = naming }).AcquireAsync(Hang.Limit);
@@ -33,14 +33,14 @@ internal static class IncompatiblePairs
             },
             ["ZooKeeper's own `WriteLock`, also that of ZooKeeperNetEx; our lock or Curator's"] = static async (scene, path) =>
             {
-                Assert.Equal("true", await scene[0].AskAsync($"write-lock-try {path}"));
+                Assert.Equal("true", await scene[0].SendCommandAsync($"write-lock-try {path}"));
                 await using IDistributedLockHandle held = await scene.Client.CreateLock(path).AcquireAsync(Hang.Limit);
                 Assert.True(await held.ConfirmAsync());
             },
             ["our lock with `ContenderNaming.Kazoo`; Curator's"] = static async (scene, path) =>
             {
                 await using IDistributedLockHandle held = await scene.Client.CreateLock(path, new() { Naming = ContenderNaming.Kazoo }).AcquireAsync();
-                Assert.Equal("true", await scene[0].AskAsync($"mutex-try {path}"));
+                Assert.Equal("true", await scene[0].SendCommandAsync($"mutex-try {path}"));
                 Assert.True(await held.ConfirmAsync());
             },
             ["our reader-writer lock with `ContenderNaming.Kazoo`; kazoo's `ReadLock`"] = WaitForEachOtherAsync,
@@ -51,13 +51,13 @@ internal static class IncompatiblePairs
                     // Even after the release, kazoo counts the semaphore's two parent znodes as holders.
                 }
 
-                Assert.Equal("False", await scene[1].AskAsync($"semaphore-try {path}"));
+                Assert.Equal("False", await scene[1].SendCommandAsync($"semaphore-try {path}"));
             },
             ["kazoo's `Election`; our latch or Curator's"] = static async (scene, path) =>
             {
                 await using ILeaderLatch latch = scene.Client.CreateLeaderLatch(path);
                 await using LeaderTerm term = await latch.WaitForLeadershipAsync();
-                Assert.Equal("led", await scene[1].AskAsync($"election-run {path}"));
+                Assert.Equal("led", await scene[1].SendCommandAsync($"election-run {path}"));
                 Assert.True(await term.ConfirmAsync());
             },
             ["a latch; a selector"] = static async (scene, path) =>
@@ -71,31 +71,31 @@ internal static class IncompatiblePairs
             ["Curator 5.4's writer that goes on as a reader; any writer"] = WriteBesideReaderAsync,
             ["kazoo's `Counter` with `support_curator`, created first; Curator's `SharedCount`"] = static async (scene, path) =>
             {
-                Assert.Equal("0", await scene[1].AskAsync($"count-look {path}"));
-                Assert.Contains("Exception", await scene[0].AskAsync($"count-add {path} 1"), StringComparison.Ordinal);
+                Assert.Equal("0", await scene[1].SendCommandAsync($"count-look {path}"));
+                Assert.Contains("Exception", await scene[0].SendCommandAsync($"count-add {path} 1"), StringComparison.Ordinal);
                 Assert.Equal(0, await scene.Client.CreateCounter(path, CounterLayout.Int32).GetAsync());
             },
             ["kazoo's `Counter` without `support_curator`; any other counter"] = static async (scene, path) =>
             {
-                Assert.Equal("7", await scene[1].AskAsync($"text-add {path} 7"));
+                Assert.Equal("7", await scene[1].SendCommandAsync($"text-add {path} 7"));
                 await Assert.ThrowsAsync<UnreadableValueException>(async () => await scene.Client.CreateCounter(path, CounterLayout.Int32).GetAsync());
             },
             ["a count of four bytes; one of eight"] = static async (scene, path) =>
             {
                 await scene.Client.CreateCounter(path, CounterLayout.Int32).SetAsync(7);
                 await Assert.ThrowsAsync<UnreadableValueException>(async () => await scene.Client.CreateCounter(path).GetAsync());
-                Assert.Contains("Exception", await scene[0].AskAsync($"long-add {path} 1"), StringComparison.Ordinal);
+                Assert.Contains("Exception", await scene[0].SendCommandAsync($"long-add {path} 1"), StringComparison.Ordinal);
             },
             ["kazoo's `Party`; our group or Curator's `GroupMember`"] = static async (scene, path) =>
             {
                 await using IPersistentNode member = scene.Client.CreateGroup(path).Join("dotnet");
                 await member.WaitUntilPresentAsync();
-                Assert.Equal("kazoo", await scene[1].AskAsync($"party-join {path}"));
+                Assert.Equal("kazoo", await scene[1].SendCommandAsync($"party-join {path}"));
                 Assert.Equal(2, (await scene.Client.CreateGroup(path).GetMembersAsync()).Count);
             },
             ["kazoo's `Queue` and `LockingQueue`; our queues or Curator's"] = static async (scene, path) =>
             {
-                await scene[1].AskAsync($"queue-put {path} job");
+                await scene[1].SendCommandAsync($"queue-put {path} job");
                 Assert.Equal(0, await scene.Client.CreateQueue(path).CountAsync());
             },
             ["a Curator queue built without `lockPath`; our consumers"] = TakeFromUnderOurHandsAsync,
@@ -105,7 +105,7 @@ internal static class IncompatiblePairs
     {
         IDistributedReaderWriterLock shared = scene.Client.CreateReaderWriterLock(path, new() { Naming = ContenderNaming.Kazoo });
         await using IDistributedWriteLockHandle first = await shared.AcquireWriteLockAsync(Hang.Limit);
-        Task<string> reads = scene[1].AskAsync($"read-among {path}");
+        Task<string> reads = scene[1].SendCommandAsync($"read-among {path}");
         await scene.Client.WaitForChildrenAsync(path, static names => names?.Count == 2);
         using CancellationTokenSource enough = new();
         Task<IDistributedWriteLockHandle?> second = shared.TryAcquireWriteLockAsync(Timeout.InfiniteTimeSpan, enough.Token).AsTask();
@@ -120,7 +120,7 @@ internal static class IncompatiblePairs
 
     private static async Task WriteBesideReaderAsync(RecipeScene scene, string path)
     {
-        Task<string> reads = scene[0].AskAsync($"write-then-read {path}");
+        Task<string> reads = scene[0].SendCommandAsync($"write-then-read {path}");
         await scene[0].HearOfAsync("writes");
 
         // Curator's reader is queued after this writer, but reads anyway.
@@ -137,7 +137,7 @@ internal static class IncompatiblePairs
         await using IAsyncEnumerator<IQueueItem> items = queue.TakeAsync(limit.Token).GetAsyncEnumerator(limit.Token);
         Assert.True(await items.MoveNextAsync());
 
-        Assert.Equal("started", await scene[0].AskAsync($"queue-take-unlocked {path}"));
+        Assert.Equal("started", await scene[0].SendCommandAsync($"queue-take-unlocked {path}"));
         await scene[0].HearOfAsync("took job");
         Assert.False(await items.Current.CompleteAsync(limit.Token));
     }

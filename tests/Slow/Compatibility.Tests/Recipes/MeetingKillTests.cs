@@ -23,21 +23,21 @@ public sealed class MeetingKillTests
         int other = 1 - victim;
         IDistributedDoubleBarrier meeting = scene.Client.CreateDoubleBarrier(Path, 3);
 
-        _ = scene[victim].AskAsync($"meeting-enter {Path} 3").ContinueWith(static failed => failed.Exception, TaskScheduler.Default);
+        _ = scene[victim].SendCommandAsync($"meeting-enter {Path} 3").ContinueWith(static failed => failed.Exception, TaskScheduler.Default);
         await UntilInsideAsync(scene.Client, 1);
         await scene.ReplaceAsync(victim, killed);
         await UntilInsideAsync(scene.Client, 0);
 
-        Task<string> theirs = scene[other].AskAsync($"meeting-enter {Path} 3");
+        Task<string> theirs = scene[other].SendCommandAsync($"meeting-enter {Path} 3");
         Task<IBarrierStay> ours = meeting.EnterAsync(Hang.Limit).AsTask();
         await UntilInsideAsync(scene.Client, 2);
         Assert.False(theirs.IsCompleted || ours.IsCompleted);
-        Assert.Equal("entered", await scene[victim].AskAsync($"meeting-enter {Path} 3"));
+        Assert.Equal("entered", await scene[victim].SendCommandAsync($"meeting-enter {Path} 3"));
         Assert.Equal("entered", await theirs);
         await using IBarrierStay stay = await ours;
 
         await scene.ReplaceAsync(victim, killed);
-        Task<string> leaving = scene[other].AskAsync($"meeting-leave {Path}");
+        Task<string> leaving = scene[other].SendCommandAsync($"meeting-leave {Path}");
         await stay.LeaveAsync(Hang.Limit);
         Assert.Equal("left", await leaving);
         await UntilInsideAsync(scene.Client, 0);
@@ -52,14 +52,14 @@ public sealed class MeetingKillTests
         await using RecipeScene scene = await RecipeScene.SetAsync(apache, Languages);
         await using FaultProxy proxy = scene.StartProxy();
         await using var ours = CoordinationClient.Create(proxy.ConnectionString, static o => o.SessionTimeout = TimeSpan.FromSeconds(6));
-        Task<string[]> entering = Task.WhenAll(scene[0].AskAsync($"meeting-enter {Path} 3"), scene[1].AskAsync($"meeting-enter {Path} 3"));
+        Task<string[]> entering = Task.WhenAll(scene[0].SendCommandAsync($"meeting-enter {Path} 3"), scene[1].SendCommandAsync($"meeting-enter {Path} 3"));
         await UntilInsideAsync(scene.Client, 2);
         await using IBarrierStay stay = await ours.CreateDoubleBarrier(Path, 3).EnterAsync(Hang.Limit);
         Assert.Equal(["entered", "entered"], await entering);
         CancellationToken lost = ours.Session.Lost;
 
         proxy.BlackHole();
-        string[] left = await Task.WhenAll(scene[0].AskAsync($"meeting-leave {Path}"), scene[1].AskAsync($"meeting-leave {Path}"));
+        string[] left = await Task.WhenAll(scene[0].SendCommandAsync($"meeting-leave {Path}"), scene[1].SendCommandAsync($"meeting-leave {Path}"));
 
         Assert.Equal(["left", "left"], left);
         Assert.True(lost.IsCancellationRequested, "they have left while it could still believe to be inside");
@@ -80,22 +80,22 @@ public sealed class MeetingKillTests
         // It must have counted the participants before the others arrive. If it counted three, it would create "ready" after its pause,
         // and kazoo, which deletes that znode when it starts to leave, would wait for it forever.
         Task counted = ListingAnsweredAsync(proxy);
-        Task<string> stopped = still.AskAsync($"meeting-enter {Path} 3");
+        Task<string> stopped = still.SendCommandAsync($"meeting-enter {Path} 3");
         await counted.WaitAsync(Hang.Limit);
-        Task<string> theirs = other.AskAsync($"meeting-enter {Path} 3");
+        Task<string> theirs = other.SendCommandAsync($"meeting-enter {Path} 3");
         await UntilInsideAsync(scene.Client, 2);
 
         still.Signal(PosixSignalNumber.Stop);
         await using IBarrierStay stay = await scene.Client.CreateDoubleBarrier(Path, 3).EnterAsync(Hang.Limit);
         Assert.Equal("entered", await theirs);
-        Task<string> leaving = other.AskAsync($"meeting-leave {Path}");
+        Task<string> leaving = other.SendCommandAsync($"meeting-leave {Path}");
         Task left = stay.LeaveAsync(Hang.Limit).AsTask();
         var pause = Task.Delay(TimeSpan.FromSeconds(1));
         Assert.Same(pause, await Task.WhenAny(leaving, left, pause));
         still.Signal(PosixSignalNumber.Continue);
 
         Assert.Equal("entered", await stopped);
-        Assert.Equal("left", await still.AskAsync($"meeting-leave {Path}"));
+        Assert.Equal("left", await still.SendCommandAsync($"meeting-leave {Path}"));
         Assert.Equal("left", await leaving);
         await left;
         await UntilInsideAsync(scene.Client, 0);

@@ -24,7 +24,7 @@ internal sealed class RecipePeer : IAsyncDisposable
         Peers.Python, Path.Combine(AppContext.BaseDirectory, "Clients", "kazoo_recipes.py"), connectionString, $"{sessionTimeout}");
 
     /// <summary>Sends a command with its arguments, and returns the peer's response.</summary>
-    public async Task<string> AskAsync(string command)
+    public async Task<string> SendCommandAsync(string command)
     {
         string number = $"> {Interlocked.Increment(ref _asked)} ";
         await _process.WriteInputAsync($"{number[2..]}{command}\n");
@@ -38,7 +38,7 @@ internal sealed class RecipePeer : IAsyncDisposable
     /// <summary>Kills the process, and returns the ID of the session that it leaves open.</summary>
     public async Task<long> KillAsync()
     {
-        long session = long.Parse(await AskAsync("session /"), CultureInfo.InvariantCulture);
+        long session = long.Parse(await SendCommandAsync("session /"), CultureInfo.InvariantCulture);
         _process.Kill();
         await _process.WaitForExitAsync();
         return session;

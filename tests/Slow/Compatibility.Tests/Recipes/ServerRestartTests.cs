@@ -16,7 +16,7 @@ public sealed class ServerRestartTests
     public async Task A_restart_preserves_the_locks_holder_and_the_order_of_its_waiters()
     {
         Peers.Require(Peer.Curator, Peer.Kazoo);
-        await using OwnServer server = await OwnServer.StartAsync();
+        await using CoordinationProcess server = await CoordinationProcess.StartAsync();
         await using RecipePeer curator = await RecipePeer.StartCuratorAsync(server.ConnectionString, SessionTimeout);
         await using RecipePeer kazoo = await RecipePeer.StartKazooAsync(server.ConnectionString, SessionTimeout);
         await using var client = CoordinationClient.Create(
@@ -49,8 +49,8 @@ public sealed class ServerRestartTests
             await server.RestartAsync();
 
             Assert.Equal(contenders, (await client.GetChildrenAsync(Path)).Names);
-            Assert.Equal("3", await curator.AskAsync($"children {Path}"));
-            Assert.Equal("3", await kazoo.AskAsync($"children {Path}"));
+            Assert.Equal("3", await curator.SendCommandAsync($"children {Path}"));
+            Assert.Equal("3", await kazoo.SendCommandAsync($"children {Path}"));
             for (int i = 0; i < line.Length; i++)
             {
                 await taking[i];
@@ -63,6 +63,6 @@ public sealed class ServerRestartTests
     }
 
     private static (Func<Task> Take, Func<Task> Give) StepsOf(RecipePeer peer) => (
-        async () => Assert.Equal("taken", await peer.AskAsync($"mutex-take {Path}")),
-        async () => Assert.Equal("given", await peer.AskAsync($"mutex-give {Path}")));
+        async () => Assert.Equal("taken", await peer.SendCommandAsync($"mutex-take {Path}")),
+        async () => Assert.Equal("given", await peer.SendCommandAsync($"mutex-give {Path}")));
 }

@@ -27,8 +27,8 @@ public sealed class SharedRecipeTests
         IDistributedCounter counter = scene.Client.CreateCounter("/count", CounterLayout.Int32);
         await count.SetAsync(1000);
 
-        Task<string> java = scene[0].AskAsync($"count-add /count {Each}");
-        Task<string> python = scene[1].AskAsync($"count-add /count {Each}");
+        Task<string> java = scene[0].SendCommandAsync($"count-add /count {Each}");
+        Task<string> python = scene[1].SendCommandAsync($"count-add /count {Each}");
         for (int i = 0; i < Each; i++)
         {
             await count.UpdateAsync(static n => n + 1);
@@ -47,7 +47,7 @@ public sealed class SharedRecipeTests
     {
         await using RecipeScene scene = await RecipeScene.SetAsync(apache, Peer.Curator);
         IDistributedCounter counter = scene.Client.CreateCounter("/long");
-        Task<string> java = scene[0].AskAsync($"long-add /long {Each}");
+        Task<string> java = scene[0].SendCommandAsync($"long-add /long {Each}");
         for (int i = 0; i < Each; i++)
             Assert.True((await counter.AddAsync(1)).IsApplied);
         Assert.True(long.Parse(await java, CultureInfo.InvariantCulture) >= Each);
@@ -57,11 +57,11 @@ public sealed class SharedRecipeTests
         Versioned<long> read = await number.GetAsync();
         Assert.NotNull(await number.TrySetAsync(read, 1L << 40));
         Assert.Null(await number.TrySetAsync(read, 7));
-        Assert.Equal($"{(1L << 40) + 1}", await scene[0].AskAsync("long-add /long 1"));
+        Assert.Equal($"{(1L << 40) + 1}", await scene[0].SendCommandAsync("long-add /long 1"));
 
         await using ISharedValue<string> text = scene.Client.CreateSharedText("/text");
         Versioned<string> ours = await text.SetAsync("dotnet");
-        Assert.Equal("dotnet", await scene[0].AskAsync("value-set /text java"));
+        Assert.Equal("dotnet", await scene[0].SendCommandAsync("value-set /text java"));
         await text.FirstAsync(static v => v.Value == "java").Timeout(Hang.Limit).ToTask();
         Assert.Null(await text.TrySetAsync(ours, "late"));
     }
@@ -75,21 +75,21 @@ public sealed class SharedRecipeTests
         IDistributedBarrier gate = scene.Client.CreateBarrier("/gate");
 
         Assert.True(await gate.CloseAsync());
-        Task<string>[] waiting = [scene[0].AskAsync("barrier-wait /gate"), scene[1].AskAsync("barrier-wait /gate")];
-        await scene[0].AskAsync("barrier-set /gate");
-        await scene[1].AskAsync("barrier-set /gate");
+        Task<string>[] waiting = [scene[0].SendCommandAsync("barrier-wait /gate"), scene[1].SendCommandAsync("barrier-wait /gate")];
+        await scene[0].SendCommandAsync("barrier-set /gate");
+        await scene[1].SendCommandAsync("barrier-set /gate");
         Assert.DoesNotContain(waiting, static w => w.IsCompleted);
         Assert.True(await gate.OpenAsync());
         Assert.Equal(["through", "through"], await Task.WhenAll(waiting));
 
         foreach ((int closes, int opens) in new[] { (0, 1), (1, 0) })
         {
-            await scene[closes].AskAsync("barrier-set /gate");
+            await scene[closes].SendCommandAsync("barrier-set /gate");
             await scene.Client.SyncAsync("/gate");
             Task ours = gate.WaitAsync(Hang.Limit).AsTask();
             await Assert.ThrowsAsync<TimeoutException>(async () => await gate.WaitAsync(TimeSpan.FromMilliseconds(100)));
             Assert.False(ours.IsCompleted);
-            Assert.Equal("removed", await scene[opens].AskAsync("barrier-remove /gate"));
+            Assert.Equal("removed", await scene[opens].SendCommandAsync("barrier-remove /gate"));
             await ours;
         }
     }
@@ -106,14 +106,14 @@ public sealed class SharedRecipeTests
             // Each participant is the last to enter and leave in one round.
             Func<Task>[] enter =
             [
-                async () => Assert.Equal("entered", await scene[0].AskAsync("meeting-enter /meeting 3")),
-                async () => Assert.Equal("entered", await scene[1].AskAsync("meeting-enter /meeting 3")),
+                async () => Assert.Equal("entered", await scene[0].SendCommandAsync("meeting-enter /meeting 3")),
+                async () => Assert.Equal("entered", await scene[1].SendCommandAsync("meeting-enter /meeting 3")),
                 async () => _stay = await meeting.EnterAsync(Hang.Limit),
             ];
             Func<Task>[] leave =
             [
-                async () => Assert.Equal("left", await scene[0].AskAsync("meeting-leave /meeting")),
-                async () => Assert.Equal("left", await scene[1].AskAsync("meeting-leave /meeting")),
+                async () => Assert.Equal("left", await scene[0].SendCommandAsync("meeting-leave /meeting")),
+                async () => Assert.Equal("left", await scene[1].SendCommandAsync("meeting-leave /meeting")),
                 async () => await _stay!.LeaveAsync(Hang.Limit),
             ];
             Task[] entering = [.. enter.Where((_, i) => i != last).Select(static e => e())];
@@ -140,18 +140,18 @@ public sealed class SharedRecipeTests
         IGroup group = scene.Client.CreateGroup("/group");
         IPersistentNode ours = group.Join("dotnet", "8080"u8.ToArray());
         await ours.WaitUntilPresentAsync();
-        await scene[0].AskAsync("group-join /group java 9090");
+        await scene[0].SendCommandAsync("group-join /group java 9090");
 
         await group.FirstAsync(static v => v.Members.Count == 2).Timeout(Hang.Limit).ToTask();
         Assert.Equal(
             [("dotnet", "8080"), ("java", "9090")],
             (await group.GetMembersAsync()).Select(static m => (m.Id, Encoding.UTF8.GetString(m.Data.Span))));
         await Eventually.HoldsAsync(
-            async () => await scene[0].AskAsync("group-list /group") == "dotnet=8080;java=9090;", static () => "Curator sees both");
+            async () => await scene[0].SendCommandAsync("group-list /group") == "dotnet=8080;java=9090;", static () => "Curator sees both");
         await ours.DisposeAsync();
         await Eventually.HoldsAsync(
-            async () => await scene[0].AskAsync("group-list /group") == "java=9090;", static () => "Curator sees one go");
-        await scene[0].AskAsync("group-leave /group");
+            async () => await scene[0].SendCommandAsync("group-list /group") == "java=9090;", static () => "Curator sees one go");
+        await scene[0].SendCommandAsync("group-leave /group");
         await group.FirstAsync(static v => v.Members.Count == 0).Timeout(Hang.Limit).ToTask();
     }
 
@@ -163,31 +163,31 @@ public sealed class SharedRecipeTests
         await using RecipeScene scene = await RecipeScene.SetAsync(apache, Peer.Curator);
         IDistributedSemaphore semaphore = scene.Client.CreateSemaphore("/leases", 3);
 
-        Assert.Equal("2", await scene[0].AskAsync("leases-take /leases 3 2 60000"));
+        Assert.Equal("2", await scene[0].SendCommandAsync("leases-take /leases 3 2 60000"));
         Assert.Null(await semaphore.TryAcquireAsync(2));
         Task<IDistributedSemaphoreLeases> waiting = semaphore.AcquireAsync(2, Hang.Limit).AsTask();
         await UntilChildrenAsync(scene.Client, "/leases/leases", static n => n == 4);
         Assert.False(waiting.IsCompleted);
-        Assert.Equal("returned", await scene[0].AskAsync("leases-return /leases"));
+        Assert.Equal("returned", await scene[0].SendCommandAsync("leases-return /leases"));
 
         await using IDistributedSemaphoreLeases ours = await waiting;
-        Assert.Equal("0", await scene[0].AskAsync("leases-take /leases 3 2 500"));
+        Assert.Equal("0", await scene[0].SendCommandAsync("leases-take /leases 3 2 500"));
         await ours.Leases[0].DisposeAsync();
-        Assert.Equal("2", await scene[0].AskAsync("leases-take /leases 3 2 60000"));
+        Assert.Equal("2", await scene[0].SendCommandAsync("leases-take /leases 3 2 60000"));
     }
 
     [Fact]
     public async Task Coordination_adopts_and_refreshes_Curators_znode_with_a_time_to_live()
     {
         await using RecipeScene scene = await RecipeScene.SetAsync(apache: true, Peer.Curator);
-        Assert.Equal("true", await scene[0].AskAsync("ttl-keep /kept/ttl java 2000"));
+        Assert.Equal("true", await scene[0].SendCommandAsync("ttl-keep /kept/ttl java 2000"));
         await UntilChildrenAsync(scene.Client, "/kept/ttl", static n => n == 1);
         long czxid = (await scene.Client.ExistsAsync("/kept/ttl"))!.Value.Czxid;
 
         await using IPersistentNode ours =
             scene.Client.KeepNode("/kept/ttl", "dotnet"u8.ToArray(), new() { TimeToLive = TimeSpan.FromSeconds(2) });
         await ours.WaitUntilPresentAsync();
-        Assert.Equal("left", await scene[0].AskAsync("ttl-leave /kept/ttl"));
+        Assert.Equal("left", await scene[0].SendCommandAsync("ttl-leave /kept/ttl"));
         int touched = (await scene.Client.ExistsAsync("/kept/ttl/touch"))!.Value.Version;
         await Eventually.HoldsAsync(
             async () => (await scene.Client.ExistsAsync("/kept/ttl/touch"))!.Value.Version > touched + 1, static () => "we touch it");
@@ -212,7 +212,7 @@ public sealed class SharedRecipeTests
             "simple-put /q/Simple one", "simple-put /q/Simple two",
         ];
         foreach (string put in puts)
-            Assert.Equal("true", await scene[0].AskAsync(put));
+            Assert.Equal("true", await scene[0].SendCommandAsync(put));
 
         foreach (QueueKind kind in Enum.GetValues<QueueKind>())
         {
@@ -223,12 +223,12 @@ public sealed class SharedRecipeTests
         }
 
         IDistributedQueue shared = scene.Client.CreateQueue("/q/Fifo");
-        Assert.Equal("started", await scene[0].AskAsync("queue-take /q/Fifo /q/Fifo-locks"));
+        Assert.Equal("started", await scene[0].SendCommandAsync("queue-take /q/Fifo /q/Fifo-locks"));
         await shared.PutAsync("back"u8.ToArray());
         await scene[0].HearOfAsync("took back");
         await UntilChildrenAsync(scene.Client, "/q/Fifo", static n => n == 0);
         await scene.Client.CreateQueue("/q/Simple", new() { Kind = QueueKind.Simple }).PutAsync("raw"u8.ToArray());
-        Assert.Equal("raw", await scene[0].AskAsync("simple-take /q/Simple"));
+        Assert.Equal("raw", await scene[0].SendCommandAsync("simple-take /q/Simple"));
     }
 
     private static async Task<List<string>> TakeAsync(IDistributedQueue queue, int count)

@@ -18,7 +18,7 @@ public sealed partial class AdminServerFieldsTests
     {
         int[] ports = LoopbackPort.Free(2);
         await using ApacheServer apache = await ApacheServer.StartAsync(Options(ports[0]), Cancellation);
-        await using OwnServer own = await OwnServer.StartAsync(Options(ports[1]), Cancellation);
+        await using CoordinationProcess own = await CoordinationProcess.StartAsync(Options(ports[1]), Cancellation);
         using WordScene theirScene = await WordScene.PlayAsync(IPEndPoint.Parse(apache.ConnectionString));
         using WordScene ourScene = await WordScene.PlayAsync(IPEndPoint.Parse(own.ConnectionString));
         await own.Process.WaitForTextAsync("The AdminServer is listening", TimeSpan.FromMinutes(1), Cancellation);

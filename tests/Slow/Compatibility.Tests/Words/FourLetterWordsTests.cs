@@ -64,24 +64,24 @@ public sealed partial class FourLetterWordsTests(WordServers servers) : IClassFi
     [Fact]
     public async Task Hash_lists_digests_for_the_same_zxids()
     {
-        string theirs = DigestValue().Replace(await _theirs.AskAsync("hash"), ": D\n");
+        string theirs = DigestValue().Replace(await _theirs.SendCommandAsync("hash"), ": D\n");
         Assert.Equal("80: D\n100: D\n", theirs);
-        Assert.Equal(theirs, DigestValue().Replace(await _ours.AskAsync("hash"), ": D\n"));
+        Assert.Equal(theirs, DigestValue().Replace(await _ours.SendCommandAsync("hash"), ": D\n"));
     }
 
     [Fact]
     public async Task The_environment_has_the_same_keys_in_the_same_order()
     {
-        string[] theirs = Keys(await _theirs.AskAsync("envi"));
+        string[] theirs = Keys(await _theirs.SendCommandAsync("envi"));
         Assert.Equal(18, theirs.Count(static key => key.Contains('.', StringComparison.Ordinal)));
-        Assert.Equal(theirs, Keys(await _ours.AskAsync("envi")));
+        Assert.Equal(theirs, Keys(await _ours.SendCommandAsync("envi")));
     }
 
     [Fact]
     public async Task Mntr_uses_Apaches_names_and_matches_the_values_that_do_not_depend_on_time()
     {
-        Dictionary<string, string> theirs = Lines(await _theirs.AskAsync("mntr"));
-        Dictionary<string, string> ours = Lines(await _ours.AskAsync("mntr"));
+        Dictionary<string, string> theirs = Lines(await _theirs.SendCommandAsync("mntr"));
+        Dictionary<string, string> ours = Lines(await _ours.SendCommandAsync("mntr"));
         string[] exact =
         [
             "znode_count", "watch_count", "ephemerals_count", "approximate_data_size", "global_sessions", "local_sessions",
@@ -107,7 +107,7 @@ public sealed partial class FourLetterWordsTests(WordServers servers) : IClassFi
     [Fact]
     public async Task The_omitted_mntr_lines_are_documented()
     {
-        IEnumerable<string> theirs = Lines(await _theirs.AskAsync("mntr")).Keys;
+        IEnumerable<string> theirs = Lines(await _theirs.SendCommandAsync("mntr")).Keys;
         Regex[] told =
         [
             .. from line in CompatibilityPage.Lines()
@@ -117,7 +117,7 @@ public sealed partial class FourLetterWordsTests(WordServers servers) : IClassFi
                let pattern = Regex.Escape(name.Groups["name"].Value).Replace(@"\*", ".*", StringComparison.Ordinal)
                select new Regex($"^zk_((avg|min|max|cnt|sum|p50|p95|p99|p999)_)?{pattern}$", RegexOptions.None, TimeSpan.FromSeconds(5)),
         ];
-        string[] missing = [.. theirs.Except(Lines(await _ours.AskAsync("mntr")).Keys)];
+        string[] missing = [.. theirs.Except(Lines(await _ours.SendCommandAsync("mntr")).Keys)];
         Assert.Equal([], missing.Where(key => !told.Any(pattern => pattern.IsMatch(key))));
         Assert.Equal([], told.Where(pattern => !missing.Any(pattern.IsMatch)).Select(static pattern => pattern.ToString()));
     }

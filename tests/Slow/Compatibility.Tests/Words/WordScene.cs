@@ -59,7 +59,7 @@ internal sealed partial class WordScene : IDisposable
     }
 
     /// <summary>Returns a command's unmodified output.</summary>
-    public async Task<string> AskAsync(string word, long? argument = null)
+    public async Task<string> SendCommandAsync(string word, long? argument = null)
     {
         byte[] question = new byte[argument is null ? 4 : 12];
         Encoding.ASCII.GetBytes(word, question);
@@ -71,7 +71,7 @@ internal sealed partial class WordScene : IDisposable
     }
 
     /// <summary>Returns a command's output with placeholders for the values that always differ.</summary>
-    public async Task<string> AskPlainlyAsync(string word, long? argument = null) => Plain(await AskAsync(word, argument));
+    public async Task<string> AskPlainlyAsync(string word, long? argument = null) => Plain(await SendCommandAsync(word, argument));
 
     private string Plain(string text)
     {

@@ -7,7 +7,7 @@ namespace Coordination.Compatibility.Tests.Words;
 public sealed class WordServers : IAsyncLifetime
 {
     private ApacheServer? _apache;
-    private OwnServer? _own;
+    private CoordinationProcess? _own;
     private WordScene? _theirs;
     private WordScene? _ours;
 
@@ -19,7 +19,7 @@ public sealed class WordServers : IAsyncLifetime
     {
         ServerProcessOptions options = new() { TickTime = 2000 };
         _apache = await ApacheServer.StartAsync(options, TestContext.Current.CancellationToken);
-        _own = await OwnServer.StartAsync(options, TestContext.Current.CancellationToken);
+        _own = await CoordinationProcess.StartAsync(options, TestContext.Current.CancellationToken);
         _theirs = await WordScene.PlayAsync(IPEndPoint.Parse(_apache.ConnectionString));
         _ours = await WordScene.PlayAsync(IPEndPoint.Parse(_own.ConnectionString));
     }

@@ -8,16 +8,16 @@ namespace Coordination.Fuzz.Tests.Decoding;
 /// <summary>Fuzzes the decoders in both directions: requests as the server reads them, and replies as the client does.</summary>
 public sealed class DecoderTests
 {
-    private static int Frames => ProofScale.Of("COORDINATION_FUZZ_FRAMES", quick: 300_000, middle: 8_000_000, full: 100_000_000);
+    private static int Frames => TestScale.Of("COORDINATION_FUZZ_FRAMES", quick: 300_000, middle: 8_000_000, full: 100_000_000);
 
     [Fact]
     public async Task The_codec_rejects_exactly_the_malformed_frames_and_round_trips_the_rest()
     {
-        int first = ProofSeed.Value;
+        int first = TestSeed.Value;
         int threads = Math.Clamp(Environment.ProcessorCount, 1, 4);
         DecoderFigures[] figures = await Task.WhenAll(Enumerable.Range(0, threads).Select(thread =>
             Task.Factory.StartNew(
-                () => new DecoderFuzzer(first + thread, Codecs.Of).Run(Frames / threads, ProofScale.Budget(seconds: 4)),
+                () => new DecoderFuzzer(first + thread, Codecs.Of).Run(Frames / threads, TestScale.Budget(seconds: 4)),
                 TestContext.Current.CancellationToken,
                 TaskCreationOptions.LongRunning,
                 TaskScheduler.Default)));

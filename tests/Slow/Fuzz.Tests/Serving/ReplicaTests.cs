@@ -6,18 +6,18 @@ namespace Coordination.Fuzz.Tests.Serving;
 /// <summary>Sends arbitrary frames in any connection state to the server core, without sockets or files.</summary>
 public sealed class ReplicaTests
 {
-    private static int Frames => ProofScale.Of("COORDINATION_FUZZ_REQUESTS", quick: 100_000, middle: 2_500_000, full: 40_000_000);
+    private static int Frames => TestScale.Of("COORDINATION_FUZZ_REQUESTS", quick: 100_000, middle: 2_500_000, full: 40_000_000);
 
     [Fact]
     public async Task Random_frames_violate_no_invariant_of_the_server()
     {
-        int first = ProofSeed.Value;
+        int first = TestSeed.Value;
         int threads = Math.Clamp(Environment.ProcessorCount, 1, 4);
         ReplicaFuzzer[] fuzzers = [.. Enumerable.Range(0, threads).Select(thread => new ReplicaFuzzer(first + (thread * 1_000_000), static () => new FuzzWorld()))];
         long started = Stopwatch.GetTimestamp();
         TimeSpan cpu = Environment.CpuUsage.TotalTime;
         await Task.WhenAll(fuzzers.Select(fuzzer => Task.Factory.StartNew(
-            () => fuzzer.Run(Frames / threads, ProofScale.Budget(seconds: 8)),
+            () => fuzzer.Run(Frames / threads, TestScale.Budget(seconds: 8)),
             TestContext.Current.CancellationToken,
             TaskCreationOptions.LongRunning,
             TaskScheduler.Default)));

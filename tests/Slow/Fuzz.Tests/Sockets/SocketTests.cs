@@ -12,13 +12,13 @@ public sealed class SocketTests
     private const int Fuzzers = 4;
     private const long MostGrowth = 160L << 20;
 
-    private static TimeSpan Length => TimeSpan.FromSeconds(ProofScale.Of(quick: 4, middle: 5, full: 120));
+    private static TimeSpan Length => TimeSpan.FromSeconds(TestScale.Of(quick: 4, middle: 5, full: 120));
 
     [Fact]
     public async Task A_healthy_client_is_served_while_others_send_garbage_and_their_resources_are_freed()
     {
-        int seed = ProofSeed.Value;
-        await using OwnServer server = await ServerVitals.StartAsync(tickTime: 1000, Cancellation);
+        int seed = TestSeed.Value;
+        await using CoordinationProcess server = await ServerVitals.StartAsync(tickTime: 1000, Cancellation);
         using RawClient healthy = await RawClient.ConnectAsync(new IPEndPoint(IPAddress.Loopback, server.Port), 30_000);
         await healthy.CallAsync(OpCode.Create, new CreateRequest("/healthy", [1], Acl.Open, CreateMode.Persistent));
         TimeSpan alone = (await MeasureAsync(healthy, TimeSpan.FromSeconds(1))).Longest;
@@ -40,7 +40,7 @@ public sealed class SocketTests
 
         await Eventually.HoldsAsync(() => server.Descriptors() <= descriptors + 2, () => $"{server.Descriptors()} descriptors");
         await SessionsEndAsync(server);
-        long received = Figure(await FourLetterWord.AskAsync(server.Port, "mntr", Cancellation), "zk_packets_received");
+        long received = Figure(await FourLetterWord.SendCommandAsync(server.Port, "mntr", Cancellation), "zk_packets_received");
         TestContext.Current.SendDiagnosticMessage(
             "fuzz, sockets: {0:n0} frames ({1:n0}/s, {13:n0} taken), {2:n0} MB, {3} connections, {4:n0} MB back; healthy client {5} answers, p99 {6:n1} ms, longest {7:n1} ms"
             + " ({14:n1} alone, the machine stalls up to {8:n1} ms); memory {9} -> {10} MiB, threads {11} -> {12}",
@@ -75,10 +75,10 @@ public sealed class SocketTests
     }
 
     /// <summary>Waits until the fuzzers' sessions have expired and their watches and ephemeral znodes are removed.</summary>
-    private static Task SessionsEndAsync(OwnServer server) => Eventually.HoldsAsync(
+    private static Task SessionsEndAsync(CoordinationProcess server) => Eventually.HoldsAsync(
         async () =>
         {
-            string figures = await FourLetterWord.AskAsync(server.Port, "mntr", Cancellation);
+            string figures = await FourLetterWord.SendCommandAsync(server.Port, "mntr", Cancellation);
             return Figure(figures, "zk_global_sessions") <= 1 && Figure(figures, "zk_watch_count") == 0 && Figure(figures, "zk_ephemerals_count") == 0;
         },
         server.Describe);

@@ -37,7 +37,7 @@ internal sealed class WorkerFleet : IAsyncDisposable
 
     private readonly string[] _settings;
     private readonly WorkerProcess[] _workers;
-    private readonly Random _seeds = new(ProofSeed.Value);
+    private readonly Random _seeds = new(TestSeed.Value);
 
     public WorkerFleet(FleetOptions options, EventRecorder recorder)
     {

@@ -124,12 +124,12 @@ public sealed class ApacheKerberosClientTests(ApacheKerberosClientTests.Fixture 
 
 /// <summary>Kerberos against the Coordination server.</summary>
 [Collection(nameof(Exclusive))]
-public sealed class OwnKerberosClientTests(OwnKerberosClientTests.Fixture fixture)
-    : KerberosClientContract(fixture), IClassFixture<OwnKerberosClientTests.Fixture>
+public sealed class CoordinationKerberosClientTests(CoordinationKerberosClientTests.Fixture fixture)
+    : KerberosClientContract(fixture), IClassFixture<CoordinationKerberosClientTests.Fixture>
 {
     public sealed class Fixture : KerberosFixture
     {
-        protected override async Task<ServerProcess> StartAsync(ServerProcessOptions options) => await OwnServer.StartAsync(options);
+        protected override async Task<ServerProcess> StartAsync(ServerProcessOptions options) => await CoordinationProcess.StartAsync(options);
     }
 }
 

@@ -57,9 +57,9 @@ public sealed class BlockedPoolTests
     public async Task Linked_sources_are_canceled_while_the_thread_pool_is_blocked()
     {
         var clock = new FakeTimeProvider();
-        await using EmbeddedServer server = await Frozen.StartServerAsync();
+        await using EmbeddedServer server = await FrozenTime.StartServerAsync();
         await using EmbeddedLink link = server.OpenLink();
-        await using CoordinationClient client = Frozen.CreateClient(link.ConnectionString, clock: clock);
+        await using CoordinationClient client = FrozenTime.CreateClient(link.ConnectionString, clock: clock);
         await using ILeaderLatch latch = client.CreateLeaderLatch("/leaders/linked");
         IDistributedCompositeLockHandle composite = await client.CreateCompositeLock(["/locks/a", "/locks/b"]).AcquireAsync();
         IFenced[] owners =
@@ -101,9 +101,9 @@ public sealed class BlockedPoolTests
     [Fact]
     public async Task A_timeout_names_the_starved_thread_pool_instead_of_the_server()
     {
-        await using EmbeddedServer server = await Frozen.StartServerAsync();
+        await using EmbeddedServer server = await FrozenTime.StartServerAsync();
         await using CoordinationClient client =
-            Frozen.CreateClient(server.ConnectionString, static o => o.OperationTimeout = TimeSpan.FromSeconds(1));
+            FrozenTime.CreateClient(server.ConnectionString, static o => o.OperationTimeout = TimeSpan.FromSeconds(1));
         await client.ConnectAsync();
         var context = RecipeContext.Of(client);
 
@@ -133,8 +133,8 @@ public sealed class BlockedPoolTests
     public async Task A_connection_that_is_established_in_time_succeeds_while_the_thread_pool_is_blocked()
     {
         var clock = new FakeTimeProvider();
-        await using EmbeddedServer server = await Frozen.StartServerAsync();
-        await using CoordinationClient client = Frozen.CreateClient(
+        await using EmbeddedServer server = await FrozenTime.StartServerAsync();
+        await using CoordinationClient client = FrozenTime.CreateClient(
             server.ConnectionString, static o => o.ConnectTimeout = TimeSpan.FromSeconds(1), clock);
 
         Task<SessionInfo> connecting = await OnOwnThreadAsync(() => WhileThePoolIsBlocked(() =>

@@ -12,9 +12,9 @@ namespace Coordination.Sdk.Slow.Tests;
 [Collection(nameof(Exclusive))]
 public sealed class ChangeCostTests(ITestOutputHelper output) : IAsyncDisposable
 {
-    private readonly EmbeddedWorld _world = new();
+    private readonly EmbeddedFixture _fixture = new();
 
-    public ValueTask DisposeAsync() => _world.DisposeAsync();
+    public ValueTask DisposeAsync() => _fixture.DisposeAsync();
 
     [Theory]
     [InlineData("tree")]
@@ -61,7 +61,7 @@ public sealed class ChangeCostTests(ITestOutputHelper output) : IAsyncDisposable
 
     private async Task<(long Single, long Full)> MeasureAsync(string reader, int size)
     {
-        ICoordinationClient client = await _world.ConnectAsync();
+        ICoordinationClient client = await _fixture.ConnectAsync();
         ZnodePath path = $"/size-{size:D4}/members";
         byte[] data = ServiceInstanceJson.Write(new() { Name = path.Name, Id = "id", Address = "127.0.0.1", Port = 80 });
         await client.CreateAsync(path, options: new() { CreateParents = true });

@@ -1,5 +1,5 @@
 using Coordination.Server.Consensus;
-using Coordination.Server.Tests.Consensus.World;
+using Coordination.Server.Tests.Consensus.Cluster;
 using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Consensus;
@@ -12,7 +12,7 @@ public sealed class CoreExplorationTests
 {
     private const int Any = 99;
 
-    private static readonly int Limit = ProofScale.Of("COORDINATION_EXPLORED_STATES", 8_000, 8_000, 150_000);
+    private static readonly int Limit = TestScale.Of("COORDINATION_EXPLORED_STATES", 8_000, 8_000, 150_000);
 
     /// <summary>
     /// Explores all interleavings up to the state limit. Cases with few detours reach deeper states, because they stay close to the default
@@ -35,7 +35,7 @@ public sealed class CoreExplorationTests
         Exploration exploration = new(
             () => new ExploredCore(new ExplorationLimits(proposals, crashes, Elections: 1), options => options with { MaxHistoryBytes = history }), detours);
         exploration.Run(Limit);
-        ProofReport.Line($"three servers, {proposals} proposals, {crashes} crashes, {detours} detours: {exploration}");
+        TestReport.Line($"three servers, {proposals} proposals, {crashes} crashes, {detours} detours: {exploration}");
 
         // The explored model checks its invariants at every step. These assertions check that it got far enough.
         Assert.Contains("NewLeader", exploration.Probes);

@@ -7,7 +7,7 @@ namespace Coordination.Server.Tests.Consensus.Election;
 /// <summary>Explores every election schedule of three voters up to a depth. The explored model checks the safety properties.</summary>
 public sealed class ElectionExplorationTests
 {
-    private static readonly int Depth = ProofScale.Of(5, 5, 9);
+    private static readonly int Depth = TestScale.Of(5, 5, 9);
 
     /// <summary>In the last two cases, the third voter has a later epoch but lacks an entry that the others know to be committed.</summary>
     [Theory]
@@ -39,7 +39,7 @@ public sealed class ElectionExplorationTests
 
         Assert.True(seen.Count > (Depth > 5 ? 5_000 : 1_000), $"only {seen.Count} states");
         foreach (int[] path in frontier)
-            Assert.True(Replay(path, initial).SettlesInTheEnd(), $"does not end after {string.Join(' ', path)}");
+            Assert.True(Replay(path, initial).EventuallySettles(), $"does not end after {string.Join(' ', path)}");
         TestContext.Current.SendDiagnosticMessage($"{seen.Count} states, {frontier.Count} of them at depth {Depth}");
 
         static Vote Of(long id, int counter) => new(id, Zxid.Create(1, (uint)counter), 1, 0);

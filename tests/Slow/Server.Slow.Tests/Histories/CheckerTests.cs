@@ -8,7 +8,7 @@ public sealed class CheckerTests
 {
     private const int Length = 150;
 
-    private static readonly int Histories = ProofScale.Of(100, 500, 500);
+    private static readonly int Histories = TestScale.Of(100, 500, 500);
 
     public static TheoryData<string> Lies => [.. Planted.Keys];
 

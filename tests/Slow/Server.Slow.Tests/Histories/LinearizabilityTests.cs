@@ -9,11 +9,11 @@ namespace Coordination.Server.Tests.Histories;
 /// </summary>
 public sealed class LinearizabilityTests(ITestOutputHelper output)
 {
-    private static int Histories => ProofScale.Of("COORDINATION_HISTORIES", 1, 2, 50);
+    private static int Histories => TestScale.Of("COORDINATION_HISTORIES", 1, 2, 50);
 
-    private static int Operations => ProofScale.Of("COORDINATION_HISTORY_LENGTH", 1_200, 5_000, 5_000);
+    private static int Operations => TestScale.Of("COORDINATION_HISTORY_LENGTH", 1_200, 5_000, 5_000);
 
-    private static int FirstSeed => ProofScale.Of("COORDINATION_FIRST_HISTORY", 1, 1, 1);
+    private static int FirstSeed => TestScale.Of("COORDINATION_FIRST_HISTORY", 1, 1, 1);
 
     [Fact]
     public async Task Writes_and_synced_reads_are_linearizable_and_plain_reads_follow_session_order()
@@ -25,7 +25,7 @@ public sealed class LinearizabilityTests(ITestOutputHelper output)
             RecordedHistory history = await RecordedHistory.RecordAsync(seed, Operations, log, TestContext.Current.CancellationToken);
             IReadOnlyList<string> violations = new ZxidChecker(history.Operations, history.Log).Check();
             SearchVerdict verdict = SearchChecker.Check(history.Operations);
-            ProofReport.Line(Describe(seed, history, verdict));
+            TestReport.Line(Describe(seed, history, verdict));
             if (violations.Count > 0 || verdict != SearchVerdict.Linearizable)
             {
                 output.WriteLine(log.ToString());

@@ -31,8 +31,8 @@ public sealed class InjectedFaultTests : IDisposable
     {
         Peers.Require(Peer.Strace);
         await StartAndEndAsync();
-        int rounds = ProofScale.Of(4, 8, 80);
-        int seed = ProofSeed.Value;
+        int rounds = TestScale.Of(4, 8, 80);
+        int seed = TestSeed.Value;
         Random random = new(seed);
         for (int round = 0; round < rounds; round++)
         {

@@ -25,8 +25,8 @@ public sealed class OtherProcessTests : IDisposable
         IPEndPoint endpoint = Assert.IsType<IPEndPoint>(await program.ServesAsync());
         Directory.Delete(gone);
         CancellationToken cancellation = TestContext.Current.CancellationToken;
-        Assert.Contains("\nuser.dir=<NA>\n", await FourLetterWord.AskAsync(endpoint.Port, "envi", cancellation), StringComparison.Ordinal);
-        Assert.Equal("imok", await FourLetterWord.AskAsync(endpoint.Port, "ruok", cancellation));
+        Assert.Contains("\nuser.dir=<NA>\n", await FourLetterWord.SendCommandAsync(endpoint.Port, "envi", cancellation), StringComparison.Ordinal);
+        Assert.Equal("imok", await FourLetterWord.SendCommandAsync(endpoint.Port, "ruok", cancellation));
     }
 
     [Theory]

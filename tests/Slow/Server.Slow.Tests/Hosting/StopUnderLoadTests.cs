@@ -37,7 +37,7 @@ public sealed class StopUnderLoadTests : IDisposable
         options.SnapshotEvery = 40;
         int syncs = 0;
         FailingDisk disk = new() { Delay = () => Interlocked.Increment(ref syncs) / 30 % 2 == 0 ? 0 : 4 };
-        int rounds = ProofScale.Of(3, 3, 5);
+        int rounds = TestScale.Of(3, 3, 5);
         for (int round = 0; round < rounds; round++)
         {
             TestServer server = await TestServer.StartAsync(options, disk, time: TimeProvider.System).WaitAsync(Hang.Limit);
@@ -65,7 +65,7 @@ public sealed class StopUnderLoadTests : IDisposable
     [InlineData(TransportKind.Polling)]
     internal async Task A_stop_does_not_fault_while_sessions_expire(TransportKind transport)
     {
-        int rounds = ProofScale.Of(5, 5, 15);
+        int rounds = TestScale.Of(5, 5, 15);
         for (int round = 0; round < rounds; round++)
         {
             using TempDirectory directory = new();
@@ -95,7 +95,7 @@ public sealed class StopUnderLoadTests : IDisposable
         await server.Host.StopAsync(new CancellationToken(canceled: true)).WaitAsync(Hang.Limit);
         Assert.False(server.Host.Faulted.IsCompleted, string.Join("\n", server.Log));
         await using TestServer again = await TestServer.StartAsync(TestServer.Options(_directory.Path)).WaitAsync(Hang.Limit);
-        await again.ServesOthersAsync();
+        await again.AssertServesNewClientAsync();
     }
 
     /// <summary>Each deletion is a separate transaction, so on a slow disk one is always in flight.</summary>

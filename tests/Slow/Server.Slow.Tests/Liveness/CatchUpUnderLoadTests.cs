@@ -17,15 +17,15 @@ public sealed class CatchUpUnderLoadTests
 
     /// <summary>The settings are the defaults. The tree has 40 MB and the newest log 150 MB, of which the follower misses 11 MB.</summary>
     [Theory]
-    [InlineData(MemberKind.Own)]
+    [InlineData(MemberKind.Current)]
     [InlineData(MemberKind.Apache)]
     public async Task A_restarted_follower_joins_while_writes_continue(MemberKind kind)
     {
         const long MaxBytesRead = 40_000_000;
         LinuxOnly.Require();
-        await using ProgramEnsemble ensemble = await StartAsync(tickTime: 2000, initLimit: 10);
-        ProgramMember leader = await ensemble.ServesAsync(Cancellation);
-        ProgramMember follower = ensemble.Members.First(member => member != leader);
+        await using ProcessEnsemble ensemble = await StartAsync(tickTime: 2000, initLimit: 10);
+        MemberProcess leader = await ensemble.ServesAsync(Cancellation);
+        MemberProcess follower = ensemble.Members.First(member => member != leader);
         using RawClient client = await RawClient.ConnectAsync(leader.Endpoint);
         await FillAsync(client, znodes: 4000);
         while (!leader.HasLogged("Wrote the snapshot"))
@@ -43,7 +43,7 @@ public sealed class CatchUpUnderLoadTests
 
         long read = BytesRead(leader) - before;
         Assert.True(read <= MaxBytesRead, $"The leader read {read} bytes.\n{ensemble}");
-        ProofReport.Line($"catch-up: {kind} joined in {Stopwatch.GetElapsedTime(start).TotalSeconds:0.0} s; the leader read {read} bytes");
+        TestReport.Line($"catch-up: {kind} joined in {Stopwatch.GetElapsedTime(start).TotalSeconds:0.0} s; the leader read {read} bytes");
         Assert.True(leader.HasLogged($"(server {follower.Id}): AskFiles from"), ensemble.ToString());
         Assert.False(leader.HasLogged($"(server {follower.Id}): Snapshot from 0x{epoch:x}"), ensemble.ToString());
         await AssertCaughtUpAsync(client, follower, epoch);
@@ -52,9 +52,9 @@ public sealed class CatchUpUnderLoadTests
     [Fact]
     public async Task A_follower_that_is_slower_than_the_writers_causes_a_warning_and_joins_once_it_is_faster()
     {
-        await using ProgramEnsemble ensemble = await StartAsync(tickTime: 1000, initLimit: 30);
-        ProgramMember leader = await ensemble.ServesAsync(Cancellation);
-        ProgramMember follower = ensemble.Members.First(member => member != leader);
+        await using ProcessEnsemble ensemble = await StartAsync(tickTime: 1000, initLimit: 30);
+        MemberProcess leader = await ensemble.ServesAsync(Cancellation);
+        MemberProcess follower = ensemble.Members.First(member => member != leader);
         int epoch = await ensemble.WriteAsync(follower);
         await follower.StopAsync();
         using RawClient client = await RawClient.ConnectAsync(leader.Endpoint);
@@ -74,7 +74,7 @@ public sealed class CatchUpUnderLoadTests
         await AssertCaughtUpAsync(client, follower, epoch);
     }
 
-    private static async Task AssertCaughtUpAsync(RawClient client, ProgramMember follower, int epoch)
+    private static async Task AssertCaughtUpAsync(RawClient client, MemberProcess follower, int epoch)
     {
         RawReply last = await client.CallAsync(OpCode.SetData, Write with { Data = [1, 2, 3] });
         Assert.Equal(epoch, new Zxid(last.Header.Zxid).Epoch);
@@ -83,12 +83,12 @@ public sealed class CatchUpUnderLoadTests
         Assert.Equal([1, 2, 3], await reader.ReadAsync("/value"));
     }
 
-    private static async Task<bool> FollowsAsync(ProgramMember member) => await member.ModeAsync(Cancellation) == "follower";
+    private static async Task<bool> FollowsAsync(MemberProcess member) => await member.ModeAsync(Cancellation) == "follower";
 
     /// <summary>Every write must succeed, and none waits for the check of the condition.</summary>
-    private static async Task WriteUntilAsync(ProgramEnsemble ensemble, RawClient client, Func<Task<bool>> condition)
+    private static async Task WriteUntilAsync(ProcessEnsemble ensemble, RawClient client, Func<Task<bool>> condition)
     {
-        Task waiting = Eventually.HoldsAsync(condition, EnsembleFaults.Patience, ensemble.ToString, Cancellation);
+        Task waiting = Eventually.HoldsAsync(condition, EnsembleFaults.RecoveryTimeout, ensemble.ToString, Cancellation);
         using PeriodicTimer timer = new(TimeSpan.FromSeconds(1.0 / 60));
         while (!waiting.IsCompleted && await timer.WaitForNextTickAsync(Cancellation))
             await PipelineAsync(client, 1, OpCode.SetData, Write);
@@ -115,12 +115,12 @@ public sealed class CatchUpUnderLoadTests
     }
 
     /// <summary>The bytes that a process has read from files, including those that came from the page cache.</summary>
-    private static long BytesRead(ProgramMember member) => long.Parse(
+    private static long BytesRead(MemberProcess member) => long.Parse(
         File.ReadLines($"/proc/{member.Process.Id}/io").First(static line => line.StartsWith("rchar:", StringComparison.Ordinal))[6..],
         CultureInfo.InvariantCulture);
 
-    private static Task<ProgramEnsemble> StartAsync(int tickTime, int initLimit) => ProgramEnsemble.StartAsync(
-        new ProgramEnsembleOptions
+    private static Task<ProcessEnsemble> StartAsync(int tickTime, int initLimit) => ProcessEnsemble.StartAsync(
+        new ProcessEnsembleOptions
         {
             Steady = false,
             TickTime = tickTime,

@@ -11,21 +11,21 @@ namespace Coordination.Server.Slow.Tests.Liveness;
 internal static class EnsembleFaults
 {
     /// <summary>Shorter than the 60 s tick of the failover tests, so a recovery that waits for a tick fails.</summary>
-    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(50);
+    public static readonly TimeSpan RecoveryTimeout = TimeSpan.FromSeconds(50);
 
     /// <summary>The port on which a member accepts its followers.</summary>
-    public static int QuorumPortOf(this ProgramEnsemble ensemble, ProgramMember member) =>
+    public static int QuorumPortOf(this ProcessEnsemble ensemble, MemberProcess member) =>
         int.Parse(ensemble.Lines[(int)member.Id - 1].Split(':')[1], CultureInfo.InvariantCulture);
 
     /// <summary>Restarts the ensemble with the members' quorum ports redirected to other ports.</summary>
     /// <returns>The leader.</returns>
-    public static async Task<ProgramMember> RedirectAsync(this ProgramEnsemble ensemble, Dictionary<ProgramMember, int> ports)
+    public static async Task<MemberProcess> RedirectAsync(this ProcessEnsemble ensemble, Dictionary<MemberProcess, int> ports)
     {
-        foreach (ProgramMember member in ensemble.Members)
+        foreach (MemberProcess member in ensemble.Members)
         {
             await member.KillAsync();
             string text = await File.ReadAllTextAsync(member.ConfigurationFile, Cancellation);
-            foreach ((ProgramMember target, int port) in ports.Where(pair => pair.Key != member))
+            foreach ((MemberProcess target, int port) in ports.Where(pair => pair.Key != member))
                 text = text.Replace($":{ensemble.QuorumPortOf(target)}:", $":{port}:", StringComparison.Ordinal);
             await File.WriteAllTextAsync(member.ConfigurationFile, text, Cancellation);
         }
@@ -35,7 +35,7 @@ internal static class EnsembleFaults
     }
 
     /// <summary>Delays every fsync of a member until the result is disposed.</summary>
-    public static async Task<RunningProcess> DelayFsyncsAsync(this ProgramMember member, TimeSpan delay)
+    public static async Task<RunningProcess> DelayFsyncsAsync(this MemberProcess member, TimeSpan delay)
     {
         RunningProcess strace = RunningProcess.Start(
             Peers.Strace,
@@ -43,18 +43,18 @@ internal static class EnsembleFaults
                 "-f", "-o", "/dev/null", "-p", $"{member.Process.Id}", "-e", "trace=fsync,fdatasync",
                 "-e", $"inject=fsync,fdatasync:delay_enter={(long)delay.TotalMicroseconds}",
             ]);
-        await Eventually.HoldsAsync(() => strace.Error.Contains("attached", StringComparison.Ordinal), Patience, () => strace.Error, Cancellation);
+        await Eventually.HoldsAsync(() => strace.Error.Contains("attached", StringComparison.Ordinal), RecoveryTimeout, () => strace.Error, Cancellation);
         return strace;
     }
 
     /// <summary>Retries until a write through a member succeeds.</summary>
     /// <returns>The epoch of the write.</returns>
-    public static async Task<int> WriteAsync(this ProgramEnsemble ensemble, ProgramMember member)
+    public static async Task<int> WriteAsync(this ProcessEnsemble ensemble, MemberProcess member)
     {
         long start = Stopwatch.GetTimestamp();
         while (true)
         {
-            Assert.True(Stopwatch.GetElapsedTime(start) < Patience, $"No write succeeded.\n{ensemble}");
+            Assert.True(Stopwatch.GetElapsedTime(start) < RecoveryTimeout, $"No write succeeded.\n{ensemble}");
             try
             {
                 using RawClient client = await RawClient.ConnectAsync(member.Endpoint);
@@ -70,9 +70,9 @@ internal static class EnsembleFaults
     }
 
     /// <summary>Waits until a member's log contains a text.</summary>
-    public static Task LogsAsync(this ProgramMember member, string text) =>
-        Eventually.HoldsAsync(() => member.HasLogged(text), Patience, member.ToString, Cancellation);
+    public static Task LogsAsync(this MemberProcess member, string text) =>
+        Eventually.HoldsAsync(() => member.HasLogged(text), RecoveryTimeout, member.ToString, Cancellation);
 
-    public static bool HasLogged(this ProgramMember member, string text) =>
+    public static bool HasLogged(this MemberProcess member, string text) =>
         (member.Process.Output + member.Process.Error).Contains(text, StringComparison.Ordinal);
 }

@@ -15,9 +15,9 @@ public sealed class FailoverTests
     public async Task A_leader_whose_machine_vanishes_is_replaced()
     {
         await using DividedNetwork network = await DividedNetwork.CreateAsync(3);
-        await using ProgramEnsemble ensemble = await StartAsync(3, network);
-        ProgramMember leader = await ensemble.ServesAsync(Cancellation);
-        ProgramMember follower = ensemble.Members.First(member => member != leader);
+        await using ProcessEnsemble ensemble = await StartAsync(3, network);
+        MemberProcess leader = await ensemble.ServesAsync(Cancellation);
+        MemberProcess follower = ensemble.Members.First(member => member != leader);
         await ensemble.WriteAsync(follower);
 
         await MeasureAsync("the leader's machine vanishes", ensemble, follower, () => network.CutOffAsync(leader.Id));
@@ -32,10 +32,10 @@ public sealed class FailoverTests
         // Nothing reads what arrives here, as with a firewall that drops packets.
         using TcpListener blackHole = new(IPAddress.Loopback, 0);
         blackHole.Start();
-        await using ProgramEnsemble ensemble = await StartAsync(3);
-        ProgramMember blocked = ensemble.Members[2];
-        ProgramMember leader = await ensemble.RedirectAsync(new() { [blocked] = ((IPEndPoint)blackHole.LocalEndpoint).Port });
-        ProgramMember other = ensemble.Members.Single(member => member != leader && member != blocked);
+        await using ProcessEnsemble ensemble = await StartAsync(3);
+        MemberProcess blocked = ensemble.Members[2];
+        MemberProcess leader = await ensemble.RedirectAsync(new() { [blocked] = ((IPEndPoint)blackHole.LocalEndpoint).Port });
+        MemberProcess other = ensemble.Members.Single(member => member != leader && member != blocked);
 
         // The histories are equal, so the highest id wins the next election.
         await MeasureAsync("the winner's quorum port is blocked", ensemble, other, leader.KillAsync);
@@ -47,9 +47,9 @@ public sealed class FailoverTests
     public async Task A_winner_whose_disk_hangs_is_skipped()
     {
         Peers.Require(Peer.Strace);
-        await using ProgramEnsemble ensemble = await StartAsync(5);
-        ProgramMember leader = await ensemble.ServesAsync(Cancellation);
-        ProgramMember winner = ensemble.Members.Last(member => member != leader);
+        await using ProcessEnsemble ensemble = await StartAsync(5);
+        MemberProcess leader = await ensemble.ServesAsync(Cancellation);
+        MemberProcess winner = ensemble.Members.Last(member => member != leader);
         await using RunningProcess hang = await winner.DelayFsyncsAsync(TimeSpan.FromMinutes(5));
 
         await MeasureAsync("the winner's disk hangs", ensemble, ensemble.Members.First(member => member != leader), leader.KillAsync);
@@ -60,9 +60,9 @@ public sealed class FailoverTests
     public async Task The_only_member_of_five_that_reaches_all_others_becomes_the_leader()
     {
         await using DividedNetwork network = await DividedNetwork.CreateAsync(5);
-        await using ProgramEnsemble ensemble = await StartAsync(5, network);
-        ProgramMember leader = await ensemble.ServesAsync(Cancellation);
-        ProgramMember hub = ensemble.Members.First(member => member != leader);
+        await using ProcessEnsemble ensemble = await StartAsync(5, network);
+        MemberProcess leader = await ensemble.ServesAsync(Cancellation);
+        MemberProcess hub = ensemble.Members.First(member => member != leader);
         long[] others = [.. ensemble.Members.Where(member => member != hub).Select(static member => member.Id)];
 
         await MeasureAsync("one of five members reaches all others", ensemble, hub, () => network.DivideAsync(others));
@@ -72,25 +72,25 @@ public sealed class FailoverTests
     [Fact]
     public async Task A_member_without_a_quorum_closes_new_connections()
     {
-        await using ProgramEnsemble ensemble = await StartAsync(3);
-        ProgramMember leader = await ensemble.ServesAsync(Cancellation);
-        ProgramMember alone = ensemble.Members.First(member => member != leader);
+        await using ProcessEnsemble ensemble = await StartAsync(3);
+        MemberProcess leader = await ensemble.ServesAsync(Cancellation);
+        MemberProcess alone = ensemble.Members.First(member => member != leader);
         await Task.WhenAll(ensemble.Members.Where(member => member != alone).Select(static member => member.KillAsync()));
 
         long start = Stopwatch.GetTimestamp();
         await Assert.ThrowsAsync<IOException>(() => RawClient.ConnectAsync(alone.Endpoint));
-        ProofReport.Line($"liveness: a member without a quorum closed a connection after {Stopwatch.GetElapsedTime(start).TotalSeconds:F2} s");
+        TestReport.Line($"liveness: a member without a quorum closed a connection after {Stopwatch.GetElapsedTime(start).TotalSeconds:F2} s");
     }
 
-    private static async Task MeasureAsync(string fault, ProgramEnsemble ensemble, ProgramMember writer, Func<Task> inject)
+    private static async Task MeasureAsync(string fault, ProcessEnsemble ensemble, MemberProcess writer, Func<Task> inject)
     {
         long start = Stopwatch.GetTimestamp();
         await inject();
         await ensemble.WriteAsync(writer);
-        ProofReport.Line($"liveness: {fault}: no writes for {Stopwatch.GetElapsedTime(start).TotalSeconds:F2} s");
+        TestReport.Line($"liveness: {fault}: no writes for {Stopwatch.GetElapsedTime(start).TotalSeconds:F2} s");
     }
 
-    private static Task<ProgramEnsemble> StartAsync(int size, DividedNetwork? network = null) => ProgramEnsemble.StartAsync(
-        new ProgramEnsembleOptions { Kinds = [.. Enumerable.Repeat(MemberKind.Own, size)], Steady = false, TickTime = 60_000, Network = network },
+    private static Task<ProcessEnsemble> StartAsync(int size, DividedNetwork? network = null) => ProcessEnsemble.StartAsync(
+        new ProcessEnsembleOptions { Kinds = [.. Enumerable.Repeat(MemberKind.Current, size)], Steady = false, TickTime = 60_000, Network = network },
         Cancellation);
 }

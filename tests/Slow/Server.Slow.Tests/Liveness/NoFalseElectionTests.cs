@@ -13,14 +13,14 @@ public sealed class NoFalseElectionTests
 {
     private const int Window = 50;
 
-    private static readonly TimeSpan LoadTime = TimeSpan.FromSeconds(ProofScale.Of("COORDINATION_LOAD_SECONDS", 2, 2, 600));
+    private static readonly TimeSpan LoadTime = TimeSpan.FromSeconds(TestScale.Of("COORDINATION_LOAD_SECONDS", 2, 2, 600));
 
     [Fact]
     public async Task Full_load_mass_expiry_a_snapshot_transfer_and_slow_fsyncs_cause_no_election()
     {
         Peers.Require(Peer.Strace);
-        await using ProgramEnsemble ensemble = await StartAsync();
-        ProgramMember leader = await ensemble.ServesAsync(Cancellation);
+        await using ProcessEnsemble ensemble = await StartAsync();
+        MemberProcess leader = await ensemble.ServesAsync(Cancellation);
         int epoch = await ensemble.WriteAsync(leader);
 
         long requests = 0;
@@ -28,7 +28,7 @@ public sealed class NoFalseElectionTests
         await KeepsLeaderAsync("mass expiry", () => ExpireSessionsAsync(ensemble, leader));
         await KeepsLeaderAsync("a snapshot transfer", () => TransferSnapshotAsync(ensemble, leader));
         await KeepsLeaderAsync("2 s fsyncs", () => WriteWithSlowFsyncsAsync(ensemble, leader));
-        ProofReport.Line(
+        TestReport.Line(
             $"liveness: no election in {LoadTime.TotalSeconds} s of full load ({requests} requests), mass expiry, a snapshot or 2 s fsyncs");
 
         async Task KeepsLeaderAsync(string phase, Func<Task> work)
@@ -41,18 +41,18 @@ public sealed class NoFalseElectionTests
     [Fact]
     public async Task A_link_delay_of_100_ms_causes_no_election()
     {
-        await using ProgramEnsemble ensemble = await StartAsync();
+        await using ProcessEnsemble ensemble = await StartAsync();
         TimeSpan delay = TimeSpan.FromMilliseconds(100);
         await using FaultProxy first = LinkProxy.Delay(ensemble.QuorumPortOf(ensemble.Members[0]), delay);
         await using FaultProxy second = LinkProxy.Delay(ensemble.QuorumPortOf(ensemble.Members[1]), delay);
         await using FaultProxy third = LinkProxy.Delay(ensemble.QuorumPortOf(ensemble.Members[2]), delay);
-        ProgramMember leader = await ensemble.RedirectAsync(
+        MemberProcess leader = await ensemble.RedirectAsync(
             new() { [ensemble.Members[0]] = first.Port, [ensemble.Members[1]] = second.Port, [ensemble.Members[2]] = third.Port });
         int epoch = await ensemble.WriteAsync(leader);
 
         long requests = await LoadAsync(ensemble.Members, Task.Delay(LoadTime, Cancellation));
         Assert.True(await HasSameLeaderAsync(ensemble, leader, epoch), ensemble.ToString());
-        ProofReport.Line($"liveness: no election in {LoadTime.TotalSeconds} s with 100 ms of link delay ({requests} requests)");
+        TestReport.Line($"liveness: no election in {LoadTime.TotalSeconds} s with 100 ms of link delay ({requests} requests)");
     }
 
     [Fact]
@@ -70,17 +70,17 @@ public sealed class NoFalseElectionTests
         Assert.DoesNotContain("Lost the leader", log.ToString(), StringComparison.Ordinal);
 
         await ensemble.PauseAsync(leader.Id, Cancellation);
-        await Eventually.HoldsAsync(() => ensemble.Leader?.Epoch > epoch, EnsembleFaults.Patience, log.ToString, Cancellation);
+        await Eventually.HoldsAsync(() => ensemble.Leader?.Epoch > epoch, EnsembleFaults.RecoveryTimeout, log.ToString, Cancellation);
 
         Task BlockAsync(IEnumerable<EmbeddedMember> members, TimeSpan time) =>
             Task.WhenAll(members.Select(member => member.Host!.CallAsync((_, _) => SpinWait.SpinUntil(static () => false, time))));
     }
 
-    private static async Task<bool> HasSameLeaderAsync(ProgramEnsemble ensemble, ProgramMember leader, int epoch) =>
+    private static async Task<bool> HasSameLeaderAsync(ProcessEnsemble ensemble, MemberProcess leader, int epoch) =>
         await ensemble.WriteAsync(leader) == epoch && !ensemble.Members.Any(static member => member.HasLogged("Lost the leader"));
 
     /// <summary>Keeps the pipelines of four clients per member full of writes and reads.</summary>
-    private static async Task<long> LoadAsync(IEnumerable<ProgramMember> members, Task until)
+    private static async Task<long> LoadAsync(IEnumerable<MemberProcess> members, Task until)
     {
         long[] counts = await Task.WhenAll(members.SelectMany(static member => Enumerable.Repeat(member, 4)).Select(async member =>
         {
@@ -100,29 +100,29 @@ public sealed class NoFalseElectionTests
         return counts.Sum();
     }
 
-    private static async Task ExpireSessionsAsync(ProgramEnsemble ensemble, ProgramMember leader)
+    private static async Task ExpireSessionsAsync(ProcessEnsemble ensemble, MemberProcess leader)
     {
         using RawClient watcher = await RawClient.ConnectAsync(leader.Endpoint);
         await watcher.CreateAsync("/sessions", []);
         ParallelOptions parallel = new() { MaxDegreeOfParallelism = Window, CancellationToken = Cancellation };
-        await Parallel.ForAsync(0, ProofScale.Of(500, 500, 20_000), parallel, async (i, _) =>
+        await Parallel.ForAsync(0, TestScale.Of(500, 500, 20_000), parallel, async (i, _) =>
         {
             using RawClient client = await RawClient.ConnectAsync(ensemble.Members[i % 3].Endpoint, timeoutMilliseconds: 4000);
             await PipelineAsync(client, 20, OpCode.Create, new CreateRequest("/sessions/e-", [], Acl.Open, CreateMode.EphemeralSequential));
         });
         await Eventually.HoldsAsync(
             async () => (await watcher.CallAsync(OpCode.Exists, new ExistsRequest("/sessions", false))).As<ExistsResponse>().Stat.NumChildren == 0,
-            EnsembleFaults.Patience, ensemble.ToString, Cancellation);
+            EnsembleFaults.RecoveryTimeout, ensemble.ToString, Cancellation);
     }
 
-    private static async Task TransferSnapshotAsync(ProgramEnsemble ensemble, ProgramMember leader)
+    private static async Task TransferSnapshotAsync(ProcessEnsemble ensemble, MemberProcess leader)
     {
-        ProgramMember emptied = ensemble.Members.First(member => member != leader);
+        MemberProcess emptied = ensemble.Members.First(member => member != leader);
         await emptied.KillAsync();
         Directory.Delete(Path.Combine(emptied.DataDirectory, "version-2"), recursive: true);
         using (RawClient client = await RawClient.ConnectAsync(leader.Endpoint))
         {
-            for (int i = ProofScale.Of(2, 2, 40); i > 0; i--)
+            for (int i = TestScale.Of(2, 2, 40); i > 0; i--)
                 await PipelineAsync(client, 100, OpCode.Create, new CreateRequest("/large-", new byte[100_000], Acl.Open, CreateMode.PersistentSequential));
         }
 
@@ -130,14 +130,14 @@ public sealed class NoFalseElectionTests
         await LoadAsync(ensemble.Members.Where(member => member != emptied), ensemble.ServesAsync(Cancellation));
     }
 
-    private static async Task WriteWithSlowFsyncsAsync(ProgramEnsemble ensemble, ProgramMember leader)
+    private static async Task WriteWithSlowFsyncsAsync(ProcessEnsemble ensemble, MemberProcess leader)
     {
         using RawClient client = await RawClient.ConnectAsync(leader.Endpoint);
         TimeSpan delay = TimeSpan.FromSeconds(2);
         await using RunningProcess first = await ensemble.Members[0].DelayFsyncsAsync(delay);
         await using RunningProcess second = await ensemble.Members[1].DelayFsyncsAsync(delay);
         await using RunningProcess third = await ensemble.Members[2].DelayFsyncsAsync(delay);
-        for (int i = ProofScale.Of(1, 1, 30); i > 0; i--)
+        for (int i = TestScale.Of(1, 1, 30); i > 0; i--)
             Assert.Equal(ErrorCode.Ok, (await client.CreateAsync($"/slow-{i}", [])).Header.Error);
     }
 
@@ -150,7 +150,7 @@ public sealed class NoFalseElectionTests
             Assert.Equal(ErrorCode.Ok, (await client.ReadReplyAsync())?.Header.Error);
     }
 
-    private static Task<ProgramEnsemble> StartAsync() => ProgramEnsemble.StartAsync(
-        new ProgramEnsembleOptions { Steady = false, TickTime = 2000, SystemProperties = new Dictionary<string, string> { ["zookeeper.forceSnapshotSync"] = "true" } },
+    private static Task<ProcessEnsemble> StartAsync() => ProcessEnsemble.StartAsync(
+        new ProcessEnsembleOptions { Steady = false, TickTime = 2000, SystemProperties = new Dictionary<string, string> { ["zookeeper.forceSnapshotSync"] = "true" } },
         Cancellation);
 }

@@ -9,21 +9,21 @@ public sealed class ObserverPromotionTests
     [Fact]
     public async Task The_observer_of_a_one_voter_ensemble_is_removed_and_added_as_a_participant()
     {
-        ProgramEnsembleOptions options = new()
+        ProcessEnsembleOptions options = new()
         {
-            Kinds = [MemberKind.Own, MemberKind.Own],
+            Kinds = [MemberKind.Current, MemberKind.Current],
             Observers = new HashSet<long> { 2 },
             Steady = false,
             TickTime = 60_000,
             Configuration = new Dictionary<string, string> { ["reconfigEnabled"] = "true", ["standaloneEnabled"] = "false", ["skipACL"] = "yes" },
         };
-        await using ProgramEnsemble ensemble = await ProgramEnsemble.StartAsync(options, Cancellation);
-        ProgramMember joiner = ensemble.Members[1];
+        await using ProcessEnsemble ensemble = await ProcessEnsemble.StartAsync(options, Cancellation);
+        MemberProcess joiner = ensemble.Members[1];
         using RawClient client = await RawClient.ConnectAsync(ensemble.Members[0].Endpoint);
 
         Assert.Equal(ErrorCode.Ok, (await client.CallAsync(OpCode.Reconfig, new ReconfigRequest(null, "2", null, -1))).Header.Error);
         await Eventually.HoldsAsync(
-            async () => await joiner.ModeAsync(Cancellation) == "follower", EnsembleFaults.Patience, ensemble.ToString, Cancellation);
+            async () => await joiner.ModeAsync(Cancellation) == "follower", EnsembleFaults.RecoveryTimeout, ensemble.ToString, Cancellation);
 
         // The leader counts the follower when it has acknowledged the history, which is before the follower serves.
         string line = ensemble.Lines[1].Replace(":observer", $":participant;{joiner.ClientPort}", StringComparison.Ordinal);

@@ -17,17 +17,17 @@ public sealed class SlowLinkTests
     public async Task A_write_of_1_MB_over_a_slow_link_causes_no_election(int bitsPerSecond, bool usesTls)
     {
         using TempDirectory keys = new();
-        await using ProgramEnsemble ensemble = await ProgramEnsemble.StartAsync(
-            new ProgramEnsembleOptions { Steady = false, TickTime = 2000, Configuration = usesTls ? CreateTlsSettings(keys) : [] },
+        await using ProcessEnsemble ensemble = await ProcessEnsemble.StartAsync(
+            new ProcessEnsembleOptions { Steady = false, TickTime = 2000, Configuration = usesTls ? CreateTlsSettings(keys) : [] },
             Cancellation);
-        IReadOnlyList<ProgramMember> members = ensemble.Members;
+        IReadOnlyList<MemberProcess> members = ensemble.Members;
         await using FaultProxy first = LinkProxy.Throttle(ensemble.QuorumPortOf(members[0]), () => bitsPerSecond / 8);
         await using FaultProxy second = LinkProxy.Throttle(ensemble.QuorumPortOf(members[1]), () => bitsPerSecond / 8);
         await using FaultProxy third = LinkProxy.Throttle(ensemble.QuorumPortOf(members[2]), () => bitsPerSecond / 8);
-        ProgramMember leader = await ensemble.RedirectAsync(
+        MemberProcess leader = await ensemble.RedirectAsync(
             new() { [members[0]] = first.Port, [members[1]] = second.Port, [members[2]] = third.Port });
         int epoch = await ensemble.WriteAsync(leader);
-        ProgramMember[] followers = [.. members.Where(member => member != leader)];
+        MemberProcess[] followers = [.. members.Where(member => member != leader)];
 
         await WriteLargeAsync(leader);
         Assert.False(followers[1].HasLogged("Lost the leader"), ensemble.ToString());
@@ -37,7 +37,7 @@ public sealed class SlowLinkTests
         await WriteLargeAsync(followers[0]);
         Assert.False(followers[0].HasLogged("Lost the leader"), ensemble.ToString());
 
-        async Task WriteLargeAsync(ProgramMember member)
+        async Task WriteLargeAsync(MemberProcess member)
         {
             using RawClient client = await RawClient.ConnectAsync(member.Endpoint);
             await client.SendAsync(OpCode.Create, new CreateRequest($"/{member.Id}", new byte[1_000_000], Acl.Open, CreateMode.Persistent));

@@ -21,11 +21,11 @@ public sealed class LoadTests
     [Fact]
     public void A_change_reaches_all_watching_connections_in_one_iteration()
     {
-        int count = ProofScale.Of(quick: 20_000, middle: 100_000, full: 1_000_000);
+        int count = TestScale.Of(quick: 20_000, middle: 100_000, full: 1_000_000);
         TestClient writer = _driver.Connect(40_000);
         TestClient other = _driver.Connect(40_000);
-        writer.Made("/storm");
-        other.Made("/other");
+        writer.CreateOrFail("/storm");
+        other.CreateOrFail("/other");
         ClientLink[] links = [.. Enumerable.Range(0, count).Select(i => Watching("/storm", 1000 + i))];
         List<double> others = [];
         double longest = 0;
@@ -53,18 +53,18 @@ public sealed class LoadTests
     public void All_sessions_reconnect_in_one_iteration_and_expire_in_a_few()
     {
         const int Timeout = 20_000;
-        int count = ProofScale.Of(quick: 3_000, middle: 20_000, full: 200_000);
+        int count = TestScale.Of(quick: 3_000, middle: 20_000, full: 200_000);
         TestClient witness = _driver.Connect(40_000);
-        witness.Made("/sessions");
+        witness.CreateOrFail("/sessions");
         TestClient[] lost = [.. Enumerable.Range(0, count).Select(_ => _driver.Connect(Timeout))];
         for (int i = 0; i < count; i++)
-            lost[i].Made($"/sessions/{i}", CreateMode.Ephemeral);
+            lost[i].CreateOrFail($"/sessions/{i}", CreateMode.Ephemeral);
         Array.ForEach(lost, static client => client.Disconnect());
 
         TestClient[] back = [.. lost.Select(_ => _driver.Accept())];
         byte[][] requests = Array.ConvertAll(
             lost, static client => Frame(new ConnectRequest(0, 0, Timeout, client.SessionId, client.Handshake.Password, false), default(EmptyRecord)));
-        TimeSpan returning = Work(() => _driver.Turn(() =>
+        TimeSpan returning = Work(() => _driver.RunIteration(() =>
         {
             for (int i = 0; i < count; i++)
                 _driver.Replica.Receive(back[i].Link, requests[i]);
@@ -92,9 +92,9 @@ public sealed class LoadTests
     [Fact]
     public void A_parent_with_very_many_children_is_filled_listed_recovered_and_emptied()
     {
-        int count = ProofScale.Of(quick: 50_000, middle: 200_000, full: 1_000_000);
+        int count = TestScale.Of(quick: 50_000, middle: 200_000, full: 1_000_000);
         TestClient client = _driver.Connect(40_000);
-        client.Made("/parent");
+        client.CreateOrFail("/parent");
         TimeSpan filling = Time(() => InMultis(client, count, static i => new MultiOperation(OpCode.Create2, Child(i), [], Acl.Open)));
 
         // Other clients wait only while the response is built. It is sent concurrently.
@@ -110,7 +110,7 @@ public sealed class LoadTests
         RecoveredState recovered = null!;
         TimeSpan recovering = Time(() => recovered = _driver.Recover());
         Assert.Equal((_driver.Replica.State.Tree.Count, _driver.Replica.State.Tree.Digest), (recovered.Tree.Count, recovered.Tree.Digest));
-        TimeSpan one = Time(() => client.Made("/parent/one-more"));
+        TimeSpan one = Time(() => client.CreateOrFail("/parent/one-more"));
         Assert.Equal(ErrorCode.NotEmpty, client.Delete("/parent").Error);
         client.Delete("/parent/one-more");
         TimeSpan emptying = Time(() => InMultis(client, count, static i => new MultiOperation(OpCode.Delete, Child(i))));
@@ -130,7 +130,7 @@ public sealed class LoadTests
     public void A_multi_that_fills_a_frame_is_applied_or_rolled_back_within_the_time_limit(OpCode type)
     {
         TestClient client = _driver.Connect(40_000);
-        client.Made("/a");
+        client.CreateOrFail("/a");
 
         // As many operations as fit in a frame of 1 MiB.
         int count = type switch { OpCode.Create => 17_000, OpCode.Delete => 24_000, OpCode.Check => 55_000, _ => 45_000 };
@@ -157,8 +157,8 @@ public sealed class LoadTests
     [Fact]
     public void Watch_limits_per_session_and_per_server_are_enforced_and_bound_memory()
     {
-        int perSession = ProofScale.Of(quick: 10_000, middle: 20_000, full: 100_000);
-        int sessions = ProofScale.Of(quick: 20, middle: 20, full: 100);
+        int perSession = TestScale.Of(quick: 10_000, middle: 20_000, full: 100_000);
+        int sessions = TestScale.Of(quick: 20, middle: 20, full: 100);
         var driver = new ReplicaDriver(_driver.Options with { Watches = new WatchLimits(perSession, perSession * sessions) });
         int refused = 0;
         long before = GC.GetTotalMemory(forceFullCollection: true);
@@ -213,7 +213,7 @@ public sealed class LoadTests
     private ClientLink Watching(string path, long id)
     {
         var link = new ClientLink(id, new IPEndPoint(IPAddress.Loopback, 1));
-        _driver.Turn(() => _driver.Replica.Accept(link));
+        _driver.RunIteration(() => _driver.Replica.Accept(link));
         Receive(link, new ConnectRequest(0, 0, 40_000, 0, new byte[16], false));
         Receive(link, new RequestHeader(1, OpCode.AddWatch), new AddWatchRequest(path, AddWatchMode.Persistent));
         link.Output.Shrink(64);
@@ -228,7 +228,7 @@ public sealed class LoadTests
         where T2 : IJuteRecord<T2>
     {
         byte[] frame = Frame(first, second);
-        _driver.Turn(() => _driver.Replica.Receive(link, frame));
+        _driver.RunIteration(() => _driver.Replica.Receive(link, frame));
     }
 
     private static byte[] Frame<T1, T2>(T1 first, T2 second)

@@ -4,7 +4,7 @@ using Coordination.Testing;
 namespace Coordination.Server.Tests.Memory;
 
 /// <summary>A standalone server or an ensemble, each server in a process whose GC heap is limited. Servers are numbered from 0.</summary>
-internal sealed class CappedServers(ProgramEnsemble ensemble) : IAsyncDisposable
+internal sealed class CappedServers(ProcessEnsemble ensemble) : IAsyncDisposable
 {
     public IEnumerable<int> All => Enumerable.Range(0, ensemble.Members.Count);
 
@@ -13,9 +13,9 @@ internal sealed class CappedServers(ProgramEnsemble ensemble) : IAsyncDisposable
     public static async Task<CappedServers> StartAsync(int count, int heapMiB)
     {
         LinuxOnly.Require();
-        return new(await ProgramEnsemble.StartAsync(new()
+        return new(await ProcessEnsemble.StartAsync(new()
         {
-            Kinds = [.. Enumerable.Repeat(MemberKind.Own, count)],
+            Kinds = [.. Enumerable.Repeat(MemberKind.Current, count)],
             Environment = new Dictionary<string, string?> { ["DOTNET_GCHeapHardLimit"] = $"{(long)heapMiB << 20:x}" },
             Steady = false,
             TickTime = 2000,
@@ -66,6 +66,6 @@ internal sealed class CappedServers(ProgramEnsemble ensemble) : IAsyncDisposable
     public ValueTask DisposeAsync() => ensemble.DisposeAsync();
 
     private async Task<string?> ReadAsync(int server, string command, string prefix) =>
-        (await ensemble.Members[server].AskAsync(command, Cancellation)).Split('\n')
+        (await ensemble.Members[server].SendCommandAsync(command, Cancellation)).Split('\n')
             .FirstOrDefault(line => line.StartsWith(prefix, StringComparison.Ordinal))?[prefix.Length..];
 }

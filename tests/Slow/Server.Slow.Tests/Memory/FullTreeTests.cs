@@ -15,7 +15,7 @@ public sealed class FullTreeTests
     public async Task Another_application_still_locks_elects_and_registers(CreateKind kind)
     {
         await using IsolationRun run = new(new() { Configuration = new Dictionary<string, string> { ["coordination.memoryLimitInKb"] = "1024" } });
-        (_, ProgramMember follower, _) = await run.ServeAllAsync();
+        (_, MemberProcess follower, _) = await run.ServeAllAsync();
         await using var filler = CoordinationClient.Create($"{run.Ensemble.ConnectionString}/filler");
         await using var other = CoordinationClient.Create($"{follower.ConnectionString}/shop");
         await other.CreateAsync("/settings", cancellationToken: Cancellation);

@@ -15,7 +15,7 @@ public sealed class MemoryLimitTests(ITestOutputHelper output) : IAsyncDisposabl
     private CappedServers? _servers;
 
     /// <summary>Values of 22,000 bytes fill the tree's blocks worst, and small ones fragment them most.</summary>
-    public static TheoryData<int, int> HeapsAndValues => ProofScale.Of(0, 0, 1) == 0
+    public static TheoryData<int, int> HeapsAndValues => TestScale.Of(0, 0, 1) == 0
         ? new() { { 192, 22_000 } }
         : new() { { 192, 22_000 }, { 192, 2_000 }, { 192, Megabyte }, { 384, 22_000 } };
 
@@ -111,7 +111,7 @@ public sealed class MemoryLimitTests(ITestOutputHelper output) : IAsyncDisposabl
         using FrameBuffer request = new();
         RawClient.WriteFrame(request, 1, OpCode.SetData, new SetDataRequest("/value", new byte[600_000], -1));
 
-        int writers = ProofScale.Of(150, 150, 400);
+        int writers = TestScale.Of(150, 150, 400);
         RawClient[] clients = await Task.WhenAll(
             Enumerable.Range(0, writers).Select(i => servers.ConnectAsync(i % 2 == 0 ? leader : follower)));
         servers[follower].Signal(PosixSignalNumber.Stop);
@@ -143,8 +143,8 @@ public sealed class MemoryLimitTests(ITestOutputHelper output) : IAsyncDisposabl
     [Fact]
     public async Task Many_large_listings_are_interleaved_with_writes()
     {
-        int children = ProofScale.Of(100_000, 100_000, 500_000);
-        CappedServers servers = _servers = await CappedServers.StartAsync(3, ProofScale.Of(192, 192, 4096));
+        int children = TestScale.Of(100_000, 100_000, 500_000);
+        CappedServers servers = _servers = await CappedServers.StartAsync(3, TestScale.Of(192, 192, 4096));
         int leader = await servers.ServeAsync();
         using RawClient writer = await servers.ConnectAsync(leader);
         await writer.CreateAsync("/parent", []);
@@ -166,7 +166,7 @@ public sealed class MemoryLimitTests(ITestOutputHelper output) : IAsyncDisposabl
 
         await listings;
         int inARow = listedAt.CountBy(static zxid => zxid).Max(static count => count.Value);
-        ProofReport.Line(
+        TestReport.Line(
             $"60 clients listed {children} children twice in {Stopwatch.GetElapsedTime(begun).TotalSeconds:F1} s; "
             + $"the longest of {writes} writes took {longest.TotalMilliseconds:F0} ms; at most {inARow} listings ran in a row");
         Assert.True(inARow <= readers.Length / 2, $"{inARow} listings ran without a write in between.");

@@ -29,9 +29,9 @@ public sealed class ProbesAtDescriptorLimitTests : IDisposable
         await using ProgramProcess server = Start($"coordination.transport={transport}");
         IPEndPoint endpoint = await FillAsync(server);
 
-        Assert.Equal("imok", await AskAsync(endpoint, "ruok"));
-        Assert.Contains("Mode: standalone", await AskAsync(endpoint, "srvr"), StringComparison.Ordinal);
-        Assert.Contains($"zk_max_file_descriptor_count\t{Descriptors}", await AskAsync(endpoint, "mntr"), StringComparison.Ordinal);
+        Assert.Equal("imok", await SendCommandAsync(endpoint, "ruok"));
+        Assert.Contains("Mode: standalone", await SendCommandAsync(endpoint, "srvr"), StringComparison.Ordinal);
+        Assert.Contains($"zk_max_file_descriptor_count\t{Descriptors}", await SendCommandAsync(endpoint, "mntr"), StringComparison.Ordinal);
         Assert.False(await TryOpenSessionAsync(endpoint));
         Assert.Equal(ErrorCode.Ok, (await _clients[0].CreateAsync("/served", [1])).Header.Error);
         Assert.DoesNotContain("Out of file descriptors", server.Process.Output, StringComparison.Ordinal);
@@ -63,7 +63,7 @@ public sealed class ProbesAtDescriptorLimitTests : IDisposable
         return line[line.IndexOf("http://", StringComparison.Ordinal)..];
     }
 
-    private static async Task<string> AskAsync(IPEndPoint endpoint, string command)
+    private static async Task<string> SendCommandAsync(IPEndPoint endpoint, string command)
     {
         using TcpClient probe = new();
         await probe.ConnectAsync(endpoint, Cancellation);

@@ -14,7 +14,7 @@ public sealed class AdminUsersTests
     {
         await using IsolationRun run = new();
         int[] ports = LoopbackPort.Free(2);
-        foreach (ProgramMember member in (ProgramMember[])[run[1], run[2]])
+        foreach (MemberProcess member in (MemberProcess[])[run[1], run[2]])
         {
             member.WriteConfiguration();
             await File.AppendAllLinesAsync(

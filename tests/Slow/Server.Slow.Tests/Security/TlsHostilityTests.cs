@@ -18,26 +18,26 @@ public sealed class TlsHostilityTests
     [Fact]
     public async Task Plaintext_on_the_TLS_port_closes_the_connection()
     {
-        await using TlsWorld world = await TlsWorld.StartAsync();
+        await using TlsFixture world = await TlsFixture.StartAsync();
         using RawClient client = await RawClient.DialAsync(world.Secure);
         await client.SendFrameAsync(new ConnectRequest(0, 0, 10_000, 0, new byte[16], false));
         byte[] answer = await client.ReadToEndAsync();
         Assert.True(answer.Length < 16, "at most an alert");
-        await world.Server.ServesOthersAsync();
+        await world.Server.AssertServesNewClientAsync();
     }
 
     [Fact]
     public async Task TLS_on_the_plaintext_port_closes_the_connection()
     {
-        await using TlsWorld world = await TlsWorld.StartAsync();
+        await using TlsFixture world = await TlsFixture.StartAsync();
         await Assert.ThrowsAnyAsync<Exception>(() => world.DialAsync(null, world.Server.Endpoint));
-        await world.Server.ServesOthersAsync();
+        await world.Server.AssertServesNewClientAsync();
     }
 
     [Fact]
     public async Task A_client_that_stalls_during_the_handshake_is_disconnected()
     {
-        await using TlsWorld world = await TlsWorld.StartAsync((options, _) => options.Tls.HandshakeTimeout = TimeSpan.FromSeconds(4), TimeProvider.System);
+        await using TlsFixture world = await TlsFixture.StartAsync((options, _) => options.Tls.HandshakeTimeout = TimeSpan.FromSeconds(4), TimeProvider.System);
         using RawClient silent = await RawClient.DialAsync(world.Secure);
         using RawClient client = await RawClient.DialAsync(world.Secure);
         await client.SendBytesAsync(HalfHello);
@@ -50,7 +50,7 @@ public sealed class TlsHostilityTests
     public async Task Stalled_handshakes_in_all_slots_do_not_lock_out_other_clients()
     {
         const int Slots = 4;
-        await using TlsWorld world = await TlsWorld.StartAsync((options, _) => options.Tls.MaxHandshakes = Slots, TimeProvider.System);
+        await using TlsFixture world = await TlsFixture.StartAsync((options, _) => options.Tls.MaxHandshakes = Slots, TimeProvider.System);
         List<RawClient> silent = [];
         for (int i = 0; i < 10 * Slots; i++)
         {
@@ -73,7 +73,7 @@ public sealed class TlsHostilityTests
     public async Task An_exception_in_the_handshake_callback_is_logged_and_the_next_handshake_succeeds()
     {
         int handshakes = -1;
-        await using TlsWorld world = await TlsWorld.StartAsync((options, _) => options.Tls.ConfigureHandshake = _ =>
+        await using TlsFixture world = await TlsFixture.StartAsync((options, _) => options.Tls.ConfigureHandshake = _ =>
         {
             // Call 0 is the trial handshake that runs when the certificates are loaded.
             if (Interlocked.Increment(ref handshakes) == 1)
@@ -109,7 +109,7 @@ public sealed class TlsHostilityTests
     [Fact]
     public async Task The_connection_limit_counts_both_ports_together()
     {
-        await using TlsWorld world = await TlsWorld.StartAsync((options, _) => options.MaxConnectionsPerAddress = 2);
+        await using TlsFixture world = await TlsFixture.StartAsync((options, _) => options.MaxConnectionsPerAddress = 2);
         X509Certificate2 bob = world.Authority.Issue("CN=bob");
         using RawClient plain = await world.Server.ConnectAsync();
         RawClient secure = await world.ConnectAsync(bob);
@@ -124,7 +124,7 @@ public sealed class TlsHostilityTests
     public async Task The_limits_of_the_plaintext_port_apply_over_TLS()
     {
         FakeTimeProvider time = new();
-        await using TlsWorld world = await TlsWorld.StartAsync((options, _) => options.SessionlessTimeout = TimeSpan.FromMilliseconds(500), time);
+        await using TlsFixture world = await TlsFixture.StartAsync((options, _) => options.SessionlessTimeout = TimeSpan.FromMilliseconds(500), time);
         X509Certificate2 bob = world.Authority.Issue("CN=bob");
 
         using RawClient idle = await world.DialAsync(bob);
@@ -147,7 +147,7 @@ public sealed class TlsHostilityTests
     [Fact]
     public async Task Large_requests_and_replies_and_a_session_close_work_over_TLS()
     {
-        await using TlsWorld world = await TlsWorld.StartAsync();
+        await using TlsFixture world = await TlsFixture.StartAsync();
         byte[] large = new byte[900_000];
         new Random(1).NextBytes(large);
         using RawClient client = await world.ConnectAsync(world.Authority.Issue("CN=bob"));
@@ -162,7 +162,7 @@ public sealed class TlsHostilityTests
     [Fact]
     public async Task A_changed_certificate_is_reloaded_and_an_invalid_one_is_ignored()
     {
-        await using TlsWorld world = await TlsWorld.StartAsync((options, w) =>
+        await using TlsFixture world = await TlsFixture.StartAsync((options, w) =>
         {
             options.Tls.Certificate = null;
             options.Tls.KeyStore.Location = w.Directory.Combine("server.pem");

@@ -11,18 +11,18 @@ public sealed class ScenarioTests
     // The number of extra seeds that a scenario may need to hit all its coverage probes.
     private const int More = 10;
 
-    private static int Runs => ProofScale.Of(1, 1, 25);
+    private static int Runs => TestScale.Of(1, 1, 25);
 
-    private static int LinkStateCount => ProofScale.Of(16, LinkStates.Count, LinkStates.Count);
+    private static int LinkStateCount => TestScale.Of(16, LinkStates.Count, LinkStates.Count);
 
-    public static TheoryData<string> Names => [.. Catalogue.All.Select(static scenario => scenario.Name)];
+    public static TheoryData<string> Names => [.. ScenarioCatalog.All.Select(static scenario => scenario.Name)];
 
     [Theory]
     [MemberData(nameof(Names))]
     public void A_scenario_violates_no_invariant_and_hits_its_probes(string name)
     {
-        Scenario scenario = Array.Find(Catalogue.All, scenario => scenario.Name == name)!;
-        HashSet<string> missing = [.. scenario.Marks];
+        Scenario scenario = Array.Find(ScenarioCatalog.All, scenario => scenario.Name == name)!;
+        HashSet<string> missing = [.. scenario.CoverageProbes];
         for (int run = 1; run <= Runs || (missing.Count > 0 && run <= Runs + More); run++)
         {
             RunResult result = scenario.Run((ulong)run);
@@ -36,7 +36,7 @@ public sealed class ScenarioTests
     [Fact]
     public void Two_connected_servers_make_progress_in_every_partition_of_three()
     {
-        int seeds = ProofScale.Of(1, 1, 5);
+        int seeds = TestScale.Of(1, 1, 5);
         for (int i = 0; i < LinkStateCount; i++)
         {
             // The stride spreads a sample of any size over all link states.

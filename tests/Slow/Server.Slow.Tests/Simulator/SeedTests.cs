@@ -12,21 +12,21 @@ public sealed class SeedTests
     private const int Seeds = 100;
 
     private static readonly Lazy<Tally> Sample = new(static () =>
-        Tally.Run(1, (ulong)ProofScale.Of("COORDINATION_SIMULATION_SEEDS", Seeds, Seeds, 20_000), limit: null));
+        Tally.Run(1, (ulong)TestScale.Of("COORDINATION_SIMULATION_SEEDS", Seeds, Seeds, 20_000), limit: null));
 
     [Fact]
     public void Seeded_runs_violate_no_invariant_and_reach_the_coverage_probes()
     {
         Tally tally = Sample.Value;
-        ProofReport.Line($"simulator: {tally}");
-        ProofReport.Line($"simulator: {tally.Recovery}");
+        TestReport.Line($"simulator: {tally}");
+        TestReport.Line($"simulator: {tally.Recovery}");
         Assert.Empty(tally.Failures);
         Assert.True(tally.Commits > tally.Runs);
-        Assert.Empty(tally.MarkedByFewerThan(tally.Runs >= 1000 ? 5 : 1));
-        ProofReport.Line($"simulator: never reached at random: {string.Join(' ', Marks.Rare.Except(tally.Probes.Hits.Keys))}");
+        Assert.Empty(tally.ProbesHitByFewerThan(tally.Runs >= 1000 ? 5 : 1));
+        TestReport.Line($"simulator: never reached at random: {string.Join(' ', CoverageProbes.Rare.Except(tally.Probes.Hits.Keys))}");
 
         // A probe that no list names could stop being reached without a test failing.
-        Assert.Empty(tally.Probes.Hits.Keys.Except(Marks.Common).Except(Marks.Seldom).Except(Marks.Rare));
+        Assert.Empty(tally.Probes.Hits.Keys.Except(CoverageProbes.Common).Except(CoverageProbes.Seldom).Except(CoverageProbes.Rare));
     }
 
     /// <summary>Repeats one run in fifty, and each run that failed.</summary>

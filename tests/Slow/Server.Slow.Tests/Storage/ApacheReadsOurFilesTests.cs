@@ -42,7 +42,7 @@ public sealed class ApacheReadsOurFilesTests : IDisposable
     {
         Write(PhysicalDisk.Instance, close);
         await using ApacheServer server = await StartAsync();
-        Assert.Contains("Zxid: 0x23", await server.AskAsync("srvr", TestContext.Current.CancellationToken), StringComparison.Ordinal);
+        Assert.Contains("Zxid: 0x23", await server.SendCommandAsync("srvr", TestContext.Current.CancellationToken), StringComparison.Ordinal);
     }
 
     /// <summary>
@@ -90,7 +90,7 @@ public sealed class ApacheReadsOurFilesTests : IDisposable
             Export(crashed);
             await using ApacheServer server = await StartAsync();
             string expected = $"Zxid: {repaired.Recovery.Last}";
-            Assert.Contains(expected, await server.AskAsync("srvr", TestContext.Current.CancellationToken), StringComparison.Ordinal);
+            Assert.Contains(expected, await server.SendCommandAsync("srvr", TestContext.Current.CancellationToken), StringComparison.Ordinal);
         }
     }
 

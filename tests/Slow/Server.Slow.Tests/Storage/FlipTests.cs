@@ -97,9 +97,9 @@ public sealed class FlipTests : IDisposable
     /// <summary>Changes every byte of the data and the padding at full scale, and a sample of them otherwise.</summary>
     private int Flip(GoldenStates golden, string path, byte[] content, int end, int lastRecord)
     {
-        int step = ProofScale.Of(Math.Max(1, end / 250), Math.Max(1, end / 500), 1);
+        int step = TestScale.Of(Math.Max(1, end / 250), Math.Max(1, end / 500), 1);
         int cases = 0;
-        for (int offset = 0; offset < content.Length; offset += offset < end + 40 ? step : ProofScale.Of(9973, 9973, 1))
+        for (int offset = 0; offset < content.Length; offset += offset < end + 40 ? step : TestScale.Of(9973, 9973, 1))
         {
             foreach (int value in (int[])[content[offset] ^ (1 << (offset % 8)), 0x00, 0xFF])
             {
@@ -121,9 +121,9 @@ public sealed class FlipTests : IDisposable
 
     private int Cut(GoldenStates golden, string path, byte[] content, int end, bool isLast)
     {
-        int step = ProofScale.Of(Math.Max(1, end / 120), Math.Max(1, end / 250), 1);
+        int step = TestScale.Of(Math.Max(1, end / 120), Math.Max(1, end / 250), 1);
         int cases = 0;
-        for (int length = 0; length < content.Length; length += length < end + 40 ? step : ProofScale.Of(9973, 9973, 1))
+        for (int length = 0; length < content.Length; length += length < end + 40 ? step : TestScale.Of(9973, 9973, 1))
         {
             Outcome outcome = Open(golden, path, content[..length], $"{path} cut at {length}");
             Assert.True(outcome != Outcome.Prefix || isLast, $"{path} cut at {length} hid acknowledged transactions");
@@ -137,7 +137,7 @@ public sealed class FlipTests : IDisposable
     private int Sectors(GoldenStates golden, string path, byte[] content, int end)
     {
         int cases = 0;
-        int sectors = Math.Min((end + Sector - 1) / Sector, ProofScale.Of(6, 8, int.MaxValue));
+        int sectors = Math.Min((end + Sector - 1) / Sector, TestScale.Of(6, 8, int.MaxValue));
         for (int sector = 0; sector < sectors; sector++)
         {
             byte[] zeroed = content.ToArray();

@@ -45,7 +45,7 @@ internal sealed class LiveLog(IDisk disk, List<(Zxid First, string Path)> files,
             }
 
             // A log that grows during the scan looks damaged, because valid records appear after its previous end.
-            if (LogTail.Judge(reader, status, last, maxEntryLength) is { Kind: LogTailKind.Damaged } verdict && !HasRecordAt(path, reader.Offset))
+            if (LogTail.Classify(reader, status, last, maxEntryLength) is { Kind: LogTailKind.Damaged } verdict && !HasRecordAt(path, reader.Offset))
                 throw new CorruptLogException(path, verdict.Offset, verdict.Reason, $"The last readable transaction before it is {last}");
         }
     }

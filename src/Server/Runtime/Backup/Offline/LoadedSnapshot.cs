@@ -27,7 +27,7 @@ internal sealed record LoadedSnapshot(LoadedTree Content, Zxid Reach, bool EndsA
         (LoadedTree content, SnapshotTrailer trailer) = StateRebuild.ReadSnapshot(reader, file);
 
         // The member list is stamped with the start of an epoch, which is not a transaction.
-        Zxid trace = content.Tree.NewestTrace() is { Counter: > 0 } newest ? newest : Zxid.Zero;
+        Zxid trace = content.Tree.HighestZxid() is { Counter: > 0 } newest ? newest : Zxid.Zero;
         Zxid reach = ((Zxid[])[file.Last, trace, trailer.DigestZxid, trailer.LastZxid ?? Zxid.Zero]).Max();
         return new LoadedSnapshot(content, reach, !trailer.HasDigestBlock, trailer.HasDigest && (ulong)trailer.Digest != content.Tree.Digest);
     }

@@ -22,14 +22,14 @@ internal sealed class LockstepPair : IAsyncDisposable
     private static readonly ScriptRequest Ping = new(OpCode.Ping);
 
     private readonly ApacheServer _apache;
-    private readonly OwnServer _own;
+    private readonly CoordinationProcess _own;
     private readonly LockstepSide _theirs;
     private readonly LockstepSide _ours;
     private readonly HashSet<long> _ourClosings = [];
     private Correspondence _correspondence = new();
     private int _scripts;
 
-    private LockstepPair(ApacheServer apache, OwnServer own)
+    private LockstepPair(ApacheServer apache, CoordinationProcess own)
     {
         _apache = apache;
         _own = own;
@@ -54,7 +54,7 @@ internal sealed class LockstepPair : IAsyncDisposable
         ApacheServer apache = await ApacheServer.StartAsync(Options, cancellationToken);
         try
         {
-            return new LockstepPair(apache, await OwnServer.StartAsync(Options, cancellationToken));
+            return new LockstepPair(apache, await CoordinationProcess.StartAsync(Options, cancellationToken));
         }
         catch
         {

@@ -17,13 +17,13 @@ public sealed class ScriptTests
     [Fact]
     public async Task Random_scripts_produce_the_same_results_on_both_servers()
     {
-        int operations = ProofScale.Of("COORDINATION_LOCKSTEP_OPERATIONS", quick: 6_000, middle: 200_000, full: 500_000);
-        int seed = ProofSeed.Value;
+        int operations = TestScale.Of("COORDINATION_LOCKSTEP_OPERATIONS", quick: 6_000, middle: 200_000, full: 500_000);
+        int seed = TestSeed.Value;
 
         await using LockstepPair pair = await LockstepPair.StartAsync(TestContext.Current.CancellationToken);
         Exception? failure = await Task.Run(() => Record.Exception(() => Play(pair, seed, operations)));
-        Assert.True(failure is null, $"{ProofSeed.Variable}={seed}\n{failure}");
-        ProofReport.Line(
+        Assert.True(failure is null, $"{TestSeed.Variable}={seed}\n{failure}");
+        TestReport.Line(
             $"random scripts on both servers: {pair.Operations} operations, {pair.Events} events, {pair.Znodes} znodes; answers "
             + string.Join(", ", pair.Codes.OrderByDescending(static code => code.Value).Select(static code => $"{code.Key} {code.Value}"))
             + "; accepted differences "
@@ -33,7 +33,7 @@ public sealed class ScriptTests
     private static void Play(LockstepPair pair, int seed, int operations)
     {
         long started = Stopwatch.GetTimestamp();
-        TimeSpan budget = ProofScale.Budget(seconds: 10);
+        TimeSpan budget = TestScale.Budget(seconds: 10);
         for (ulong round = 0; pair.Operations < operations && Stopwatch.GetElapsedTime(started) < budget; round++)
         {
             Config config = Config.QuickThrowOnFailure.WithMaxTest(ScriptsPerRound).WithQuietOnSuccess(true)

@@ -49,7 +49,7 @@ public sealed class EveryFrameTests
         Contention contention = Contention.All[recipe];
         await using EmbeddedServer server = await EmbeddedServer.StartAsync();
         await using var observer = CoordinationClient.Create(server.ConnectionString);
-        int frames = ProofScale.Of(5, 8, 24);
+        int frames = TestScale.Of(5, 8, 24);
         for (int frame = 1; frame <= frames; frame++)
         {
             foreach (FrameDirection direction in (FrameDirection[])[FrameDirection.ToServer, FrameDirection.ToClient])
@@ -69,23 +69,23 @@ public sealed class EveryFrameTests
         await using var rivals = CoordinationClient.Create(server.ConnectionString);
         await using var client = CoordinationClient.Create(proxy.ConnectionString);
         await client.ConnectAsync();
-        if (contention.RivalAsync is not null)
-            await contention.RivalAsync(rivals);
-        IReadOnlyList<string> before = await RecipeWorld.ChildrenAsync(observer, contention.Queues[^1]);
+        if (contention.CompeteAsync is not null)
+            await contention.CompeteAsync(rivals);
+        IReadOnlyList<string> before = await RecipeFixture.ChildrenAsync(observer, contention.Queues[^1]);
         Task met = fault(proxy, client);
 
         Task<Acquired> acquiring = contention.AcquireAsync(client, CancellationToken.None);
 
         // The other client releases after the fault, or when the contender is waiting in its last queue and cannot otherwise continue.
-        await RecipeWorld.UntilAsync(
+        await RecipeFixture.UntilAsync(
             async () => met.IsCompleted || acquiring.IsCompleted
-                || (await RecipeWorld.ChildrenAsync(observer, contention.Queues[^1])).Except(before, StringComparer.Ordinal).Any(),
+                || (await RecipeFixture.ChildrenAsync(observer, contention.Queues[^1])).Except(before, StringComparer.Ordinal).Any(),
             $"{where}: the fault has happened or somebody waits");
         await rivals.DisposeAsync();
         try
         {
             Acquired acquired = await acquiring.WaitAsync(Hang.Limit);
-            await RecipeWorld.UntilAsync(async () => acquired.Lost.IsCancellationRequested || await acquired.ConfirmAsync(), $"{where}: held, or known to be lost");
+            await RecipeFixture.UntilAsync(async () => acquired.Lost.IsCancellationRequested || await acquired.ConfirmAsync(), $"{where}: held, or known to be lost");
             await acquired.Handle.DisposeAsync();
         }
         catch (Exception e) when (e is SessionLostException or OutcomeUnknownException)
@@ -94,7 +94,7 @@ public sealed class EveryFrameTests
         }
 
         foreach (string queue in contention.Queues)
-            await RecipeWorld.UntilChildrenAsync(observer, queue, 0);
+            await RecipeFixture.UntilChildrenAsync(observer, queue, 0);
         if (mustHappen)
             await met.WaitAsync(Hang.Limit);
     }

@@ -59,5 +59,5 @@ internal sealed class DoubleBarrierScenario : Scenario
         await stay.LeaveAsync(cancellationToken: cancellationToken);
     }
 
-    public override Task CheckAsync(Stage stage) => RecipeWorld.UntilChildrenAsync(stage.Others, $"{stage.Root}/meeting", 0);
+    public override Task CheckAsync(Stage stage) => RecipeFixture.UntilChildrenAsync(stage.Others, $"{stage.Root}/meeting", 0);
 }

@@ -10,9 +10,9 @@ internal sealed class ElectedServiceScenario : Scenario
 
     public override async Task MeanwhileAsync(Stage stage, CancellationToken over)
     {
-        await using Instance rival = await StartAsync(stage, stage.Others, async (term, stopping) =>
+        await using Instance competitor = await StartAsync(stage, stage.Others, async (term, stopping) =>
         {
-            using IDisposable work = stage.WorkOfRival("elected", term.HandleLostToken);
+            using IDisposable work = stage.CompetitorWork("elected", term.HandleLostToken);
             await Task.Delay(1, stopping);
         });
         await Task.Delay(Timeout.Infinite, over);
@@ -31,7 +31,7 @@ internal sealed class ElectedServiceScenario : Scenario
         await enough.Task.WaitAsync(cancellationToken);
     }
 
-    public override Task CheckAsync(Stage stage) => RecipeWorld.UntilChildrenAsync(stage.Others, $"{stage.Root}/elected", 0);
+    public override Task CheckAsync(Stage stage) => RecipeFixture.UntilChildrenAsync(stage.Others, $"{stage.Root}/elected", 0);
 
     private static async Task<Instance> StartAsync(Stage stage, ICoordinationClient client, Func<LeaderTerm, CancellationToken, Task> body)
     {

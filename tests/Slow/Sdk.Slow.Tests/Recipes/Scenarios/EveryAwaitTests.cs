@@ -12,7 +12,7 @@ public sealed class EveryAwaitTests
 {
     private const int AtOnce = 16;
 
-    private static readonly int Places = ProofScale.Of(8, int.MaxValue, int.MaxValue);
+    private static readonly int Places = TestScale.Of(8, int.MaxValue, int.MaxValue);
 
     private delegate void Fault(Stage stage, FakeClient client, CancellationTokenSource cancel, ZnodePath path, bool isAnswer);
 
@@ -69,10 +69,10 @@ public sealed class EveryAwaitTests
 
     private static async Task OnceAsync(string recipe, int place, Fault fault, Action counted)
     {
-        await using var world = new FakeWorld();
-        FakeClient client = world.NewClient();
+        await using var fixture = new FakeFixture();
+        FakeClient client = fixture.NewClient();
         using var cancel = new CancellationTokenSource();
-        var stage = new Stage(client, world.NewClient(), "/stage");
+        var stage = new Stage(client, fixture.NewClient(), "/stage");
         int left = place;
         await Performance.RunAsync(
             recipe,
@@ -86,7 +86,7 @@ public sealed class EveryAwaitTests
             cancel.Token);
 
         // Disposing a handle whose session is lost returns before the release has finished.
-        await RecipeWorld.UntilAsync(() => client.Holds == 0, $"{recipe}, at call {place}: nothing needs the session any more");
+        await RecipeFixture.UntilAsync(() => client.Holds == 0, $"{recipe}, at call {place}: nothing needs the session any more");
 
         Task CallAsync(ZnodePath path, bool isAnswer)
         {

@@ -14,7 +14,7 @@ public sealed class EveryCutTests
     private const int AtOnce = 8;
 
     /// <summary>The number of frames per direction that get a fault. The quick scale uses the first, the last and two in between.</summary>
-    private static readonly int Places = ProofScale.Of(4, int.MaxValue, int.MaxValue);
+    private static readonly int Places = TestScale.Of(4, int.MaxValue, int.MaxValue);
 
     public static TheoryData<string> Recipes => Scenario.Names;
 

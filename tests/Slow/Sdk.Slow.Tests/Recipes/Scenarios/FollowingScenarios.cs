@@ -69,7 +69,7 @@ internal sealed class PickerScenario : Scenario
                 await Task.Delay(1, cancellationToken);
         }
 
-        await RecipeWorld.UntilAsync(() => IsEmpty(), "no instance is left");
+        await RecipeFixture.UntilAsync(() => IsEmpty(), "no instance is left");
 
         bool IsEmpty()
         {
@@ -85,7 +85,7 @@ internal sealed class PickerScenario : Scenario
         }
     }
 
-    public override Task CheckAsync(Stage stage) => RecipeWorld.UntilChildrenAsync(stage.Others, $"{stage.Root}/stock", 0);
+    public override Task CheckAsync(Stage stage) => RecipeFixture.UntilChildrenAsync(stage.Others, $"{stage.Root}/stock", 0);
 }
 
 /// <summary>Loads settings and reloads them while another client changes them.</summary>
@@ -121,7 +121,7 @@ internal sealed class ConfigurationScenario : Scenario
                 .Set(stage.Root / "settings" / "low", data)
                 .Set(stage.Root / "settings" / "high", data)
                 .CommitAsync(cancellationToken);
-            await RecipeWorld.UntilAsync(
+            await RecipeFixture.UntilAsync(
                 () => Task.FromResult(settings["low"] == value && settings["high"] == value), $"the settings are those of change {i}");
         }
     }

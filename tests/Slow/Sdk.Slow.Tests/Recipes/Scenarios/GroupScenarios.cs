@@ -25,10 +25,10 @@ internal sealed class GroupScenario : Scenario
         }
     }
 
-    public override Task AfterwardsAsync(Stage stage) => RecipeWorld.UntilAsync(
+    public override Task AfterwardsAsync(Stage stage) => RecipeFixture.UntilAsync(
         async () => await GroupOf(stage.Others, stage).GetMembersAsync() is [{ Id: "other" }], "only the other is left");
 
-    public override Task CheckAsync(Stage stage) => RecipeWorld.UntilChildrenAsync(stage.Others, $"{stage.Root}/group", 0);
+    public override Task CheckAsync(Stage stage) => RecipeFixture.UntilChildrenAsync(stage.Others, $"{stage.Root}/group", 0);
 
     private static IGroup GroupOf(ICoordinationClient client, Stage stage) => client.CreateGroup(stage.Root / "group");
 }
@@ -41,12 +41,12 @@ internal sealed class PersistentNodeScenario(bool ephemeral) : Scenario
         await using IPersistentNode node = stage.Client.KeepNode(stage.Root / "kept", "1"u8.ToArray(), new() { Ephemeral = ephemeral });
         await node.WaitUntilPresentAsync(cancellationToken);
         await node.SetAsync("2"u8.ToArray(), cancellationToken);
-        await RecipeWorld.UntilAsync(
+        await RecipeFixture.UntilAsync(
             async () => (await stage.Others.TryGetAsync(node.Path, cancellationToken))?.Data.Span.SequenceEqual("2"u8) == true,
             "the znode is as it was wished");
     }
 
-    public override Task CheckAsync(Stage stage) => RecipeWorld.UntilChildrenAsync(stage.Others, stage.Root.Value, 0);
+    public override Task CheckAsync(Stage stage) => RecipeFixture.UntilChildrenAsync(stage.Others, stage.Root.Value, 0);
 }
 
 /// <summary>Maintains a znode with a time to live, which outlives its handle and is adopted by the next one.</summary>
@@ -59,7 +59,7 @@ internal sealed class TimeToLiveScenario : Scenario
         await using IPersistentNode node = stage.Client.KeepNode(stage.Root / "kept", "1"u8.ToArray(), Options);
         await node.WaitUntilPresentAsync(cancellationToken);
         await node.SetAsync("2"u8.ToArray(), cancellationToken);
-        await RecipeWorld.UntilAsync(
+        await RecipeFixture.UntilAsync(
             async () => (await stage.Others.TryGetAsync(node.Path, cancellationToken))?.Data.Span.SequenceEqual("2"u8) == true,
             "the znode is as it was wished");
     }
@@ -90,10 +90,10 @@ internal sealed class RegistrationScenario : Scenario
         await using IServiceRegistration registration = stage.Client.RegisterService(First, stage.Root);
         await registration.UpdateAsync(Second, cancellationToken);
         IServiceDirectory directory = stage.Others.CreateServiceDirectory(stage.Root);
-        await RecipeWorld.UntilAsync(
+        await RecipeFixture.UntilAsync(
             async () => await directory.GetInstancesAsync("stock", cancellationToken) is [var found] && found == Second,
             "the instance is listed as it was wished");
     }
 
-    public override Task CheckAsync(Stage stage) => RecipeWorld.UntilChildrenAsync(stage.Others, $"{stage.Root}/stock", 0);
+    public override Task CheckAsync(Stage stage) => RecipeFixture.UntilChildrenAsync(stage.Others, $"{stage.Root}/stock", 0);
 }

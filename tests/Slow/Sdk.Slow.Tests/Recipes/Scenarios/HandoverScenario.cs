@@ -10,7 +10,7 @@ internal sealed class HandoverScenario : Scenario
 {
     private const int Times = 2;
 
-    private readonly TaskCompletionSource _rivalLeads = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource _competitorLeads = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     public override async Task MeanwhileAsync(Stage stage, CancellationToken over)
     {
@@ -18,15 +18,15 @@ internal sealed class HandoverScenario : Scenario
         while (true)
         {
             await using LeaderTerm term = await AskAndWaitAsync(latch, over);
-            using IDisposable work = stage.WorkOfRival("led", term.HandleLostToken);
-            _rivalLeads.TrySetResult();
+            using IDisposable work = stage.CompetitorWork("led", term.HandleLostToken);
+            _competitorLeads.TrySetResult();
             await UntilAskedAsync(term, over);
         }
     }
 
     public override async Task PlayAsync(Stage stage, CancellationToken cancellationToken)
     {
-        await _rivalLeads.Task.WaitAsync(cancellationToken);
+        await _competitorLeads.Task.WaitAsync(cancellationToken);
         await using ILeaderLatch latch = stage.Client.CreateLeaderLatch(PathOf(stage), "participant");
         for (int led = 0; led < Times;)
         {
@@ -44,7 +44,7 @@ internal sealed class HandoverScenario : Scenario
         }
     }
 
-    public override Task CheckAsync(Stage stage) => RecipeWorld.UntilChildrenAsync(stage.Others, PathOf(stage).Value, 0);
+    public override Task CheckAsync(Stage stage) => RecipeFixture.UntilChildrenAsync(stage.Others, PathOf(stage).Value, 0);
 
     private static ZnodePath PathOf(Stage stage) => stage.Root / "led";
 
@@ -71,7 +71,7 @@ internal sealed class HandoverScenario : Scenario
     {
         using CancellationTokenSource ends = term.CreateLinkedTokenSource(cancellationToken);
         await using CancellationTokenRegistration requested = term.EndRequestedToken.Register(ends.Cancel);
-        await RecipeWorld.UntilCancelledAsync(ends.Token);
+        await RecipeFixture.UntilCancelledAsync(ends.Token);
         cancellationToken.ThrowIfCancellationRequested();
     }
 }

@@ -5,10 +5,10 @@ namespace Coordination.Recipes.Tests;
 
 /// <summary>Acquires an exclusive recipe twice, while another client contends for it continuously.</summary>
 /// <param name="acquire">Acquires the recipe.</param>
-/// <param name="rival">The other client's acquisition, or null to use the same one.</param>
+/// <param name="competitor">The other client's acquisition, or null to use the same one.</param>
 internal sealed class HoldScenario(
     Func<ICoordinationClient, ZnodePath, CancellationToken, Task<Acquired>> acquire,
-    Func<ICoordinationClient, ZnodePath, CancellationToken, Task<Acquired>>? rival = null) : Scenario
+    Func<ICoordinationClient, ZnodePath, CancellationToken, Task<Acquired>>? competitor = null) : Scenario
 {
     private const int Times = 2;
 
@@ -81,10 +81,10 @@ internal sealed class HoldScenario(
     {
         while (true)
         {
-            Acquired hold = await (rival ?? acquire)(stage.Others, stage.Root / "held", over);
+            Acquired hold = await (competitor ?? acquire)(stage.Others, stage.Root / "held", over);
             await using (hold.Handle)
             {
-                using IDisposable work = stage.WorkOfRival("held", hold.Lost);
+                using IDisposable work = stage.CompetitorWork("held", hold.Lost);
                 await Task.Delay(1, over);
             }
         }

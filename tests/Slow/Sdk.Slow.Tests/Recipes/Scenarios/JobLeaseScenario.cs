@@ -18,7 +18,7 @@ internal sealed class JobLeaseScenario : Scenario
             {
                 if (run is not null)
                 {
-                    using IDisposable work = stage.WorkOfRival("job", run.HandleLostToken);
+                    using IDisposable work = stage.CompetitorWork("job", run.HandleLostToken);
                     await Task.Delay(1, over);
                 }
             }
@@ -52,7 +52,7 @@ internal sealed class JobLeaseScenario : Scenario
             Assert.Equal(isNoted, notes > 0);
 
         // A cancelled run is released in the background.
-        await RecipeWorld.UntilChildrenAsync(stage.Others, $"{stage.Root}/job/running", 0);
+        await RecipeFixture.UntilChildrenAsync(stage.Others, $"{stage.Root}/job/running", 0);
         await using IJobRun? run = await stage.Others.CreateJobLease(stage.Root / "job").TryBeginAsync(Interval);
         Assert.Equal(notes == 0, run is not null);
     }

@@ -7,23 +7,23 @@ internal sealed class PartitionerScenario : Scenario
 {
     private static readonly string[] Partitions = ["a", "b", "c", "d"];
 
-    public override Task MeanwhileAsync(Stage stage, CancellationToken over) => RunAsync(stage, stage.Others, stage.WorkOfRival, over);
+    public override Task MeanwhileAsync(Stage stage, CancellationToken over) => RunAsync(stage, stage.Others, stage.CompetitorWork, over);
 
     public override async Task PlayAsync(Stage stage, CancellationToken cancellationToken)
     {
         using var enough = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         Task running = RunAsync(stage, stage.Client, stage.Work, enough.Token);
-        await RecipeWorld.UntilAsync(
+        await RecipeFixture.UntilAsync(
             async () => running.IsCompleted || await IsDividedAsync(stage), "the partitions are divided among the two as their hashes say");
         await enough.CancelAsync();
         await running;
     }
 
-    public override Task AfterwardsAsync(Stage stage) => RecipeWorld.UntilAsync(
+    public override Task AfterwardsAsync(Stage stage) => RecipeFixture.UntilAsync(
         () => Task.FromResult(Array.TrueForAll(Partitions, partition => stage.Sections.IsTaken(partition, "the rival"))),
         "the rival has them all again");
 
-    public override Task CheckAsync(Stage stage) => RecipeWorld.UntilChildrenAsync(stage.Others, $"{stage.Root}/work/members", 0);
+    public override Task CheckAsync(Stage stage) => RecipeFixture.UntilChildrenAsync(stage.Others, $"{stage.Root}/work/members", 0);
 
     private static Task RunAsync(
         Stage stage, ICoordinationClient client, Func<string, CancellationToken, IDisposable> enter, CancellationToken cancellationToken) =>
@@ -37,7 +37,7 @@ internal sealed class PartitionerScenario : Scenario
 
     private static async Task<bool> IsDividedAsync(Stage stage)
     {
-        string[] members = [.. await RecipeWorld.ChildrenAsync(stage.Others, $"{stage.Root}/work/members")];
+        string[] members = [.. await RecipeFixture.ChildrenAsync(stage.Others, $"{stage.Root}/work/members")];
         return members.Length == 2 && Array.Exists(members, own => Array.TrueForAll(
             Partitions,
             partition => stage.Sections.IsTaken(partition, RendezvousHash.OwnerOf(members, partition) == own ? "the client" : "the rival")));

@@ -65,7 +65,7 @@ internal static class Performance
     private static async Task NobodyIsLeftAsync(Stage stage)
     {
         List<ZnodePath> left = [];
-        await RecipeWorld.UntilAsync(
+        await RecipeFixture.UntilAsync(
             async () =>
             {
                 left.Clear();
@@ -78,7 +78,7 @@ internal static class Performance
         {
             if (await stage.Others.ExistsAsync(path) is { EphemeralOwner: not 0 })
                 left.Add(path);
-            foreach (string name in await RecipeWorld.ChildrenAsync(stage.Others, path.Value))
+            foreach (string name in await RecipeFixture.ChildrenAsync(stage.Others, path.Value))
                 await FindAsync(path / name);
         }
     }

@@ -23,7 +23,7 @@ internal sealed class QueueScenario : Scenario
         {
             await using (item)
             {
-                using IDisposable work = stage.WorkOfRival(item.Path.Value, item.HandleLostToken);
+                using IDisposable work = stage.CompetitorWork(item.Path.Value, item.HandleLostToken);
                 await Task.Delay(1, over);
             }
 

@@ -10,7 +10,7 @@ internal sealed class RevocationScenario : Scenario
 {
     private const int Times = 2;
 
-    private readonly TaskCompletionSource _rivalHolds = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource _competitorHolds = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     public override async Task MeanwhileAsync(Stage stage, CancellationToken over)
     {
@@ -18,15 +18,15 @@ internal sealed class RevocationScenario : Scenario
         while (true)
         {
             await using IDistributedLockHandle hold = await AskAndAcquireAsync(wanted, over);
-            using IDisposable work = stage.WorkOfRival("held", hold.HandleLostToken);
-            _rivalHolds.TrySetResult();
+            using IDisposable work = stage.CompetitorWork("held", hold.HandleLostToken);
+            _competitorHolds.TrySetResult();
             await UntilAskedAsync(hold, over);
         }
     }
 
     public override async Task PlayAsync(Stage stage, CancellationToken cancellationToken)
     {
-        await _rivalHolds.Task.WaitAsync(cancellationToken);
+        await _competitorHolds.Task.WaitAsync(cancellationToken);
         IDistributedLock wanted = stage.Client.CreateLock(PathOf(stage));
         for (int held = 0; held < Times;)
         {
@@ -44,7 +44,7 @@ internal sealed class RevocationScenario : Scenario
         }
     }
 
-    public override Task CheckAsync(Stage stage) => RecipeWorld.UntilChildrenAsync(stage.Others, PathOf(stage).Value, 0);
+    public override Task CheckAsync(Stage stage) => RecipeFixture.UntilChildrenAsync(stage.Others, PathOf(stage).Value, 0);
 
     private static ZnodePath PathOf(Stage stage) => stage.Root / "held";
 
@@ -63,7 +63,7 @@ internal sealed class RevocationScenario : Scenario
     {
         using CancellationTokenSource ends = hold.CreateLinkedTokenSource(cancellationToken);
         await using CancellationTokenRegistration requested = hold.ReleaseRequestedToken.Register(ends.Cancel);
-        await RecipeWorld.UntilCancelledAsync(ends.Token);
+        await RecipeFixture.UntilCancelledAsync(ends.Token);
         cancellationToken.ThrowIfCancellationRequested();
     }
 }

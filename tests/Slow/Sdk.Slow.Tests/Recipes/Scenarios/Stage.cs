@@ -39,7 +39,7 @@ internal sealed class Stage(ICoordinationClient client, ICoordinationClient othe
     /// <param name="thing">The resource's name.</param>
     /// <param name="lost">Cancelled when the lock on the resource is lost.</param>
     /// <returns>To be disposed when the work is done.</returns>
-    public IDisposable WorkOfRival(string thing, CancellationToken lost) =>
+    public IDisposable CompetitorWork(string thing, CancellationToken lost) =>
         Sections.Enter(thing, "the rival", () => !lost.IsCancellationRequested);
 
     /// <summary>Runs a write whose outcome may be unknown, and returns whether it is known to have completed.</summary>

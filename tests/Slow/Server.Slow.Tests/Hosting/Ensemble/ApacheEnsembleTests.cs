@@ -18,13 +18,13 @@ public sealed class ApacheEnsembleTests
         await using TestEnsemble ensemble = new(configuration, ours) { Tick = 500 };
         TestMember member = ensemble.Members[0];
         await ensemble.StartAsync();
-        await using ProgramMember first = Start(second, clientPorts[second], configuration);
+        await using MemberProcess first = Start(second, clientPorts[second], configuration);
 
         // Two Apache servers are a quorum and might not wait for Coordination's vote, so start only one at first.
         await ServesAsync(member, first);
-        await using ProgramMember other = Start(third, clientPorts[third], configuration);
+        await using MemberProcess other = Start(third, clientPorts[third], configuration);
         await ServesAsync(member, first, other);
-        Assert.Equal(role, await member.LookAsync(static replica => replica.Status.State));
+        Assert.Equal(role, await member.InspectAsync(static replica => replica.Status.State));
 
         using RawClient client = await member.ConnectAsync();
         await EnsembleTests.CreateManyAsync(client, "ours", 1_000);
@@ -44,11 +44,11 @@ public sealed class ApacheEnsembleTests
         using RawClient back = await member.ConnectAsync();
         await ReadsAsync(back, "/meanwhile999");
         await EnsembleTests.CreateManyAsync(back, "back", 100);
-        Assert.Equal(0, await member.LookAsync(static replica => replica.Statistics.DigestMismatches));
+        Assert.Equal(0, await member.InspectAsync(static replica => replica.Statistics.DigestMismatches));
     }
 
-    private static async Task ServesAsync(TestMember member, params ProgramMember[] others) => await Eventually.HoldsAsync(
-        () => member.LookAsync(static replica => replica.IsServing),
+    private static async Task ServesAsync(TestMember member, params MemberProcess[] others) => await Eventually.HoldsAsync(
+        () => member.InspectAsync(static replica => replica.IsServing),
         () => $"{string.Join('\n', member.Log.TakeLast(60))}\n{string.Join('\n', (object[])others)}");
 
     private static async Task AllReadAsync(params RawClient[] clients)
@@ -81,7 +81,7 @@ public sealed class ApacheEnsembleTests
     private static Task<RawClient> ConnectAsync(int port) => RawClient.ConnectWhenServingAsync(
         new IPEndPoint(IPAddress.Loopback, port), TestMember.SessionTimeout, () => $"no server serves port {port}");
 
-    private static ProgramMember Start(long id, int clientPort, QuorumConfiguration configuration) => ProgramMember.StartApache(
+    private static MemberProcess Start(long id, int clientPort, QuorumConfiguration configuration) => MemberProcess.StartApache(
         id,
         clientPort,
         [.. configuration.Members.Select(static member => $"server.{member.Id}={member}")],

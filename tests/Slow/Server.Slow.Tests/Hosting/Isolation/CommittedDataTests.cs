@@ -42,7 +42,7 @@ public sealed class CommittedDataTests
     public async Task A_member_keeps_newer_writes_after_an_emptied_member_elected_a_lagging_one(int furtherElections)
     {
         await using IsolationRun run = new();
-        (ProgramMember emptied, ProgramMember keeper, ProgramMember lagging) = await run.ServeAllAsync();
+        (MemberProcess emptied, MemberProcess keeper, MemberProcess lagging) = await run.ServeAllAsync();
         await run.WriteAsync(emptied, "early");
         await run.HaveAllWritesAsync(lagging);
         await lagging.KillAsync();
@@ -63,9 +63,9 @@ public sealed class CommittedDataTests
         await StaysOutUntilTheLossIsAcceptedAsync(run, keeper, lost: "late");
     }
 
-    private static async Task StaysOutUntilTheLossIsAcceptedAsync(IsolationRun run, ProgramMember keeper, string lost)
+    private static async Task StaysOutUntilTheLossIsAcceptedAsync(IsolationRun run, MemberProcess keeper, string lost)
     {
-        ProgramMember[] others = [.. run.All.Where(member => member != keeper)];
+        MemberProcess[] others = [.. run.All.Where(member => member != keeper)];
         MemberFiles files = new(keeper);
         Dictionary<string, byte[]> history = files.History();
         string last = files.LastZxid();

@@ -20,7 +20,7 @@ public sealed class DamagedMemberTests
     public async Task A_damaged_member_repairs_itself_and_votes_again(Damage damage, bool separateLog)
     {
         await using IsolationRun run = new(new() { SeparateLogDirectory = separateLog });
-        (ProgramMember leader, ProgramMember victim, ProgramMember third) = await run.ServeAllAsync();
+        (MemberProcess leader, MemberProcess victim, MemberProcess third) = await run.ServeAllAsync();
         Dictionary<string, byte[]> damaged = await WriteAndDamageAsync(run, victim, "a", damage);
         await run.WriteAsync(leader, "b", 20);
 
@@ -38,7 +38,7 @@ public sealed class DamagedMemberTests
     public async Task A_damaged_member_does_not_help_a_lagging_one_to_a_quorum(Damage damage)
     {
         await using IsolationRun run = new();
-        (ProgramMember leader, ProgramMember victim, ProgramMember lagging) = await run.ServeAllAsync();
+        (MemberProcess leader, MemberProcess victim, MemberProcess lagging) = await run.ServeAllAsync();
         await run.WriteAsync(leader, "early");
         await lagging.KillAsync();
         Dictionary<string, byte[]> damaged = await WriteAndDamageAsync(run, victim, "late", damage);
@@ -70,7 +70,7 @@ public sealed class DamagedMemberTests
     public async Task With_two_damaged_members_of_three_the_ensemble_waits_for_the_operator()
     {
         await using IsolationRun run = new();
-        (ProgramMember healthy, ProgramMember first, ProgramMember second) = await run.ServeAllAsync();
+        (MemberProcess healthy, MemberProcess first, MemberProcess second) = await run.ServeAllAsync();
         await run.WriteAsync(healthy, "a");
         await run.HaveAllWritesAsync(first, second);
         await StopAsync(first, second);
@@ -100,7 +100,7 @@ public sealed class DamagedMemberTests
     {
         Dictionary<string, string> settings = new(StringComparer.Ordinal) { ["coordination.quarantineLimit"] = "1" };
         await using IsolationRun run = new(new() { Configuration = settings });
-        (ProgramMember leader, ProgramMember victim, _) = await run.ServeAllAsync();
+        (MemberProcess leader, MemberProcess victim, _) = await run.ServeAllAsync();
         Dictionary<string, byte[]> first = await WriteAndDamageAsync(run, victim, "a", Damage.FlippedBitInLog);
         await RepairAsync(run, victim);
         Dictionary<string, byte[]> second = await WriteAndDamageAsync(run, victim, "b", Damage.FlippedBitInLog);
@@ -133,7 +133,7 @@ public sealed class DamagedMemberTests
     }
 
     private static async Task<Dictionary<string, byte[]>> WriteAndDamageAsync(
-        IsolationRun run, ProgramMember victim, string prefix, Damage damage)
+        IsolationRun run, MemberProcess victim, string prefix, Damage damage)
     {
         await run.WriteAsync(victim, prefix);
         await run.HaveAllWritesAsync(victim);
@@ -148,7 +148,7 @@ public sealed class DamagedMemberTests
         return files.History();
     }
 
-    private static async Task RepairAsync(IsolationRun run, ProgramMember victim)
+    private static async Task RepairAsync(IsolationRun run, MemberProcess victim)
     {
         victim.Start();
         await run.ErrorAsync(Damaged, victim);

@@ -12,7 +12,7 @@ public sealed class DivergedMemberTests
     public async Task A_diverged_follower_repairs_itself_and_can_take_over(bool inSnapshot)
     {
         await using IsolationRun run = new();
-        (ProgramMember leader, ProgramMember diverged, ProgramMember third) = await run.ServeAllAsync();
+        (MemberProcess leader, MemberProcess diverged, MemberProcess third) = await run.ServeAllAsync();
         await run.WriteAsync(diverged, "a");
         await StopAsync(diverged);
         MemberFiles files = new(diverged);
@@ -38,7 +38,7 @@ public sealed class DivergedMemberTests
     public async Task A_diverged_member_with_the_longest_log_waits_for_a_quorum_without_it(bool inSnapshot)
     {
         await using IsolationRun run = new();
-        (ProgramMember absent, ProgramMember diverged, ProgramMember lagging) = await run.ServeAllAsync();
+        (MemberProcess absent, MemberProcess diverged, MemberProcess lagging) = await run.ServeAllAsync();
         await run.WriteAsync(lagging, "a");
         await StopAsync(lagging);
         await run.WriteAsync(diverged, "b", 5);
@@ -63,14 +63,14 @@ public sealed class DivergedMemberTests
         await run.HaveAllWritesAsync(run.All);
     }
 
-    private static async Task RepairsOnlyAsync(IsolationRun run, ProgramMember diverged, Dictionary<string, byte[]> history)
+    private static async Task RepairsOnlyAsync(IsolationRun run, MemberProcess diverged, Dictionary<string, byte[]> history)
     {
         await run.ErrorAsync(Damaged, diverged);
         await run.WarningAsync(Repaired, diverged);
         await run.ServeAsync(run.All);
         await run.HaveAllWritesAsync(run.All);
         MemberFiles.AssertQuarantined(history);
-        foreach (ProgramMember healthy in run.All.Where(member => member != diverged))
+        foreach (MemberProcess healthy in run.All.Where(member => member != diverged))
             Assert.False(HasLogged(healthy, Damaged) || Directory.Exists(new MemberFiles(healthy).Quarantine), healthy.ToString());
     }
 }

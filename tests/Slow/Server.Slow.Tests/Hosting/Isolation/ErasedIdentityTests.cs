@@ -33,11 +33,11 @@ public sealed class ErasedIdentityTests
         await IsolationRun.StopAsync(run[2], run[1]);
 
         // Release 0.1.1 removes the identity from the commit record.
-        foreach (ProgramMember member in (ProgramMember[])[run[1], run[2]])
+        foreach (MemberProcess member in (MemberProcess[])[run[1], run[2]])
         {
             if (isOnlyInOldFiles)
                 File.Delete(Directory.GetFiles(member.DataDirectory, "commitRecord", SearchOption.AllDirectories).Single());
-            member.Kind = MemberKind.Own;
+            member.Kind = MemberKind.Current;
         }
 
         await run.ServeAsync(run[1], run[2]);
@@ -60,15 +60,15 @@ public sealed class ErasedIdentityTests
         Assert.Equal(ErrorCode.Ok, await EraseAsync(run[1]));
         await IsolationRun.StopAsync(run[2], run[1]);
 
-        run[1].Kind = run[2].Kind = MemberKind.Own;
-        ProgramMember leader = await run.ServeAsync(run[1], run[2]);
+        run[1].Kind = run[2].Kind = MemberKind.Current;
+        MemberProcess leader = await run.ServeAsync(run[1], run[2]);
         using RawClient client = await RawClient.ConnectAsync(leader.Endpoint);
         RawReply reply = await client.CallAsync(OpCode.GetData, new GetDataRequest("/zookeeper", false));
         Assert.Equal("x"u8.ToArray(), reply.As<GetDataResponse>().Data);
         Assert.DoesNotMatch("restore|no longer", await run.WarningAsync(NoIdentity, leader));
     }
 
-    private static async Task<ErrorCode> EraseAsync(ProgramMember member)
+    private static async Task<ErrorCode> EraseAsync(MemberProcess member)
     {
         using RawClient client = await RawClient.ConnectAsync(member.Endpoint);
         return (await client.CallAsync(OpCode.SetData, new SetDataRequest("/zookeeper", "x"u8.ToArray(), -1))).Header.Error;

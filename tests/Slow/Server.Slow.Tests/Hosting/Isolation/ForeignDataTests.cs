@@ -6,10 +6,10 @@ namespace Coordination.Server.Tests.Hosting.Isolation;
 /// <summary>A member that starts on the volume of another ensemble is refused, and the majority keeps its data.</summary>
 public sealed class ForeignDataTests
 {
-    private static int Rounds => ProofScale.Of("COORDINATION_FOREIGN_ROUNDS", quick: 1, middle: 1, full: 50);
+    private static int Rounds => TestScale.Of("COORDINATION_FOREIGN_ROUNDS", quick: 1, middle: 1, full: 50);
 
     [Theory]
-    [InlineData(MemberKind.Own)]
+    [InlineData(MemberKind.Current)]
     [InlineData(MemberKind.Released)]
     public async Task A_leftover_volume_with_a_higher_epoch_is_refused(MemberKind writer)
     {
@@ -22,14 +22,14 @@ public sealed class ForeignDataTests
 
         for (int round = 0; round < Rounds; round++)
             await RefuseAsync(Path.Combine(earlier[3].DataDirectory, "version-2"), strangerId: 3 - (round % 3));
-        ProofReport.Line($"leftover volume ({writer}): refused in {Rounds} of {Rounds} rounds");
+        TestReport.Line($"leftover volume ({writer}): refused in {Rounds} of {Rounds} rounds");
     }
 
     private static async Task RefuseAsync(string volume, int strangerId)
     {
         await using IsolationRun run = new();
-        ProgramMember stranger = run[strangerId];
-        ProgramMember[] healthy = [.. run.All.Where(member => member != stranger)];
+        MemberProcess stranger = run[strangerId];
+        MemberProcess[] healthy = [.. run.All.Where(member => member != stranger)];
         await run.WriteAsync(await run.ServeAsync(healthy), "first");
         string target = Directory.CreateDirectory(Path.Combine(stranger.DataDirectory, "version-2")).FullName;
         foreach (string file in Directory.GetFiles(volume))
@@ -39,12 +39,12 @@ public sealed class ForeignDataTests
         stranger.Start();
         await run.ErrorAsync(OtherEnsemble, stranger);
         await run.ErrorAsync(OtherEnsemble, healthy);
-        ProgramMember leader = await run.ServeAsync(healthy);
+        MemberProcess leader = await run.ServeAsync(healthy);
         await run.WriteAsync(leader, "second", 20);
         string identity = await run.IdentityAsync(healthy);
 
         // The foreign member and the remaining member are a majority, but must not elect a leader.
-        ProgramMember remaining = healthy.Single(member => member != leader);
+        MemberProcess remaining = healthy.Single(member => member != leader);
         await leader.KillAsync();
         await run.WaitAsync(async () => await remaining.ModeAsync(Cancellation) is null, "a member serves without a quorum");
         await run.StayOutAsync(stranger, remaining);

@@ -24,46 +24,46 @@ internal sealed class IsolationRun : IAsyncDisposable
 
     private readonly List<string> _acknowledged = [];
 
-    public IsolationRun(ProgramEnsembleOptions? options = null)
+    public IsolationRun(ProcessEnsembleOptions? options = null)
     {
         LinuxOnly.Require();
-        Ensemble = ProgramEnsemble.Create(options ?? new ProgramEnsembleOptions());
+        Ensemble = ProcessEnsemble.Create(options ?? new ProcessEnsembleOptions());
     }
 
-    public ProgramEnsemble Ensemble { get; }
+    public ProcessEnsemble Ensemble { get; }
 
-    public ProgramMember[] All => [.. Ensemble.Members];
+    public MemberProcess[] All => [.. Ensemble.Members];
 
-    public ProgramMember this[int id] => Ensemble.Members[id - 1];
+    public MemberProcess this[int id] => Ensemble.Members[id - 1];
 
     /// <summary>A text that occurs only in the data of this znode, so that a test can find it in a file.</summary>
     public static string ValueOf(string path) => $"value of {path};";
 
     /// <summary>Starts the members that are down, and waits until all of them serve.</summary>
     /// <returns>The leader.</returns>
-    public Task<ProgramMember> ServeAsync(params ProgramMember[] members)
+    public Task<MemberProcess> ServeAsync(params MemberProcess[] members)
     {
-        foreach (ProgramMember member in members.Where(static member => !member.IsRunning))
+        foreach (MemberProcess member in members.Where(static member => !member.IsRunning))
             member.Start();
         return Ensemble.ServesAsync(members, Cancellation);
     }
 
-    public async Task<(ProgramMember Leader, ProgramMember First, ProgramMember Second)> ServeAllAsync()
+    public async Task<(MemberProcess Leader, MemberProcess First, MemberProcess Second)> ServeAllAsync()
     {
-        ProgramMember leader = await ServeAsync(All);
-        ProgramMember[] followers = [.. All.Where(member => member != leader)];
+        MemberProcess leader = await ServeAsync(All);
+        MemberProcess[] followers = [.. All.Where(member => member != leader)];
         return (leader, followers[0], followers[1]);
     }
 
     /// <summary>Starts a member without its member list. Its next start uses the list again.</summary>
-    public async Task ServeStandaloneAsync(ProgramMember member)
+    public async Task ServeStandaloneAsync(MemberProcess member)
     {
         StartStandalone(member);
         await WaitAsync(async () => await member.ModeAsync(Cancellation) == "standalone", "the standalone server does not serve");
         member.WriteConfiguration();
     }
 
-    public void StartStandalone(ProgramMember member)
+    public void StartStandalone(MemberProcess member)
     {
         member.WriteConfiguration();
         string[] lines = File.ReadAllLines(member.ConfigurationFile);
@@ -71,14 +71,14 @@ internal sealed class IsolationRun : IAsyncDisposable
         member.Start();
     }
 
-    public static async Task StopAsync(params ProgramMember[] members)
+    public static async Task StopAsync(params MemberProcess[] members)
     {
-        foreach (ProgramMember member in members)
+        foreach (MemberProcess member in members)
             Assert.True(await member.StopAsync(), member.ToString());
     }
 
     /// <summary>Creates the znodes /prefix0, /prefix1 and so on.</summary>
-    public async Task WriteAsync(ProgramMember member, string prefix, int count = 500)
+    public async Task WriteAsync(MemberProcess member, string prefix, int count = 500)
     {
         string[] paths = [.. Enumerable.Range(0, count).Select(i => $"/{prefix}{i}")];
         RawReply[] replies = await CallAsync(
@@ -93,9 +93,9 @@ internal sealed class IsolationRun : IAsyncDisposable
     public void Forget(string prefix) => _acknowledged.RemoveAll(path => path.StartsWith($"/{prefix}", StringComparison.Ordinal));
 
     /// <summary>Checks that each member has exactly the acknowledged znodes, with their data.</summary>
-    public async Task HaveAllWritesAsync(params ProgramMember[] members)
+    public async Task HaveAllWritesAsync(params MemberProcess[] members)
     {
-        foreach (ProgramMember member in members)
+        foreach (MemberProcess member in members)
         {
             string[] listed = await ChildrenAsync(member, "/");
             string[] paths = [.. listed.Where(static path => path != "/zookeeper")];
@@ -110,7 +110,7 @@ internal sealed class IsolationRun : IAsyncDisposable
     }
 
     /// <summary>Returns the paths of a znode's children, after a <c>sync</c>.</summary>
-    public async Task<string[]> ChildrenAsync(ProgramMember member, string parent)
+    public async Task<string[]> ChildrenAsync(MemberProcess member, string parent)
     {
         RawReply[] replies = await CallAsync(member, OpCode.GetChildren, [parent], static path => new GetChildrenRequest(path, false));
         return [.. replies[0].As<GetChildrenResponse>().Children!.Select(name => $"{parent.TrimEnd('/')}/{name}")];
@@ -118,21 +118,21 @@ internal sealed class IsolationRun : IAsyncDisposable
 
     /// <summary>Waits until one of the members has logged an error since its last start.</summary>
     /// <returns>The line.</returns>
-    public Task<string> ErrorAsync(int eventId, params ProgramMember[] members) => LoggedAsync("fail", eventId, members);
+    public Task<string> ErrorAsync(int eventId, params MemberProcess[] members) => LoggedAsync("fail", eventId, members);
 
-    public Task<string> WarningAsync(int eventId, params ProgramMember[] members) => LoggedAsync("warn", eventId, members);
+    public Task<string> WarningAsync(int eventId, params MemberProcess[] members) => LoggedAsync("warn", eventId, members);
 
-    public static bool HasLogged(ProgramMember member, int eventId) =>
+    public static bool HasLogged(MemberProcess member, int eventId) =>
         member.Process.Output.Contains($"Coordination.Server[{eventId}]", StringComparison.Ordinal);
 
     /// <summary>Checks for a while that the members keep running and serve no clients.</summary>
-    public async Task StayOutAsync(params ProgramMember[] members)
+    public async Task StayOutAsync(params MemberProcess[] members)
     {
         long start = Stopwatch.GetTimestamp();
         do
         {
             await Task.Delay(50, Cancellation);
-            foreach (ProgramMember member in members)
+            foreach (MemberProcess member in members)
             {
                 if (await member.ModeAsync(Cancellation) is { } mode)
                     Assert.Fail($"server.{member.Id} serves as {mode}.\n{Ensemble}");
@@ -142,14 +142,14 @@ internal sealed class IsolationRun : IAsyncDisposable
     }
 
     /// <summary>Waits until the members report the same identity.</summary>
-    public async Task<string> IdentityAsync(params ProgramMember[] members)
+    public async Task<string> IdentityAsync(params MemberProcess[] members)
     {
         const string Key = "zk_ensemble_id\t";
         string?[] identities = [];
         await WaitAsync(
             async () =>
             {
-                string[] answers = await Task.WhenAll(members.Select(static member => member.AskAsync("mntr", Cancellation)));
+                string[] answers = await Task.WhenAll(members.Select(static member => member.SendCommandAsync("mntr", Cancellation)));
                 identities = [.. answers.Select(static answer =>
                     answer.Split('\n').FirstOrDefault(static line => line.StartsWith(Key, StringComparison.Ordinal))?[Key.Length..])];
                 return identities.All(identity => identity is { Length: 32 } && identity == identities[0]);
@@ -159,7 +159,7 @@ internal sealed class IsolationRun : IAsyncDisposable
         return identities[0]!;
     }
 
-    public async Task<int> ExitCodeAsync(ProgramMember member)
+    public async Task<int> ExitCodeAsync(MemberProcess member)
     {
         await WaitAsync(() => Task.FromResult(member.Process.HasExited), $"server.{member.Id} keeps running");
         await member.Process.WaitForExitAsync(Cancellation);
@@ -171,7 +171,7 @@ internal sealed class IsolationRun : IAsyncDisposable
 
     public ValueTask DisposeAsync() => Ensemble.DisposeAsync();
 
-    private async Task<string> LoggedAsync(string level, int eventId, ProgramMember[] members)
+    private async Task<string> LoggedAsync(string level, int eventId, MemberProcess[] members)
     {
         string? line = null;
         await WaitAsync(
@@ -188,7 +188,7 @@ internal sealed class IsolationRun : IAsyncDisposable
     }
 
     /// <summary>Sends one request per path in a new session, after a <c>sync</c>. Starts over if the connection is lost.</summary>
-    private async Task<RawReply[]> CallAsync<T>(ProgramMember member, OpCode operation, string[] paths, Func<string, T> request)
+    private async Task<RawReply[]> CallAsync<T>(MemberProcess member, OpCode operation, string[] paths, Func<string, T> request)
         where T : IJuteRecord<T>
     {
         List<RawReply> replies = [];

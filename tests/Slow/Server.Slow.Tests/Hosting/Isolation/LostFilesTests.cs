@@ -33,8 +33,8 @@ public sealed class LostFilesTests
     public async Task A_member_whose_directory_was_deleted_exits_without_acknowledging_a_write(bool isLeader)
     {
         await using IsolationRun run = new();
-        ProgramMember leader = await run.ServeAsync(run[1], run[2]);
-        ProgramMember victim = isLeader ? leader : run[3 - (int)leader.Id];
+        MemberProcess leader = await run.ServeAsync(run[1], run[2]);
+        MemberProcess victim = isLeader ? leader : run[3 - (int)leader.Id];
         await run.WriteAsync(leader, "a", 20);
         using RawClient client = await RawClient.ConnectAsync(leader.Endpoint);
 

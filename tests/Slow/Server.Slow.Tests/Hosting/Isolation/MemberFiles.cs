@@ -10,7 +10,7 @@ using Coordination.Testing;
 namespace Coordination.Server.Tests.Hosting.Isolation;
 
 /// <summary>Reads and damages the files of a stopped member, and performs the operator's steps on them.</summary>
-internal sealed class MemberFiles(ProgramMember member)
+internal sealed class MemberFiles(MemberProcess member)
 {
     public bool NeedsResync => File.Exists(Path.Combine(Options.SnapshotFiles, "needsResync"));
 

@@ -10,7 +10,7 @@ public sealed class RepairProcedureTests
     public async Task A_rejected_history_does_not_lead_when_its_member_starts_first()
     {
         await using IsolationRun run = new();
-        (ProgramMember emptied, ProgramMember rejected, ProgramMember lagging) = await run.ServeAllAsync();
+        (MemberProcess emptied, MemberProcess rejected, MemberProcess lagging) = await run.ServeAllAsync();
         await run.WriteAsync(emptied, "early", 20);
         await run.HaveAllWritesAsync(lagging);
         await lagging.KillAsync();
@@ -54,7 +54,7 @@ public sealed class RepairProcedureTests
     public async Task An_empty_member_gets_the_tree_that_matches_its_log(bool inSnapshot)
     {
         await using IsolationRun run = new();
-        (ProgramMember wrong, ProgramMember right, ProgramMember empty) = (run[3], run[2], run[1]);
+        (MemberProcess wrong, MemberProcess right, MemberProcess empty) = (run[3], run[2], run[1]);
         await run.WriteAsync(await run.ServeAsync(run.All), "a", 200);
 
         // A follower's reply shows that it has the whole log. With equal logs, the highest id wins.
@@ -80,7 +80,7 @@ public sealed class RepairProcedureTests
     public async Task A_diverged_member_that_regained_its_vote_and_its_copy_do_not_outvote_the_correct_one()
     {
         await using IsolationRun run = new();
-        (ProgramMember empty, ProgramMember wrong, ProgramMember right) = await run.ServeAllAsync();
+        (MemberProcess empty, MemberProcess wrong, MemberProcess right) = await run.ServeAllAsync();
         await run.WriteAsync(right, "a", 200);
         await StopAsync(right);
         await run.WriteAsync(wrong, "b", 5);
@@ -93,7 +93,7 @@ public sealed class RepairProcedureTests
         Assert.Same(wrong, await run.ServeAsync(wrong, right));
         await run.ErrorAsync(NoDigestQuorum, wrong);
         await run.WriteAsync(await run.ServeAsync(run.All), "c", 5);
-        foreach (ProgramMember member in (ProgramMember[])[empty, right])
+        foreach (MemberProcess member in (MemberProcess[])[empty, right])
         {
             await StopAsync(member);
             await run.WriteAsync(await run.ServeAsync(run.All), $"after{member.Id}-", 5);
@@ -115,7 +115,7 @@ public sealed class RepairProcedureTests
     public async Task Emptied_members_wait_for_a_damaged_member_that_has_the_only_copy()
     {
         await using IsolationRun run = new();
-        (ProgramMember first, ProgramMember keeper, ProgramMember second) = await run.ServeAllAsync();
+        (MemberProcess first, MemberProcess keeper, MemberProcess second) = await run.ServeAllAsync();
         await run.WriteAsync(keeper, "a", 20);
         await run.WriteAsync(keeper, "b", 20);
         await StopAsync(keeper);
@@ -144,7 +144,7 @@ public sealed class RepairProcedureTests
     {
         Dictionary<string, string> settings = new(StringComparer.Ordinal) { ["readonlymode.enabled"] = "true" };
         await using IsolationRun run = new(new() { Configuration = settings });
-        (ProgramMember first, ProgramMember keeper, ProgramMember second) = await run.ServeAllAsync();
+        (MemberProcess first, MemberProcess keeper, MemberProcess second) = await run.ServeAllAsync();
         await run.WriteAsync(keeper, "a", 20);
         await StopAsync(keeper);
         await EraseOthersAsync();
@@ -171,6 +171,6 @@ public sealed class RepairProcedureTests
         }
     }
 
-    private static async Task<string> ZxidAsync(ProgramMember member) =>
-        (await member.AskAsync("srvr", Cancellation)).Split('\n').Single(static line => line.StartsWith("Zxid", StringComparison.Ordinal));
+    private static async Task<string> ZxidAsync(MemberProcess member) =>
+        (await member.SendCommandAsync("srvr", Cancellation)).Split('\n').Single(static line => line.StartsWith("Zxid", StringComparison.Ordinal));
 }

@@ -9,9 +9,9 @@ public sealed class RollbackTests
     [InlineData(false)]
     [InlineData(true)]
     public Task An_upgrade_and_its_rollback_under_load_lose_no_write_and_no_session(bool leaderFirst) =>
-        RollingChange.VerifyAsync(leaderFirst, MemberKind.LatestRelease, MemberKind.Own, MemberKind.LatestRelease);
+        RollingChange.VerifyAsync(leaderFirst, MemberKind.LatestRelease, MemberKind.Current, MemberKind.LatestRelease);
 
     [Fact]
     public Task A_new_ensemble_can_move_to_the_latest_release_and_back() =>
-        RollingChange.VerifyAsync(leaderFirst: false, MemberKind.Own, MemberKind.LatestRelease, MemberKind.Own);
+        RollingChange.VerifyAsync(leaderFirst: false, MemberKind.Current, MemberKind.LatestRelease, MemberKind.Current);
 }

@@ -21,8 +21,8 @@ internal static class RollingChange
         await ProgressAsync(run, one, other);
         foreach (MemberKind version in versions.Skip(1))
         {
-            (ProgramMember leader, ProgramMember first, ProgramMember second) = await run.ServeAllAsync();
-            foreach (ProgramMember member in leaderFirst ? [leader, first, second] : (ProgramMember[])[first, second, leader])
+            (MemberProcess leader, MemberProcess first, MemberProcess second) = await run.ServeAllAsync();
+            foreach (MemberProcess member in leaderFirst ? [leader, first, second] : (MemberProcess[])[first, second, leader])
             {
                 await IsolationRun.StopAsync(member);
                 member.Kind = version;
@@ -38,11 +38,11 @@ internal static class RollingChange
         foreach (Writer writer in (Writer[])[one, other])
         {
             Assert.Equal(writer.FirstSession, writer.Client.Session.Id);
-            foreach (ProgramMember member in run.All)
+            foreach (MemberProcess member in run.All)
                 Assert.Empty(writer.Acknowledged.Except(await run.ChildrenAsync(member, writer.Parent), StringComparer.Ordinal));
         }
 
-        ProofReport.Line($"rolling change: {one.Acknowledged.Count + other.Acknowledged.Count} acknowledged writes, none lost");
+        TestReport.Line($"rolling change: {one.Acknowledged.Count + other.Acknowledged.Count} acknowledged writes, none lost");
     }
 
     private static Task ProgressAsync(IsolationRun run, params Writer[] writers)

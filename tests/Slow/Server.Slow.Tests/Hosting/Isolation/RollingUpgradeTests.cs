@@ -10,5 +10,5 @@ public sealed class RollingUpgradeTests
     [InlineData(false)]
     [InlineData(true)]
     public Task A_rolling_upgrade_under_load_loses_no_write_and_no_session(bool leaderFirst) =>
-        RollingChange.VerifyAsync(leaderFirst, MemberKind.Released, MemberKind.Own);
+        RollingChange.VerifyAsync(leaderFirst, MemberKind.Released, MemberKind.Current);
 }

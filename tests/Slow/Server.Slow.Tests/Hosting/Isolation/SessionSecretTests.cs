@@ -35,12 +35,12 @@ public sealed class SessionSecretTests
         await using IsolationRun run = new(new() { Kinds = [kind, kind, kind] });
         await run.ServeAllAsync();
         List<ConnectResponse> older = [await OpenAsync(run[1])];
-        foreach (ProgramMember member in run.All)
+        foreach (MemberProcess member in run.All)
         {
             // The last member still opens sessions without the secret while the others have it.
             older.Add(await OpenAsync(run[3]));
             await IsolationRun.StopAsync(member);
-            member.Kind = MemberKind.Own;
+            member.Kind = MemberKind.Current;
             GiveSecret(member);
             await run.ServeAllAsync();
         }
@@ -52,7 +52,7 @@ public sealed class SessionSecretTests
     [Fact]
     public async Task A_session_of_Apache_moves_to_a_member_that_starts_empty_with_a_secret()
     {
-        await using IsolationRun run = new(new() { Kinds = [MemberKind.Apache, MemberKind.Apache, MemberKind.Own] });
+        await using IsolationRun run = new(new() { Kinds = [MemberKind.Apache, MemberKind.Apache, MemberKind.Current] });
         await run.ServeAsync(run[1], run[2]);
         ConnectResponse session = await OpenAsync(run[1]);
         GiveSecret(run[3]);
@@ -82,7 +82,7 @@ public sealed class SessionSecretTests
         Assert.False(IsolationRun.HasLogged(run[3], OlderSessionsExposed));
     }
 
-    private static void GiveSecret(ProgramMember member)
+    private static void GiveSecret(MemberProcess member)
     {
         string file = Path.Combine(member.DataDirectory, "..", "secret");
         File.WriteAllText(file, "a secret that is long enough");
@@ -92,7 +92,7 @@ public sealed class SessionSecretTests
         File.AppendAllLines(member.ConfigurationFile, [$"coordination.ensembleSecretFile={Path.GetFullPath(file)}"]);
     }
 
-    private static async Task<ConnectResponse> OpenAsync(ProgramMember member, long id = 0, byte[]? password = null)
+    private static async Task<ConnectResponse> OpenAsync(MemberProcess member, long id = 0, byte[]? password = null)
     {
         using RawClient client = await RawClient.ConnectAsync(member.Endpoint, 60_000, id, password);
         return client.Session;
@@ -102,7 +102,7 @@ public sealed class SessionSecretTests
     {
         foreach (ConnectResponse session in sessions)
         {
-            foreach (ProgramMember member in run.All)
+            foreach (MemberProcess member in run.All)
                 Assert.Equal(session.SessionId, (await OpenAsync(member, session.SessionId, session.Password)).SessionId);
         }
     }
@@ -113,7 +113,7 @@ public sealed class SessionSecretTests
         await AssertResumesAsync(run, sessions);
         foreach (long id in sessions.Select(static session => session.SessionId))
         {
-            foreach (ProgramMember member in run.All)
+            foreach (MemberProcess member in run.All)
                 await Assert.ThrowsAsync<IOException>(() => OpenAsync(member, id, SessionPassword.For(id)));
         }
 

@@ -13,8 +13,8 @@ public sealed class ApacheElectionTests
         await using var ours = new ElectingServer(1);
         await ours.ListenAsync();
         QuorumConfiguration configuration = ConfigurationOf(ours.Port);
-        await using ProgramMember second = Start(2, configuration);
-        await using ProgramMember third = Start(3, configuration);
+        await using MemberProcess second = Start(2, configuration);
+        await using MemberProcess third = Start(3, configuration);
         // The servers start at different times, so an early election may choose a server that never leads. Repeat until the winner leads.
         ElectionOutcome outcome;
         do
@@ -37,8 +37,8 @@ public sealed class ApacheElectionTests
     public async Task A_non_member_finds_the_Apache_leader_whichever_side_opens_the_connection(long id)
     {
         QuorumConfiguration configuration = ConfigurationOf(null);
-        await using ProgramMember second = Start(2, configuration);
-        await using ProgramMember third = Start(3, configuration);
+        await using MemberProcess second = Start(2, configuration);
+        await using MemberProcess third = Start(3, configuration);
         Assert.True(await ReachesModeAsync(third, "leader", Hang.Limit), $"{third}");
         Assert.True(await ReachesModeAsync(second, "follower", Hang.Limit), $"{second}");
 
@@ -62,10 +62,10 @@ public sealed class ApacheElectionTests
         return QuorumConfiguration.Parse($"{ours}{theirs}version=0");
     }
 
-    private static ProgramMember Start(long id, QuorumConfiguration configuration) => ProgramMember.StartApache(
+    private static MemberProcess Start(long id, QuorumConfiguration configuration) => MemberProcess.StartApache(
         id, LoopbackPort.Free(), [.. configuration.Members.Select(static member => $"server.{member.Id}={member}")], new() { Steady = false });
 
-    private static async Task<bool> ReachesModeAsync(ProgramMember member, string mode, TimeSpan timeout)
+    private static async Task<bool> ReachesModeAsync(MemberProcess member, string mode, TimeSpan timeout)
     {
         try
         {

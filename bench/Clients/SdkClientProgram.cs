@@ -1,0 +1,109 @@
+using System.Diagnostics;
+using System.Globalization;
+using Coordination.Client;
+using Coordination.Protocol;
+using Coordination.Recipes;
+
+namespace Coordination.Bench.Clients;
+
+/// <summary>The .NET client process of the <c>client</c> benchmark. It accepts the same commands as <c>java/ClientPeer.java</c>.</summary>
+internal static class SdkClientProgram
+{
+    private const int ValueSize = 100;
+    private static readonly ZnodePath LockPath = "/bench/ours";
+    private static readonly ZnodePath ReadPath = "/client-get";
+
+    /// <summary>Runs commands until standard input ends.</summary>
+    public static async Task<int> RunAsync()
+    {
+        while (await Console.In.ReadLineAsync() is { } line)
+        {
+            string[] order = line.Split(' ');
+            int count = int.Parse(order[2], CultureInfo.InvariantCulture);
+            var duration = TimeSpan.FromSeconds(double.Parse(order[3], CultureInfo.InvariantCulture));
+            await (order[0] == "get"
+                ? GetAsync(order[1], count, duration)
+                : LockAsync(order[1], count, duration, waitsForRelease: order[0] == "lock"));
+            Console.WriteLine("closed");
+        }
+
+        return 0;
+    }
+
+    private static async Task LockAsync(string address, int contenders, TimeSpan duration, bool waitsForRelease)
+    {
+        var clients = new CoordinationClient[contenders];
+        for (int i = 0; i < contenders; i++)
+        {
+            clients[i] = CoordinationClient.Create(address);
+            await clients[i].ConnectAsync();
+        }
+
+        await ReadyAsync();
+        long began = Stopwatch.GetTimestamp();
+        List<long>[] cycles = await Task.WhenAll(clients.Select(client => Task.Run(() => ContendAsync(client.CreateLock(LockPath), began, duration, waitsForRelease))));
+        TimeSpan elapsed = Stopwatch.GetElapsedTime(began);
+        long[] sorted = [.. cycles.SelectMany(static own => own).Order()];
+        await TellAsync(sorted.Length, elapsed, sorted[(int)Math.Ceiling(0.99 * sorted.Length) - 1], allocated: 0);
+        foreach (CoordinationClient client in clients)
+            await client.DisposeAsync();
+    }
+
+    private static async Task<List<long>> ContendAsync(IDistributedLock mutex, long began, TimeSpan duration, bool waitsForRelease)
+    {
+        List<long> cycles = [];
+        do
+        {
+            long startedAt = Stopwatch.GetTimestamp();
+            IDistributedLockHandle handle = await mutex.AcquireAsync();
+            if (waitsForRelease)
+                await handle.DisposeAsync();
+            else
+                handle.Dispose();
+
+            cycles.Add((long)Stopwatch.GetElapsedTime(startedAt).TotalNanoseconds);
+        }
+        while (Stopwatch.GetElapsedTime(began) < duration);
+        return cycles;
+    }
+
+    private static async Task GetAsync(string address, int inFlight, TimeSpan duration)
+    {
+        await using CoordinationClient client = CoordinationClient.Create(address);
+        if (await client.ExistsAsync(ReadPath) is null)
+            await client.CreateAsync(ReadPath, new byte[ValueSize]);
+        await ReadyAsync();
+
+        // Count all threads, because most of a call's memory is allocated on the client's I/O thread.
+        long allocated = GC.GetTotalAllocatedBytes(precise: true);
+        long began = Stopwatch.GetTimestamp();
+        long[] answers = await Task.WhenAll(Enumerable.Range(0, inFlight).Select(_ => Task.Run(() => ReadAsync(client, began, duration))));
+        TimeSpan elapsed = Stopwatch.GetElapsedTime(began);
+        await TellAsync(answers.Sum(), elapsed, p99: 0, GC.GetTotalAllocatedBytes(precise: true) - allocated);
+    }
+
+    private static async Task<long> ReadAsync(CoordinationClient client, long began, TimeSpan duration)
+    {
+        long answers = 0;
+        do
+        {
+            if (await client.TryGetAsync(ReadPath) is not { Data.Length: ValueSize })
+                throw new InvalidOperationException($"{ReadPath} has an unexpected value.");
+            answers++;
+        }
+        while (Stopwatch.GetElapsedTime(began) < duration);
+        return answers;
+    }
+
+    private static async Task ReadyAsync()
+    {
+        Console.WriteLine("ready");
+        await Console.In.ReadLineAsync();
+    }
+
+    private static async Task TellAsync(long operations, TimeSpan elapsed, long p99, long allocated)
+    {
+        Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{operations} {(long)elapsed.TotalNanoseconds} {p99} {allocated}"));
+        await Console.In.ReadLineAsync();
+    }
+}

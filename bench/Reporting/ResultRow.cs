@@ -1,0 +1,63 @@
+namespace Coordination.Bench.Reporting;
+
+/// <summary>How a result is compared with its performance target (a "bar").</summary>
+internal enum TargetKind
+{
+    /// <summary>The result must be at least this multiple of the Apache result. Used for throughput.</summary>
+    AtLeastTimesApache,
+
+    /// <summary>The result must be at most this multiple of the Apache result. Used for time, CPU and memory.</summary>
+    AtMostTimesApache,
+
+    /// <summary>The result must not exceed this absolute value.</summary>
+    AtMost,
+}
+
+/// <summary>One metric of one workload: the results of Coordination, Apache and the stub in the same run, and the target.</summary>
+internal sealed record ResultRow
+{
+    /// <summary>A throughput target is capped at this share of the stub's throughput in the same run.</summary>
+    public const double ShareOfStub = 0.8;
+
+    /// <summary>The workload, for example "get 10x10".</summary>
+    public required string WorkloadName { get; init; }
+
+    /// <summary>The metric and its unit, for example "CPU µs/op".</summary>
+    public required string MetricName { get; init; }
+
+    /// <summary>Coordination's result.</summary>
+    public required double Ours { get; init; }
+
+    /// <summary>Apache's result; NaN if it was not measured.</summary>
+    public double Apache { get; init; } = double.NaN;
+
+    /// <summary>The stub's result; NaN if the workload has no stub.</summary>
+    public double Stub { get; init; } = double.NaN;
+
+    /// <summary>How the target is applied.</summary>
+    public required TargetKind Kind { get; init; }
+
+    /// <summary>The target, as a ratio or an absolute value.</summary>
+    public required double Threshold { get; init; }
+
+    /// <summary>The text of the Notes column; may be empty.</summary>
+    public string Note { get; init; } = "";
+
+    /// <summary>Coordination's result divided by Apache's.</summary>
+    public double Ratio => Ours / Apache;
+
+    /// <summary>Whether the target is capped, because not even a server that does no work could reach it.</summary>
+    public bool IsCapped => Kind == TargetKind.AtLeastTimesApache && Stub * ShareOfStub < Threshold * Apache;
+
+    /// <summary>Whether there was anything to compare with.</summary>
+    public bool IsMeasured => !double.IsNaN(Ours) && (Kind == TargetKind.AtMost || !double.IsNaN(Apache));
+
+    /// <summary>Whether the target is met.</summary>
+    public bool IsMet => Kind switch
+    {
+        _ when !IsMeasured => false,
+        TargetKind.AtLeastTimesApache => Ours >= (IsCapped ? Stub * ShareOfStub : Threshold * Apache),
+        TargetKind.AtMostTimesApache => Ratio <= Threshold,
+        _ => Ours <= Threshold,
+    };
+}

@@ -1,0 +1,70 @@
+using System.Globalization;
+using Coordination.Bench.Targets;
+
+namespace Coordination.Bench.Reporting;
+
+/// <summary>Formats results and their performance targets as a table.</summary>
+internal static class ResultTable
+{
+    public static Table Of(IEnumerable<ResultRow> rows) => Of(rows, "Standalone server (medians)", "Stub");
+
+    /// <param name="rows">The rows.</param>
+    /// <param name="title">The title of the table.</param>
+    /// <param name="beside">The heading of the reference column, such as "Stub".</param>
+    public static Table Of(IEnumerable<ResultRow> rows, string title, string beside)
+    {
+        var table = new Table(
+            title, "Workload", "Metric", KnownServers.CoordinationName, KnownServers.ApacheName, "Ratio", beside,
+            Table.TargetColumn, Table.MetColumn, "Notes");
+        foreach (ResultRow row in rows)
+        {
+            table.Add(
+                row.WorkloadName,
+                row.MetricName,
+                Number(row.Ours),
+                Number(row.Apache),
+                double.IsNaN(row.Ratio) ? "" : Table.Ratio(row.Ratio),
+                Number(row.Stub),
+                Demand(row),
+                row.IsMeasured ? (row.IsMet ? "yes" : "NO") : "not measured",
+                row.Note);
+        }
+
+        return table;
+    }
+
+    /// <summary>Compares Coordination with one other product, whose results are in <see cref="ResultRow.Apache"/>.</summary>
+    /// <param name="otherProduct">The heading of the other product's column.</param>
+    /// <param name="rows">The rows.</param>
+    /// <param name="title">The title of the table.</param>
+    public static Table Beside(string otherProduct, IEnumerable<ResultRow> rows, string title)
+    {
+        var table = new Table(
+            title, "Workload", "Metric", KnownServers.CoordinationName, otherProduct, "Ratio", Table.TargetColumn, Table.MetColumn);
+        foreach (ResultRow row in rows)
+            table.Add(row.WorkloadName, row.MetricName, Number(row.Ours), Number(row.Apache), Table.Ratio(row.Ratio), Demand(row), row.IsMet ? "yes" : "NO");
+        return table;
+    }
+
+    /// <summary>The last line of a command's output.</summary>
+    public static string Outcome(int missed, int total) =>
+        missed == 0 ? $"All {total} targets are met." : $"{missed} of {total} targets are not met.";
+
+    /// <summary>Formats a row as one line of progress output.</summary>
+    public static string Line(ResultRow row) =>
+        $"{row.WorkloadName}, {row.MetricName}: {Number(row.Ours)}, Apache {Number(row.Apache)}, stub {Number(row.Stub)}, "
+        + $"{(double.IsNaN(row.Ratio) ? "" : Table.Ratio(row.Ratio))} {Demand(row)}: {(row.IsMet ? "met" : "NOT MET")}";
+
+    private static string Demand(ResultRow row) => row.Kind switch
+    {
+        TargetKind.AtLeastTimesApache when row.IsCapped =>
+            $"≥ {Table.Number(row.Stub * ResultRow.ShareOfStub)} (80% of the stub, capped from {Factor(row)})",
+        TargetKind.AtLeastTimesApache => $"≥ {Factor(row)}",
+        TargetKind.AtMostTimesApache => $"≤ {Factor(row)}",
+        _ => $"≤ {Table.Number(row.Threshold)}",
+    };
+
+    private static string Factor(ResultRow row) => row.Threshold.ToString("0.##", CultureInfo.InvariantCulture) + "x";
+
+    private static string Number(double value) => double.IsNaN(value) ? "" : Table.Number(value);
+}

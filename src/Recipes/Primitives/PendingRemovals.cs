@@ -1,0 +1,42 @@
+using System.Collections.Concurrent;
+using System.Runtime.CompilerServices;
+using Coordination.Client;
+using Coordination.Protocol;
+
+namespace Coordination.Recipes;
+
+/// <summary>
+/// Tracks the contenders without a UUID that a client is removing. Removal takes several round trips, and a new attempt would queue after
+/// the client's own previous one. Repeated attempts with a zero timeout could then never acquire a free lock.
+/// </summary>
+internal static class PendingRemovals
+{
+    private static readonly ConditionalWeakTable<ICoordinationClient, ConcurrentDictionary<Task, ZnodePath>> InFlight = [];
+
+    /// <summary>Tracks a removal from a queue until it ends. The returned task has the removal's outcome.</summary>
+    public static async Task NoteAsync(ICoordinationClient client, ZnodePath queue, Task removal)
+    {
+        ConcurrentDictionary<Task, ZnodePath> removals = InFlight.GetOrCreateValue(client);
+        removals[removal] = queue;
+        try
+        {
+            await removal;
+        }
+        finally
+        {
+            removals.TryRemove(removal, out _);
+        }
+    }
+
+    /// <summary>Waits for the pending removals from a queue, or until the session is lost.</summary>
+    /// <exception cref="ConnectionUnavailableException">Removals are pending and the client cannot connect.</exception>
+    public static async Task WaitAsync(ICoordinationClient client, ZnodePath queue, CancellationToken cancellationToken)
+    {
+        Task[] removals = [.. InFlight.GetOrCreateValue(client).Where(pair => pair.Value == queue).Select(static pair => pair.Key)];
+        if (removals.Length > 0)
+            await client.ConnectAsync(cancellationToken);
+        foreach (Task removal in removals)
+            await removal.WaitAsync(client.Session.Lost).WaitAsync(cancellationToken).ConfigureAwait(RetryRules.NoThrow);
+        cancellationToken.ThrowIfCancellationRequested();
+    }
+}

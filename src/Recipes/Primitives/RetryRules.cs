@@ -1,0 +1,28 @@
+using Coordination.Client;
+using Coordination.Protocol;
+
+namespace Coordination.Recipes;
+
+/// <summary>Which failures recipes retry, and how long they pause.</summary>
+internal static class RetryRules
+{
+    /// <summary>The delay before a retry after a transient failure.</summary>
+    public static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(100);
+
+    /// <summary>The delay before a retry while the servers reject writes.</summary>
+    public static readonly TimeSpan WriteRejectionDelay = TimeSpan.FromSeconds(1);
+
+    /// <summary>Awaits a task without throwing, for callers that ignore its outcome or handle it elsewhere.</summary>
+    public const ConfigureAwaitOptions NoThrow = ConfigureAwaitOptions.ContinueOnCapturedContext | ConfigureAwaitOptions.SuppressThrowing;
+
+    /// <summary>Whether a failure is transient, so that a wait can continue and an idempotent step can be retried.</summary>
+    public static bool IsTransient(Exception failure) =>
+        failure is ConnectionUnavailableException or OutcomeUnknownException or SessionLostException
+            or CoordinationException { Code: ErrorCode.SessionMoved or ErrorCode.OperationTimeout or ErrorCode.ThrottledOp };
+
+    /// <summary>
+    /// Whether the servers rejected a write because of a full disk or a lost quorum. The write had no effect. The condition can last, so
+    /// cleanup continues in the background.
+    /// </summary>
+    public static bool IsWriteRejection(Exception failure) => failure is CoordinationException { Code: ErrorCode.NotReadOnly };
+}

@@ -1,0 +1,65 @@
+using System.Globalization;
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.Options;
+
+namespace Coordination.Recipes;
+
+/// <summary>
+/// Rejects a duration that the configuration gives as a bare number. .NET reads <c>5</c> as five days, which is valid for some options, so
+/// the value alone does not show the mistake. The rule looks for the setting that the value came from.
+/// </summary>
+/// <typeparam name="TOptions">The options of a recipe.</typeparam>
+/// <param name="optionsName">The name of the options to validate.</param>
+/// <param name="configuration">The application's configuration, if it has one.</param>
+internal sealed class UnitlessDurationRule<TOptions>(string optionsName, IConfiguration? configuration) : IValidateOptions<TOptions>
+    where TOptions : class
+{
+    public ValidateOptionsResult Validate(string? name, TOptions options)
+    {
+        if (name != optionsName || configuration is null)
+            return ValidateOptionsResult.Skip;
+
+        foreach ((string option, TimeSpan? value) in DurationsOf(options))
+        {
+            if (value is { Days: > 0 and int days } && value == TimeSpan.FromDays(days)
+                && FindSetting(configuration, option, days) is { } key)
+            {
+                return ValidateOptionsResult.Fail(string.Create(
+                    CultureInfo.InvariantCulture,
+                    $"{typeof(TOptions).Name} '{name}': {option} is set to the bare number {days} (at {key}), which .NET reads as days. "
+                    + $"Write \"{TimeSpan.FromSeconds(days):c}\" for {days} s, or \"{value:c}\" if you mean days."));
+            }
+
+            if (value is { Days: >= 24 and int hours } && FindHours(configuration, option, value.Value) is { } place)
+            {
+                return ValidateOptionsResult.Fail(string.Create(
+                    CultureInfo.InvariantCulture,
+                    $"{typeof(TOptions).Name} '{name}': {option} begins with {hours} (at {place}), which .NET reads as days because it is "
+                    + $"above 23. Write \"{TimeSpan.FromHours(hours):c}\" for {hours} hours, or \"{value:c}\" if you mean days."));
+            }
+        }
+
+        return ValidateOptionsResult.Success;
+    }
+
+    private static string? FindSetting(IConfiguration configuration, string option, int days) => configuration.AsEnumerable()
+        .FirstOrDefault(setting => string.Equals(ConfigurationPath.GetSectionKey(setting.Key), option, StringComparison.OrdinalIgnoreCase)
+            && int.TryParse(setting.Value, CultureInfo.InvariantCulture, out int number) && number == days)
+        .Key;
+
+    private static string? FindHours(IConfiguration configuration, string option, TimeSpan value) => configuration.AsEnumerable()
+        .FirstOrDefault(setting => string.Equals(ConfigurationPath.GetSectionKey(setting.Key), option, StringComparison.OrdinalIgnoreCase)
+            && setting.Value?.Split(':') is [var first, _, _] && !first.Contains('.', StringComparison.Ordinal)
+            && TimeSpan.TryParse(setting.Value, CultureInfo.InvariantCulture, out TimeSpan parsed) && parsed == value)
+        .Key;
+
+    private static (string Option, TimeSpan? Value)[] DurationsOf(TOptions options) => options switch
+    {
+        ElectedServiceOptions o =>
+            [(nameof(o.RestartDelay), o.RestartDelay), (nameof(o.GracePeriod), o.GracePeriod), (nameof(o.MaximumTerm), o.MaximumTerm)],
+        ServiceRegistrationOptions o => [(nameof(o.DrainDelay), o.DrainDelay), (nameof(o.ReadinessInterval), o.ReadinessInterval)],
+        ServicePickerOptions o => [(nameof(o.DownTime), o.DownTime)],
+        ScheduledJobOptions o => [(nameof(o.GracePeriod), o.GracePeriod)],
+        _ => [],
+    };
+}

@@ -1,0 +1,21 @@
+using Coordination.Client;
+using Coordination.Server;
+using Coordination.Testing;
+using Microsoft.Extensions.Time.Testing;
+
+namespace Coordination.Recipes.Tests;
+
+/// <summary>Servers and clients whose clocks stand still, so that no session or request times out on a busy machine.</summary>
+internal static class FrozenTime
+{
+    public static ValueTask<EmbeddedServer> StartServerAsync(EmbeddedServerOptions? options = null)
+    {
+        options ??= new();
+        options.TimeProvider ??= new FakeTimeProvider();
+        return EmbeddedServer.StartAsync(options, TestContext.Current.CancellationToken);
+    }
+
+    /// <summary>Creates a client. Recipes measure its operation timeout on their own clock, which is the system's in most tests.</summary>
+    public static CoordinationClient CreateClient(string connectionString, Action<CoordinationOptions>? configure = null, TimeProvider? clock = null) =>
+        TestClient.Create(connectionString, (static options => options.OperationTimeout = Hang.Limit) + configure, clock);
+}

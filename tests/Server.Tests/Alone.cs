@@ -1,5 +1,0 @@
-namespace Coordination.Server.Tests;
-
-/// <summary>The collection for tests that observe or block the whole process. They do not run in parallel with other tests.</summary>
-[CollectionDefinition(nameof(Alone), DisableParallelization = true)]
-public sealed class Alone;

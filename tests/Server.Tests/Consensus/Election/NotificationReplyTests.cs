@@ -1,0 +1,113 @@
+using Coordination.Protocol;
+using Coordination.Server.Consensus.Election;
+using static Coordination.Server.Tests.Consensus.Election.Ballots;
+
+namespace Coordination.Server.Tests.Consensus.Election;
+
+public sealed class NotificationReplyTests
+{
+    [Theory]
+    [InlineData(PeerState.Following)]
+    [InlineData(PeerState.Leading)]
+    [InlineData(PeerState.Observing)]
+    public void Looking_voter_is_told_the_leader_and_the_round_that_elected_it(PeerState state)
+    {
+        LeaderElection election = Settled(state);
+        election.Receive(3, NotificationOf(PeerState.Looking, Vote(3, round: 40)), 0);
+        OutgoingNotification answer = Assert.Single(election.Outbox);
+        Assert.Equal(3, answer.To);
+        Assert.Equal(
+            new ElectionNotification(state, 2, Zxid.Create(1, 5), 7, 4, 2, election.Electorate.Text), answer.Notification);
+    }
+
+    [Theory]
+    [InlineData(PeerState.Following)]
+    [InlineData(PeerState.Leading)]
+    [InlineData(PeerState.Observing)]
+    public void Non_voter_is_told_the_leader_and_the_current_round(PeerState state)
+    {
+        LeaderElection election = Settled(state);
+        election.Receive(9, NotificationOf(PeerState.Looking, Vote(long.MinValue)), 0);
+        OutgoingNotification answer = Assert.Single(election.Outbox);
+        Assert.Equal((9, state, 2L, 8L, 4L), (
+            answer.To, answer.Notification.State, answer.Notification.Leader, answer.Notification.Round, answer.Notification.PeerEpoch));
+    }
+
+    [Fact]
+    public void Looking_server_replies_to_a_non_voter_with_its_current_vote()
+    {
+        LeaderElection election = StartedElection(1);
+        election.Receive(2, NotificationOf(PeerState.Looking, Vote(2)), 0);
+        election.Outbox.Clear();
+        election.Receive(9, NotificationOf(PeerState.Looking, Vote(long.MinValue)), 0);
+        OutgoingNotification answer = Assert.Single(election.Outbox);
+        Assert.Equal((9, PeerState.Looking, 2L, 1L), (answer.To, answer.Notification.State, answer.Notification.Leader, answer.Notification.Round));
+    }
+
+    [Theory]
+    [InlineData(PeerState.Following)]
+    [InlineData(PeerState.Leading)]
+    [InlineData(PeerState.Observing)]
+    public void Notification_from_a_server_that_is_not_looking_gets_no_reply(PeerState sender)
+    {
+        foreach (LeaderElection election in new[] { Settled(PeerState.Leading), StartedElection(1) })
+        {
+            election.Receive(3, NotificationOf(sender, Vote(2, epoch: 9)), 0);
+            election.Receive(9, NotificationOf(sender, Vote(2, epoch: 9)), 0);
+            Assert.Empty(election.Outbox);
+        }
+    }
+
+    [Fact]
+    public void Leader_does_not_adopt_a_vote_from_an_earlier_round()
+    {
+        LeaderElection election = Settled(PeerState.Leading);
+        election.Receive(3, NotificationOf(PeerState.Looking, Vote(3, epoch: 9, round: 2)), 0);
+        Assert.Equal((PeerState.Leading, 2L, 8L), (election.State, election.Current.Leader, election.Round));
+        Assert.Equal(long.MaxValue, election.NextTickAt);
+    }
+
+    [Fact]
+    public void Establish_updates_only_the_epoch_and_only_after_a_leader_is_elected()
+    {
+        LeaderElection election = StartedElection(1);
+        election.Establish(9);
+        Assert.Equal(Vote(1), election.Current);
+
+        election = Settled(PeerState.Following);
+        election.Establish(9);
+        Assert.Equal(new Vote(2, Zxid.Create(1, 5), 9, 7), election.Current);
+    }
+
+    [Fact]
+    public void Appointing_a_leader_ends_the_election()
+    {
+        LeaderElection election = StartedElection(1);
+        election.Appoint(PeerState.Leading, new Vote(1, Zxid.Zero, -1, -1), new Electorate(Majority(5, version: 3)));
+        Assert.Equal(PeerState.Leading, election.Outcome!.State);
+        Assert.Equal(long.MaxValue, election.NextTickAt);
+        Assert.Equal([1, 2, 3, 4, 5], election.Electorate.Voters);
+    }
+
+    [Fact]
+    public void Follower_treats_a_member_added_by_reconfiguration_as_a_voter()
+    {
+        LeaderElection election = Settled(PeerState.Following);
+        election.Reconfigure(new Electorate(Ballots.Configuration([1, 2, 9], version: 5)));
+        election.Receive(9, NotificationOf(PeerState.Looking, Vote(9)), 0);
+        Assert.Equal(7, Assert.Single(election.Outbox).Notification.Round);
+    }
+
+    /// <summary>
+    /// Creates the finished election of server 1 of 3 in epoch 4. It elected server 2 in round 7, and its own round is 8.
+    /// </summary>
+    private static LeaderElection Settled(PeerState state)
+    {
+        LeaderElection election = StartedElection(1);
+        election.Receive(3, NotificationOf(PeerState.Looking, Vote(3, round: 8)), 0);
+        election.Appoint(state, new Vote(2, Zxid.Create(1, 5), 3, 7), election.Electorate);
+        election.Establish(4);
+        election.Outbox.Clear();
+        return election;
+    }
+}

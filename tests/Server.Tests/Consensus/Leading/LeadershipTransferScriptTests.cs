@@ -1,0 +1,174 @@
+using Coordination.Protocol;
+using Coordination.Server.Consensus;
+using Coordination.Server.Tests.Consensus.Cluster;
+
+namespace Coordination.Server.Tests.Consensus;
+
+/// <summary>
+/// Leadership is transferred only to a follower that has acknowledged a probe entry, and writes continue until then. The voter with the
+/// highest ID leads.
+/// </summary>
+public sealed class LeadershipTransferScriptTests
+{
+    private const string DiskFull = "258 -1";
+
+    private static readonly Zxid First = Zxid.Create(1, 1);
+
+    [Fact]
+    public void Transfer_skips_a_silent_follower()
+    {
+        (CoreScript script, ScriptLink[] followers) = StartLeader();
+        Assert.True(script.Core.HasSuccessor);
+        script.RunIteration(static core => Assert.True(core.HandOverTo(null)));
+        Assert.Equal([CoreScript.Packet("Proposal", First)], followers[1].TakeSent());
+        Assert.True(script.Core.MayPropose);
+        followers[1].Receive($"Ack {First}");
+        Assert.Equal([$"Commit {First}", "256 -1 0000000000000002"], followers[1].TakeSent());
+        Assert.Equal((PeerState.Following, 2L), (script.Core.Status.State, script.Core.Status.Leader));
+    }
+
+    [Fact]
+    public void Transfer_to_a_silent_follower_delays_no_write_and_fails_with_a_reason()
+    {
+        (CoreScript script, ScriptLink[] followers) = StartLeader();
+        script.RunIteration(static core => Assert.True(core.HandOverTo(1)));
+        followers[1].Receive($"Ack {First}");
+        Assert.Equal(PeerState.Leading, script.Core.Status.State);
+        for (long end = script.Now + script.Core.Options.SyncMilliseconds; script.Now < end; script.Advance(500))
+        {
+            Assert.True(script.Core.IsTransferringLeadership);
+            followers[1].Receive($"Ack {script.Propose()}");
+        }
+
+        Assert.False(script.Core.IsTransferringLeadership);
+        Assert.NotNull(script.Core.TransferFailure);
+        script.Propose();
+    }
+
+    [Fact]
+    public void Writes_wait_at_most_one_tick_if_the_successors_disk_hangs_after_the_probe()
+    {
+        (CoreScript script, ScriptLink[] followers) = StartLeader();
+        script.RunIteration(static core => core.HandOverTo(1));
+        Zxid last = script.Propose();
+        followers[0].Receive($"Ack {First}");
+        Assert.False(script.Core.MayPropose);
+        followers[1].Receive($"Ack {last}");
+        Assert.Equal((PeerState.Leading, last), (script.Core.Status.State, script.Core.LastCommitted));
+        script.Advance(script.Core.Options.Tick - 1);
+        Assert.False(script.Core.MayPropose);
+        script.Advance(1);
+        Assert.True(script.Core.MayPropose);
+        Assert.NotNull(script.Core.TransferFailure);
+    }
+
+    [Fact]
+    public void Transfer_waits_as_long_for_the_remaining_entries_as_the_successor_took_for_the_probe()
+    {
+        (CoreScript script, ScriptLink[] followers) = StartLeader();
+        script.RunIteration(static core => core.HandOverTo(1));
+        Zxid last = script.Propose();
+        script.Advance(script.Core.Options.Tick * 3 / 2);
+        followers[0].Receive($"Ack {First}");
+        script.Advance(script.Core.Options.Tick * 6 / 5);
+        Assert.False(script.Core.MayPropose);
+
+        followers[0].Receive($"Ack {last}");
+        Assert.NotEqual(PeerState.Leading, script.Core.Status.State);
+    }
+
+    [Fact]
+    public void Transfer_without_a_target_picks_the_follower_that_catches_up_first()
+    {
+        (CoreScript script, ScriptLink[] followers) = StartLeader();
+        script.RunIteration(static core => core.HandOverTo(null));
+        Zxid last = script.Propose();
+        followers[0].Receive($"Ack {First}");
+        followers[1].Receive($"Ack {last}");
+        Assert.Equal((PeerState.Following, 2L), (script.Core.Status.State, script.Core.Status.Leader));
+    }
+
+    [Fact]
+    public void Acknowledging_a_proposal_from_before_the_transfer_does_not_qualify_the_successor()
+    {
+        (CoreScript script, ScriptLink[] followers) = StartLeader();
+        script.Propose();
+        script.RunIteration(static core => core.HandOverTo(1));
+        followers[0].Receive($"Ack {First}", "Ping 0x100000000");
+        Assert.True(script.Core.MayPropose);
+        followers[0].Receive($"Ack {First.Next}");
+        Assert.Equal((PeerState.Following, 1L), (script.Core.Status.State, script.Core.Status.Leader));
+        Assert.True(followers[0].IsClosed);
+    }
+
+    [Fact]
+    public void Transfer_completes_when_all_entries_are_committed_and_the_successor_has_them()
+    {
+        (CoreScript script, ScriptLink[] followers) = StartLeader(voters: 5);
+        script.RunIteration(static core => core.HandOverTo(2));
+        Zxid last = script.Propose();
+        followers[1].Receive($"Ack {First}", $"Ack {last}");
+        Assert.Equal((false, PeerState.Leading), (script.Core.MayPropose, script.Core.Status.State));
+        followers[1].TakeSent();
+        followers[3].Receive($"Ack {last}");
+        Assert.Equal([$"Commit {First}", $"Commit {last}", "256 -1 0000000000000002"], followers[1].TakeSent());
+        Assert.Equal((PeerState.Following, 2L), (script.Core.Status.State, script.Core.Status.Leader));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Leader_resumes_writes_immediately_if_the_successor_disconnects_before_catching_up(bool comesAgain)
+    {
+        (CoreScript script, ScriptLink[] followers) = StartLeader();
+        script.RunIteration(static core => core.HandOverTo(1));
+        script.Propose();
+        followers[0].Receive($"Ack {First}");
+        Assert.False(script.Core.MayPropose);
+        if (comesAgain)
+            script.AcceptLearner(isOwn: true, sid: 1, accepted: 1);
+        else
+            script.RunIteration(core => core.Lost(followers[0].Link));
+        Assert.True(script.Core.MayPropose);
+        Assert.Equal((PeerState.Leading, false), (script.Core.Status.State, script.Core.IsTransferringLeadership));
+    }
+
+    [Fact]
+    public void Transfer_skips_a_follower_with_a_full_disk_if_others_have_free_space()
+    {
+        (CoreScript script, ScriptLink[] followers) = StartLeader(voters: 5);
+        followers[0].Receive(DiskFull);
+        script.RunIteration(static core => core.HandOverTo(null));
+        followers[0].Receive($"Ack {First}");
+        followers[1].Receive("Ping 0x100000000");
+        Assert.True(script.Core.MayPropose);
+        followers[3].Receive($"Ack {First}");
+        Assert.Equal((PeerState.Following, 4L), (script.Core.Status.State, script.Core.Status.Leader));
+    }
+
+    [Fact]
+    public void Leader_with_a_full_disk_keeps_accepting_writes_and_transfers_to_a_responsive_follower()
+    {
+        (CoreScript script, ScriptLink[] followers) = StartLeader();
+        script.RunIteration(static core => core.SetDiskFull(true));
+        Assert.Equal((true, false), (script.Core.MayPropose, script.Core.RefusesWrites));
+        followers[1].Receive($"Ack {First}");
+        Assert.Equal((PeerState.Following, 2L), (script.Core.Status.State, script.Core.Status.Leader));
+    }
+
+    private static (CoreScript Script, ScriptLink[] Followers) StartLeader(int voters = 3)
+    {
+        var script = new CoreScript(sid: voters, voters);
+        for (long sid = 1; sid < voters; sid++)
+            script.Vote(from: sid, leader: voters);
+        ScriptLink[] links = [.. Enumerable.Range(1, voters - 1).Select(sid => script.AcceptLearner(isOwn: true, sid, accepted: 0))];
+        foreach (ScriptLink link in links)
+            link.Receive("AckEpoch 0x0 00000000");
+        foreach (ScriptLink link in links)
+            link.Receive("Ack 0x100000000");
+        foreach (ScriptLink link in links)
+            link.TakeSent();
+        Assert.True(script.Core.MayPropose);
+        return (script, links);
+    }
+}

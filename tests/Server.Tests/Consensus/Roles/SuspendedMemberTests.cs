@@ -1,0 +1,72 @@
+using Coordination.Protocol;
+using Coordination.Server.Consensus;
+using Coordination.Server.Tests.Consensus.Cluster;
+
+namespace Coordination.Server.Tests.Consensus;
+
+/// <summary>
+/// Tests which events wake a member that is suspended for a nearly full disk. The member is server 1, and server 2 leads.
+/// </summary>
+public sealed class SuspendedMemberTests
+{
+    private readonly CoreScript _script = new(sid: 1, voters: 3, options: static options => options with { ReconfigEnabled = true });
+
+    public SuspendedMemberTests()
+    {
+        _script.Vote(from: 2, leader: 2);
+        _script.Vote(from: 3, leader: 2);
+        ScriptLink link = _script.ConnectToLeader();
+        link.Receive("LeaderInfo 0x100000000 00010001", "Diff 0x0", "NewLeader 0x100000000", "UpToDate -1");
+        _script.RunIteration(static core => core.SetDiskFull(true));
+        link.Receive($"{(int)ExtensionPackets.Rest} -1");
+        Assert.True(_script.Core.Status.IsSuspendedForDisk);
+        _script.Network.Clear();
+    }
+
+    [Fact]
+    public void Suspended_member_reports_the_leader_to_a_looking_voter_and_votes_only_if_that_voter_persists()
+    {
+        SendLookingVote(3, round: 2);
+        SendLookingVote(3, round: 2);
+        Assert.True(_script.Core.Status.IsSuspendedForDisk);
+        Assert.All(_script.Network, static order => Assert.Equal((3L, PeerState.Following, 2L), (order.Sid, order.Notification.State, order.Notification.Leader)));
+        Assert.NotEmpty(_script.Network);
+
+        // A later loss of its link counts as a separate election.
+        _script.Now += 60_000;
+        SendLookingVote(3, round: 3);
+        Assert.True(_script.Core.Status.IsSuspendedForDisk);
+        _script.Now += _script.Core.Options.MinNotificationInterval;
+        SendLookingVote(3, round: 3);
+        Assert.False(_script.Core.Status.IsSuspendedForDisk);
+    }
+
+    [Fact]
+    public void Suspended_member_wakes_when_its_leader_is_looking()
+    {
+        SendLookingVote(2, round: 2);
+        Assert.False(_script.Core.Status.IsSuspendedForDisk);
+    }
+
+    [Fact]
+    public void Suspended_member_wakes_when_its_leader_is_unreachable()
+    {
+        _script.RunIteration(static core => core.SetReachable(3, false));
+        Assert.True(_script.Core.Status.IsSuspendedForDisk);
+        _script.RunIteration(static core => core.SetReachable(2, false));
+        Assert.False(_script.Core.Status.IsSuspendedForDisk);
+    }
+
+    [Fact]
+    public void Suspended_member_wakes_for_an_unknown_voter_with_a_newer_configuration()
+    {
+        SendLookingVote(4, round: 2);
+        Assert.True(_script.Core.Status.IsSuspendedForDisk);
+        SendLookingVote(4, round: 2, new QuorumConfiguration(new SimulatedEnsemble(4).Configuration.Members, 7).ToString());
+        Assert.False(_script.Core.Status.IsSuspendedForDisk);
+        Assert.Equal(7, _script.Core.Membership.Committed.Version);
+    }
+
+    private void SendLookingVote(long sid, long round, string configuration = "version=0") => _script.RunIteration(core => core.Receive(
+        sid, new ElectionNotification(PeerState.Looking, sid, default, round, 1, ElectionNotification.CurrentVersion, configuration)));
+}

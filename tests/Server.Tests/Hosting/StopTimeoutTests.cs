@@ -1,0 +1,26 @@
+using Coordination.Server.Tests.Hosting.Traffic;
+using Coordination.Testing;
+
+namespace Coordination.Server.Tests.Hosting;
+
+/// <summary>A graceful stop gives clients a limited time to read their replies.</summary>
+public sealed class StopTimeoutTests
+{
+    [Fact]
+    public async Task Client_that_does_not_read_delays_a_stop_only_until_the_close_timeout()
+    {
+        using LoopDriver server = new();
+        ScriptedConnection deaf = await server.ConnectAsync();
+        deaf.Window = 0;
+        deaf.Arrive(LoopDriver.Ping());
+        await server.Loop.CallAsync(static (_, _) => true);
+        Assert.True(deaf.IsSending);
+
+        Task stop = server.Loop.StopAsync(TestContext.Current.CancellationToken);
+        server.Time.Advance(server.Limits.CloseTimeout - TimeSpan.FromMilliseconds(1));
+        Assert.False(deaf.IsCut);
+        server.Time.Advance(TimeSpan.FromMilliseconds(1));
+        await stop.WaitAsync(Hang.Limit, TestContext.Current.CancellationToken);
+        Assert.True(deaf.IsCut);
+    }
+}

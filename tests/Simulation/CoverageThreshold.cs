@@ -1,0 +1,34 @@
+using System.Globalization;
+
+namespace Coordination.Simulation;
+
+/// <summary>The minimum coverage of a batch of runs. With only a time limit, a slow machine would pass after testing little.</summary>
+/// <param name="Hours">Simulated cluster-hours.</param>
+/// <param name="Commits">Committed entries.</param>
+/// <param name="Leaders">Established leaders.</param>
+/// <param name="RunsPerProbe">The number of runs that must hit each coverage probe.</param>
+internal sealed record CoverageThreshold(double Hours, long Commits, long Leaders, int RunsPerProbe)
+{
+    /// <summary>Parses <c>hours=60,commits=3000000,leaders=8000,marks=5</c>. Each part is optional.</summary>
+    /// <exception cref="FormatException">The text has another format.</exception>
+    public static CoverageThreshold Parse(string text)
+    {
+        CoverageThreshold threshold = new(0, 0, 0, 0);
+        foreach (string part in text.Split(',', StringSplitOptions.RemoveEmptyEntries))
+        {
+            threshold = part.Split('=') switch
+            {
+                ["hours", var least] => threshold with { Hours = double.Parse(least, CultureInfo.InvariantCulture) },
+                ["commits", var least] => threshold with { Commits = long.Parse(least, CultureInfo.InvariantCulture) },
+                ["leaders", var least] => threshold with { Leaders = long.Parse(least, CultureInfo.InvariantCulture) },
+                ["marks", var least] => threshold with { RunsPerProbe = int.Parse(least, CultureInfo.InvariantCulture) },
+                _ => throw new FormatException($"'{part}' cannot be demanded, but hours=H, commits=C, leaders=L and marks=M can."),
+            };
+        }
+
+        return threshold;
+    }
+
+    public bool IsMetBy(Tally tally) => tally.Hours >= Hours && tally.Commits >= Commits && tally.Leaders >= Leaders
+        && !tally.ProbesHitByFewerThan(RunsPerProbe).Any();
+}

@@ -1,0 +1,193 @@
+using Coordination.Protocol;
+using Coordination.Server.Consensus;
+using Coordination.Server.Replication;
+using Coordination.Server.Storage;
+using Coordination.Simulation.Ensemble;
+
+namespace Coordination.Simulation.Rules;
+
+/// <summary>
+/// Checks the invariants after every step by inspecting disks, trees and the traffic between servers. docs/internals/simulation.md lists the
+/// invariants by name.
+/// </summary>
+internal sealed class InvariantChecker(SimulatedCluster world)
+{
+    private readonly Dictionary<int, long> _leaders = [];
+
+    public Proposals Proposals { get; } = new();
+
+    public PacketRules Packets { get; } = new(world);
+
+    public SessionRules Sessions { get; } = new(world);
+
+    public RecoveryMeter Recovery { get; } = new(world);
+
+    public MemberHistory Members { get; } = new(world);
+
+    /// <summary>The rules for a memory limit; null if the run has none.</summary>
+    public MemoryRules? Memory { get; } = world.Plan.Memory is { } budget ? new MemoryRules(world, budget) : null;
+
+    /// <summary>The rules for members with bad data.</summary>
+    public IntegrityRules Integrity { get; } = new(world);
+
+    /// <summary>The number of established leaders so far.</summary>
+    public int Leaders => _leaders.Count;
+
+    /// <summary>Checks the state that a server has recovered.</summary>
+    public void Recovered(SimulatedServer server, ShadowLog.Recovered found, RecoveredState state, bool hasAcceptedLoss)
+    {
+        Integrity.StartedWithFiles(server, hasAcceptedLoss);
+        if (hasAcceptedLoss)
+        {
+            server.Shadow.Truncate(state.LastZxid);
+            server.Record.CurrentEpoch = state.LastZxid.Epoch;
+        }
+
+        if (server.HasPendingLog)
+            throw new ViolationException("Z4", $"server {server.Sid} has started on a log that a loss of power may still cut");
+        ShadowEntry[] before = server.Shadow.Installing is null ? [] : [.. server.Shadow.Entries];
+        if (server.Shadow.Resolve(found) is { } wrong)
+            throw new ViolationException("D1", $"server {server.Sid} has started with another history than it wrote: {wrong}");
+        if (state.LastZxid != server.Shadow.Last)
+            throw new ViolationException("D2", $"server {server.Sid} has a tree of {state.LastZxid} and a log up to {server.Shadow.Last}");
+        if (state.DigestMismatches > 0 && !world.Plan.Features.Diverges)
+            throw new ViolationException("Z11", $"server {server.Sid} has started with a tree whose digest is not that of its log");
+
+        CheckRemoved(server, [.. before.Where(entry => entry.Zxid > server.Shadow.Last)]);
+        CheckEpochs(server);
+    }
+
+    /// <summary>Checks a server that has started without using its snapshots and logs. It must keep its epochs.</summary>
+    public void StartedWithoutFiles(SimulatedServer server, string reason)
+    {
+        Integrity.StartedWithoutFiles(server, reason);
+        CheckEpochs(server);
+    }
+
+    /// <summary>Forgets a server's promises because its disk was replaced.</summary>
+    public void DiskExchanged(SimulatedServer server)
+    {
+        Packets.ForgetPromises(server.Sid);
+        ServerRecord record = server.Record;
+        record.Promised = 0;
+        record.AcceptedEpoch = Math.Max(0, server.DurableEpoch(EpochFiles.AcceptedName));
+        record.CurrentEpoch = Math.Max(0, server.DurableEpoch(EpochFiles.CurrentName));
+    }
+
+    /// <summary>Checks what a loop iteration submits to the disk, before its packets are sent.</summary>
+    public void Submitted(SimulatedServer server, ZabOutbox outbox)
+    {
+        Integrity.Submitted(server, outbox);
+        for (int i = 0; i < outbox.Log.Entries.Count; i++)
+        {
+            Zxid zxid = outbox.Log.Entries[i].Zxid;
+            ulong hash = ShadowLog.HashOf(outbox.Log[i]);
+            if (!History.IsSuccessor(server.Shadow.Last, zxid))
+                throw new ViolationException("Z8", $"{server} logs {zxid} behind {server.Shadow.Last}");
+            Proposals.Logged(server, zxid, hash, outbox.Log[i]);
+            server.Shadow.Add(new ShadowEntry(zxid, hash));
+        }
+
+        foreach (DiskCommand order in outbox.Disk)
+        {
+            if (order.Kind == DiskCommandKind.Truncate)
+                server.Shadow.Cutting = order.Zxid;
+            else if (order.Kind == DiskCommandKind.InstallSnapshot)
+                server.Shadow.BeginInstallation(order.Zxid, FindLogWith(order.Zxid));
+        }
+    }
+
+    private ShadowLog? FindLogWith(Zxid zxid) =>
+        Array.Find(world.Servers, other => !other.Condition.IsForeign && other.Shadow.Knows(zxid))?.Shadow;
+
+    /// <summary>Records that the log is durable up to a zxid.</summary>
+    public void Persisted(SimulatedServer server, Zxid zxid)
+    {
+        if (server.Disk.HasFailedSync)
+            throw new ViolationException("Z4", $"{server} goes on, though a sync of its disk has failed");
+        server.Shadow.Persist(zxid);
+    }
+
+    /// <summary>Checks the epochs after the disk has saved them.</summary>
+    public void EpochsSaved(SimulatedServer server) => CheckEpochs(server);
+
+    /// <summary>
+    /// Checks a truncation. It may remove a committed entry only if a quorum still has it: a leader that does not know yet that its last
+    /// proposals are committed makes a member truncate them, and sends them again.
+    /// </summary>
+    public void Truncated(SimulatedServer server, Zxid last)
+    {
+        ShadowLog shadow = server.Shadow;
+        if (shadow.Base > last)
+            throw new ViolationException("Z10", $"{server} cuts behind {last}, below the snapshot that it has");
+        ShadowEntry[] removed = [.. shadow.Entries.Skip(shadow.CountUpTo(last))];
+        shadow.Truncate(last);
+        shadow.Cutting = null;
+        CheckRemoved(server, removed);
+    }
+
+    /// <summary>Checks the installation of a snapshot, which replaces the whole log.</summary>
+    public void Installed(SimulatedServer server, Zxid last)
+    {
+        ShadowLog shadow = server.Shadow;
+        ShadowEntry[] removed = [.. shadow.Entries.Skip(shadow.CountUpTo(last))];
+        shadow.Install();
+        Integrity.Replaced(server);
+        CheckRemoved(server, removed);
+    }
+
+    private void CheckRemoved(SimulatedServer server, ShadowEntry[] removed)
+    {
+        foreach (ShadowEntry entry in removed)
+        {
+            if (world.Committed.Contains(entry) && !Members.IsOnQuorum(Members.Present, entry, 0))
+                throw new ViolationException("Z10", $"{server} has lost {entry.Zxid}, which is committed and on no quorum of disks any more");
+        }
+    }
+
+    /// <summary>Checks a server after a loop iteration.</summary>
+    public void AfterTurn(SimulatedServer server)
+    {
+        // A server that has served its tree may apply only committed entries, even after it stops serving.
+        if (server.Replica!.IsServing || server.Record.Applied >= 0)
+            world.Committed.Served(server);
+        Memory?.AfterTurn(server);
+        if (world.Plan.LocalSessions)
+            SessionRules.CheckTables(server);
+    }
+
+    /// <summary>
+    /// Checks a newly established leader, whose history is now committed. A reconfiguration in that history can make it transfer leadership
+    /// in the same iteration. It is then never observed as leader, and later quorums do not need the old members.
+    /// </summary>
+    public void Established(SimulatedServer server)
+    {
+        int epoch = server.Replica!.Ensemble!.Epochs.Accepted;
+        if (server.Condition.IsForeign || server.HasLostData)
+            throw new ViolationException(server.HasLostData ? "I4" : "I2", $"{server} leads with data that must not be used");
+        server.Record.LedEpoch = epoch;
+        server.Record.LeadsSince = world.Now;
+        world.Trace.Add(world.Now, server.Sid, "established", epoch);
+        Recovery.EndOutage();
+        if (!_leaders.TryAdd(epoch, server.Sid))
+            throw new ViolationException("Z1", $"{server}: epoch {epoch} had leader {_leaders[epoch]}");
+        if (server.DurableEpoch(EpochFiles.CurrentName) != epoch)
+            throw new ViolationException("Z4", $"{server} leads epoch {epoch}, which is not durable on its own disk");
+        world.Committed.Established(server, epoch);
+    }
+
+    private static void CheckEpochs(SimulatedServer server)
+    {
+        int accepted = server.DurableEpoch(EpochFiles.AcceptedName);
+        int current = server.DurableEpoch(EpochFiles.CurrentName);
+        ServerRecord record = server.Record;
+        if (accepted < record.AcceptedEpoch || current < record.CurrentEpoch || current > accepted)
+        {
+            throw new ViolationException(
+                "Z2", $"server {server.Sid} had epochs {record.AcceptedEpoch} and {record.CurrentEpoch}, its disk has {accepted} and {current}");
+        }
+
+        record.AcceptedEpoch = accepted;
+        record.CurrentEpoch = current;
+    }
+}

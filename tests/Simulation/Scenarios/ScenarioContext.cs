@@ -1,0 +1,220 @@
+using Coordination.Protocol;
+using Coordination.Server.Consensus;
+using Coordination.Server.Storage;
+using Coordination.Simulation.Clients;
+using Coordination.Simulation.Disk;
+using Coordination.Simulation.Ensemble;
+using Coordination.Simulation.Rules;
+
+namespace Coordination.Simulation.Scenarios;
+
+/// <summary>The actions available to a scenario. A wait that times out throws a violation.</summary>
+internal sealed class ScenarioContext(SimulatedCluster world)
+{
+    public SimulatedCluster World { get; } = WithWriter(world);
+
+    /// <summary>The leader's id; 0 if there is none.</summary>
+    public long Leader => World.Leader?.Sid ?? 0;
+
+    private long Tick => World.Plan.Tick * 1000L;
+
+    public SimulatedServer Server(long sid) => World.Server(sid);
+
+    /// <summary>A server's durable accepted epoch.</summary>
+    public int PromisedBy(long sid) => Server(sid).DurableEpoch(EpochFiles.AcceptedName);
+
+    /// <summary>Starts the given servers (all members by default) and the clients, and waits until the servers serve.</summary>
+    public void Begin(params ReadOnlySpan<long> sids)
+    {
+        foreach (SimulatedServer server in World.Servers)
+        {
+            if (sids.IsEmpty ? World.Configuration.Find(server.Sid) is not null : sids.Contains(server.Sid))
+                server.Start();
+        }
+
+        foreach (SimulatedClient client in World.Clients)
+            client.Start();
+        UntilAllServe();
+    }
+
+    public void Pass(int ticks) => World.RunUntil(World.Now + (Tick * ticks));
+
+    /// <summary>Runs step by step until a condition holds. Throws a violation with the description after the given ticks.</summary>
+    public void Until(string what, Func<bool> isSo, int ticks = 150)
+    {
+        if (!TryUntil(isSo, ticks))
+            throw new ViolationException("scenario", $"does not come: {what}\n  {World.Describe()}");
+    }
+
+    /// <summary>Runs step by step until a condition holds or the ticks have passed.</summary>
+    /// <returns>Whether the condition holds.</returns>
+    public bool TryUntil(Func<bool> isSo, int ticks)
+    {
+        long limit = World.Now + (Tick * ticks);
+        while (!isSo())
+        {
+            if (World.Now > limit)
+                return false;
+            World.Step();
+        }
+
+        return true;
+    }
+
+    /// <summary>Waits for progress that the ensemble must make while a fault lasts. The limit allows for the slowest plan.</summary>
+    public void Require(string what, Func<bool> isSo)
+    {
+        if (!TryUntil(isSo, 60 + (int)(World.Plan.Slowness / Tick)))
+            throw new ViolationException("L5", $"not reached in time: {what}\n  {World.Describe()}");
+    }
+
+    /// <summary>Requires that every running server serves under one leader.</summary>
+    public void RequireAllToServe() => Require("every running member serves", AllServe);
+
+    /// <summary>Requires a new leader, and stops at the step in which it is established.</summary>
+    public SimulatedServer RequireNextLeader() => RequireLeaderAfter(World.Rules.Leaders);
+
+    /// <summary>Requires that more than this many leaders have been established, and returns the latest.</summary>
+    public SimulatedServer RequireLeaderAfter(int leaders)
+    {
+        Require("a quorum that can communicate elects a leader", () => World.Rules.Leaders > leaders);
+        return World.Servers.MaxBy(static server => server.Record.LedEpoch)!;
+    }
+
+    /// <summary>Whether the other voters form a quorum.</summary>
+    public bool IsQuorumWithout(params long[] sids)
+    {
+        Quorum quorum = World.Rules.Members.Present.Quorum;
+        VoterSet others = default;
+        foreach (long sid in quorum.Voters)
+            others = sids.Contains(sid) ? others : others.Union(quorum.Only(sid));
+        return quorum.IsHeldBy(others);
+    }
+
+    /// <summary>Waits until every running server serves under one leader.</summary>
+    public void UntilAllServe() => Until("all that are up serve", AllServe);
+
+    /// <summary>Waits until this many more entries are committed.</summary>
+    public void Commit(int count)
+    {
+        long wanted = World.Commits + count;
+        Until($"{count} more entries are committed", () => World.Commits >= wanted, 150 + count);
+    }
+
+    /// <summary>Transfers leadership until this server leads.</summary>
+    public void MakeLead(long sid)
+    {
+        UntilAllServe();
+        while (Leader != sid)
+        {
+            World.Leader!.RunIteration(replica => replica.Ensemble!.HandOverTo(sid));
+            Pass(5);
+            UntilAllServe();
+        }
+    }
+
+    /// <summary>Kills the leader, starts it again, and requires that every member serves under the next one.</summary>
+    public void RestartLeader()
+    {
+        RequireAllToServe();
+        long leader = Leader;
+        Kill(leader);
+        Start(leader);
+        RequireAllToServe();
+    }
+
+    /// <summary>Copies a server's disk as soon as it is idle.</summary>
+    public DiskCopy CopyDisk(long sid)
+    {
+        Until("its disk is idle", () => !Server(sid).IsDiskBusy);
+        return Server(sid).CopyDisk();
+    }
+
+    public void Start(long sid) => Server(sid).Start();
+
+    /// <summary>Starts a server, and cuts its power at the given disk operation.</summary>
+    /// <returns>True if power failed; false if the server started before that operation.</returns>
+    public bool TryStartUntil(long sid, int operation, double survival)
+    {
+        SimulatedServer server = Server(sid);
+        server.Disk.CrashAt = server.Disk.Operations + operation;
+        try
+        {
+            server.Start();
+            server.Disk.CrashAt = 0;
+            return false;
+        }
+        catch (SimulatedCrashException)
+        {
+            World.Faults.Stop(server, isPower: true, new PowerLoss(null, survival));
+            return true;
+        }
+    }
+
+    public void Kill(long sid) => World.Faults.Stop(Server(sid), isPower: false);
+
+    /// <summary>Cuts a machine's power. See <see cref="PowerLoss"/> for the parameters.</summary>
+    public void LosePower(long sid, int? operations = null, double survival = 0.5) =>
+        World.Faults.Stop(Server(sid), isPower: true, new PowerLoss(operations, survival));
+
+    /// <summary>Cuts both directions between two servers.</summary>
+    public void Cut(long one, long other)
+    {
+        World.Network.Cut(one, other);
+        World.Network.Cut(other, one);
+    }
+
+    /// <summary>Partitions a server from all other servers. Clients can still reach it.</summary>
+    public void Isolate(long sid)
+    {
+        foreach (SimulatedServer other in World.Servers)
+            Cut(sid, other.Sid);
+    }
+
+    public void Heal() => World.Network.Heal();
+
+    /// <summary>
+    /// Adds a voter, removes a member, or both (0 for none). The first client retries until all serving members have the change.
+    /// </summary>
+    public void ChangeMembers(long joining = 0, long leaving = 0)
+    {
+        MemberHistory members = World.Rules.Members;
+        if (joining != 0 && !Server(joining).IsUp)
+            Start(joining);
+        AskForMembers(joining == 0 ? [] : [(joining, QuorumRole.Participant)], leaving == 0 ? [] : [leaving]);
+        Until("the members have changed", () => (joining == 0 || members.Present.RoleOf(joining) == QuorumRole.Participant)
+            && (leaving == 0 || members.Present.RoleOf(leaving) is null)
+            && Array.TrueForAll(World.Servers, server => server.Replica is not { IsServing: true, Ensemble.Membership.Committed.Version: var known }
+                || known == members.Present.Since.Value));
+        AskForNothing();
+    }
+
+    /// <summary>Makes the first client request a reconfiguration repeatedly.</summary>
+    public void AskForMembers((long Sid, QuorumRole Role)[] joining, long[] leaving) =>
+        World.Clients[0].Wanted = new MemberChange(joining, leaving, ReplacesAll: false, -1);
+
+    /// <summary>Stops the first client's reconfiguration requests.</summary>
+    public void AskForNothing() => World.Clients[0].Wanted = null;
+
+    /// <summary>Restricts a range of clients to the given operations and to one server (0 for any).</summary>
+    public void Cast(int from, int count, long home, params ReadOnlySpan<OperationKind> deeds)
+    {
+        foreach (SimulatedClient client in World.Clients.AsSpan(from, count))
+        {
+            client.Home = home;
+            client.Weights = WorkloadRates.Only(deeds);
+        }
+    }
+
+    private bool AllServe() => World.Leader is { } leader && Array.TrueForAll(
+        World.Servers,
+        server => !server.IsUp || server.Condition.IsForeign || (server.IsServing && server.Replica!.Status.Epoch == leader.Replica!.Status.Epoch));
+
+    /// <summary>Ensures that one client writes: scripts wait for commits, and a seed may draw only readers.</summary>
+    private static SimulatedCluster WithWriter(SimulatedCluster world)
+    {
+        if (Array.TrueForAll(world.Clients, static client => client.Weights is not null))
+            world.Clients[^1].Weights = null;
+        return world;
+    }
+}

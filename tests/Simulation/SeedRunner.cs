@@ -1,0 +1,100 @@
+using System.Diagnostics;
+using System.Globalization;
+using Coordination.Simulation.Scenarios;
+
+namespace Coordination.Simulation;
+
+/// <summary>The command line. Runs one seed, a range of seeds, or as many as fit in a time limit, on all cores.</summary>
+internal static class SeedRunner
+{
+    private const string Usage = """
+        usage: --seed N [--trace]      one run, with every step printed if wanted
+               --seed N --shrink       makes a run that fails as small as it can within a minute, and tells what is left of it
+               --seeds A..B            all runs from A to B
+               --minutes M [--from A]  as many runs as fit, on all cores
+                 --demand DEMAND       fails if the runs came to less: hours=H,commits=C,leaders=L,marks=M, or some of it
+               --scenarios [WORDS]     all scenarios, or those with these words in their names, each with --seed N and the ones behind it
+               --link-states           all states of the links between three servers
+        """;
+
+    /// <summary>Runs the command.</summary>
+    /// <returns>0 on success, 1 if an invariant was violated or coverage was too low, 2 for invalid arguments.</returns>
+    public static int Begin(string[] args)
+    {
+        string? Option(string name) => Array.IndexOf(args, name) is >= 0 and var at && at + 1 < args.Length ? args[at + 1] : null;
+        if (args.Contains("--scenarios") || args.Contains("--link-states"))
+            return Play(args.Contains("--link-states"), Option("--scenarios") ?? "", Option("--seed"), args.Contains("--trace"));
+        if (Option(SecondProcess.Option) is { } again)
+            return SecondProcess.Run(again);
+        if (Option("--seed") is { } failing && args.Contains("--shrink"))
+            return Shrink(ulong.Parse(failing, CultureInfo.InvariantCulture));
+        if (Option("--seed") is { } seed)
+            return One(ulong.Parse(seed, CultureInfo.InvariantCulture), args.Contains("--trace"));
+        var threshold = CoverageThreshold.Parse(Option("--demand") ?? "");
+        if (Option("--seeds")?.Split("..") is [var first, var last])
+            return Many(Tally.Run(ulong.Parse(first, CultureInfo.InvariantCulture), ulong.Parse(last, CultureInfo.InvariantCulture), null), threshold);
+        if (Option("--minutes") is { } minutes)
+        {
+            ulong from = Option("--from") is { } text ? ulong.Parse(text, CultureInfo.InvariantCulture) : (ulong)Stopwatch.GetTimestamp();
+            var limit = TimeSpan.FromMinutes(double.Parse(minutes, CultureInfo.InvariantCulture));
+            return Many(Tally.Run(from, ulong.MaxValue, limit), threshold);
+        }
+
+        Console.Error.WriteLine(Usage);
+        return 2;
+    }
+
+    private static int One(ulong seed, bool trace)
+    {
+        SimulationRun run = new(seed) { Everything = trace ? Console.Out : null };
+        RunResult result = run.Run();
+        Console.WriteLine(result.World.Plan);
+        Console.WriteLine(
+            $"{result.Outcome}, {result.World.Now / 1_000_000.0:F1} s, {result.World.Commits} commits, {result.World.Rules.Leaders} leaders");
+        if (result.Failure is null)
+            return 0;
+
+        Report.Failure(result, Console.Out);
+        return 1;
+    }
+
+    private static int Shrink(ulong seed)
+    {
+        Shrinker shrinker = new(RunPlan.Draw(seed), TimeSpan.FromMinutes(1));
+        RunResult smallest = shrinker.Shrink();
+        if (smallest.Failure is null)
+        {
+            Console.WriteLine($"seed {seed} does not fail");
+            return 0;
+        }
+
+        Report.Failure(smallest, Console.Out);
+        Console.WriteLine($"{smallest.World.Decisions.Made.Count} decisions are left after {shrinker.Runs} runs:");
+        Console.WriteLine(string.Join('\n', smallest.World.Decisions.Made));
+        return 1;
+    }
+
+    private static int Play(bool linkStates, string words, string? seed, bool trace)
+    {
+        IEnumerable<Scenario> scenarios = linkStates
+            ? Enumerable.Range(0, LinkStates.Count).Select(LinkStates.Of)
+            : ScenarioCatalog.All.Where(scenario => scenario.Name.Contains(words.StartsWith('-') ? "" : words, StringComparison.OrdinalIgnoreCase));
+        int runs = trace || linkStates ? 1 : 10;
+        return ScenarioRunner.Play(scenarios, seed is null ? 1 : ulong.Parse(seed, CultureInfo.InvariantCulture), runs, trace) == 0 ? 0 : 1;
+    }
+
+    private static int Many(Tally tally, CoverageThreshold threshold)
+    {
+        string[] different = SecondProcess.FindDifferences(tally);
+        foreach (string run in different)
+            Console.WriteLine($"  DIFFERENT in another process: {run}");
+        Console.WriteLine($"{tally.Kept.Count} runs were made again in another process, {different.Length} came to something else there");
+        tally.Print(Console.Out);
+        bool isEnough = threshold.IsMetBy(tally);
+        if (!isEnough)
+            Console.WriteLine($"TOO LITTLE was simulated, this was wanted: {threshold}");
+        foreach (string mark in tally.ProbesHitByFewerThan(threshold.RunsPerProbe))
+            Console.WriteLine($"TOO FEW runs have hit {mark}");
+        return tally.Failures.Count == 0 && different.Length == 0 && isEnough ? 0 : 1;
+    }
+}

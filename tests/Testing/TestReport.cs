@@ -1,0 +1,26 @@
+using Xunit;
+
+namespace Coordination.Testing;
+
+/// <summary>
+/// Writes a test's statistics to the test output and, if <see cref="Variable"/> names a file, appends them to that file for
+/// <c>eng/prove.sh</c>.
+/// </summary>
+public static class TestReport
+{
+    /// <summary>The variable that names the file.</summary>
+    public const string Variable = "COORDINATION_PROOF_REPORT";
+
+    private static readonly Lock Gate = new();
+
+    /// <summary>Reports one line of statistics.</summary>
+    public static void Line(string text)
+    {
+        TestContext.Current.TestOutputHelper?.WriteLine(text);
+        if (Environment.GetEnvironmentVariable(Variable) is not { Length: > 0 } file)
+            return;
+
+        lock (Gate)
+            File.AppendAllText(file, text + Environment.NewLine);
+    }
+}

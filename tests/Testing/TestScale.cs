@@ -1,0 +1,34 @@
+using System.Globalization;
+
+namespace Coordination.Testing;
+
+/// <summary>
+/// Selects how much work long-running tests do. The variable <c>COORDINATION_PROOF</c> is <c>quick</c> (the default, for <c>dotnet test</c>
+/// and <c>.ci/run</c>), <c>middle</c> (<c>eng/test-full.sh</c>) or <c>full</c> (<c>eng/prove.sh</c>).
+/// </summary>
+public static class TestScale
+{
+    /// <summary>The variable that selects the scale.</summary>
+    public const string Variable = "COORDINATION_PROOF";
+
+    /// <summary>Returns the count for the current scale.</summary>
+    /// <exception cref="InvalidOperationException">The variable has an unknown value.</exception>
+    public static int Of(int quick, int middle, int full) => Environment.GetEnvironmentVariable(Variable) switch
+    {
+        null or "" or "quick" => quick,
+        "middle" => middle,
+        "full" => full,
+        var other => throw new InvalidOperationException($"{Variable}={other}: quick, middle or full is expected."),
+    };
+
+    /// <summary>Returns the time limit of a randomized run. At the full scale there is no limit.</summary>
+    public static TimeSpan Budget(int seconds) => Of(0, 0, 1) == 1 ? TimeSpan.MaxValue : TimeSpan.FromSeconds(seconds);
+
+    /// <summary>
+    /// Returns the value of a variable such as <c>COORDINATION_KILL_ROUNDS</c> if it is set, and otherwise the count for the current scale.
+    /// </summary>
+    public static int Of(string variable, int quick, int middle, int full) =>
+        Environment.GetEnvironmentVariable(variable) is { Length: > 0 } text
+            ? int.Parse(text, NumberStyles.None, CultureInfo.InvariantCulture)
+            : Of(quick, middle, full);
+}
