@@ -89,7 +89,7 @@ public sealed class BlockedPoolTests
             using var last = new CancellationTokenSource();
             using IDisposable linked = client.Session.CancelWhenLost(last);
             clock.Advance(client.Session.Timeout);
-            last.Token.WaitHandle.WaitOne(Hang.Limit);
+            Assert.True(last.Token.WaitHandle.WaitOne(Hang.Limit));
             return sources.Select(static source => source.IsCancellationRequested).ToArray();
         }));
 
@@ -112,7 +112,7 @@ public sealed class BlockedPoolTests
         {
             CancellationToken requests = default;
             Task<bool> running = WaitLimit.RunAsync(context, "/locks/pool", TimeSpan.Zero, StepAsync, CancellationToken.None);
-            requests.WaitHandle.WaitOne(Hang.Limit);
+            Assert.True(requests.WaitHandle.WaitOne(Hang.Limit));
             return running;
 
             async Task<bool> StepAsync(WaitLimit limit, CancellationToken token)
@@ -141,8 +141,8 @@ public sealed class BlockedPoolTests
         {
             Task<SessionInfo> call = client.ConnectAsync().AsTask();
 
-            // The response arrives after the client has published its connection.
-            ((IAsyncResult)client.ExistsAsync("/").AsTask()).AsyncWaitHandle.WaitOne(Hang.Limit);
+            // A pending call may need the thread pool to complete, but a call on a connected client completes synchronously.
+            Assert.True(SpinWait.SpinUntil(() => client.ConnectAsync().AsTask().IsCompleted, Hang.Limit));
             clock.Advance(TimeSpan.FromSeconds(1));
             return call;
         }));
@@ -200,10 +200,15 @@ public sealed class BlockedPoolTests
                 null);
         }
 
-        T seen = observe();
-        release.Set();
-        ended.Wait();
-        return seen;
+        try
+        {
+            return observe();
+        }
+        finally
+        {
+            release.Set();
+            ended.Wait();
+        }
     }
 
     private static Task BodyAsync(TaskCompletionSource<CancellationToken> begun, CancellationToken token)
