@@ -2,9 +2,9 @@ using Coordination.Server.Slabs;
 
 namespace Coordination.Server.Tree;
 
-/// <summary>A decoded snapshot znode. Its path and data are stored in the part that contains it.</summary>
+/// <summary>A decoded snapshot znode. Its path and data are ranges of the buffers of the part that contains it.</summary>
 internal readonly record struct SnapshotZnode(
-    int PathStart, int PathLength, int DataStart, int DataLength, bool HasData, long AclId, PersistedStat Stat, uint Digest, uint NameHash);
+    Range Path, Range Data, bool HasData, long AclId, PersistedStat Stat, uint Digest, uint NameHash);
 
 /// <summary>
 /// A batch of decoded snapshot znodes that are not in a tree yet. Batches are reused, so loading allocates memory only for the znodes
@@ -31,9 +31,9 @@ internal sealed class SnapshotPart
     /// <summary>The znodes, in file order.</summary>
     public ReadOnlySpan<SnapshotZnode> Znodes => _znodes.AsSpan(0, Count);
 
-    public ReadOnlySpan<char> PathOf(in SnapshotZnode znode) => _paths.AsSpan(znode.PathStart, znode.PathLength);
+    public ReadOnlySpan<char> PathOf(in SnapshotZnode znode) => _paths.AsSpan(znode.Path);
 
-    public ReadOnlySpan<byte> DataOf(in SnapshotZnode znode) => _data.AsSpan(znode.DataStart, znode.DataLength);
+    public ReadOnlySpan<byte> DataOf(in SnapshotZnode znode) => _data.AsSpan(znode.Data);
 
     /// <summary>Returns a buffer of at least this length for the next path. <see cref="Add"/> commits it.</summary>
     public Span<char> GetPathBuffer(int length)
@@ -57,9 +57,10 @@ internal sealed class SnapshotPart
     {
         ReadOnlySpan<char> path = _paths.AsSpan(_pathsEnd, pathLength);
         uint nameHash = SlabHash.Of(path[(path.LastIndexOf('/') + 1)..]);
-        _znodes[Count++] = new SnapshotZnode(_pathsEnd, pathLength, _dataEnd, dataLength, hasData, aclId, stat, digest, nameHash);
-        _pathsEnd += pathLength;
-        _dataEnd += dataLength;
+        int pathsEnd = _pathsEnd + pathLength;
+        int dataEnd = _dataEnd + dataLength;
+        _znodes[Count++] = new SnapshotZnode(_pathsEnd..pathsEnd, _dataEnd..dataEnd, hasData, aclId, stat, digest, nameHash);
+        (_pathsEnd, _dataEnd) = (pathsEnd, dataEnd);
     }
 
     /// <summary>Empties the part, and releases buffers that grew unusually large.</summary>
