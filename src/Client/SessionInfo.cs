@@ -56,8 +56,12 @@ public sealed class SessionInfo(long id, TimeSpan timeout, EndPoint? server, Can
     /// <summary>The server's name in the connection string, or null if it has none.</summary>
     internal string? Host { get; init; }
 
+    /// <summary>The client's chroot, or empty. It is here because every decorator of the client forwards the session.</summary>
+    internal string Chroot { get; init; } = "";
+
     /// <summary>Returns a copy with <see cref="HistoryWasReset"/> set.</summary>
-    internal SessionInfo WithHistoryReset() => new(Id, Timeout, Server, _signal!, safeFor!) { Host = Host, HistoryWasReset = true };
+    internal SessionInfo WithHistoryReset() =>
+        new(Id, Timeout, Server, _signal!, safeFor!) { Host = Host, Chroot = Chroot, HistoryWasReset = true };
 
     /// <summary>
     /// Cancels a token source when the session is lost. Unlike a callback on <see cref="Lost"/>, which waits for a thread pool thread, the

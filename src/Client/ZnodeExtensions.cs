@@ -49,13 +49,13 @@ public static class ZnodeExtensions
             throw new ArgumentException("The root cannot be deleted. Name the znodes under it that you want to delete.", nameof(path));
 
         await LeaveContext.Now();
-        ZnodePath onServer = client is CoordinationClient own
-            ? await own.CallAsync(static (parts, path, _) => new ValueTask<string>(parts.Operations.Paths.ToServer(path)), path, cancellationToken)
-            : path;
+        await client.SyncAsync(path, cancellationToken);
+
+        // The sync has connected the client, so its session has the chroot.
+        ZnodePath onServer = new PathMap(client.Session.Chroot).ToServer(path);
         if (onServer.IsAtOrBelow("/zookeeper"))
             throw new ArgumentException($"{onServer} belongs to the server and cannot be deleted.", nameof(path));
 
-        await client.SyncAsync(path, cancellationToken);
         for (int attempt = 1; ; attempt++)
         {
             ZnodePath[] subtree = await ListAsync(client, path, includeEphemeral, cancellationToken);

@@ -99,6 +99,7 @@ internal sealed class SessionLoop
     public void Start(ServerList servers) => _inbox.Start(() =>
     {
         _connector.Servers = servers;
+        Publisher.Chroot = servers.Chroot;
         IoThreadWatchdog.Shared.Start();
         StartThread();
     });

@@ -28,6 +28,9 @@ internal sealed class SessionPublisher
 
     public SessionInfo Session => _session;
 
+    /// <summary>The chroot that each session carries. Set it before the I/O thread starts.</summary>
+    public string Chroot { get; set; } = "";
+
     /// <summary>How long this client has had the session. It is undefined before the first session.</summary>
     public TimeSpan Age => _clock.Now - _deadline.Since;
 
@@ -76,6 +79,7 @@ internal sealed class SessionPublisher
         _session = new(session.Id, session.Timeout, server.EndPoint, _lost, () => DeadlineCell.Left(deadline.SafeUntil, clock.Now))
         {
             Host = server.Host,
+            Chroot = Chroot,
             HistoryWasReset = !isNew && _session.HistoryWasReset,
         };
 
