@@ -46,7 +46,8 @@ public sealed partial class AuditLogComparisonTests
                 && Output().Contains("operation=serverStart", StringComparison.Ordinal),
             Output);
 
-        // Apache lists a client's identities in no fixed order, and logs its start on another thread than the requests.
+        // Apache lists a client's identities in no fixed order. It also logs its startup on another thread, so that entry
+        // can appear at any position.
         return
         [
             .. Entry().Matches(Output()).Select(match => match.Value

@@ -1,6 +1,6 @@
 namespace Coordination.Compatibility.Tests;
 
-/// <summary>Reads the manual's list of differences from Apache ZooKeeper.</summary>
+/// <summary>Reads the documented differences from Apache ZooKeeper in docs/reference/compatibility.md.</summary>
 internal static class CompatibilityPage
 {
     private const string Page = "docs/reference/compatibility.md";

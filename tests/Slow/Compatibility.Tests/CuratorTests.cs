@@ -80,7 +80,7 @@ public sealed class CuratorTests
     }
 
     [Fact]
-    public async Task Curator_and_Coordination_receive_each_others_requests_to_release()
+    public async Task Curator_and_Coordination_receive_each_others_lock_revocation_requests()
     {
         Peers.Require(Peer.Curator);
         await using PeerServer server = await PeerServer.StartAsync(apache: false);
@@ -96,7 +96,8 @@ public sealed class CuratorTests
         await java.WriteInputAsync("\n");
 
         await Exclusion.HearAsync(java, "done");
-        await Eventually.HoldsAsync(() => asked.IsCancellationRequested, static () => "our holder has heard Curator's request");
+        await Eventually.HoldsAsync(
+            () => asked.IsCancellationRequested, static () => "the holder did not receive Curator's revocation request");
     }
 
     private static RunningProcess Curator(PeerServer server, params string[] arguments) => Java(server, "CuratorPeer", arguments);

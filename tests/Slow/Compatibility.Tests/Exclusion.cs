@@ -4,7 +4,9 @@ using Coordination.Testing;
 
 namespace Coordination.Compatibility.Tests;
 
-/// <summary>Checks mutual exclusion with a peer program, which prints each step as a line and continues when it reads one.</summary>
+/// <summary>
+/// Checks mutual exclusion against a peer process. The peer prints a line after each step, and waits for an input line before the next.
+/// </summary>
 internal static class Exclusion
 {
     /// <summary>Asserts that a Coordination lock and a peer's lock exclude each other.</summary>
@@ -14,11 +16,10 @@ internal static class Exclusion
         return IsMutualAsync(server, path, wait => ours.TryAcquireAsync(wait).AsTask(), startPeer);
     }
 
-    /// <summary>Asserts that the peer waits while the test holds the lock, and the reverse. Each side hands over by releasing.</summary>
-    /// <param name="server">The server.</param>
-    /// <param name="path">The lock's path.</param>
-    /// <param name="acquireAsync">Acquires the test's side with the given timeout.</param>
-    /// <param name="startPeer">Starts the peer.</param>
+    /// <summary>
+    /// Asserts that the peer waits while the test holds the lock, and vice versa. <paramref name="acquireAsync"/> acquires the test's lock
+    /// with the given timeout.
+    /// </summary>
     public static async Task IsMutualAsync(
         PeerServer server, string path, Func<TimeSpan, Task<IDistributedLockHandle?>> acquireAsync, Func<RunningProcess> startPeer)
     {
@@ -44,7 +45,7 @@ internal static class Exclusion
     public static Task<string> HearAsync(RunningProcess peer, string line) =>
         peer.WaitForLineAsync(text => text.Equals("> " + line, StringComparison.Ordinal), Hang.Limit, TestContext.Current.CancellationToken);
 
-    /// <summary>Waits until two contenders are in a queue.</summary>
+    /// <summary>Waits until two contenders are queued for the lock.</summary>
     public static async Task BothQueueAsync(PeerServer server, string path)
     {
         using var limit = new CancellationTokenSource(Hang.Limit);

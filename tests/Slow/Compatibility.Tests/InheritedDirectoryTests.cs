@@ -4,13 +4,13 @@ using Coordination.Testing;
 
 namespace Coordination.Compatibility.Tests;
 
-/// <summary>Data directories that Apache's server leaves behind with less common settings.</summary>
+/// <summary>Tests data directories that Apache's server wrote with less common settings.</summary>
 public sealed class InheritedDirectoryTests
 {
     private const int Znodes = 40;
 
     [Fact]
-    public async Task Snappy_snapshot_is_read_through_either_path_to_the_directory()
+    public async Task Apaches_Snappy_snapshot_is_loaded_when_dataLogDir_is_a_symlink_to_dataDir()
     {
         using TempDirectory home = new();
         string data = home.Combine("data");
@@ -31,7 +31,7 @@ public sealed class InheritedDirectoryTests
     }
 
     [Fact]
-    public async Task Log_without_a_snapshot_is_replayed_only_if_it_is_trusted()
+    public async Task Log_without_a_snapshot_is_replayed_only_if_snapshot_trust_empty_is_set()
     {
         using TempDirectory data = new();
         await using (ApacheServer apache = await ApacheServer.StartAsync(new ServerProcessOptions { DataDirectory = data.Path }, Cancellation))
@@ -44,7 +44,7 @@ public sealed class InheritedDirectoryTests
         });
         Assert.Contains("snapshot.trust.empty=true", refusal.Message, StringComparison.Ordinal);
 
-        // The trusting start writes a snapshot, so the next one does not need the setting.
+        // A start with snapshot.trust.empty writes a snapshot, so the next start does not need the setting.
         foreach (string trusts in (string[])["true", "false"])
         {
             await using CoordinationProcess own = await CoordinationProcess.StartAsync(Options(data.Path, "snapshot.trust.empty", trusts), Cancellation);

@@ -5,8 +5,8 @@ using Coordination.Testing;
 namespace Coordination.Compatibility.Tests;
 
 /// <summary>
-/// Tests kazoo 2.8's locks against Coordination's: subclasses with Curator's naming against the default, and stock locks against
-/// <see cref="ContenderNaming.Kazoo"/>. It also shows the combination that does not exclude.
+/// Tests kazoo 2.8's locks against Coordination's locks. kazoo subclasses with Curator's znode names are paired with the default naming,
+/// and stock kazoo locks with <see cref="ContenderNaming.Kazoo"/>. One test shows the combination that gives no mutual exclusion.
 /// </summary>
 [Trait("Category", "Gate")]
 public sealed class KazooLockTests
@@ -22,7 +22,8 @@ public sealed class KazooLockTests
     [InlineData("read", ContenderNaming.Kazoo, false)]
     [InlineData("write", ContenderNaming.Kazoo, false)]
     [InlineData("patient-lock", ContenderNaming.CuratorHonouringKazoo, false)]
-    public async Task Locks_with_the_same_names_exclude_each_other(string kind, ContenderNaming naming, bool apache)
+    public async Task Kazoo_and_Coordination_locks_with_the_same_znode_naming_exclude_each_other(
+        string kind, ContenderNaming naming, bool apache)
     {
         Peers.Require(Peer.Kazoo);
         await using PeerServer server = await PeerServer.StartAsync(apache);
@@ -40,7 +41,7 @@ public sealed class KazooLockTests
     }
 
     [Fact]
-    public async Task A_stock_kazoo_lock_does_not_see_a_lock_with_Curators_names()
+    public async Task A_stock_kazoo_lock_ignores_a_lock_with_Curators_znode_naming()
     {
         Peers.Require(Peer.Kazoo);
         await using PeerServer server = await PeerServer.StartAsync(apache: false);

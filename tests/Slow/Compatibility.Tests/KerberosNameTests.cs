@@ -4,7 +4,7 @@ using Coordination.Testing;
 
 namespace Coordination.Compatibility.Tests;
 
-/// <summary>Compares the name rules with Apache's class <c>KerberosName</c>.</summary>
+/// <summary>Compares the principal mapping rules with those of Apache's <c>KerberosName</c> class.</summary>
 public sealed class KerberosNameTests
 {
     private static readonly string[] Common =
@@ -36,7 +36,7 @@ public sealed class KerberosNameTests
     private static readonly string[] ReplacementParts = ["x", "<", "0", "$0", "$0", "$1", "$1", "$2", "$01", @"\$", @"\\", @"\1", "$", "$$", "$&", "${1}", @"\"];
 
     [Fact]
-    public async Task A_rule_gives_Apaches_result_or_is_refused()
+    public async Task A_principal_mapping_rule_either_matches_Apaches_result_or_is_rejected()
     {
         Peers.Require(Peer.Apache);
         Random random = new(26);

@@ -12,7 +12,7 @@ public sealed class KerberosServerTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task Only_a_valid_ticket_is_admitted_and_gets_the_mapped_id(bool own)
+    public async Task Only_a_client_with_a_valid_ticket_authenticates_and_gets_its_mapped_id(bool own)
     {
         Peers.Require(Peer.Apache);
         await using KerberosRealm realm = await KerberosRealm.StartAsync(Cancellation);
@@ -57,7 +57,7 @@ public sealed class KerberosServerTests
     [Theory]
     [InlineData("zookeeper/elsewhere", "", "has no key for zookeeper/elsewhere@TEST.LOCAL")]
     [InlineData("zookeeper/localhost", ".missing", "Cannot read the Kerberos key table")]
-    public async Task Unusable_keytab_prevents_the_start(string principal, string suffix, string expected)
+    public async Task Server_does_not_start_with_an_unusable_keytab(string principal, string suffix, string expected)
     {
         await using KerberosRealm realm = await KerberosRealm.StartAsync(Cancellation);
         using TempDirectory home = new();

@@ -14,10 +14,12 @@ public sealed class KillTests
     /// <summary>The number of rounds that share a parent znode. This bounds how many znodes each round has to verify.</summary>
     private const int RoundsPerParent = 10;
 
-    /// <summary>Apache's server also opens the killed server's data at this interval of rounds, and after the last round.</summary>
+    /// <summary>
+    /// The number of rounds between checks that Apache's server can open the killed server's data. The last round is always checked.
+    /// </summary>
     private const int RoundsPerExchange = 25;
 
-    // Frequent snapshots make kills also hit snapshot writes and log rollovers. Frequent container checks add deletes by the server.
+    // With frequent snapshots, kills also interrupt snapshot writes and log rollovers. Frequent container checks add server-side deletes.
     private static readonly Dictionary<string, string> Settings = new()
     {
         ["zookeeper.snapCount"] = "200",
@@ -30,7 +32,7 @@ public sealed class KillTests
     private string _parent = "";
 
     [Fact]
-    public async Task Every_acknowledged_write_survives_a_kill_in_order()
+    public async Task Acknowledged_writes_survive_a_server_kill_and_keep_their_order()
     {
         int rounds = TestScale.Of("COORDINATION_KILL_ROUNDS", quick: 5, middle: 6, full: 500);
         int seed = TestSeed.Value;
@@ -86,7 +88,7 @@ public sealed class KillTests
     }
 
     /// <summary>
-    /// The outcome of the last unacknowledged change is known by now, so Apache's server must show exactly the same state.
+    /// Asserts that Apache's server shows exactly the same state. By now, the outcome of the last unacknowledged change is known.
     /// </summary>
     private static async Task RequireSameAtApacheAsync(MixedHistory mixed, string directory, string where)
     {
@@ -159,7 +161,7 @@ public sealed class KillTests
         using RawClient client = await ConnectAsync(server);
         RawReply listing = await client.CallAsync(OpCode.GetChildren, new GetChildrenRequest(_parent, Watch: false));
         string[] names = [.. listing.As<GetChildrenResponse>().Children!.Order(StringComparer.Ordinal)];
-        Assert.True(names.Length >= _acknowledged.Count, $"{where}: {_acknowledged.Count} writes acknowledged, {names.Length} there");
+        Assert.True(names.Length >= _acknowledged.Count, $"{where}: {_acknowledged.Count} writes acknowledged, {names.Length} found");
         Assert.Equal(Enumerable.Range(0, names.Length).Select(number => Name(number)[(_parent.Length + 1)..]), names);
 
         List<long> created = await CreatedAsync(client, names.Length);
@@ -185,7 +187,8 @@ public sealed class KillTests
         {
             for (; sent < count && sent - created.Count < window; sent++)
                 await client.SendAsync(OpCode.GetData, new GetDataRequest(Name(sent), Watch: false));
-            GetDataResponse read = (await client.ReadReplyAsync() ?? throw new IOException("The server closed.")).As<GetDataResponse>();
+            GetDataResponse read = (await client.ReadReplyAsync()
+                ?? throw new IOException("The server closed the connection.")).As<GetDataResponse>();
             Assert.Equal((100, 0, 0), (read.Data!.Length, read.Stat.Version, read.Stat.Aversion));
             created.Add(read.Stat.Czxid);
         }

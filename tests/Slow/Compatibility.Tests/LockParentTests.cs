@@ -5,7 +5,8 @@ using Coordination.Testing;
 namespace Coordination.Compatibility.Tests;
 
 /// <summary>
-/// The SDK deletes its empty lock parents while Curator and kazoo use them. Apache's own container check runs only once a minute.
+/// The Coordination client deletes empty lock parent znodes while Curator and kazoo use them. Apache's own container check runs only once a
+/// minute.
 /// </summary>
 public sealed class LockParentTests
 {
@@ -15,7 +16,7 @@ public sealed class LockParentTests
         await using RecipeScene scene = await RecipeScene.SetAsync(apache: true, Peer.Curator, Peer.Kazoo);
         (CoordinationClient client, RecipePeer curator, RecipePeer kazoo) = (scene.Client, scene[0], scene[1]);
 
-        // The peers create two parents, and the SDK creates two others in which the peers then queue.
+        // The peers create two lock parents. The Coordination client creates two more, under which the peers then queue.
         foreach ((RecipePeer peer, string name) in new[] { (curator, "curator"), (kazoo, "kazoo") })
         {
             Assert.Equal("taken", await peer.SendCommandAsync($"mutex-take /locks/by-{name}"));

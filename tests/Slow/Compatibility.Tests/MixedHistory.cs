@@ -90,7 +90,7 @@ internal sealed class MixedHistory(string root, int seed)
     /// <returns>The number of those znodes.</returns>
     public async Task<int> RequireReapedAsync(RawClient client)
     {
-        // With a slow disk, the server may have been killed each time before any were created.
+        // With a slow disk, every kill may have come before any such znode was created.
         await LeaveAsync(client, "last");
         string[] there = [];
         await Eventually.HoldsAsync(
@@ -100,11 +100,13 @@ internal sealed class MixedHistory(string root, int seed)
                 there = [.. children.As<GetChildrenResponse>().Children!.OfType<string>().Where(_leftovers.Contains)];
                 return there.Length == 0;
             },
-            () => $"{there.Length} of {_leftovers.Count} are still there, {there[0]} among them, seed {seed}");
+            () => $"{there.Length} of {_leftovers.Count} znodes still exist, including {there[0]}, seed {seed}");
         return _leftovers.Count;
     }
 
-    /// <summary>The server deletes only containers that have had a child, so a container may remain if the server dies partway.</summary>
+    /// <summary>
+    /// The server deletes only containers that have had a child, so a container may remain if the server is killed during this method.
+    /// </summary>
     private async Task LeaveAsync(RawClient client, string name)
     {
         string container = $"{Beside}/c{name}";
@@ -122,7 +124,7 @@ internal sealed class MixedHistory(string root, int seed)
         RawReply reply = await client.CallAsync(OpCode.GetData, new GetDataRequest($"/zookeeper/quota{root}/zookeeper_stats", Watch: false));
         string usage = Encoding.UTF8.GetString(reply.As<GetDataResponse>().Data!);
         string counted = $"count={_expected.Count + 1},bytes={_expected.Values.Sum(static znode => znode.Data.Length / 2)}";
-        Assert.True(usage == counted, $"{where}: the quota shows {usage}, there is {counted}");
+        Assert.True(usage == counted, $"{where}: the quota shows {usage}, but the actual usage is {counted}");
     }
 
     private Task ChangeAsync(RawClient client, string path)
@@ -149,7 +151,7 @@ internal sealed class MixedHistory(string root, int seed)
     {
         byte[] data = Data();
 
-        // Clients cannot see a znode's kind. The digest covers it, and every start checks the digest.
+        // Clients cannot read a znode's kind. The tree digest includes the kind, and the server verifies the digest at every start.
         Attempt attempt = new(path, zxid => new Expected(zxid, zxid, 0, 0, 0, Convert.ToHexString(data), Text(Acl.Open)));
         return _random.Next(3) switch
         {
@@ -208,8 +210,7 @@ internal sealed class MixedHistory(string root, int seed)
         return reply;
     }
 
-    /// <param name="Path">The znode that is changed.</param>
-    /// <param name="Outcome">Returns the znode's state after the change, given the change's zxid.</param>
+    /// <summary>A pending change. <paramref name="Outcome"/> returns the znode's state after the change, given the change's zxid.</summary>
     private sealed record Attempt(string Path, Func<long, Expected?> Outcome);
 
     private sealed record Expected(long Czxid, long Mzxid, int Version, int Aversion, long Owner, string Data, string Acl);

@@ -4,7 +4,6 @@ using Coordination.Testing;
 
 namespace Coordination.Compatibility.Tests;
 
-/// <summary>The server that a test uses.</summary>
 public enum PeerServerKind
 {
     /// <summary>Coordination, in the test process.</summary>

@@ -5,11 +5,14 @@ using Coordination.Testing;
 
 namespace Coordination.Compatibility.Tests;
 
-/// <summary>Curator's classes, used as Spring Cloud Zookeeper uses them, get a URI for a registration that has no template.</summary>
+/// <summary>
+/// Curator's classes, called as Spring Cloud Zookeeper calls them, can build a URI for a service instance registered without a URI
+/// template.
+/// </summary>
 public sealed class SpringCloudTests
 {
     [Fact]
-    public async Task Default_registrations_have_a_URI_in_Java()
+    public async Task Spring_Cloud_can_build_a_URI_for_a_default_service_registration()
     {
         Peers.Require(Peer.Curator);
         await using PeerServer server = await PeerServer.StartAsync(apache: false);

@@ -3,14 +3,14 @@ using Coordination.Testing;
 namespace Coordination.Compatibility.Tests;
 
 /// <summary>
-/// Stock clients work unchanged with the Coordination server. The same scripts run against Apache's server, which validates them.
+/// Stock clients work unchanged with the Coordination server. The same scripts also run against Apache's server, to validate the scripts.
 /// </summary>
 public sealed class StockClientTests
 {
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task Kazoo_with_its_recipes_works(bool own)
+    public async Task Kazoo_operations_and_recipes_work_unchanged(bool own)
     {
         Peers.Require(Peer.Kazoo);
         await using ServerProcess server = await StartAsync(own);
@@ -22,7 +22,7 @@ public sealed class StockClientTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task Apaches_shell_works(bool own)
+    public async Task Apaches_shell_works_unchanged(bool own)
     {
         Peers.Require(Peer.ZkCli);
         await using ServerProcess server = await StartAsync(own);
@@ -68,7 +68,7 @@ public sealed class StockClientTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task The_c_clients_shell_works(bool own)
+    public async Task The_C_clients_shell_works_unchanged(bool own)
     {
         Peers.Require(Peer.CClient);
         await using ServerProcess server = await StartAsync(own);

@@ -18,7 +18,7 @@ public sealed class TlsClientTests : IDisposable
     }
 
     [Fact]
-    public async Task Kazoo_speaks_TLS()
+    public async Task Kazoo_connects_over_TLS()
     {
         Peers.Require(Peer.Kazoo);
         await using CoordinationProcess server = await StartAsync();
@@ -39,7 +39,7 @@ public sealed class TlsClientTests : IDisposable
     [Theory]
     [InlineData("TLSv1.2")]
     [InlineData("TLSv1.3")]
-    public async Task Apaches_shell_speaks_TLS(string version)
+    public async Task Apaches_shell_connects_over_TLS(string version)
     {
         Peers.Require(Peer.ZkCli);
         await using CoordinationProcess server = await StartAsync();

@@ -21,7 +21,7 @@ internal static partial class Transcript
         text = Identifiers().Replace(text, found => Name(names, found));
         MatchCollection events = Events().Matches(text);
 
-        // The banner and its event are printed separately, so another thread's output can come between them.
+        // The shell prints "WATCHER::" and the event separately, so another thread's output can come between them.
         text = Events().Replace(text, "").Replace("WATCHER::", "", StringComparison.Ordinal);
         text = BlankLines().Replace(text, "\n");
         IEnumerable<string> told = events.Select(static found => found.Groups["event"].Value).Where(static line => !OwnEvent().IsMatch(line));

@@ -50,14 +50,14 @@ public sealed class TranscriptTests
     ];
 
     [Fact]
-    public async Task Apaches_shell_prints_the_same_for_every_command()
+    public async Task Apaches_shell_prints_the_same_output_on_both_servers()
     {
         Peers.Require(Peer.ZkCli);
         Assert.Equal(await ShellAsync(own: false), await ShellAsync(own: true));
     }
 
     [Fact]
-    public async Task The_c_clients_shell_prints_the_same_for_every_command()
+    public async Task The_C_clients_shell_prints_the_same_output_on_both_servers()
     {
         Peers.Require(Peer.CClient);
         Assert.Equal(await ShellOfCAsync(own: false), await ShellOfCAsync(own: true));
@@ -96,9 +96,10 @@ public sealed class TranscriptTests
     }
 
     /// <summary>
-    /// Runs one command at a time, each followed by a create that must fail. That result shows that all earlier results are printed. A read
-    /// would not, because the main thread prints its result itself. The shell's two threads interleave their output, so each command's
-    /// lines are sorted. All output goes to standard error, except the session IDs, which the shell buffers until it exits.
+    /// Runs one command at a time, each followed by a create that must fail. The create's error shows that all earlier results have been
+    /// printed. A read cannot serve as this marker, because the main thread prints its result. The shell's two threads interleave their
+    /// output, so each command's lines are sorted. All output goes to standard error, except the session IDs, which the shell buffers until
+    /// it exits.
     /// </summary>
     private static async Task<string> ShellOfCAsync(bool own)
     {

@@ -1,4 +1,4 @@
-"""Prints every znode that can be read: path, data, all of its stat and its access list."""
+"""Prints the path, data, stat and ACL of every readable znode."""
 
 import sys
 

@@ -1,4 +1,4 @@
-"""Fills a server with everything a data directory can hold below a path, and leaves without closing its session."""
+"""Creates znodes with varied data, ACLs and modes under a path, and exits without closing its session."""
 
 import os
 import sys

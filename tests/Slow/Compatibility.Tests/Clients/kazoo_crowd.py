@@ -1,4 +1,4 @@
-"""kazoo's side of a crowd, until a line comes in: usage kazoo_crowd.py <servers> <port of the referee> <name>."""
+"""Contends for kazoo recipes until it reads an input line. Usage: kazoo_crowd.py <servers> <checker port> <name>."""
 import socket
 import sys
 import threading
@@ -16,7 +16,7 @@ class CuratorLock(Lock):
 class CuratorReadLock(Lock):
     _NODE_NAME = "__READ__"
 
-    # With writers alone, kazoo 2.8 finds no place of its own in the line and waits for writers behind it too, which wait for it (issue 649).
+    # If only writers are listed, a kazoo 2.8 reader also waits for writers queued after it, and deadlocks (kazoo issue 649).
     _EXCLUDE_NAMES = ["__WRIT__", "__READ__"]
 
 
@@ -29,7 +29,7 @@ over = threading.Event()
 
 
 class Referee:
-    """The connection of one worker."""
+    """One worker's connection to the mutual exclusion checker."""
 
     def __init__(self, section):
         connection = socket.create_connection(("127.0.0.1", int(sys.argv[2])))
@@ -47,7 +47,7 @@ class Referee:
 
 
 def visit(section, mode, lock):
-    """Gets in, tells the referee, and gets out, again and again."""
+    """Repeatedly acquires the lock, reports to the checker, and releases the lock."""
     referee = Referee(section)
     while not over.is_set():
         with lock:
@@ -57,7 +57,7 @@ def visit(section, mode, lock):
 
 
 def work(section, turn):
-    """Tells the referee what it is about to do, and when it is done, again and again."""
+    """Repeatedly runs an operation, and reports its start and completion to the checker."""
     referee = Referee(section)
     while not over.is_set():
         referee.ask("enter shared")
@@ -66,7 +66,7 @@ def work(section, turn):
         time.sleep(0.001)
 
 
-# After each attempt that came too late the counter rests twice as long as before: without a bound that soon comes to minutes.
+# The counter doubles its backoff after each version conflict. Without max_delay, the backoff soon reaches minutes.
 client = KazooClient(hosts=sys.argv[1], timeout=20, command_retry=dict(max_tries=-1, max_delay=1.0))
 client.start()
 print("> session %d" % client.client_id[0], flush=True)
@@ -76,7 +76,7 @@ workers = [
         ("lock", "exclusive", CuratorLock(client, "/crowd/lock", "kazoo")),
         ("rw", "exclusive", CuratorWriteLock(client, "/crowd/rw", "kazoo")),
         ("rw", "shared", CuratorReadLock(client, "/crowd/rw", "kazoo")),
-        # With kazoo's own names. Its own ReadLock cannot be here: up to 2.8 it and a writer behind it wait for each other.
+        # Locks with kazoo's naming. ReadLock is left out, because up to kazoo 2.8 it deadlocks with a writer queued after it.
         ("stock", "exclusive", Lock(client, "/crowd/stock", "kazoo")),
         ("stock", "exclusive", WriteLock(client, "/crowd/stock", "kazoo")),
     ]

@@ -1,4 +1,4 @@
-"""kazoo's locks against ours: usage kazoo_lock.py <servers> <path> <kind>."""
+"""Contends for a Coordination lock with a kazoo lock. Usage: kazoo_lock.py <servers> <path> <kind>."""
 import sys
 
 from kazoo.client import KazooClient
@@ -27,7 +27,7 @@ KINDS = {
     "lock": Lock,
     "read": ReadLock,
     "write": WriteLock,
-    # kazoo's own name, waiting for Curator's as well
+    # Uses kazoo's znode naming, but also waits for znodes with Curator's naming.
     "patient-lock": lambda client, path, name: Lock(client, path, name, extra_lock_patterns=["lock-"]),
 }
 

@@ -1,4 +1,4 @@
-"""A kazoo client that is content with a read-only server. Argument: the servers. Each step prints its name when it has passed."""
+"""A kazoo client that allows read-only mode. Each step prints its name when it passes. Usage: kazoo_read_only.py <servers>."""
 
 import logging
 import sys
@@ -19,7 +19,7 @@ for write in (lambda: client.set("/a", b"x"), lambda: client.create("/b", b""), 
         write()
     except NotReadOnlyCallError:
         continue
-    raise AssertionError("a write was not refused")
+    raise AssertionError("a write was not rejected")
 print("read only", flush=True)
 
 deadline = time.monotonic() + 180

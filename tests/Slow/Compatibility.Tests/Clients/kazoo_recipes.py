@@ -1,5 +1,5 @@
-"""kazoo's recipes on request: usage kazoo_recipes.py <servers> <seconds that a session lives>. Each line of standard input is
-a number and a command; the answer is a line with the same number, whenever it is known."""
+"""Runs kazoo recipes on request. Usage: kazoo_recipes.py <servers> <session timeout in seconds>. Each input line has
+a number and a command. When the command completes, its result is printed with the same number."""
 import sys
 import threading
 

@@ -1,4 +1,4 @@
-"""Everything that a kazoo user does, against the server named on the command line. Each step prints its name when it has passed."""
+"""Tests kazoo's operations and recipes against the server on the command line. Each step prints its name when it passes."""
 
 import logging
 import socket
@@ -28,7 +28,7 @@ def refused(error, call, *arguments, **options):
         call(*arguments, **options)
     except error:
         return
-    raise AssertionError(f"{call} was not refused with {error}")
+    raise AssertionError(f"{call} did not raise {error}")
 
 
 def passed(step):
@@ -144,8 +144,8 @@ def session_loss():
     client.create("/k/mine", b"", ephemeral=True)
     session, password = client.client_id
 
-    # Whoever presents id and password takes the session over; ending it there ends it for its first owner. That one wants it back half a second
-    # later: on a busy machine it may have it before the end, and is robbed again.
+    # A second client takes over the session with its ID and password, and closes it. The first client reconnects after half a
+    # second. On a busy machine it can regain the session before the close, so the takeover is retried.
     for attempt in range(10):
         thief = KazooClient(hosts=address, timeout=10.0, client_id=(session, password))
         thief.start(timeout=20)
@@ -166,7 +166,7 @@ def session_loss():
 
 
 def expiry(client):
-    """A session whose client falls silent goes with its ephemerals, after its timeout and not before."""
+    """An idle session expires and its ephemerals are deleted, but not before its timeout."""
     import struct
     with socket.create_connection(tuple(address.split(":"))) as silent:
         silent.sendall(struct.pack(">iiqiqi", 44, 0, 0, 2000, 0, 16) + b"\0" * 16)

@@ -1,4 +1,4 @@
-"""A session through TLS: argv is host:port, certificate, key, authority, and whether the server demands a certificate."""
+"""Runs a session over TLS. Arguments: host:port, certificate, key, CA, and whether the server requires a client certificate."""
 import sys
 
 from kazoo.client import KazooClient

@@ -12,11 +12,6 @@ internal sealed class CrowdProcesses : IAsyncDisposable
     private readonly Dictionary<string, RunningProcess> _running = new(StringComparer.Ordinal);
     private int _generation;
 
-    /// <summary>Starts the processes.</summary>
-    /// <param name="server">The server that they connect to.</param>
-    /// <param name="referee">The checker that they report to.</param>
-    /// <param name="port">The referee's port.</param>
-    /// <param name="leases">The semaphore's number of leases.</param>
     public CrowdProcesses(PeerServer server, Referee referee, int port, int leases)
     {
         (_server, _referee) = (server, referee);
@@ -40,15 +35,13 @@ internal sealed class CrowdProcesses : IAsyncDisposable
         StartAll();
     }
 
-    /// <summary>The running processes.</summary>
     public IReadOnlyList<(string Name, RunningProcess Process)> All => [.. _running.Select(static pair => (pair.Key, pair.Value))];
 
-    /// <summary>The names of the running processes.</summary>
     public IEnumerable<string> Names => _running.Keys;
 
     /// <summary>
-    /// Kills each process while it is inside a section, and starts replacements. An embedded server expires their sessions at once, and any
-    /// other server after the timeout.
+    /// Kills each process while it is in a critical section, and starts replacements. An embedded server expires their sessions
+    /// immediately. Other servers expire them after the session timeout.
     /// </summary>
     public async Task KillAllAsync(TimeSpan patience)
     {
@@ -73,7 +66,7 @@ internal sealed class CrowdProcesses : IAsyncDisposable
         StartAll();
     }
 
-    /// <summary>Asks all processes to finish, and waits until they have released everything.</summary>
+    /// <summary>Asks all processes to finish, and waits until they have released their locks.</summary>
     public async Task EndAsync(TimeSpan patience)
     {
         foreach ((_, RunningProcess process) in All)

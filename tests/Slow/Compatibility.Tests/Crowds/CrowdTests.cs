@@ -16,7 +16,7 @@ public sealed class CrowdTests
     private const int Leases = 3;
     private const int KazooVisitors = 7;
 
-    /// <summary>How often each visitor must enter its section between two faults.</summary>
+    /// <summary>How many times each contender must enter its critical section between two faults.</summary>
     private static readonly int Turns = TestScale.Of(1, 1, 3);
 
     /// <summary>Shorter than any session timeout here, so a paused holder keeps its lock.</summary>
@@ -32,7 +32,7 @@ public sealed class CrowdTests
     [InlineData(PeerServerKind.Embedded)]
     [InlineData(PeerServerKind.Program)]
     [InlineData(PeerServerKind.Apache)]
-    public async Task Kills_and_pauses_cause_no_overlap_no_starvation_and_no_lost_update(PeerServerKind kind)
+    public async Task Recipes_keep_mutual_exclusion_progress_and_all_updates_while_clients_are_killed_and_paused(PeerServerKind kind)
     {
         Peers.Require(Peer.Curator, Peer.Kazoo);
         await using PeerServer server = await PeerServer.StartAsync(kind);
@@ -50,7 +50,7 @@ public sealed class CrowdTests
         await using var members = new CrowdProcesses(server, referee, listener.Port, Leases);
         await EverybodyGetsInAsync(referee);
 
-        // The server process needs fewer rounds, because only the server's pauses distinguish it from the embedded server.
+        // The out-of-process server gets fewer rounds. It differs from the embedded server only in that the test can also pause it.
         int rounds = TestScale.Of(1, 1, kind == PeerServerKind.Program ? 5 : 20);
         for (int round = 1; round <= rounds; round++)
         {
@@ -71,7 +71,7 @@ public sealed class CrowdTests
         foreach (string queue in Queues)
         {
             await Eventually.HoldsAsync(
-                async () => (await server.Client.GetChildrenAsync(queue)).Names.Count == 0, () => $"{queue} is empty");
+                async () => (await server.Client.GetChildrenAsync(queue)).Names.Count == 0, () => $"{queue} still has children");
         }
 
         await numbers.AreRightAsync(referee);
@@ -84,7 +84,7 @@ public sealed class CrowdTests
         Assert.Empty(referee.Faults);
     }
 
-    /// <summary>Waits until the directory lists exactly the running processes.</summary>
+    /// <summary>Waits until service discovery lists exactly the running processes.</summary>
     private static async Task UntilListedAsync(CoordinationClient client, string[] names)
     {
         IServiceDirectory directory = client.CreateServiceDirectory("/crowd/services");
@@ -95,12 +95,10 @@ public sealed class CrowdTests
                 listed = [.. (await directory.GetInstancesAsync("crowd")).Select(static one => one.Id)];
                 return listed.Order(StringComparer.Ordinal).SequenceEqual(names.Order(StringComparer.Ordinal));
             },
-            () => $"{string.Join(' ', names)} are to be listed, not {string.Join(' ', listed)}");
+            () => $"expected the instances {string.Join(' ', names)}, found {string.Join(' ', listed)}");
     }
 
-    /// <summary>
-    /// Black-holes a Coordination client while its holders stay in their sections, until the client presumes its session lost.
-    /// </summary>
+    /// <summary>Drops a Coordination client's traffic while it holds locks, until the client presumes that its session is lost.</summary>
     private static async Task CutOffAsync(FaultProxy proxy, CoordinationClient client, Referee referee, OwnCrowd crowd)
     {
         SessionInfo session = client.Session;
@@ -117,7 +115,9 @@ public sealed class CrowdTests
         proxy.Heal();
     }
 
-    /// <summary>Pauses a process while it holds a lock. The referee would detect any other holder that entered meanwhile.</summary>
+    /// <summary>
+    /// Pauses a process while it holds a lock. <see cref="Referee"/> reports a violation if another client acquires the lock meanwhile.
+    /// </summary>
     private static async Task PauseAsync(Referee referee, RunningProcess process, string name)
     {
         var inside = new TaskCompletionSource<Task>(TaskCreationOptions.RunContinuationsAsynchronously);

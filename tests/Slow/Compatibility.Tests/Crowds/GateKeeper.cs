@@ -3,7 +3,7 @@ using Coordination.Recipes;
 
 namespace Coordination.Compatibility.Tests.Crowds;
 
-/// <summary>Closes and opens the crowd's barrier repeatedly, until it is disposed.</summary>
+/// <summary>Closes and opens the shared barrier repeatedly, until this object is disposed.</summary>
 internal sealed class GateKeeper : IAsyncDisposable
 {
     private static readonly TimeSpan Rest = TimeSpan.FromMilliseconds(20);

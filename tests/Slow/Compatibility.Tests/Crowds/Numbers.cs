@@ -5,8 +5,8 @@ using Coordination.Recipes;
 namespace Coordination.Compatibility.Tests.Crowds;
 
 /// <summary>
-/// The numbers that the crowd increments: a 32-bit count, a 64-bit counter and a text. Each final value must lie between the completed and
-/// the started additions, because a killed process's last addition is unknown.
+/// The shared values that the clients increment: a 32-bit count, a 64-bit counter and a number stored as text. Each final value must be
+/// between the number of completed increments and the number started, because a killed process's last increment has an unknown outcome.
 /// </summary>
 internal sealed class Numbers : IAsyncDisposable
 {
@@ -31,7 +31,7 @@ internal sealed class Numbers : IAsyncDisposable
         return numbers;
     }
 
-    /// <summary>Asserts that each number matches the additions that were reported to the referee.</summary>
+    /// <summary>Asserts that each value matches the increments that were reported to <see cref="Referee"/>.</summary>
     public async Task AreRightAsync(Referee referee)
     {
         IsRight("long", await _long.GetAsync());

@@ -3,10 +3,9 @@ using Coordination.Proof.Worker.Visitors;
 namespace Coordination.Compatibility.Tests.Crowds;
 
 /// <summary>
-/// Checks mutual exclusion across all processes. A holder reports that it has entered and waits for the acknowledgement before it
-/// continues, so no overlap can be missed.
+/// Checks mutual exclusion across all processes. A lock holder reports entering its critical section and waits for the acknowledgement
+/// before it continues, so no overlap can be missed.
 /// </summary>
-/// <param name="leases">The semaphore's number of leases.</param>
 internal sealed class Referee(int leases) : IReferee
 {
     private const string Gate = "gate";
@@ -22,7 +21,7 @@ internal sealed class Referee(int leases) : IReferee
     private int _closings;
     private int _closed;
 
-    /// <summary>The violations that it has observed.</summary>
+    /// <summary>The violations observed so far.</summary>
     public IReadOnlyList<string> Faults
     {
         get
@@ -39,7 +38,7 @@ internal sealed class Referee(int leases) : IReferee
             return _work.GetValueOrDefault(section);
     }
 
-    /// <summary>Records that the barrier is closed. A visitor that arrives from now on must not pass until it opens.</summary>
+    /// <summary>Records that the barrier is closed. A contender that arrives from now on must not pass until the barrier opens.</summary>
     public void CloseGate()
     {
         lock (_gate)
@@ -53,14 +52,14 @@ internal sealed class Referee(int leases) : IReferee
             _closed = 0;
     }
 
-    /// <summary>Registers a visitor. A registered visitor that never enters counts as starved.</summary>
+    /// <summary>Registers a contender, so that starvation is detected if it never enters its critical section.</summary>
     public void Join(Visitor visitor)
     {
         lock (_gate)
             _visits[visitor] = 0;
     }
 
-    /// <summary>Unregisters a visitor, whether or not it is inside.</summary>
+    /// <summary>Unregisters a contender, even if it is in its critical section.</summary>
     public void Forget(Visitor visitor)
     {
         lock (_gate)
@@ -71,7 +70,7 @@ internal sealed class Referee(int leases) : IReferee
         }
     }
 
-    /// <summary>Records that a process was killed. Its visitors are removed, and its late reports are ignored.</summary>
+    /// <summary>Records that a process was killed. Its contenders are removed, and its late reports are ignored.</summary>
     public void Bury(string process)
     {
         lock (_gate)
@@ -82,11 +81,10 @@ internal sealed class Referee(int leases) : IReferee
         }
     }
 
-    /// <summary>Records that a visitor has entered its section.</summary>
-    /// <param name="visitor">The visitor.</param>
-    /// <param name="exclusive">Whether the section must have no other visitor.</param>
-    /// <param name="believes">Returns whether the visitor still considers itself a holder. It is false once the visitor knows of its
-    /// loss.</param>
+    /// <summary>
+    /// Records that a contender has entered its critical section. <paramref name="believes"/> returns false once the contender knows that
+    /// it has lost the lock.
+    /// </summary>
     public void Enter(Visitor visitor, bool exclusive, Func<bool> believes)
     {
         Action? ambush = null;
@@ -99,7 +97,7 @@ internal sealed class Referee(int leases) : IReferee
                 ? others.Length >= leases
                 : others.Length > 0 && (exclusive || Array.Exists(others, static other => other.Value.Exclusive));
             if (full)
-                _faults.Add($"{visitor} came in beside {string.Join(", ", others.Select(static other => other.Key))}");
+                _faults.Add($"{visitor} entered a critical section held by {string.Join(", ", others.Select(static other => other.Key))}");
             _inside[visitor] = new(exclusive, believes, _closed);
             _work[visitor.Section] = _work.GetValueOrDefault(visitor.Section) is var work ? (work.Begun + 1, work.Done) : default;
             _visits[visitor] = _visits.GetValueOrDefault(visitor) + 1;
@@ -111,14 +109,14 @@ internal sealed class Referee(int leases) : IReferee
         ambush?.Invoke();
     }
 
-    /// <summary>Records that a writer continues as a reader.</summary>
+    /// <summary>Records that a write lock is downgraded to a read lock.</summary>
     public void Downgrade(Visitor visitor)
     {
         lock (_gate)
             _inside[visitor] = _inside[visitor] with { Exclusive = false };
     }
 
-    /// <summary>Records that a visitor is about to release.</summary>
+    /// <summary>Records that a contender is about to release its lock.</summary>
     public void Leave(Visitor visitor)
     {
         lock (_gate)
@@ -127,7 +125,7 @@ internal sealed class Referee(int leases) : IReferee
                 return;
             _work[visitor.Section] = _work[visitor.Section] is var work ? (work.Begun, work.Done + 1) : default;
             if (visitor.Section == Gate && presence.Closing != 0 && presence.Closing == _closed)
-                _faults.Add($"{visitor} went through the closed gate");
+                _faults.Add($"{visitor} passed the closed barrier");
         }
     }
 
@@ -139,20 +137,19 @@ internal sealed class Referee(int leases) : IReferee
 
     Task IReferee.LeaveAsync(Visitor visitor) => At(() => Leave(visitor));
 
-    /// <summary>Runs an action when a process next enters a section, before the process receives the acknowledgement.</summary>
-    /// <param name="process">The process name.</param>
-    /// <param name="holding">Whether only an exclusive section triggers the action.</param>
-    /// <param name="onEntering">The action.</param>
+    /// <summary>
+    /// Runs an action when a process next enters a critical section, before the process receives the acknowledgement. If
+    /// <paramref name="holding"/> is true, only an exclusive section triggers the action.
+    /// </summary>
     public void Ambush(string process, bool holding, Action onEntering)
     {
         lock (_gate)
             _ambush = (process, holding, onEntering);
     }
 
-    /// <summary>Waits until every visitor has entered its section a number of times from now on.</summary>
-    /// <param name="times">The number of entries per visitor.</param>
-    /// <param name="visitors">The expected number of visitors.</param>
-    /// <param name="patience">The timeout after which a visitor counts as starved.</param>
+    /// <summary>
+    /// Waits until every contender has entered its critical section <paramref name="times"/> more times. A timeout indicates starvation.
+    /// </summary>
     public async Task EverybodyGetsInAsync(int times, int visitors, TimeSpan patience)
     {
         lock (_gate)
@@ -178,7 +175,7 @@ internal sealed class Referee(int leases) : IReferee
             }
             catch (OperationCanceledException e)
             {
-                throw new TimeoutException($"Not everybody got in {times} times within {patience}: {Table()}", e);
+                throw new TimeoutException($"Not every contender entered {times} times within {patience}: {Table()}", e);
             }
         }
     }

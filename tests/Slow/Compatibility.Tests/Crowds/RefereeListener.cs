@@ -4,7 +4,9 @@ using Coordination.Proof.Worker.Visitors;
 
 namespace Coordination.Compatibility.Tests.Crowds;
 
-/// <summary>Accepts the referee connections of visitors in other processes. A visitor is removed when its connection closes.</summary>
+/// <summary>
+/// Accepts connections to <see cref="Referee"/> from contenders in other processes. A contender is removed when its connection closes.
+/// </summary>
 internal sealed class RefereeListener : IAsyncDisposable
 {
     private readonly TcpListener _listener = new(IPAddress.Loopback, 0);
@@ -22,7 +24,6 @@ internal sealed class RefereeListener : IAsyncDisposable
         _accepting = AcceptAsync();
     }
 
-    /// <summary>The port.</summary>
     public int Port { get; }
 
     public async ValueTask DisposeAsync()
@@ -72,7 +73,7 @@ internal sealed class RefereeListener : IAsyncDisposable
         }
         catch (Exception e) when (e is IOException or OperationCanceledException)
         {
-            // The visitor was killed, or the listener was disposed.
+            // The contender's process was killed, or the listener was disposed.
         }
         finally
         {

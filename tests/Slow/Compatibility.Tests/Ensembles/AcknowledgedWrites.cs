@@ -6,15 +6,13 @@ using Coordination.Testing;
 namespace Coordination.Compatibility.Tests.Ensembles;
 
 /// <summary>
-/// A client that creates znodes with a full pipeline through any available member, and records the zxid of each acknowledged write.
+/// A client that pipelines creates through any available member, with at most <paramref name="window"/> requests in flight, and records the
+/// zxid of each acknowledged write.
 /// </summary>
-/// <param name="ensemble">The ensemble.</param>
-/// <param name="number">The writer's number.</param>
-/// <param name="window">The maximum number of requests in flight.</param>
 internal sealed class AcknowledgedWrites(ProcessEnsemble ensemble, int number, int window)
 {
     /// <summary>
-    /// The number of digits in a connection's number. A server that rejects connections at once causes hundreds per round.
+    /// The number of digits reserved for the connection counter. A server that rejects connections causes hundreds of reconnects per round.
     /// </summary>
     private const int RunLength = 7;
 
@@ -41,7 +39,6 @@ internal sealed class AcknowledgedWrites(ProcessEnsemble ensemble, int number, i
         await session.HaveAsync(Parent);
     }
 
-    /// <summary>Writes until cancelled.</summary>
     public async Task RunAsync(CancellationToken enough)
     {
         while (!enough.IsCancellationRequested)
@@ -78,13 +75,14 @@ internal sealed class AcknowledgedWrites(ProcessEnsemble ensemble, int number, i
         string[] paths = Array.ConvertAll(names, name => $"{Parent}/{name}");
         List<GetDataResponse> znodes = await EnsembleLook.ReadAsync(client, paths);
         foreach ((string path, GetDataResponse znode) in paths.Zip(znodes))
-            Assert.True(znode.Data.AsSpan().SequenceEqual(EnsembleLook.DataOf(path)), $"{where}: {path} has other data than it was given");
+            Assert.True(
+                znode.Data.AsSpan().SequenceEqual(EnsembleLook.DataOf(path)), $"{where}: {path} does not have the data that was written");
         Dictionary<string, long> there = names.Zip(znodes).ToDictionary(static pair => pair.First, static pair => pair.Second.Stat.Czxid, StringComparer.Ordinal);
         foreach ((string name, long zxid) in _acknowledged)
         {
-            // The message contains the members' whole output, so it is built only on failure.
+            // The failure message contains the output of all members, so it is built only on failure.
             if (!there.TryGetValue(name, out long czxid) || czxid != zxid)
-                Assert.Fail($"{where}: {Parent}/{name} was acknowledged as {zxid:x}, is {(czxid == 0 ? "not there" : $"{czxid:x}")}\n{ensemble}");
+                Assert.Fail($"{where}: {Parent}/{name} was acknowledged as {zxid:x}, is {(czxid == 0 ? "missing" : $"{czxid:x}")}\n{ensemble}");
         }
 
         foreach (IGrouping<string, string> run in names.GroupBy(static name => name[..RunLength]))
@@ -118,7 +116,8 @@ internal sealed class AcknowledgedWrites(ProcessEnsemble ensemble, int number, i
                 continue;
             }
 
-            RawReply reply = await client.ReadReplyAsync().WaitAsync(TimeSpan.FromSeconds(2), CancellationToken.None) ?? throw new IOException("The server closed.");
+            RawReply reply = await client.ReadReplyAsync().WaitAsync(TimeSpan.FromSeconds(2), CancellationToken.None)
+                ?? throw new IOException("The server closed the connection.");
             Assert.Equal(ErrorCode.Ok, reply.Header.Error);
             Assert.Equal($"{Parent}/{Name(run, answered)}", reply.As<CreateResponse>().Path);
             _acknowledged.Add((Name(run, answered++), reply.Header.Zxid));

@@ -5,9 +5,9 @@ using Coordination.Testing;
 namespace Coordination.Compatibility.Tests.Ensembles;
 
 /// <summary>
-/// An Apache server with an uncommitted write that no other member has rejoins a Coordination leader. Truncating its log would not be
-/// enough, because it can recover the write from a snapshot or at its next start (ZOOKEEPER-4837). The leader therefore sends it a full,
-/// newer snapshot.
+/// An Apache server rejoins a Coordination leader with an uncommitted write that no other member has. Truncating its log is not enough,
+/// because Apache can restore the write from a snapshot or at its next start (ZOOKEEPER-4837). The leader therefore sends a full, newer
+/// snapshot.
 /// </summary>
 public sealed class ApacheAheadTests
 {
@@ -46,7 +46,7 @@ public sealed class ApacheAheadTests
             await EnsembleLook.SyncAsync(client);
             string[] found = await EnsembleLook.ChildrenAsync(client, "/");
             Assert.Contains("before", found);
-            Assert.False(found.Contains(Lonely[1..]), $"It is back after start {start}.\n{ensemble}");
+            Assert.False(found.Contains(Lonely[1..]), $"The uncommitted write reappeared after start {start}.\n{ensemble}");
             await apache.KillAsync();
         }
 

@@ -48,10 +48,12 @@ public sealed class EnsembleKillTests
         await RunAsync(options, rounds, window: 8, static (round, random) => round <= Cuts.Length ? Cuts[round - 1] : Anything[random.Next(Anything.Length)]);
     }
 
-    /// <summary>An all-Apache ensemble runs only for comparison. Its first loss is reported and ends the run without failing it.</summary>
+    /// <summary>
+    /// An all-Apache ensemble runs only for comparison. If it loses data, the run reports the loss and ends without failing.
+    /// </summary>
     internal static async Task RunAsync(ProcessEnsembleOptions options, int rounds, int window, Func<int, Random, MemberFault> choose)
     {
-        string what = $"kill rounds, {string.Join(' ', options.Kinds)}{(options.Network is null ? "" : " in a network that is divided")}";
+        string what = $"kill rounds, {string.Join(' ', options.Kinds)}{(options.Network is null ? "" : " with network partitions")}";
         int seed = TestSeed.Value;
         Random random = new(seed);
         await using ProcessEnsemble ensemble = await ProcessEnsemble.StartAsync(options, TestContext.Current.CancellationToken);
@@ -66,7 +68,7 @@ public sealed class EnsembleKillTests
         catch (Exception loss) when (!options.Kinds.Contains(MemberKind.Current) && IsLoss(loss))
         {
             string lost = loss.Message.Split('\n')[0];
-            TestReport.Line($"{what}: seed {seed}, {work.Acknowledged} acknowledged writes, {window} under way for each client; {lost}");
+            TestReport.Line($"{what}: seed {seed}, {work.Acknowledged} acknowledged writes, {window} in flight per client; {lost}");
             return;
         }
 
@@ -75,7 +77,7 @@ public sealed class EnsembleKillTests
         TestReport.Line($"{what}: {rounds}, seed {seed}, {work.Acknowledged} acknowledged writes, {work.Fired} watches fired");
     }
 
-    /// <summary>An unanswered request also counts as a loss, unless the test itself was cancelled.</summary>
+    /// <summary>A request that gets no response also counts as data loss, unless the test itself was cancelled.</summary>
     private static bool IsLoss(Exception e) =>
         e is XunitException or IOException or SocketException or TimeoutException or InvalidOperationException
         || (e is OperationCanceledException && !TestContext.Current.CancellationToken.IsCancellationRequested);

@@ -11,7 +11,7 @@ internal static class EnsembleLook
 {
     private const int Window = 100;
 
-    /// <summary>Connects to a member as soon as it serves.</summary>
+    /// <summary>Connects to a member as soon as the member accepts sessions.</summary>
     public static Task<RawClient> ConnectAsync(MemberProcess member, int timeout = 40_000) =>
         RawClient.ConnectWhenServingAsync(member.Endpoint, timeout, member.ToString);
 
@@ -21,14 +21,12 @@ internal static class EnsembleLook
     /// <summary>Returns the request for a persistent znode with the data of <see cref="DataOf"/>.</summary>
     public static CreateRequest Create(string path) => new(path, DataOf(path), Acl.Open, CreateMode.Persistent);
 
-    /// <summary>Creates a znode, and asserts that the create succeeded.</summary>
     public static async Task CreateAsync(RawClient client, string path, CreateMode mode = CreateMode.Persistent)
     {
         RawReply reply = await client.CallAsync(OpCode.Create, new CreateRequest(path, DataOf(path), Acl.Open, mode));
         Assert.True(reply.Header.Error == ErrorCode.Ok, $"create {path}: {reply.Header.Error}");
     }
 
-    /// <summary>Creates many znodes with a full pipeline.</summary>
     public static async Task CreateManyAsync(RawClient client, string parent, int count)
     {
         await CreateAsync(client, parent);
@@ -56,12 +54,11 @@ internal static class EnsembleLook
         return reply.Header.Error == ErrorCode.NoNode ? [] : [.. reply.As<GetChildrenResponse>().Children!.Order(StringComparer.Ordinal)];
     }
 
-    /// <summary>The data and stats of znodes.</summary>
+    /// <summary>Returns the data and stat of each znode.</summary>
     public static async Task<List<GetDataResponse>> ReadAsync(RawClient client, IReadOnlyList<string> paths) =>
         (await AskAllAsync(client, OpCode.GetData, paths, static path => new GetDataRequest(path, Watch: false)))
             .ConvertAll(static reply => reply.As<GetDataResponse>());
 
-    /// <summary>The stats of znodes.</summary>
     public static async Task<List<ZnodeStat>> StatsAsync(RawClient client, IReadOnlyList<string> paths) =>
         (await ReadAsync(client, paths)).ConvertAll(static znode => znode.Stat);
 
@@ -132,7 +129,7 @@ internal static class EnsembleLook
                     await WriteOnAsync(own[0]);
                 return isComparable;
             },
-            () => $"no transaction has a digest at all members\n{ensemble}");
+            () => $"no zxid has a digest on every member\n{ensemble}");
 
         string[] common = [.. digests[0].Keys.Where(zxid => Array.TrueForAll(digests, one => one.ContainsKey(zxid)))];
         foreach (string zxid in common.Where(zxid => digests.Any(one => one[zxid] != digests[0][zxid])))
@@ -149,7 +146,7 @@ internal static class EnsembleLook
         {
             for (; sent < paths.Count && sent - replies.Count < Window; sent++)
                 await client.SendAsync(code, question(paths[sent]));
-            RawReply reply = await client.ReadReplyAsync() ?? throw new IOException("The server closed.");
+            RawReply reply = await client.ReadReplyAsync() ?? throw new IOException("The server closed the connection.");
             Assert.Equal(ErrorCode.Ok, reply.Header.Error);
             replies.Add(reply);
         }
@@ -158,7 +155,7 @@ internal static class EnsembleLook
     }
 
     /// <summary>
-    /// Only every 128th transaction has a digest, and a busy round may write fewer. This adds transactions that change nothing.
+    /// Adds no-op transactions, because only every 128th transaction has a digest and a round on a busy machine may write fewer.
     /// </summary>
     private static async Task WriteOnAsync(MemberProcess member)
     {

@@ -4,8 +4,8 @@ using Coordination.Testing;
 namespace Coordination.Compatibility.Tests.Ensembles;
 
 /// <summary>
-/// Checks ephemeral znodes across member faults. On every member, those of live sessions must remain, and those of closed or abandoned
-/// sessions must be deleted.
+/// Checks ephemeral znodes across member faults. On every member, the ephemerals of live sessions must remain, and those of closed or
+/// abandoned sessions must be deleted.
 /// </summary>
 internal sealed class EphemeralCensus(ProcessEnsemble ensemble) : IDisposable
 {
@@ -55,7 +55,7 @@ internal sealed class EphemeralCensus(ProcessEnsemble ensemble) : IDisposable
                 return _kept.SetEquals(found);
             },
             TimeSpan.FromSeconds(20),
-            () => $"{where}: the ephemerals are {string.Join(", ", found)}, and not {string.Join(", ", _kept)}\n{ensemble}",
+            () => $"{where}: found the ephemerals {string.Join(", ", found)}, expected {string.Join(", ", _kept)}\n{ensemble}",
             TestContext.Current.CancellationToken);
         foreach (ZnodeStat stat in await EnsembleLook.StatsAsync(client, [.. _kept.Select(static name => $"{Parent}/{name}")]))
             Assert.Equal(_keeping.Id, stat.EphemeralOwner);
@@ -65,7 +65,8 @@ internal sealed class EphemeralCensus(ProcessEnsemble ensemble) : IDisposable
     public void Dispose() => _keeping.Dispose();
 
     /// <summary>
-    /// Creates an ephemeral in a short session and abandons it. On a busy machine the session can expire first, so it retries.
+    /// Creates an ephemeral in a short-lived session, and abandons the session. Retries, because the session can expire first on a busy
+    /// machine.
     /// </summary>
     private async Task LeaveAsync(string path)
     {

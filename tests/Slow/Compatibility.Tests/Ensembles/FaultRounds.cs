@@ -4,7 +4,6 @@ using Coordination.Testing;
 
 namespace Coordination.Compatibility.Tests.Ensembles;
 
-/// <summary>The fault that a round injects.</summary>
 internal enum MemberFault
 {
     KillLeader,
@@ -22,13 +21,9 @@ internal enum MemberFault
 }
 
 /// <summary>
-/// Runs rounds in which members are killed, stopped, paused or partitioned under load. After each round, it checks every guarantee on every
-/// member.
+/// Runs rounds in which members are killed, stopped, paused or partitioned under load. After each round, checks every guarantee on every
+/// member. <paramref name="window"/> is the maximum number of requests in flight per writer.
 /// </summary>
-/// <param name="ensemble">A running ensemble.</param>
-/// <param name="random">Chooses the timing and the affected members.</param>
-/// <param name="network">The members' network, or null if it cannot be partitioned.</param>
-/// <param name="window">The maximum number of requests in flight per writer.</param>
 internal sealed class FaultRounds(ProcessEnsemble ensemble, Random random, DividedNetwork? network, int window) : IDisposable
 {
     private const string Watched = "/watched";
@@ -41,13 +36,11 @@ internal sealed class FaultRounds(ProcessEnsemble ensemble, Random random, Divid
     private readonly SteadySession _changing = new(ensemble, 60_000);
     private readonly List<WatchWitness> _witnesses = [];
 
-    /// <summary>Writes acknowledged.</summary>
     public int Acknowledged => _writers.Sum(static writer => writer.Total);
 
-    /// <summary>Watches that have fired.</summary>
+    /// <summary>The number of watches that have fired.</summary>
     public int Fired => _witnesses.Sum(static witness => witness.Fired);
 
-    /// <summary>Prepares the tree.</summary>
     public async Task BeginAsync()
     {
         await _changing.HaveAsync(Watched);
@@ -59,7 +52,6 @@ internal sealed class FaultRounds(ProcessEnsemble ensemble, Random random, Divid
         }
     }
 
-    /// <summary>Runs one round.</summary>
     public async Task RunAsync(int round, MemberFault fault)
     {
         string where = $"round {round}, {fault}";
@@ -109,7 +101,7 @@ internal sealed class FaultRounds(ProcessEnsemble ensemble, Random random, Divid
                 break;
             case MemberFault.StopAll:
                 bool[] orderly = await Task.WhenAll(ensemble.Members.Select(static member => member.StopAsync()));
-                Assert.True(Array.TrueForAll(orderly, static one => one), $"not all did stop\n{ensemble}");
+                Assert.True(Array.TrueForAll(orderly, static one => one), $"not all members stopped gracefully\n{ensemble}");
                 break;
             case MemberFault.KillLeader or MemberFault.KillFollower:
                 await (fault == MemberFault.KillLeader ? leader : follower).KillAsync();
@@ -149,8 +141,8 @@ internal sealed class FaultRounds(ProcessEnsemble ensemble, Random random, Divid
     }
 
     /// <summary>
-    /// A write that its client abandoned may still be in a paused member's socket, and be applied between the reads of two members. So only
-    /// a difference that persists over three comparisons is a failure.
+    /// An abandoned write may still be in a paused member's socket buffer, and be applied while the members are being compared. A
+    /// difference therefore fails the test only if it persists over three comparisons.
     /// </summary>
     private async Task VerifyAsync(string where)
     {
@@ -194,7 +186,7 @@ internal sealed class FaultRounds(ProcessEnsemble ensemble, Random random, Divid
         {
             await EnsembleLook.SyncAsync(client);
 
-            // On a busy machine, these checks take longer than the timeout of an idle session.
+            // Pings the session, because on a busy machine these checks take longer than its timeout.
             await _changing.StayAsync();
             await _census.VerifyAsync(client, where);
             found.Clear();

@@ -15,9 +15,7 @@ public sealed class HalfwayFollowerTests
     private const int Missed = 20;
     private const string Acknowledged = "/acknowledged";
 
-    /// <summary>
-    /// The kinds of initial leader. The loss occurs with three Apache servers, and also if the leader is a Coordination server.
-    /// </summary>
+    /// <summary>The kinds of initial leader. The writes are lost with both an Apache leader and a Coordination leader.</summary>
     public static TheoryData<MemberKind> Leaders =>
         TestScale.Of(quick: 1, middle: 1, full: 2) == 1 ? [MemberKind.Apache] : [MemberKind.Apache, MemberKind.Current];
 
@@ -26,7 +24,7 @@ public sealed class HalfwayFollowerTests
     /// </summary>
     [Theory]
     [MemberData(nameof(Leaders))]
-    public async Task Two_Apache_followers_lose_acknowledged_writes(MemberKind leading)
+    public async Task Apache_followers_lose_acknowledged_writes_if_the_leader_dies_during_synchronization(MemberKind leading)
     {
         await using ProcessEnsemble ensemble = await StartAsync(MemberKind.Apache, leading);
         (MemberProcess behind, MemberProcess other, MemberProcess leader) = (ensemble.Members[0], ensemble.Members[1], ensemble.Members[2]);
@@ -42,7 +40,7 @@ public sealed class HalfwayFollowerTests
     /// The Coordination follower has never restarted, so it knows what was committed and refuses to vote for a shorter history.
     /// </summary>
     [Fact]
-    public async Task A_Coordination_follower_with_the_full_history_waits_for_the_leader_and_nothing_is_lost()
+    public async Task A_Coordination_follower_keeps_acknowledged_writes_if_the_leader_dies_during_synchronization()
     {
         await using ProcessEnsemble ensemble = await StartAsync(MemberKind.Current, MemberKind.Apache);
         (MemberProcess behind, MemberProcess other, MemberProcess leader) = (ensemble.Members[0], ensemble.Members[1], ensemble.Members[2]);
@@ -62,7 +60,7 @@ public sealed class HalfwayFollowerTests
     {
         Peers.Require(Peer.Apache);
 
-        // A restart can be slow on a busy machine, and a Coordination member waits for one only until initLimit.
+        // A Coordination member waits for a restarting member only until initLimit, and a restart can be slow on a busy machine.
         ProcessEnsembleOptions options = new()
         {
             Kinds = [MemberKind.Apache, second, leading],
@@ -78,8 +76,10 @@ public sealed class HalfwayFollowerTests
         return ensemble;
     }
 
-    /// <summary>Restarts the leader with the lagging follower, and kills it when that follower has acknowledged the history.</summary>
-    /// <returns>The proxy through which the follower reaches that server from now on.</returns>
+    /// <summary>
+    /// Restarts the leader and the lagging follower, and kills the leader once that follower has acknowledged the history.
+    /// </summary>
+    /// <returns>The proxy through which the follower connects to the leader from now on.</returns>
     private static async Task<FaultProxy> LeadHalfwayAsync(ProcessEnsemble ensemble, MemberProcess behind, MemberProcess leader)
     {
         await leader.KillAsync();
@@ -100,8 +100,8 @@ public sealed class HalfwayFollowerTests
     }
 
     /// <summary>
-    /// Retries, because the leader may not be listening yet. The proxy has already accepted the follower. If disconnected, the follower
-    /// would start another election, which the leader ignores until initLimit.
+    /// Retries, because the leader may not be listening yet. The proxy has already accepted the follower's connection. Closing it would
+    /// make the follower start another election, which the leader ignores until initLimit.
     /// </summary>
     private static async Task<Socket> ConnectToLeaderAsync(int port, CancellationToken token)
     {

@@ -37,7 +37,7 @@ public sealed class HostedMemberTests(ITestOutputHelper output)
             Assert.Equal([1L, 2, 4], whole.Members.Select(static member => member.Id));
             await members.StopAsync(3);
 
-            // All restart with their original settings, which still list the third member.
+            // All applications restart with their original settings, which still list the third member.
             await Task.WhenAll(members.StopAsync(1), members.StopAsync(2), members.StopAsync(4));
             await Task.WhenAll(members.StartAsync(2), members.StartAsync(4));
             await ReconfigurationTests.WriteAsync(client, "/by-2-and-4");
@@ -60,10 +60,10 @@ public sealed class HostedMemberTests(ITestOutputHelper output)
     }
 
     /// <summary>
-    /// Imitates a move from a <c>zoo.cfg</c> whose dynamic file is left behind, so the settings list only the original members.
+    /// Simulates a migration from a <c>zoo.cfg</c> without its dynamic configuration file, so the settings list only the original members.
     /// </summary>
     [Fact]
-    public async Task A_quorum_of_the_original_members_does_not_lose_later_writes()
+    public async Task Restarting_with_an_outdated_member_list_loses_no_writes()
     {
         await using HostedMembers members = new(servers: 3, more: 2);
         try

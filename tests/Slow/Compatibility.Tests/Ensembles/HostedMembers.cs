@@ -21,8 +21,10 @@ internal sealed class HostedMembers : IAsyncDisposable
     private readonly ReservedPort[] _ports;
     private readonly Dictionary<long, IHost> _hosts = [];
 
-    /// <param name="servers">The number of members in the initial configuration.</param>
-    /// <param name="more">The number of members that can join later. Each lists itself in addition to the initial ones.</param>
+    /// <summary>
+    /// Prepares <paramref name="servers"/> initial members, and <paramref name="more"/> members that can join later. A later member's
+    /// configuration lists the initial members and itself.
+    /// </summary>
     public HostedMembers(int servers, int more = 0)
     {
         Servers = servers;
@@ -35,7 +37,6 @@ internal sealed class HostedMembers : IAsyncDisposable
 
     public string ConnectionString => string.Join(',', Enumerable.Range(0, _ports.Length / 3).Select(i => $"127.0.0.1:{_ports[3 * i].Port}"));
 
-    /// <summary>The addresses of a member.</summary>
     public QuorumMember this[long id]
     {
         get
@@ -73,7 +74,6 @@ internal sealed class HostedMembers : IAsyncDisposable
         await host.StartAsync(TestContext.Current.CancellationToken);
     }
 
-    /// <summary>Stops an application gracefully.</summary>
     public async Task StopAsync(long id)
     {
         if (!_hosts.Remove(id, out IHost? host))
@@ -83,7 +83,7 @@ internal sealed class HostedMembers : IAsyncDisposable
         await ((IAsyncDisposable)host).DisposeAsync();
     }
 
-    /// <summary>Runs a member's health check. It retries if the server did not respond within the check's two seconds.</summary>
+    /// <summary>Runs a member's health check, and retries if the server did not respond within the check's two-second timeout.</summary>
     public async Task<HealthReportEntry> CheckAsync(long id)
     {
         HealthCheckService checks = _hosts[id].Services.GetRequiredService<HealthCheckService>();

@@ -7,7 +7,7 @@ namespace Coordination.Compatibility.Tests.Ensembles;
 /// <summary>The key stores, trust store and JAAS file of an ensemble, in the formats that an Apache ZooKeeper deployment uses.</summary>
 internal sealed class MemberCredentials : IDisposable
 {
-    /// <summary>Both the store password and the SASL password start with this.</summary>
+    /// <summary>The common prefix of the key store password and the SASL password.</summary>
     public const string Secret = "canary";
 
     private const string Module = "org.apache.zookeeper.server.auth.DigestLoginModule required";

@@ -41,14 +41,13 @@ internal sealed class MigrationLoad : IAsyncDisposable
         return load;
     }
 
-    /// <summary>Starts or resumes writing.</summary>
     public void Resume()
     {
         _enough = new CancellationTokenSource();
         _working = Task.WhenAll(_applications.Select(application => Task.Run(() => application.WriteAsync(_enough.Token))));
     }
 
-    /// <summary>Waits until each client has written again, or throws a client's failure.</summary>
+    /// <summary>Waits until each client has completed another write. Rethrows the exception of a client that failed.</summary>
     public async Task ProceedsAsync()
     {
         Task proceeding = Task.WhenAll(_applications.Select(static application => application.ProceedsAsync()));
@@ -74,7 +73,7 @@ internal sealed class MigrationLoad : IAsyncDisposable
 
     /// <inheritdoc/>
     public override string ToString() =>
-        $"{_applications.Sum(static one => one.Written)} writes, {_applications.Sum(static one => one.Repeated)} of them sent again";
+        $"{_applications.Sum(static one => one.Written)} writes, {_applications.Sum(static one => one.Repeated)} of them retried";
 
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
@@ -130,7 +129,8 @@ internal sealed class MigrationLoad : IAsyncDisposable
             RawReply held = await look.CallAsync(OpCode.Exists, new ExistsRequest(Held, Watch: false));
             long session = _session!.Id;
             Assert.True(client.Session.Id == session && !_session.Lost.IsCancellationRequested, $"session {session:x} was lost\n{log}\n{where}");
-            Assert.True(held.Header.Error == ErrorCode.Ok, $"{Held}: {held.Header.Error}, though session {session:x} lives\n{log}\n{where}");
+            Assert.True(
+                held.Header.Error == ErrorCode.Ok, $"{Held}: {held.Header.Error}, although session {session:x} is alive\n{log}\n{where}");
             string[] names = await EnsembleLook.ChildrenAsync(look, Parent);
             Assert.True(
                 Enumerable.Range(0, _transactions.Count).Select(static i => $"{i:D8}").SequenceEqual(names, StringComparer.Ordinal),

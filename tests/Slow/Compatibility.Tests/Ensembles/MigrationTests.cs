@@ -41,7 +41,7 @@ public sealed class MigrationTests
 
         foreach (MemberProcess member in ensemble.Members)
             Assert.Equal(before, await TreeAsync(member, Before));
-        TestReport.Line($"migration: {(goesBack ? 6 : 3) * passes} servers exchanged, {load}");
+        TestReport.Line($"migration: {(goesBack ? 6 : 3) * passes} servers replaced, {load}");
     }
 
     /// <summary>Replaces the followers first and the leader last, and waits for all members to catch up after each.</summary>

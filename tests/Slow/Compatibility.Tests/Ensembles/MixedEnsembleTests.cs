@@ -12,11 +12,7 @@ public sealed class MixedEnsembleTests
 {
     private static readonly MemberFault[] Faults = [MemberFault.KillLeader, MemberFault.KillFollower, MemberFault.KillAll];
 
-    /// <param name="first">Server 1.</param>
-    /// <param name="second">Server 2.</param>
-    /// <param name="third">Server 3.</param>
-    /// <param name="observer">Server 4.</param>
-    /// <param name="fault">The index of the first fault, so that the cases together cover all faults even with few rounds.</param>
+    /// <param name="fault">The index of the first fault, so that the test cases together cover all faults even with few rounds.</param>
     [Theory]
     [InlineData(MemberKind.Current, MemberKind.Apache, MemberKind.Apache, MemberKind.Current, 0)]
     [InlineData(MemberKind.Apache, MemberKind.Apache, MemberKind.Current, MemberKind.Current, 2)]

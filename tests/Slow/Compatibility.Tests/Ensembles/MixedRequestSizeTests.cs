@@ -33,7 +33,7 @@ public sealed class MixedRequestSizeTests
         await first.KillAsync();
         Assert.Equal(ErrorCode.Ok, await WriteLargeAsync(await ensemble.ServesAsync(Cancellation), "/accepted-while-down"));
 
-        // A member with too small a limit cannot catch up, and names the setting.
+        // A member whose limit is too small cannot catch up, and its log names the setting to raise.
         string[] lines = await File.ReadAllLinesAsync(first.ConfigurationFile, Cancellation);
         await File.WriteAllLinesAsync(
             first.ConfigurationFile, lines.Where(static line => !line.StartsWith(Setting, StringComparison.Ordinal)), Cancellation);

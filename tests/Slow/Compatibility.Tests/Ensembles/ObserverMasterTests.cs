@@ -4,7 +4,9 @@ using Coordination.Testing;
 
 namespace Coordination.Compatibility.Tests.Ensembles;
 
-/// <summary>Observers that sync from a follower (<c>observerMasterPort</c>) and lose it, in mixed ensembles.</summary>
+/// <summary>
+/// Tests observers that sync from a follower (<c>observerMasterPort</c>) in mixed ensembles, including the loss of that follower.
+/// </summary>
 public sealed class ObserverMasterTests
 {
     private const int Observer = 4;
@@ -38,7 +40,7 @@ public sealed class ObserverMasterTests
 
         await master.KillAsync();
 
-        // An Apache observer reports master -1 while it searches for another one.
+        // An Apache observer reports the master ID -1 while it searches for a new observer master.
         await Eventually.HoldsAsync(
             async () => await FigureOrNullAsync(observer, MasterId) is { } other and not "-1" && MemberOf(ensemble, other) != master,
             ensemble.ToString);
@@ -95,8 +97,8 @@ public sealed class ObserverMasterTests
     }
 
     /// <summary>
-    /// The leader cannot distinguish the observer's clients from the follower's. A late write on a moved session's old connection must
-    /// still be rejected, and later requests must be answered.
+    /// The leader cannot distinguish the observer's clients from the follower's. After a session moves between the two, a late write on its
+    /// old connection must still be rejected, and later requests must get responses.
     /// </summary>
     private static async Task MovesAsync(MemberProcess observer, MemberProcess master)
     {
@@ -130,7 +132,9 @@ public sealed class ObserverMasterTests
             : ((int)double.Parse(line.Split('\t')[1], CultureInfo.InvariantCulture)).ToString(CultureInfo.InvariantCulture);
     }
 
-    /// <summary>Restarts the observer if it syncs from the leader, which it does if no follower was up when it started.</summary>
+    /// <summary>
+    /// Restarts the observer if it syncs from the leader. That happens if no follower was running when the observer started.
+    /// </summary>
     private static async Task<MemberProcess> MasterBesideAsync(ProcessEnsemble ensemble, MemberProcess observer, MemberProcess leader)
     {
         if (await MasterOfAsync(ensemble, observer) == leader)

@@ -38,7 +38,7 @@ public sealed class ObserverTests
 
         await KeepsSessionsAliveAsync(observer, leader, atLeader);
 
-        // The observer catches up after its own restart, and rejoins after the leader's.
+        // The observer catches up after it restarts, and rejoins after the leader restarts.
         await observer.KillAsync();
         await EnsembleLook.CreateManyAsync(atLeader, "/meanwhile", 300);
         observer.Start();

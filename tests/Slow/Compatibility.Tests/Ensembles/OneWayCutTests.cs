@@ -4,7 +4,7 @@ using Coordination.Testing;
 
 namespace Coordination.Compatibility.Tests.Ensembles;
 
-/// <summary>One-way partitions, in which one side still receives everything and so considers the other side healthy.</summary>
+/// <summary>Tests one-way partitions, in which one side still receives all traffic and so considers the other side healthy.</summary>
 public sealed class OneWayCutTests
 {
     [Fact]
@@ -40,7 +40,7 @@ public sealed class OneWayCutTests
     {
         await using DividedNetwork network = await DividedNetwork.CreateAsync(3);
 
-        // A limit of four seconds keeps one leader for the whole test, although a busy machine can stall a member for a second.
+        // A syncLimit of four seconds prevents a leader change, even if a busy machine stalls a member for a second.
         await using ProcessEnsemble ensemble = await StartAsync(network, syncLimit: 20);
         MemberProcess leader = await ensemble.ServesAsync(Cancellation);
         MemberProcess[] followers = [.. ensemble.Members.Where(member => member != leader)];
@@ -82,7 +82,7 @@ public sealed class OneWayCutTests
                 ["initLimit"] = "10",
                 ["syncLimit"] = $"{syncLimit}",
 
-                // The default of 20 ticks would be no longer than it takes to replace a leader.
+                // With the default of 20 ticks, sessions could expire while the leader is being replaced.
                 ["maxSessionTimeout"] = "60000",
             },
         },

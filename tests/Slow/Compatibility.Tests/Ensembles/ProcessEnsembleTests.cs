@@ -44,7 +44,7 @@ public sealed class ProcessEnsembleTests
         foreach (string line in new[] { "server_state\tleader", "peer_state\tleading - broadcast", "quorum_size\t3", "synced_followers\t2", "learners\t3", "pending_syncs\t0" })
             Assert.Contains($"zk_{line}\n", leading, StringComparison.Ordinal);
 
-        // The only proposal so far chose the identity of the ensemble.
+        // The only proposal so far is the one that assigned the ensemble's identity.
         Assert.Matches(@"\nProposal sizes last/min/max: (\d+)/\1/\1\n", await leader.SendCommandAsync("srvr"));
 
         string observing = await ensemble.Members[3].SendCommandAsync("mntr");

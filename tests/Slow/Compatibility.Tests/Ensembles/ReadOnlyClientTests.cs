@@ -10,7 +10,7 @@ public sealed class ReadOnlyClientTests
     [Theory]
     [InlineData(MemberKind.Current)]
     [InlineData(MemberKind.Apache)]
-    public async Task The_client_reads_without_a_quorum_and_writes_once_it_returns(MemberKind kind)
+    public async Task The_client_reads_without_a_quorum_and_writes_once_the_quorum_is_restored(MemberKind kind)
     {
         await using ProcessEnsemble ensemble = await WithoutQuorumAsync(kind);
         List<SessionState> states = [];
@@ -48,7 +48,7 @@ public sealed class ReadOnlyClientTests
             () => string.Join(' ', states));
     }
 
-    /// <summary>The client's session is lost with the quorum, and no server can close it.</summary>
+    /// <summary>The client loses its session together with the quorum, and no server can close that session.</summary>
     [Theory]
     [InlineData(MemberKind.Current)]
     [InlineData(MemberKind.Apache)]
@@ -69,7 +69,7 @@ public sealed class ReadOnlyClientTests
     [Theory]
     [InlineData(MemberKind.Current)]
     [InlineData(MemberKind.Apache)]
-    public async Task Kazoo_reads_without_a_quorum_and_continues_once_it_returns(MemberKind kind)
+    public async Task Kazoo_reads_without_a_quorum_and_continues_once_the_quorum_is_restored(MemberKind kind)
     {
         Peers.Require(Peer.Kazoo);
         await using ProcessEnsemble ensemble = await WithoutQuorumAsync(kind);

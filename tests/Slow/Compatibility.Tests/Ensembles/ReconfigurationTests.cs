@@ -7,7 +7,7 @@ using Coordination.Testing;
 namespace Coordination.Compatibility.Tests.Ensembles;
 
 /// <summary>
-/// Members leave, join and change roles in pure and mixed ensembles, on request of Coordination's client and Apache's shell.
+/// Coordination's client and Apache's shell add members, remove members and change their roles, in pure and mixed ensembles.
 /// </summary>
 public sealed class ReconfigurationTests
 {
@@ -106,7 +106,7 @@ public sealed class ReconfigurationTests
         long session = (await follower.ConnectAsync(Cancellation)).Id;
         await using IAsyncEnumerator<QuorumConfiguration> seen = follower.WatchConfigAsync(Cancellation).GetAsyncEnumerator(Cancellation);
 
-        // All its servers are replaced while it is connected.
+        // All of the client's servers are replaced while the client is connected.
         QuorumMember[] joining = [.. ensemble.Members.Skip(2).Select(member => MemberOf(ensemble, member, QuorumRole.Participant))];
         await ChangeAsync(administrator, new Reconfiguration { Joining = joining }, static whole => whole.Members.Count == 4);
         await ChangeAsync(administrator, new Reconfiguration { Leaving = [1, 2] }, static whole => whole.Members.Count == 2);
@@ -122,7 +122,7 @@ public sealed class ReconfigurationTests
     }
 
     [Fact]
-    public async Task A_member_whose_ports_are_changed_while_it_runs_can_lead()
+    public async Task A_member_can_become_leader_after_its_ports_are_reconfigured()
     {
         await using ProcessEnsemble ensemble = await StartAsync("ooo");
         MemberProcess moved = ensemble.Members[^1];
@@ -134,7 +134,7 @@ public sealed class ReconfigurationTests
         MemberProcess old = await ensemble.ServesAsync(Cancellation);
         Assert.NotEqual(moved.Id, old.Id);
 
-        // After this write the moved member has the full history, and with equal histories the highest ID is elected.
+        // After this write, the member with the new ports has the full history. With equal histories, the highest ID is elected.
         await using CoordinationClient there = new(new CoordinationOptions { ConnectionString = moved.ConnectionString });
         await WriteAsync(there, "/before");
         await old.KillAsync();
@@ -152,7 +152,7 @@ public sealed class ReconfigurationTests
             {
                 ["reconfigEnabled"] = "true",
 
-                // The default of 20 ticks would be less than the clients' requested timeout.
+                // The default of 20 ticks would be less than the session timeout that the clients request.
                 ["maxSessionTimeout"] = "60000",
                 ["skipACL"] = "yes",
                 ["4lw.commands.whitelist"] = "srvr,rqld",
@@ -170,13 +170,16 @@ public sealed class ReconfigurationTests
     private static async Task NextAsync(IAsyncEnumerator<QuorumConfiguration> seen, ProcessEnsemble ensemble)
     {
         Task<bool> next = seen.MoveNextAsync().AsTask();
-        Assert.True(await Task.WhenAny(next, Task.Delay(Hang.Limit, Cancellation)) == next, $"the configuration is not seen\n{ensemble}");
+        Assert.True(
+            await Task.WhenAny(next, Task.Delay(Hang.Limit, Cancellation)) == next,
+            $"the client did not receive the new configuration\n{ensemble}");
         Assert.True(await next);
     }
 
     /// <summary>
-    /// Applies a reconfiguration with retries. Apache's servers disconnect clients during one, so after a lost response it reads the
-    /// configuration to find the outcome. It also retries while too few new members have caught up, and while no server is available.
+    /// Applies a reconfiguration with retries. Apache servers disconnect their clients during a reconfiguration, so after a lost response
+    /// this method reads the configuration to find the outcome. It also retries while too few new members have caught up or no server is
+    /// available.
     /// </summary>
     internal static async Task<QuorumConfiguration> ChangeAsync(
         CoordinationClient client, Reconfiguration change, Func<QuorumConfiguration, bool> isDone)

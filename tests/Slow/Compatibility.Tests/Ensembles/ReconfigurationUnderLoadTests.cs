@@ -60,7 +60,7 @@ public sealed class ReconfigurationUnderLoadTests
         await Task.WhenAll(ensemble.Members.Select(static member => member.KillAsync()));
         ensemble.StartAll();
         await VerifyAsync(ensemble, load);
-        TestReport.Line($"reconfiguration, {kinds}: {7 * rounds} changes of members, {load}");
+        TestReport.Line($"reconfiguration, {kinds}: {7 * rounds} membership changes, {load}");
     }
 
     private static async Task VerifyAsync(ProcessEnsemble ensemble, MigrationLoad load)

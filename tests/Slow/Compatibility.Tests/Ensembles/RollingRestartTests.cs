@@ -11,7 +11,7 @@ public sealed class RollingRestartTests
     private const string HandedOver = "): transferring leadership to";
 
     /// <summary>
-    /// A leader stops without a transfer if its successor needs more than a tick to catch up, which can happen on a busy machine.
+    /// A leader stops without transferring leadership if its successor needs more than a tick to catch up, as can happen on a busy machine.
     /// </summary>
     private static readonly int TriesToHandOver = TestScale.Of(quick: 3, middle: 3, full: 1);
 

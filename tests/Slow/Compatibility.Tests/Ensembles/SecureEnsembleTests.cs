@@ -12,7 +12,7 @@ public sealed class SecureEnsembleTests : IDisposable
     public void Dispose() => _credentials.Dispose();
 
     [Fact]
-    public async Task Secured_Apache_ensemble_is_migrated_with_its_files_unchanged_and_nothing_lost()
+    public async Task Secured_Apache_ensemble_migrates_without_data_loss_or_changes_to_its_credential_files()
     {
         await using ProcessEnsemble ensemble = Create(MemberKind.Apache, MemberKind.Apache, MemberKind.Apache);
         Dictionary<long, int> adminPorts = ensemble.Members.ToDictionary(static member => member.Id, static _ => LoopbackPort.Free());
@@ -30,7 +30,7 @@ public sealed class SecureEnsembleTests : IDisposable
         await using MigrationLoad load = await MigrationLoad.StartAsync(ensemble.ConnectionString);
         load.Resume();
 
-        // The followers go first, so they join an Apache leader.
+        // The followers are replaced first, so they join an Apache leader.
         foreach (MemberProcess member in ensemble.Members.Where(member => member != leader).Append(leader))
         {
             await RestartAsync(ensemble, member, load, () => member.Kind = MemberKind.Current);
@@ -44,7 +44,7 @@ public sealed class SecureEnsembleTests : IDisposable
             Assert.DoesNotContain(MemberCredentials.Secret, said, StringComparison.Ordinal);
         }
 
-        // Rolling one member back makes Apache join a Coordination leader.
+        // One member is rolled back, so that an Apache follower joins a Coordination leader.
         leader = await ensemble.ServesAsync(Cancellation);
         MemberProcess rolledBack = ensemble.Members.First(member => member != leader);
         await RestartAsync(ensemble, rolledBack, load, () => rolledBack.Kind = MemberKind.Apache);
@@ -55,9 +55,9 @@ public sealed class SecureEnsembleTests : IDisposable
     }
 
     [Fact]
-    public async Task Mixed_ensemble_turns_on_TLS_and_SASL_in_three_rounds()
+    public async Task Mixed_ensemble_enables_TLS_and_SASL_in_three_rolling_restarts()
     {
-        // Two members need fewer restarts, and have a quorum only if every mixed pair of rounds connects.
+        // A two-member ensemble needs fewer restarts, and has a quorum only if members in adjacent rollout rounds can connect.
         MemberKind[] kinds = [MemberKind.Current, MemberKind.Apache, MemberKind.Current];
         await using ProcessEnsemble ensemble = Create(kinds[..TestScale.Of(quick: 2, middle: 3, full: 3)]);
         ensemble.StartAll();
@@ -72,7 +72,7 @@ public sealed class SecureEnsembleTests : IDisposable
 
         await VerifyAsync(ensemble, load);
 
-        // A line is server.N=host:quorumPort:electionPort.
+        // Each line has the form server.N=host:quorumPort:electionPort.
         MemberProcess own = ensemble.Members[0];
         string[] ports = ensemble.Lines[0].Split(':')[1..];
         foreach ((string port, string message) in ports.Zip(["Rejected the quorum connection", "Closed the election connection"]))
@@ -131,8 +131,9 @@ public sealed class SecureEnsembleTests : IDisposable
     }
 
     /// <summary>
-    /// An Apache 3.8.0 follower applies writes before it has logged them, and may never log them if its leader stops (ZOOKEEPER-4541). They
-    /// are then missing after its next restart. So the clients pause while a leader stops, once its Apache followers have logged everything.
+    /// An Apache 3.8.0 follower applies writes before it logs them. If its leader stops, it may never log them, and loses them at its next
+    /// restart (ZOOKEEPER-4541). So before a leader stops, the test pauses the clients and waits until the Apache followers have logged all
+    /// writes.
     /// </summary>
     private static async Task StopAsync(ProcessEnsemble ensemble, MemberProcess member, MigrationLoad load)
     {
@@ -160,7 +161,9 @@ public sealed class SecureEnsembleTests : IDisposable
             await load.VerifyAsync(member);
     }
 
-    /// <summary>The same probe and the same audit line work for either kind of server.</summary>
+    /// <summary>
+    /// Asserts that a member of either kind writes the expected audit log line and responds to the same AdminServer request.
+    /// </summary>
     private static async Task AssertOperableAsync(MemberProcess member, int adminPort)
     {
         string path = $"/audited-{member.Kind}-{member.Id}";

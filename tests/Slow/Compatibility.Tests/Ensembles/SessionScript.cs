@@ -11,12 +11,11 @@ internal sealed class SessionScript(ProcessEnsemble ensemble) : IDisposable
     private readonly List<RawClient> _clients = [];
     private readonly Dictionary<long, string> _names = [];
 
-    /// <summary>The transcript.</summary>
+    /// <summary>The transcript of responses.</summary>
     public List<string> Protocol { get; } = [];
 
     public void Dispose() => _clients.ForEach(static client => client.Dispose());
 
-    /// <summary>Adds a line to the transcript.</summary>
     public void Note(string line) => Protocol.Add(line);
 
     /// <summary>Performs a handshake and records the response.</summary>
@@ -43,8 +42,8 @@ internal sealed class SessionScript(ProcessEnsemble ensemble) : IDisposable
     }
 
     /// <summary>
-    /// Performs a handshake for a session that has just ended. Apache closes connections by session ID when it applies the close, which can
-    /// also hit a connection opened just before. In that case the handshake is repeated.
+    /// Performs a handshake for a session that has just ended. When Apache applies a session close, it closes the connection with that
+    /// session ID, even one that was just opened. In that case the handshake is repeated.
     /// </summary>
     public async Task ConnectAfterEndAsync(string what, MemberProcess member, RawClient ended)
     {
@@ -128,7 +127,7 @@ internal sealed class SessionScript(ProcessEnsemble ensemble) : IDisposable
     private string Describe(OpCode type, RawReply reply) => reply.Header.Error != ErrorCode.Ok ? $"{reply.Body.Length} bytes" : type switch
     {
         OpCode.Create => reply.As<CreateResponse>().Path,
-        OpCode.Exists => $"owned by {(reply.As<ExistsResponse>().Stat.EphemeralOwner is not 0 and var owner ? _names.GetValueOrDefault(owner, "nobody known") : "nobody")}",
+        OpCode.Exists => $"owned by {(reply.As<ExistsResponse>().Stat.EphemeralOwner is not 0 and var owner ? _names.GetValueOrDefault(owner, "an unknown session") : "no session")}",
         OpCode.Multi => string.Join(' ', reply.As<MultiResponse>().Results.Select(static result => $"{result.Type} {result.Error}")),
         _ => $"{reply.Body.Length} bytes",
     };

@@ -10,7 +10,7 @@ namespace Coordination.Compatibility.Tests.Ensembles;
 public sealed class SessionScriptTests
 {
     /// <summary>
-    /// The case of a session that the read-only member does not know. Apache reports it as expired, and Coordination does not.
+    /// The transcript label for a session that the read-only member does not know. Apache reports it as expired, and Coordination does not.
     /// </summary>
     private const string Unheard = "stranger, elsewhere";
 
@@ -134,7 +134,7 @@ public sealed class SessionScriptTests
 
         await script.ConnectAsync("a writer", alone);
         await script.ConnectAsync("an old client", alone, readOnly: null);
-        await script.ConnectAsync("one that is ahead", alone, readOnly: true, seen: long.MaxValue);
+        await script.ConnectAsync("a client with a newer zxid", alone, readOnly: true, seen: long.MaxValue);
         await script.ConnectAsync("owner", alone, owner, readOnly: true);
         await script.ConnectAsync("owner, wrong password", alone, owner, readOnly: true, password: new byte[16]);
         await script.ConnectAsync(Unheard, alone, stranger, readOnly: true);

@@ -5,11 +5,9 @@ using Coordination.Testing;
 namespace Coordination.Compatibility.Tests.Ensembles;
 
 /// <summary>
-/// A session that moves to the next member whenever its connection breaks or its server stalls. It never resends a request unless the
-/// caller asks for that.
+/// A session that moves to the next member whenever its connection breaks or its server stalls. It resends a request only if the caller
+/// asks for retries. <paramref name="timeout"/> is the session timeout in milliseconds.
 /// </summary>
-/// <param name="ensemble">The ensemble.</param>
-/// <param name="timeout">The session timeout in milliseconds.</param>
 internal sealed class SteadySession(ProcessEnsemble ensemble, int timeout) : IDisposable
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(3);
@@ -92,7 +90,7 @@ internal sealed class SteadySession(ProcessEnsemble ensemble, int timeout) : IDi
     {
         RawReply reply = await InsistAsync(OpCode.Create, new CreateRequest(path, [], Acl.Open, mode));
         if (reply.Header.Error == ErrorCode.SessionExpired)
-            throw new SessionEndedException($"Session 0x{Id:x} has ended before {path} was there.\n{ensemble}");
+            throw new SessionEndedException($"Session 0x{Id:x} ended before {path} was created.\n{ensemble}");
         Assert.True(reply.Header.Error is ErrorCode.Ok or ErrorCode.NodeExists, $"create {path}: {reply.Header.Error}");
     }
 
@@ -128,14 +126,14 @@ internal sealed class SteadySession(ProcessEnsemble ensemble, int timeout) : IDi
         while (true)
         {
             if (limit.IsCancellationRequested)
-                throw new InvalidOperationException($"No member lets session 0x{Id:x} in.\n{ensemble}");
+                throw new InvalidOperationException($"No member accepts session 0x{Id:x}.\n{ensemble}");
 
             MemberProcess member = ensemble.Members[_next++ % ensemble.Members.Count];
             RawClient? client = null;
             try
             {
                 if (!member.IsRunning || member.IsPaused)
-                    throw new IOException("It does not run.");
+                    throw new IOException("The member is not running.");
                 client = await RawClient.DialAsync(member.Endpoint).WaitAsync(Patience);
                 ConnectResponse session = await client.HandshakeAsync(new ConnectRequest(0, LastSeen, timeout, Id, Password, false)).WaitAsync(Patience);
                 if (session.SessionId == 0)
@@ -158,7 +156,8 @@ internal sealed class SteadySession(ProcessEnsemble ensemble, int timeout) : IDi
     {
         while (true)
         {
-            RawReply reply = await client.ReadReplyAsync().WaitAsync(Patience) ?? throw new IOException("The server closed.");
+            RawReply reply = await client.ReadReplyAsync().WaitAsync(Patience)
+                ?? throw new IOException("The server closed the connection.");
             if (reply.Header.Zxid > LastSeen)
                 LastSeen = reply.Header.Zxid;
             if (reply.Header.Xid == xid)
@@ -169,6 +168,4 @@ internal sealed class SteadySession(ProcessEnsemble ensemble, int timeout) : IDi
     }
 }
 
-/// <summary>The session no longer exists.</summary>
-/// <param name="message">Names the session and the server.</param>
 internal sealed class SessionEndedException(string message) : InvalidOperationException(message);

@@ -27,10 +27,9 @@ internal sealed class WatchWitness : IDisposable
         _watching = Task.Run(WatchAsync);
     }
 
-    /// <summary>The number of watches that have fired.</summary>
     public int Fired => Volatile.Read(ref _fired);
 
-    /// <summary>Waits until the watcher has read a version or a later one.</summary>
+    /// <summary>Waits until the watcher has read at least the given version.</summary>
     public async Task SeesAsync(int version) => await Eventually.HoldsAsync(
         async () =>
         {
@@ -38,9 +37,9 @@ internal sealed class WatchWitness : IDisposable
                 await _watching;
             return Volatile.Read(ref _version) >= version;
         },
-        () => $"the watch on {_path} is said to be set and has not fired: version {_version} is known, there is {version}");
+        () => $"the watch on {_path} is set but has not fired: last read version {_version}, current version {version}");
 
-    /// <summary>Stops watching, and throws any violation.</summary>
+    /// <summary>Stops watching, and throws if a violation was detected.</summary>
     public async Task EndAsync()
     {
         await _over.CancelAsync();
@@ -58,7 +57,7 @@ internal sealed class WatchWitness : IDisposable
     private void Heard(WatcherEvent fired)
     {
         if (fired.Type != WatchEventType.NodeDataChanged || fired.Path != _path)
-            throw new InvalidOperationException($"{fired} is no event of a watch on the data of {_path}.");
+            throw new InvalidOperationException($"{fired} is not an event of a data watch on {_path}.");
         if (!_isSet)
             throw new InvalidOperationException($"A watch on {_path} fired twice.");
         _isSet = false;

@@ -3,9 +3,8 @@ using Coordination.Protocol;
 namespace Coordination.Compatibility.Tests.Lockstep;
 
 /// <summary>
-/// A request that Coordination deliberately answers differently. docs/reference/compatibility.md gives the reason under the same name.
+/// A request to which Coordination deliberately responds differently. docs/reference/compatibility.md gives the reason under the same name.
 /// </summary>
-/// <param name="Request">The name of the request.</param>
 /// <param name="Holds">Given Apache's response and Coordination's, returns whether they differ in the expected way.</param>
 internal sealed record AcceptedDifference(string Request, Func<LockstepAnswer, LockstepAnswer, bool> Holds)
 {

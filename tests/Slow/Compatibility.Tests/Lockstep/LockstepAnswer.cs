@@ -8,11 +8,9 @@ namespace Coordination.Compatibility.Tests.Lockstep;
 /// A response with times and session IDs masked. Zxids are kept, because both servers started empty and got the same requests. Lists that
 /// Apache returns in hash order are sorted.
 /// </summary>
-/// <param name="Xid">The header's xid.</param>
 /// <param name="Error">The error code, or null if the connection was closed instead.</param>
-/// <param name="Length">The length of the frame.</param>
-/// <param name="Body">What follows the header, in hexadecimal.</param>
-/// <param name="LivesOn">Whether the connection answered a ping afterwards, or null if none was sent.</param>
+/// <param name="Body">The bytes after the header, in hexadecimal.</param>
+/// <param name="LivesOn">Whether a later ping on the connection got a response, or null if no ping was sent.</param>
 internal sealed record LockstepAnswer(int Xid, ErrorCode? Error, int Length, string Body, bool? LivesOn)
 {
     private static readonly TimeSpan Age = TimeSpan.FromHours(1);
@@ -42,7 +40,7 @@ internal sealed record LockstepAnswer(int Xid, ErrorCode? Error, int Length, str
         long now = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
         char[] text = Convert.ToHexStringLower(body).ToCharArray();
 
-        // IDs are masked first, because Coordination's IDs contain the time.
+        // Session IDs are masked before times, because Coordination's session IDs contain a timestamp.
         Mask('s', value => value == session);
         Mask('t', value => Math.Abs(value - now) < Age.TotalMilliseconds);
         return new string(text);

@@ -10,10 +10,8 @@ namespace Coordination.Compatibility.Tests.Lockstep;
 /// <param name="Body">The bytes after the header, which may be malformed.</param>
 internal sealed record LockstepRequest(string Name, int Operation, byte[] Body)
 {
-    /// <summary>A request of a known operation.</summary>
     public static LockstepRequest Of(string name, OpCode operation, params object?[] parts) => new(name, (int)operation, Bytes(parts));
 
-    /// <summary>A request with a create record.</summary>
     public static LockstepRequest Create(
         string name, string path, CreateMode mode = CreateMode.Persistent, object? acl = null, OpCode operation = OpCode.Create) =>
         Of(name, operation, path, "d"u8.ToArray(), acl ?? Access("world", "anyone"), (int)mode);
@@ -62,7 +60,6 @@ internal sealed record LockstepRequest(string Name, int Operation, byte[] Body)
         return [.. bytes];
     }
 
-    /// <summary>Returns the complete frame.</summary>
     public byte[] Frame(int xid) => Bytes([Bytes(xid, Operation).Concat(Body).ToArray()]);
 
     private static void Number(List<byte> bytes, int value)

@@ -10,7 +10,7 @@ internal static class LockstepRequests
     private static readonly byte[][] NoEntries = [Bytes(0)];
     private static readonly byte[][] EndOfMulti = [Bytes(-1, true, -1)];
 
-    /// <summary>Requests that share one session. After each, the connection must be in the same state as with Apache.</summary>
+    /// <summary>Requests that share one session. After each request, the connection must be in the same state on both servers.</summary>
     public static IReadOnlyList<LockstepRequest> OfOneSession { get; } =
         [.. Creates(), .. TimesToLive(), .. Writes(), .. Reads(), .. Reserved(), .. Quotas(), .. Nulls(), .. Multis(), .. Watches(), .. Rights(), .. Differing()];
 
@@ -236,7 +236,7 @@ internal static class LockstepRequests
         Of("setACL without the right", OpCode.SetAcl, "/wo", Access("world", "anyone"), -1),
     ];
 
-    /// <summary>These are sent last, because they leave the two trees different.</summary>
+    /// <summary>These requests are sent last, because the two servers' trees differ afterwards.</summary>
     private static IEnumerable<LockstepRequest> Differing() =>
     [
         Create("exists without the right: a znode", "/hidden", acl: Access("world", "anyone", 2)),

@@ -31,7 +31,7 @@ public sealed class LockstepTests
             .. from name in ours.Keys
                let difference = accepted.GetValueOrDefault(name)
                where difference is null ? theirs[name] != ours[name] : !difference.Holds(theirs[name], ours[name])
-               select $"{name}{(difference is null ? "" : " (accepted, but not so)")}\n  Apache {theirs[name]}\n  ours   {ours[name]}",
+               select $"{name}{(difference is null ? "" : " (not as accepted)")}\n  Apache {theirs[name]}\n  Coordination {ours[name]}",
         ];
         Assert.True(problems.Length == 0, string.Join('\n', problems));
         Assert.True(ours.Count > 120, $"Only {ours.Count} requests were compared.");

@@ -11,7 +11,7 @@ namespace Coordination.Compatibility.Tests;
 internal static class IncompatiblePairs
 {
     /// <summary>
-    /// The table's rows. Each demonstrates the failure on its own path. The first peer is Curator and the second is kazoo.
+    /// One entry per row of the documented table. Each demonstrates the failure on its own path. Peer 0 is Curator and peer 1 is kazoo.
     /// </summary>
     public static IReadOnlyDictionary<string, Func<RecipeScene, string, Task>> All { get; } =
         new Dictionary<string, Func<RecipeScene, string, Task>>(StringComparer.Ordinal)

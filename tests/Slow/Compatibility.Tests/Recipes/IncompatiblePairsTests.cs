@@ -6,7 +6,7 @@ namespace Coordination.Compatibility.Tests;
 public sealed class IncompatiblePairsTests
 {
     [Fact]
-    public async Task Each_incompatible_pair_fails_as_documented()
+    public async Task Each_incompatible_pair_of_recipes_fails_as_documented()
     {
         await using RecipeScene scene = await RecipeScene.SetAsync(apache: false, Peer.Curator, Peer.Kazoo);
         List<string> others = [];

@@ -9,7 +9,7 @@ namespace Coordination.Compatibility.Tests;
 public sealed class InspectionTests
 {
     [Fact]
-    public async Task Recipes_of_Curator_are_recognized()
+    public async Task The_inspector_recognizes_Curator_recipes()
     {
         Peers.Require(Peer.Curator);
 
@@ -30,13 +30,13 @@ public sealed class InspectionTests
     }
 
     [Fact]
-    public async Task Recipes_of_kazoo_are_recognized()
+    public async Task The_inspector_recognizes_kazoo_recipes()
     {
         Peers.Require(Peer.Kazoo);
 
         RecipeReport report = await ScanAsync(Peers.Python, [Path.Combine(AppContext.BaseDirectory, "Clients", "kazoo_queues.py")]);
 
-        // kazoo passes the identifier of a semaphore's waiter to its inner lock as bytes, which stores Python's notation for them.
+        // kazoo passes a semaphore waiter's identifier to its inner lock as bytes, so the znode contains a Python bytes literal.
         Assert.Equal(
             [
                 "/kazoo/election Mutex Kazoo: elected | ",

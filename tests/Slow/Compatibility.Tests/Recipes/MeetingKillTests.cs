@@ -16,7 +16,7 @@ public sealed class MeetingKillTests
     [InlineData(Peer.Kazoo, true)]
     [InlineData(Peer.Curator, false)]
     [InlineData(Peer.Curator, true)]
-    public async Task A_participant_killed_before_entry_is_not_counted_and_one_killed_inside_blocks_no_other(Peer killed, bool apache)
+    public async Task Double_barrier_ignores_a_participant_killed_before_or_after_entering(Peer killed, bool apache)
     {
         await using RecipeScene scene = await RecipeScene.SetAsync(apache, Languages);
         int victim = Array.IndexOf(Languages, killed);
@@ -47,7 +47,7 @@ public sealed class MeetingKillTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_silent_Coordination_participant_is_waited_for_until_its_session_expires(bool apache)
+    public async Task Double_barrier_waits_for_a_disconnected_participant_until_its_session_expires(bool apache)
     {
         await using RecipeScene scene = await RecipeScene.SetAsync(apache, Languages);
         await using FaultProxy proxy = scene.StartProxy();
@@ -62,7 +62,7 @@ public sealed class MeetingKillTests
         string[] left = await Task.WhenAll(scene[0].SendCommandAsync($"meeting-leave {Path}"), scene[1].SendCommandAsync($"meeting-leave {Path}"));
 
         Assert.Equal(["left", "left"], left);
-        Assert.True(lost.IsCancellationRequested, "they have left while it could still believe to be inside");
+        Assert.True(lost.IsCancellationRequested, "the others left the barrier before this participant's lost token fired");
         await UntilInsideAsync(scene.Client, 0);
         proxy.Heal();
     }
@@ -71,14 +71,14 @@ public sealed class MeetingKillTests
     [InlineData(Peer.Kazoo, false)]
     [InlineData(Peer.Kazoo, true)]
     [InlineData(Peer.Curator, false)]
-    public async Task A_briefly_paused_participant_is_still_counted_and_waited_for(Peer stands, bool apache)
+    public async Task Double_barrier_counts_and_waits_for_a_briefly_paused_participant(Peer stands, bool apache)
     {
         await using RecipeScene scene = await RecipeScene.SetAsync(apache, Languages.Single(language => language != stands));
         await using FaultProxy proxy = scene.StartProxy();
         (RecipePeer other, RecipePeer still) = (scene[0], await scene.AddAsync(stands, proxy));
 
-        // It must have counted the participants before the others arrive. If it counted three, it would create "ready" after its pause,
-        // and kazoo, which deletes that znode when it starts to leave, would wait for it forever.
+        // This participant must finish counting before the others arrive. If it counted three, it would create the "ready" znode after its
+        // pause. kazoo deletes that znode when it starts to leave, and would then wait for it forever.
         Task counted = ListingAnsweredAsync(proxy);
         Task<string> stopped = still.SendCommandAsync($"meeting-enter {Path} 3");
         await counted.WaitAsync(Hang.Limit);

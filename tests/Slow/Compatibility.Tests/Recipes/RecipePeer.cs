@@ -44,7 +44,6 @@ internal sealed class RecipePeer : IAsyncDisposable
         return session;
     }
 
-    /// <summary>Sends a signal that pauses or resumes the process.</summary>
     public void Signal(PosixSignalNumber signal) => _process.Signal(signal);
 
     public ValueTask DisposeAsync() => _process.DisposeAsync();

@@ -18,13 +18,9 @@ internal sealed class RecipeScene : IAsyncDisposable
         Client = CoordinationClient.Create(connectionString);
     }
 
-    /// <summary>The Coordination client.</summary>
     public CoordinationClient Client { get; }
 
-    /// <summary>Starts the server, the client and the peers.</summary>
-    /// <param name="apache">Whether to use Apache's server.</param>
-    /// <param name="peers">The peers to start. The test is skipped if one is not installed.</param>
-    /// <returns>The fixture, whose indexer returns the peers in the same order.</returns>
+    /// <summary>Starts the server, the client and the peers. The test is skipped if a peer is not installed.</summary>
     public static async Task<RecipeScene> SetAsync(bool apache, params Peer[] peers)
     {
         foreach (Peer peer in peers)
@@ -44,7 +40,6 @@ internal sealed class RecipeScene : IAsyncDisposable
         return scene;
     }
 
-    /// <summary>Starts a fault proxy in front of the server.</summary>
     public FaultProxy StartProxy() => FaultProxy.Start(_connectionString);
 
     /// <summary>Starts another peer, which connects through a proxy.</summary>
@@ -59,7 +54,8 @@ internal sealed class RecipeScene : IAsyncDisposable
     public RecipePeer this[int index] => _peers[index];
 
     /// <summary>
-    /// Kills a peer and starts a replacement. The embedded server expires the old session at once, and Apache's after the timeout.
+    /// Kills a peer and starts a replacement. The embedded server expires the old session immediately. Apache's server waits for the
+    /// session timeout.
     /// </summary>
     public async Task ReplaceAsync(int index, Peer peer)
     {

@@ -9,7 +9,7 @@ public sealed class ServerRestartTests
 {
     private const string Path = "/lock";
 
-    /// <summary>In seconds. It is much longer than a server needs to start on a busy machine.</summary>
+    /// <summary>The session timeout in seconds. It is much longer than a server needs to start on a busy machine.</summary>
     private const int SessionTimeout = 30;
 
     [Fact]

@@ -20,7 +20,7 @@ public sealed class SharedRecipeTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_counter_shared_by_three_languages_loses_no_addition(bool apache)
+    public async Task A_counter_shared_with_Curator_and_kazoo_loses_no_increment(bool apache)
     {
         await using RecipeScene scene = await RecipeScene.SetAsync(apache, Peer.Curator, Peer.Kazoo);
         await using ISharedValue<int> count = scene.Client.CreateSharedCount("/count");
@@ -103,7 +103,7 @@ public sealed class SharedRecipeTests
         IDistributedDoubleBarrier meeting = scene.Client.CreateDoubleBarrier("/meeting", 3);
         for (int last = 0; last < 3; last++)
         {
-            // Each participant is the last to enter and leave in one round.
+            // The participants take turns: in each round, a different one enters and leaves last.
             Func<Task>[] enter =
             [
                 async () => Assert.Equal("entered", await scene[0].SendCommandAsync("meeting-enter /meeting 3")),
@@ -147,10 +147,12 @@ public sealed class SharedRecipeTests
             [("dotnet", "8080"), ("java", "9090")],
             (await group.GetMembersAsync()).Select(static m => (m.Id, Encoding.UTF8.GetString(m.Data.Span))));
         await Eventually.HoldsAsync(
-            async () => await scene[0].SendCommandAsync("group-list /group") == "dotnet=8080;java=9090;", static () => "Curator sees both");
+            async () => await scene[0].SendCommandAsync("group-list /group") == "dotnet=8080;java=9090;",
+            static () => "Curator does not list both members");
         await ours.DisposeAsync();
         await Eventually.HoldsAsync(
-            async () => await scene[0].SendCommandAsync("group-list /group") == "java=9090;", static () => "Curator sees one go");
+            async () => await scene[0].SendCommandAsync("group-list /group") == "java=9090;",
+            static () => "Curator still lists the removed member");
         await scene[0].SendCommandAsync("group-leave /group");
         await group.FirstAsync(static v => v.Members.Count == 0).Timeout(Hang.Limit).ToTask();
     }
@@ -177,7 +179,7 @@ public sealed class SharedRecipeTests
     }
 
     [Fact]
-    public async Task Coordination_adopts_and_refreshes_Curators_znode_with_a_time_to_live()
+    public async Task Coordination_takes_over_and_refreshes_a_TTL_znode_created_by_Curator()
     {
         await using RecipeScene scene = await RecipeScene.SetAsync(apache: true, Peer.Curator);
         Assert.Equal("true", await scene[0].SendCommandAsync("ttl-keep /kept/ttl java 2000"));
@@ -190,7 +192,8 @@ public sealed class SharedRecipeTests
         Assert.Equal("left", await scene[0].SendCommandAsync("ttl-leave /kept/ttl"));
         int touched = (await scene.Client.ExistsAsync("/kept/ttl/touch"))!.Value.Version;
         await Eventually.HoldsAsync(
-            async () => (await scene.Client.ExistsAsync("/kept/ttl/touch"))!.Value.Version > touched + 1, static () => "we touch it");
+            async () => (await scene.Client.ExistsAsync("/kept/ttl/touch"))!.Value.Version > touched + 1,
+            static () => "Coordination did not refresh the znode");
 
         Znode znode = (await scene.Client.TryGetAsync("/kept/ttl"))!;
         Assert.Equal((czxid, "dotnet"), (znode.Stat.Czxid, Encoding.UTF8.GetString(znode.Data.Span)));

@@ -8,13 +8,13 @@ namespace Coordination.Compatibility.Tests.Words;
 /// <summary>Apache's AdminServer and Coordination's return equivalent responses after the same client requests.</summary>
 public sealed partial class AdminServerFieldsTests
 {
-    /// <summary>Apache's replies to these depend on the JVM or on its internal stages.</summary>
+    /// <summary>Commands for which Apache's response depends on the JVM or on Apache's internal request processors.</summary>
     private static readonly string[] Open = ["monitor", "system_properties", "initial_configuration"];
 
     private static readonly string[] Protected = ["connection_stat_reset", "observer_connection_stat_reset", "set_trace_mask", "stat_reset"];
 
     [Fact]
-    public async Task Every_command_has_Apaches_fields_types_and_layout()
+    public async Task Every_AdminServer_response_has_the_same_fields_types_and_layout_as_Apaches()
     {
         int[] ports = LoopbackPort.Free(2);
         await using ApacheServer apache = await ApacheServer.StartAsync(Options(ports[0]), Cancellation);

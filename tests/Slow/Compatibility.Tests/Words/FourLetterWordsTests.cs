@@ -13,7 +13,7 @@ public sealed partial class FourLetterWordsTests(WordServers servers) : IClassFi
     private readonly WordScene _ours = servers.Ours;
 
     [Fact]
-    public async Task The_simple_commands_return_the_same_output()
+    public async Task Simple_commands_return_the_same_output_as_Apache()
     {
         foreach (string word in (string[])["conf", "dirs", "gtmk", "isro", "ruok", "wchs"])
             Assert.Equal(await _theirs.AskPlainlyAsync(word), await _ours.AskPlainlyAsync(word));
@@ -25,14 +25,14 @@ public sealed partial class FourLetterWordsTests(WordServers servers) : IClassFi
     /// Coordination does not count four-letter commands as packets (docs/reference/compatibility.md), so the packet counts are masked.
     /// </summary>
     [Fact]
-    public async Task Srvr_and_stat_return_the_same_lines()
+    public async Task Srvr_and_stat_return_the_same_lines_as_Apache()
     {
         Assert.Equal(Uncounted(await _theirs.AskPlainlyAsync("srvr")), Uncounted(await _ours.AskPlainlyAsync("srvr")));
         Assert.Equal(Sorted(Uncounted(await _theirs.AskPlainlyAsync("stat"))), Sorted(Uncounted(await _ours.AskPlainlyAsync("stat"))));
     }
 
     [Fact]
-    public async Task Cons_returns_the_same_lines_in_any_order()
+    public async Task Cons_returns_the_same_lines_as_Apache_ignoring_order()
     {
         string theirs = await _theirs.AskPlainlyAsync("cons");
         Assert.Contains("sid=SESSION0,lop=SETD,", theirs, StringComparison.Ordinal);
@@ -41,7 +41,7 @@ public sealed partial class FourLetterWordsTests(WordServers servers) : IClassFi
     }
 
     [Fact]
-    public async Task The_dump_has_the_same_sessions_ephemerals_and_connections()
+    public async Task Dump_lists_the_same_sessions_ephemerals_and_connections_as_Apache()
     {
         string[] theirs = (await _theirs.AskPlainlyAsync("dump")).Split('\n');
         string[] ours = (await _ours.AskPlainlyAsync("dump")).Split('\n');
@@ -53,7 +53,7 @@ public sealed partial class FourLetterWordsTests(WordServers servers) : IClassFi
     }
 
     [Fact]
-    public async Task Watches_are_listed_by_session_and_by_path_in_any_order()
+    public async Task Watch_listings_by_session_and_by_path_match_Apaches_ignoring_order()
     {
         Assert.Equal(Blocks(await _theirs.AskPlainlyAsync("wchc")), Blocks(await _ours.AskPlainlyAsync("wchc")));
         Assert.Equal(Blocks(await _theirs.AskPlainlyAsync("wchp")), Blocks(await _ours.AskPlainlyAsync("wchp")));
@@ -62,7 +62,7 @@ public sealed partial class FourLetterWordsTests(WordServers servers) : IClassFi
 
     /// <summary>The digests themselves depend on session ids and times.</summary>
     [Fact]
-    public async Task Hash_lists_digests_for_the_same_zxids()
+    public async Task Hash_lists_digests_for_the_same_zxids_as_Apache()
     {
         string theirs = DigestValue().Replace(await _theirs.SendCommandAsync("hash"), ": D\n");
         Assert.Equal("80: D\n100: D\n", theirs);
@@ -70,7 +70,7 @@ public sealed partial class FourLetterWordsTests(WordServers servers) : IClassFi
     }
 
     [Fact]
-    public async Task The_environment_has_the_same_keys_in_the_same_order()
+    public async Task Envi_lists_the_same_keys_in_the_same_order_as_Apache()
     {
         string[] theirs = Keys(await _theirs.SendCommandAsync("envi"));
         Assert.Equal(18, theirs.Count(static key => key.Contains('.', StringComparison.Ordinal)));
@@ -94,7 +94,7 @@ public sealed partial class FourLetterWordsTests(WordServers servers) : IClassFi
             "sum_sync_processor_batch_size", "cnt_startup_txns_loaded",
         ];
         Assert.Empty(exact.Where(key => theirs[$"zk_{key}"] != ours[$"zk_{key}"])
-            .Select(key => $"{key}: Apache {theirs[$"zk_{key}"]}, ours {ours[$"zk_{key}"]}"));
+            .Select(key => $"{key}: Apache {theirs[$"zk_{key}"]}, Coordination {ours[$"zk_{key}"]}"));
         Assert.Equal(
             [
                 "zk_ready", "zk_memory_tree_bytes", "zk_memory_tree_limit_bytes", "zk_memory_rejected_writes", "zk_unread_bytes",

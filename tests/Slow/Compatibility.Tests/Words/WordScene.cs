@@ -39,7 +39,8 @@ internal sealed partial class WordScene : IDisposable
         await first.CallAsync(OpCode.GetChildren, new GetChildrenRequest("/a", Watch: true));
         await second.CallAsync(OpCode.GetData, new GetDataRequest("/a", Watch: true));
 
-        // Writes past the 256th transaction, whose digest is kept. The second client reads its notification with its next reply.
+        // Writes more than 256 transactions, because the server keeps the digest of the 256th. The second client reads its notification
+        // with its next reply.
         for (int i = 0; i < 260; i++)
             await CallAsync(first, OpCode.SetData, new SetDataRequest("/a", new byte[20], -1));
         await CallAsync(second, OpCode.GetData, new GetDataRequest("/a/b", Watch: true));

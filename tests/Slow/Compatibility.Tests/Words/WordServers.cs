@@ -3,7 +3,7 @@ using Coordination.Testing;
 
 namespace Coordination.Compatibility.Tests.Words;
 
-/// <summary>An Apache server and a Coordination server that have both run the same <see cref="WordScene"/>.</summary>
+/// <summary>An Apache server and a Coordination server that have both run the same <see cref="WordScene"/> workload.</summary>
 public sealed class WordServers : IAsyncLifetime
 {
     private ApacheServer? _apache;

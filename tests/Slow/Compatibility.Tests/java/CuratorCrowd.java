@@ -27,13 +27,13 @@ import org.apache.curator.x.discovery.ServiceDiscoveryBuilder;
 import org.apache.curator.x.discovery.ServiceInstance;
 
 /**
- * Several Curator recipes contended for at once, until a line comes in or the process is killed. Whoever is in tells the referee and goes
- * on when that has answered. Usage: servers, port of the referee, name, leases of the semaphore.
+ * Contends for several Curator recipes at once, until it reads an input line. Each holder reports to the mutual exclusion checker and
+ * waits for the acknowledgement. Arguments: servers, checker port, process name, number of semaphore leases.
  */
 public final class CuratorCrowd {
     private static volatile boolean over;
 
-    /** One attempt to get in, work and get out. */
+    /** One iteration: acquire, work and release. */
     private interface Turn {
         void take(Referee referee) throws Exception;
     }
@@ -131,7 +131,7 @@ public final class CuratorCrowd {
         System.exit(0);
     }
 
-    /** Something to be done while nothing guards it. */
+    /** An operation that runs without a lock. */
     private interface Work {
         void run() throws Exception;
     }
@@ -166,7 +166,7 @@ public final class CuratorCrowd {
         System.out.flush();
     }
 
-    /** The connection of one worker. */
+    /** One worker's connection to the mutual exclusion checker. */
     private static final class Referee {
         private final PrintStream out;
         private final BufferedReader in;
@@ -179,7 +179,7 @@ public final class CuratorCrowd {
             out.println(args[2] + " " + section);
         }
 
-        /** Tells what is about to be done, and when it is done. */
+        /** Runs an operation, and reports its start and completion. */
         void work(Work work) throws Exception {
             out.println("enter shared");
             in.readLine();
@@ -187,7 +187,7 @@ public final class CuratorCrowd {
             out.println("leave");
             in.readLine();
 
-            // Nobody queues for these, and kazoo's counter rests longer after each attempt that came too late.
+            // These recipes have no queue, and kazoo's counter backs off further after each conflict, so leave time for other clients.
             Thread.sleep(20);
         }
 
@@ -197,7 +197,7 @@ public final class CuratorCrowd {
             try {
                 Thread.sleep(1);
             } finally {
-                // A selector that is closed interrupts its leader, which still is one until it returns.
+                // Closing a LeaderSelector interrupts the leader's thread, which keeps leadership until its callback returns.
                 out.println("leave");
                 in.readLine();
             }

@@ -12,7 +12,7 @@ import org.apache.curator.x.discovery.ServiceDiscoveryBuilder;
 import org.apache.curator.x.discovery.ServiceInstance;
 import org.apache.curator.x.discovery.UriSpec;
 
-/** Curator's side of the interoperation tests: takes its steps at lines of standard input and tells them on standard output. */
+/** The Curator peer of the interoperability tests. It prints each step, and waits for an input line to continue. */
 public final class CuratorPeer {
     private static final BufferedReader INPUT = new BufferedReader(new InputStreamReader(System.in));
 

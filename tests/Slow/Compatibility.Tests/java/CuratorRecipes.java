@@ -32,8 +32,8 @@ import org.apache.curator.retry.RetryNTimes;
 import org.apache.zookeeper.recipes.lock.WriteLock;
 
 /**
- * Curator's recipes on request. Each line of standard input is a number and a command; the answer is a line with
- * the same number, whenever it is known. Usage: servers, seconds that a session lives.
+ * Runs Curator recipes on request. Each input line has a number and a command. When the command completes, its result is printed with
+ * the same number. Arguments: servers, session timeout in seconds.
  */
 public final class CuratorRecipes {
     private static final Map<String, DistributedDoubleBarrier> MEETINGS = new ConcurrentHashMap<>();
@@ -158,7 +158,7 @@ public final class CuratorRecipes {
                     return true;
                 }).get();
 
-                // Only the thread that has taken it may give it back.
+                // Only the thread that acquired the mutex may release it.
                 TAKEN.put(path, () -> holder.submit(() -> {
                     mutex.release();
                     return "given";
@@ -244,7 +244,7 @@ public final class CuratorRecipes {
         System.out.flush();
     }
 
-    /** Tells each item taken. */
+    /** Prints each consumed item. */
     private record Teller(String number) implements QueueConsumer<String> {
         @Override
         public void consumeMessage(String message) {
@@ -253,7 +253,7 @@ public final class CuratorRecipes {
 
         @Override
         public void stateChanged(CuratorFramework client, ConnectionState newState) {
-            // The test's server does not go away.
+            // The server stays up during these tests.
         }
     }
 }

@@ -5,7 +5,7 @@ import org.apache.curator.framework.recipes.locks.InterProcessMutex;
 import org.apache.curator.framework.recipes.locks.Revoker;
 import org.apache.curator.retry.RetryOneTime;
 
-/** Holds a mutex until somebody asks for its release; then, at a line, asks whoever holds it. Usage: servers, path. */
+/** Holds a mutex until it is revoked. After an input line, asks the next holder to release it. Arguments: servers, path. */
 public final class CuratorRevocation {
     public static void main(String[] args) throws Exception {
         try (CuratorFramework client = CuratorFrameworkFactory.newClient(args[0], 10_000, 10_000, new RetryOneTime(500))) {

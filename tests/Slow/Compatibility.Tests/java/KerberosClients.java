@@ -31,7 +31,7 @@ public class KerberosClients {
         System.exit(0);
     }
 
-    /** Uses Apache's client. The first one creates a znode that only it can read. */
+    /** Connects with Apache's client. The first client creates a znode that no other client can read. */
     static String stock(String section, String service) throws Exception {
         ZKClientConfig config = new ZKClientConfig();
         config.setProperty(ZKClientConfig.LOGIN_CONTEXT_NAME_KEY, section);
@@ -58,7 +58,7 @@ public class KerberosClients {
         }
     }
 
-    /** Does what Apache's client never does: asks the server for its proof, and claims to act for the superuser. */
+    /** Unlike Apache's client, requests mutual authentication and sends the superuser as the authorization ID. */
     static String manual(String variant) throws Exception {
         SaslClient sasl = Sasl.createSaslClient(
             new String[] {"GSSAPI"}, "admin", "zookeeper", "localhost", Map.of(Sasl.SERVER_AUTH, "true"), null);

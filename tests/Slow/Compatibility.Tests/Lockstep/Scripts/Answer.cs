@@ -7,9 +7,10 @@ internal static class Answer
 {
     private const int PasswordSize = 16;
 
-    /// <summary>Returns a response's fields. A response that cannot be decoded becomes one field with all its bytes.</summary>
-    /// <param name="observation">The response.</param>
-    /// <param name="asOld">Whether create2 results in a multi are converted to the form that Apache 3.8.0 sends.</param>
+    /// <summary>
+    /// Returns a response's fields. A response that cannot be decoded becomes one field with all its bytes. If <paramref name="asOld"/> is
+    /// true, create2 results in a multi are converted to the form that Apache 3.8.0 sends.
+    /// </summary>
     public static List<Field> Decode(Observation observation, bool asOld = false)
     {
         List<Field> fields = [];

@@ -1,7 +1,7 @@
 namespace Coordination.Compatibility.Tests.Lockstep.Scripts;
 
 /// <summary>
-/// Maps Apache's zxids, times and session IDs to Coordination's. A pair is fixed when it first appears, and must not change.
+/// Maps Apache's zxids, times and session IDs to Coordination's. A mapping is recorded when a value first appears, and must not change.
 /// </summary>
 internal sealed class Correspondence
 {
@@ -16,7 +16,8 @@ internal sealed class Correspondence
     private readonly List<(long Theirs, long Ours)> _inOrder = [];
 
     /// <summary>
-    /// Returns a pair of zxids that both servers have reported, counted back from the newest, or zeros if there are too few.
+    /// Returns the pair of zxids that both servers reported <paramref name="age"/> pairs before the newest, or zeros if there is no such
+    /// pair.
     /// </summary>
     public (long Theirs, long Ours) ZxidOfAge(int age) => age < _inOrder.Count ? _inOrder[^(age + 1)] : (0, 0);
 
@@ -52,7 +53,7 @@ internal sealed class Correspondence
         for (int i = 1; i < sorted.Length; i++)
         {
             if (sorted[i].Ours <= sorted[i - 1].Ours)
-                return $"Apache's {sorted[i - 1].Theirs} and {sorted[i].Theirs} are our {sorted[i - 1].Ours} and {sorted[i].Ours}";
+                return $"Apache's zxids {sorted[i - 1].Theirs} and {sorted[i].Theirs} map to {sorted[i - 1].Ours} and {sorted[i].Ours}";
         }
 
         return null;
@@ -86,7 +87,9 @@ internal sealed class Correspondence
         return true;
     }
 
-    /// <summary>Returns Coordination's zxid for the last transaction that both servers have, at or before one of Apache's.</summary>
+    /// <summary>
+    /// Finds the last transaction that both servers have at or before an Apache zxid, and returns Coordination's zxid for it.
+    /// </summary>
     private long LastCommonOfTheirs(long theirs) =>
         _theirSurplus.TryGetValue(theirs, out long ours) ? LastCommonOfOurs(ours) : _zxids.GetValueOrDefault(theirs, -1);
 

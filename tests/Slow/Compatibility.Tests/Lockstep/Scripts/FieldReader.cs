@@ -25,11 +25,9 @@ internal enum FieldKind
     Session,
 }
 
-/// <summary>One field of a response.</summary>
-/// <param name="Kind">How it is compared.</param>
-/// <param name="Value">The value of a numeric field.</param>
-/// <param name="Zxid">For a time, the zxid of its transaction.</param>
-/// <param name="Text">The value of a text field.</param>
+/// <summary>
+/// One field of a response. For a time field, <paramref name="Zxid"/> identifies the transaction that the time belongs to.
+/// </summary>
 internal readonly record struct Field(FieldKind Kind, long Value = 0, long Zxid = 0, string Text = "")
 {
     /// <inheritdoc/>

@@ -4,7 +4,7 @@ using System.Net.Sockets;
 
 namespace Coordination.Compatibility.Tests.Lockstep.Scripts;
 
-/// <summary>A connection with synchronous I/O, because scripts make many short waits, one at a time.</summary>
+/// <summary>A connection with synchronous I/O, because a script waits for many quick responses, one at a time.</summary>
 internal sealed class LockstepLink : IDisposable
 {
     private const int Patience = 20_000;
@@ -82,7 +82,7 @@ internal sealed class LockstepLink : IDisposable
         }
         catch (SocketException e) when (e.SocketErrorCode is SocketError.TimedOut or SocketError.WouldBlock or SocketError.TryAgain)
         {
-            throw new TimeoutException("The server says nothing.", e);
+            throw new TimeoutException("The server sent no data before the timeout.", e);
         }
         catch (SocketException)
         {

@@ -40,13 +40,13 @@ internal sealed class LockstepPair : IAsyncDisposable
     /// <summary>The number of requests and handshakes so far.</summary>
     public long Operations { get; private set; }
 
-    /// <summary>Watch events that were compared.</summary>
+    /// <summary>The number of watch events compared.</summary>
     public long Events { get; private set; }
 
     /// <summary>How often both servers returned each error code.</summary>
     public Dictionary<ErrorCode, int> Codes { get; } = [];
 
-    /// <summary>Znodes that were compared at the ends of scripts.</summary>
+    /// <summary>The number of znodes compared at the end of the scripts.</summary>
     public long Znodes { get; private set; }
 
     public static async Task<LockstepPair> StartAsync(CancellationToken cancellationToken)
@@ -145,7 +145,7 @@ internal sealed class LockstepPair : IAsyncDisposable
 
     private List<Observation> Do(ScriptStep step)
     {
-        // A client without a connection connects first. A client without a session can only do the ordinary handshake.
+        // A disconnected client connects first. A client without a session can only perform the normal handshake.
         bool connected = _theirs.IsConnected(step.Session);
         if (step is Pipeline && !connected)
             Do(new Handshake(step.Session, HandshakeKind.Return));
@@ -225,7 +225,8 @@ internal sealed class LockstepPair : IAsyncDisposable
     }
 
     /// <summary>
-    /// Counts the consecutive notifications of one session close. Apache deletes the ephemerals in hash order, so their order is ignored.
+    /// Counts the consecutive notifications caused by closing one session. Their order is ignored, because Apache deletes ephemerals in
+    /// hash order.
     /// </summary>
     private int LengthOfClosing(List<Observation> ours, int from)
     {
@@ -246,6 +247,5 @@ internal sealed class LockstepPair : IAsyncDisposable
     private static long ZxidOf(Observation seen) => new JuteReader(seen.Frame).Read<ReplyHeader>().Zxid;
 }
 
-/// <summary>The servers differ.</summary>
-/// <param name="message">Describes the difference.</param>
+/// <summary>Thrown when the two servers behave differently.</summary>
 internal sealed class LockstepException(string message) : Exception(message);

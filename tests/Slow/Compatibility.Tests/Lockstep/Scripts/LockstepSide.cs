@@ -22,7 +22,6 @@ internal sealed class LockstepSide(EndPoint server) : IDisposable
     /// <summary>Whether a client has a session, connected or not.</summary>
     public bool HasSession(int client) => _slots[client].SessionId != 0;
 
-    /// <summary>Whether a client is connected.</summary>
     public bool IsConnected(int client) => _slots[client].Link is not null;
 
     /// <summary>Sends a step's requests.</summary>

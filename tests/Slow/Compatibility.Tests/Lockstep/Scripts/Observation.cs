@@ -1,9 +1,8 @@
 namespace Coordination.Compatibility.Tests.Lockstep.Scripts;
 
-/// <summary>One observation of a client, such as a reply or a closed connection.</summary>
-/// <param name="Kind">The kind of observation.</param>
-/// <param name="Request">The request, if this is a reply.</param>
-/// <param name="Frame">The frame, or an empty array if there was none.</param>
+/// <summary>
+/// An event that a client observes, such as a reply or a closed connection. Only a reply has a request. The frame is empty if none arrived.
+/// </summary>
 internal sealed record Observation(ObservationKind Kind, ScriptRequest? Request, byte[] Frame)
 {
     public static Observation End { get; } = new(ObservationKind.End, null, []);
@@ -19,7 +18,6 @@ internal sealed record Observation(ObservationKind Kind, ScriptRequest? Request,
     };
 }
 
-/// <summary>The kinds of observation.</summary>
 internal enum ObservationKind
 {
     /// <summary>The response to a handshake.</summary>

@@ -2,9 +2,7 @@ using System.Text;
 
 namespace Coordination.Compatibility.Tests.Lockstep.Scripts;
 
-/// <summary>A sequence of steps by several clients, which runs on both servers.</summary>
-/// <param name="World">The kinds of request that it contains.</param>
-/// <param name="Steps">The steps. Each completes on both servers before the next begins.</param>
+/// <summary>A sequence of steps by several clients. Each step completes on both servers before the next begins.</summary>
 internal sealed record Script(World World, IReadOnlyList<ScriptStep> Steps)
 {
     /// <summary>The number of clients in a script.</summary>
@@ -48,7 +46,8 @@ internal sealed record Script(World World, IReadOnlyList<ScriptStep> Steps)
 }
 
 /// <summary>
-/// The kinds of request in a script. They are separate because in some combinations Apache 3.8.0's state diverges, not just its response.
+/// The feature set that a script uses. The sets are tested separately, because in some combinations the two servers' states diverge, not
+/// just their responses.
 /// </summary>
 internal enum World
 {
@@ -62,13 +61,10 @@ internal enum World
     Limited,
 }
 
-/// <summary>One step of one client.</summary>
-/// <param name="Session">The client's index.</param>
+/// <summary>One step of the client whose index is <paramref name="Session"/>.</summary>
 internal abstract record ScriptStep(int Session);
 
 /// <summary>Sends requests in one write, and then reads all their replies.</summary>
-/// <param name="Session">The client's index.</param>
-/// <param name="Requests">The requests.</param>
 internal sealed record Pipeline(int Session, IReadOnlyList<ScriptRequest> Requests) : ScriptStep(Session)
 {
     /// <summary>Whether the server may close the connection afterwards.</summary>
@@ -78,16 +74,12 @@ internal sealed record Pipeline(int Session, IReadOnlyList<ScriptRequest> Reques
     public override string ToString() => $"{Session}: {string.Join("\n     ", Requests)}";
 }
 
-/// <summary>A handshake.</summary>
-/// <param name="Session">The client's index.</param>
-/// <param name="Kind">The kind of handshake.</param>
 internal sealed record Handshake(int Session, HandshakeKind Kind) : ScriptStep(Session)
 {
     /// <inheritdoc/>
     public override string ToString() => $"{Session}: {Kind}";
 }
 
-/// <summary>Kinds of handshakes.</summary>
 internal enum HandshakeKind
 {
     /// <summary>Closes the connection, and resumes the session on a new one.</summary>

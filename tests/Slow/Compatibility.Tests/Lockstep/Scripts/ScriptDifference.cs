@@ -3,7 +3,6 @@ using Coordination.Protocol;
 namespace Coordination.Compatibility.Tests.Lockstep.Scripts;
 
 /// <summary>A difference that is accepted anywhere in a script. Its row in docs/reference/compatibility.md gives the reason.</summary>
-/// <param name="Row">The name of the row.</param>
 /// <param name="Holds">Given the request, Apache's error code and Coordination's, returns whether this difference applies.</param>
 internal sealed record ScriptDifference(string Row, Func<ScriptRequest, ErrorCode, ErrorCode, bool> Holds)
 {
@@ -63,8 +62,8 @@ internal sealed record ScriptDifference(string Row, Func<ScriptRequest, ErrorCod
         && Answer.ErrorOf(ours) == ErrorCode.AuthFailed;
 
     /// <summary>
-    /// Whether Apache failed to close the old connection of a session. When it closes a connection, it forgets the session's current one,
-    /// even if that is already a newer one. This happens only if it is slow to notice the previous close.
+    /// Whether Apache failed to close a session's old connection. When Apache closes a connection, it unregisters the session's current
+    /// connection, even if that is already a newer one. This happens only if Apache is slow to notice the previous close.
     /// </summary>
     public static bool IsForgottenConnection(ScriptStep step, List<Observation> theirs, List<Observation> ours) =>
         step switch

@@ -8,7 +8,6 @@ namespace Coordination.Compatibility.Tests.Lockstep.Scripts;
 /// <summary>Generates random scripts with valid and invalid requests of every operation, on few znodes so that they interact.</summary>
 internal static class ScriptGenerator
 {
-    /// <summary>Generates a script.</summary>
     public static readonly Gen<Script> Scripts =
         from world in Gen.Frequency((5, Gen.Constant(World.Watching)), (4, Gen.Constant(World.Guarded)), (2, Gen.Constant(World.Limited)))
         from count in world == World.Limited ? Gen.Choose(40, 120) : Gen.Choose(8, 40)

@@ -65,15 +65,11 @@ internal sealed record ScriptRequest(OpCode Operation, params object?[] Parts)
 }
 
 /// <summary>
-/// A placeholder for a zxid that both servers have reported, counted back from the newest. Each server gets its own value.
+/// A placeholder for a zxid that both servers have reported. Age 0 is the newest zxid. Each server is sent its own value.
 /// </summary>
-/// <param name="Age">0 is the newest.</param>
 internal readonly record struct SeenZxid(int Age);
 
-/// <summary>A corruption of a valid record.</summary>
-/// <param name="Kind">The kind of corruption.</param>
-/// <param name="At">The position, in thousandths of the length.</param>
-/// <param name="Value">The value that is written.</param>
+/// <summary>A corruption of a valid record. <paramref name="At"/> is its position in thousandths of the record's length.</summary>
 internal readonly record struct Damage(DamageKind Kind, int At, int Value)
 {
     public byte[] Apply(byte[] body)
@@ -97,7 +93,6 @@ internal readonly record struct Damage(DamageKind Kind, int At, int Value)
     public override string ToString() => $"{Kind} at {At} with {Value}";
 }
 
-/// <summary>Ways to damage a record.</summary>
 internal enum DamageKind
 {
     /// <summary>The record is truncated.</summary>

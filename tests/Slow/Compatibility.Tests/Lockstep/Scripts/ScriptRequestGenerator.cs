@@ -36,7 +36,8 @@ internal sealed class ScriptRequestGenerator
         select request;
 
     /// <summary>
-    /// Avoids containers with ephemeral flags. Apache treats them as ephemeral until they are applied, so later results depend on timing.
+    /// Avoids containers with ephemeral flags. Apache treats such a znode as ephemeral until the create is applied, so later results depend
+    /// on timing.
     /// </summary>
     private Gen<object?[]> PartsOf(OpCode create, bool nulls = true) =>
         CreateParts(nulls).Select(parts => create == OpCode.CreateContainer && parts[^1] is 1 or 3 ? [.. parts[..^1], 2] : parts);
@@ -194,8 +195,8 @@ internal sealed class ScriptRequestGenerator
         select (Damage?)new Damage(kind, at, value);
 
     /// <summary>
-    /// Whether overwriting bytes cannot turn the request into one that must not be sent. In scripts with watches, a create could get an ACL
-    /// that denies reads.
+    /// Whether the request stays safe to send if bytes are overwritten. In scripts with watches, a corrupted create could get an ACL that
+    /// denies reads.
     /// </summary>
     private bool IsHarmless(OpCode operation) => operation switch
     {

@@ -8,7 +8,6 @@ internal static class ScriptRequests
     private const int All = 31;
     private const int ReadAndAdmin = 17;
 
-    /// <summary>The end of a multi.</summary>
     public static readonly object?[] EndOfMulti = [-1, true, -1];
 
     /// <summary>The ACL entry that lets the tree walk read protected znodes.</summary>
@@ -17,13 +16,11 @@ internal static class ScriptRequests
     /// <summary>The ACL entry that lets every client read.</summary>
     public static readonly object?[] ReaderEntry = Entry(1, "world", "anyone");
 
-    /// <summary>The open ACL.</summary>
     public static readonly object?[] Open = [1, Entry(All, "world", "anyone")];
 
-    /// <summary>The walker's credentials.</summary>
+    /// <summary>The credentials of the session that walks the tree.</summary>
     public static readonly ScriptRequest WalkerAuth = new(OpCode.Auth, 0, "digest", "root:root"u8.ToArray()) { Xid = WellKnownXid.Auth };
 
-    /// <summary>The request that closes a session.</summary>
     public static readonly ScriptRequest Close = new(OpCode.CloseSession) { MayEndConnection = true };
 
     /// <summary>The requests that create a script's initial znodes.</summary>
@@ -42,6 +39,5 @@ internal static class ScriptRequests
         new ScriptRequest(OpCode.GetAcl, path),
     ];
 
-    /// <summary>Creates an ACL entry.</summary>
     public static object?[] Entry(int permissions, string? scheme, string? id) => [permissions, scheme, id];
 }

@@ -31,13 +31,12 @@ internal static class ScriptValues
             from third in Names
             select $"~/{first}/{second}/{third}"));
 
-    /// <summary>Valid, unusual and null paths.</summary>
+    /// <summary>Generates valid, unusual and null paths.</summary>
     public static readonly Gen<string?> Paths = Gen.Frequency(
         (60, GoodPaths.Select(static path => (string?)path)),
         (5, Gen.Elements(OddPaths).Select(static path => (string?)path)),
         (1, Gen.Constant<string?>(null)));
 
-    /// <summary>Znode data.</summary>
     public static readonly Gen<byte[]?> Data = Gen.Frequency(
         (2, Gen.Constant<byte[]?>(null)),
         (2, Gen.Constant<byte[]?>([])),
@@ -57,7 +56,7 @@ internal static class ScriptValues
     public static readonly Gen<int> Bombs = Gen.Elements(-1, -2, 0, 1, 5, 255, 1 << 20, 1 << 30, int.MaxValue, int.MinValue);
 
     /// <summary>
-    /// Only an ACL's first entry may contain nulls. In a later entry, Apache fails if an earlier one has the same permissions.
+    /// Only an ACL's first entry may contain nulls. Apache fails on a later entry with nulls if an earlier entry has the same permissions.
     /// </summary>
     private static Gen<object?[]> Entry(bool nulls) =>
         from permissions in Gen.Frequency((6, Gen.Constant(31)), (6, Gen.Choose(0, 31)), (1, Gen.Elements(32, -1, 64, int.MinValue)))
@@ -80,10 +79,11 @@ internal static class ScriptValues
             ? ScriptRequests.Entry(permissions, identity.Item1, identity.Item2)
             : ScriptRequests.Entry(permissions, "world", "anyone");
 
-    /// <summary>ACLs.</summary>
+    /// <summary>Generates ACLs.</summary>
     /// <param name="world">Selects the entry that every ACL must end with.</param>
-    /// <param name="nulls">Whether an ID may be null. Inside a multi, Apache then fails without rolling back the earlier
-    /// operations.</param>
+    /// <param name="nulls">
+    /// Whether an ID may be null. Inside a multi, Apache then fails without rolling back the earlier operations.
+    /// </param>
     public static Gen<object?[]> AccessLists(World world, bool nulls = true) => Gen.Frequency(
         (world == World.Guarded ? 2 : 12, Gen.Constant(ScriptRequests.Open)),
         (6, from more in Gen.Choose(0, 2)
