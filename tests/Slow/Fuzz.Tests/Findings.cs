@@ -1,11 +1,10 @@
 namespace Coordination.Fuzz.Tests;
 
-/// <summary>Saves the inputs that violated a rule.</summary>
+/// <summary>Saves each input that violated a rule to a file, and returns the file's path.</summary>
 internal static class Findings
 {
     private static readonly string Folder = Path.Combine(AppContext.BaseDirectory, "TestResults", "fuzz");
 
-    /// <summary>Writes bytes to a file and returns its path.</summary>
     public static string Save(string name, byte[] bytes)
     {
         Directory.CreateDirectory(Folder);
@@ -14,7 +13,6 @@ internal static class Findings
         return file;
     }
 
-    /// <summary>Writes lines to a file and returns its path.</summary>
     public static string Save(string name, IEnumerable<string> lines)
     {
         Directory.CreateDirectory(Folder);

@@ -1,8 +1,6 @@
 namespace Coordination.Fuzz.Tests;
 
-/// <summary>A frame violated a rule.</summary>
-/// <param name="rule">The rule's description. It does not depend on the frame, so shrinking can recognize the same failure.</param>
-/// <param name="detail">The observed values.</param>
+/// <summary>Thrown when a frame violates a rule.</summary>
 internal sealed class FuzzFailure(string rule, string detail) : Exception($"{rule}: {detail}")
 {
     /// <summary>The rule's description. It does not depend on the frame, so shrinking can recognize the same failure.</summary>

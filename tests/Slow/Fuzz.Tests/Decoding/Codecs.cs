@@ -47,7 +47,7 @@ internal static class Codecs
         OpCode.GetAllChildrenNumber => Record<GetAllChildrenNumberRequest>,
         OpCode.CreateSession or OpCode.Error => Record<ErrorResponse>,
         OpCode.Ping or OpCode.WhoAmI or OpCode.CloseSession => Record<EmptyRecord>,
-        _ => throw new InvalidDataException($"{type} is no request"),
+        _ => throw new InvalidDataException($"{type} is not a request"),
     };
 
     private static Recode OfReply(OpCode type) => type switch

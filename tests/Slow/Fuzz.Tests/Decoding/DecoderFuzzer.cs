@@ -3,20 +3,14 @@ using Coordination.Fuzz.Tests.Wire;
 
 namespace Coordination.Fuzz.Tests.Decoding;
 
-/// <summary>The statistics of a fuzzer run.</summary>
-/// <param name="Frames">The number of frames generated and checked.</param>
-/// <param name="Accepted">The number of frames that were valid records.</param>
-/// <param name="Canonical">The number of frames that were canonical records.</param>
-/// <param name="Bytes">The total size of all frames.</param>
-/// <param name="Time">The duration of the run.</param>
+/// <summary>
+/// The statistics of a fuzzer run. <paramref name="Accepted"/> and <paramref name="Canonical"/> count the valid and the canonical frames.
+/// </summary>
 internal sealed record DecoderFigures(long Frames, long Accepted, long Canonical, long Bytes, TimeSpan Time);
 
-/// <summary>Feeds mutated records to the codecs, on one thread, reproducibly.</summary>
-/// <param name="seed">The random seed that determines all frames.</param>
-/// <param name="codecOf">Returns the codec under test for a corpus entry.</param>
+/// <summary>Feeds mutated records to the codecs on one thread. The same seed produces the same frames.</summary>
 internal sealed class DecoderFuzzer(int seed, Func<Seed, Recode> codecOf)
 {
-    /// <summary>The time limit for shrinking a failing frame.</summary>
     private static readonly TimeSpan ShrinkTime = TimeSpan.FromSeconds(10);
 
     private readonly Corpus _corpus = Corpus.Golden;
@@ -47,7 +41,7 @@ internal sealed class DecoderFuzzer(int seed, Func<Seed, Recode> codecOf)
                 byte[] small = Shrink(failure, start, codecs[chosen], mutator.Bytes.AsSpan(0, mutator.Length).ToArray());
                 string file = Findings.Save($"decoder-{seed}-{i}", small);
                 throw new FuzzFailure(
-                    failure.Rule, $"{failure.Message}; seed {seed}, frame {i} ({start.Name}), made smaller: {Convert.ToHexString(small.AsSpan(0, Math.Min(small.Length, 200)))} ({small.Length} bytes, in {file})");
+                    failure.Rule, $"{failure.Message}; seed {seed}, frame {i} ({start.Name}), shrunk to: {Convert.ToHexString(small.AsSpan(0, Math.Min(small.Length, 200)))} ({small.Length} bytes, in {file})");
             }
         }
 

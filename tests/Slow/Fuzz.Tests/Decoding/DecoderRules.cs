@@ -47,9 +47,9 @@ internal sealed class DecoderRules : IDisposable
         for (int i = 0; i < 3 && allocated > Allowance(seed, length); i++)
             Decode(recode, bytes.AsSpan(0, length), out allocated);
         if (allocated > Allowance(seed, length))
-            throw new FuzzFailure("no memory but for the bytes that came", $"{allocated} bytes for a frame of {length}");
+            throw new FuzzFailure("allocation is proportional to the input size", $"{allocated} bytes for a frame of {length}");
         if (accepted != (verdict != Verdict.Malformed))
-            throw new FuzzFailure("what is a record is accepted and nothing else", $"{(accepted ? "accepted" : "refused")}, but {verdict}");
+            throw new FuzzFailure("only valid records are accepted", $"{(accepted ? "accepted" : "rejected")}, but {verdict}");
         if (accepted)
             CheckWritten(seed, recode, bytes.AsSpan(0, length), verdict);
     }
@@ -69,7 +69,7 @@ internal sealed class DecoderRules : IDisposable
         }
         catch (Exception e)
         {
-            throw new FuzzFailure("only the protocol's exception may come out", $"{e.GetType().Name}: {e.Message}");
+            throw new FuzzFailure("only the protocol's exception is thrown", $"{e.GetType().Name}: {e.Message}");
         }
         finally
         {
@@ -90,18 +90,18 @@ internal sealed class DecoderRules : IDisposable
         {
             Canonical++;
             if (!_output.WrittenSpan.SequenceEqual(bytes))
-                throw new FuzzFailure("a canonical record is written back unchanged", $"as {Convert.ToHexString(_output.WrittenSpan)}");
+                throw new FuzzFailure("a canonical record round-trips unchanged", $"as {Convert.ToHexString(_output.WrittenSpan)}");
             return;
         }
 
         byte[] written = _output.WrittenSpan.ToArray();
         if (_parser.Parse(written, 0, written.Length, seed.Fields) != Verdict.Canonical)
-            throw new FuzzFailure("what is written is canonical", Convert.ToHexString(written));
+            throw new FuzzFailure("the encoded output is canonical", Convert.ToHexString(written));
 
         _again.Clear();
         recode(written, _again);
         if (!_again.WrittenSpan.SequenceEqual(written))
-            throw new FuzzFailure("a canonical record is written back unchanged", $"as {Convert.ToHexString(_again.WrittenSpan)}");
+            throw new FuzzFailure("a canonical record round-trips unchanged", $"as {Convert.ToHexString(_again.WrittenSpan)}");
     }
 
     private static long Allowance(Seed seed, int length)

@@ -36,11 +36,17 @@ public sealed class DecoderTests
 
     /// <summary>Defects that the fuzzer must detect. Each one wraps the real codec.</summary>
     public static TheoryData<string> Defects =>
-        ["memory for an announced length", "one byte too far", "a wrong exception", "an element dropped", "a negative length accepted"];
+    [
+        "allocates the claimed length",
+        "reads one byte too far",
+        "throws the wrong exception",
+        "truncates the output",
+        "accepts a negative length",
+    ];
 
     [Theory]
     [MemberData(nameof(Defects))]
-    public void A_planted_defect_is_found(string defect)
+    public void The_fuzzer_detects_a_planted_codec_defect(string defect)
     {
         var fuzzer = new DecoderFuzzer(seed: 1, seed => Plant(defect, Codecs.Of(seed)));
         FuzzFailure failure = Assert.Throws<FuzzFailure>(() => fuzzer.Run(50_000, TimeSpan.MaxValue));
@@ -52,21 +58,21 @@ public sealed class DecoderTests
         int first = bytes.Length >= sizeof(int) ? BinaryPrimitives.ReadInt32BigEndian(bytes) : 0;
         switch (defect)
         {
-            case "memory for an announced length" when first is > 0 and < 1 << 24:
+            case "allocates the claimed length" when first is > 0 and < 1 << 24:
                 GC.KeepAlive(new byte[first]);
                 real(bytes, output);
                 break;
-            case "one byte too far" when first == bytes.Length - sizeof(int) + 1:
+            case "reads one byte too far" when first == bytes.Length - sizeof(int) + 1:
                 _ = bytes[(sizeof(int) + first)..].Length;
                 real(bytes, output);
                 break;
-            case "a wrong exception" when first < -1:
+            case "throws the wrong exception" when first < -1:
                 throw new OverflowException("negative");
-            case "an element dropped" when first > 1 && bytes.Length > 40:
+            case "truncates the output" when first > 1 && bytes.Length > 40:
                 real(bytes, output);
                 output.Truncate(output.Length - 1);
                 break;
-            case "a negative length accepted" when first < -1:
+            case "accepts a negative length" when first < -1:
                 try
                 {
                     real(bytes, output);

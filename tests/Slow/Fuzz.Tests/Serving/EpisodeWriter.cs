@@ -4,8 +4,9 @@ using Coordination.Protocol;
 
 namespace Coordination.Fuzz.Tests.Serving;
 
-/// <summary>Generates an episode's next action. Most actions are mutated frames, sent in any state of a connection.</summary>
-/// <param name="random">The source of all random choices.</param>
+/// <summary>
+/// Generates the next action of a fuzzing run (an episode). Most actions are mutated frames, sent in any connection state.
+/// </summary>
 internal sealed class EpisodeWriter(Random random)
 {
     private static readonly OpCode[] Codes = Enum.GetValues<OpCode>();

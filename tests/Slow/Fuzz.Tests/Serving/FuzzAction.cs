@@ -21,14 +21,12 @@ internal enum FuzzActionKind
     /// <summary>Time passes.</summary>
     Advance,
 
-    /// <summary>The disk's free space falls to the reserve, or recovers.</summary>
+    /// <summary>Free disk space drops to the reserved minimum, or recovers.</summary>
     Reserve,
 }
 
-/// <summary>One step of an episode. A list of actions is enough to reproduce a failure.</summary>
-/// <param name="Kind">The kind of input.</param>
-/// <param name="Slot">The connection's slot.</param>
-/// <param name="Bytes">The frame.</param>
+/// <summary>One step of a fuzzing run. A list of actions is enough to reproduce a failure.</summary>
+/// <param name="Slot">The index of the connection.</param>
 /// <param name="Number">Milliseconds, or 0 and 1 for off and on.</param>
 internal sealed record FuzzAction(FuzzActionKind Kind, int Slot = 0, byte[]? Bytes = null, int Number = 0)
 {

@@ -5,9 +5,8 @@ using Coordination.Server.Replication;
 
 namespace Coordination.Fuzz.Tests.Serving;
 
-/// <summary>The client's end of a link. It records the requests and validates the responses.</summary>
-/// <param name="link">The server's end of the link.</param>
-/// <param name="canary">Bytes that only an administrator may see.</param>
+/// <summary>The client side of a connection. It records the requests and validates the responses.</summary>
+/// <param name="canary">Secret bytes that only the administrator may receive.</param>
 internal sealed class FuzzConnection(ClientLink link, byte[] canary)
 {
     private readonly FrameParser _parser = new(int.MaxValue);
@@ -17,13 +16,11 @@ internal sealed class FuzzConnection(ClientLink link, byte[] canary)
 
     public ClientLink Link { get; } = link;
 
-    /// <summary>Whether this is the administrator's connection.</summary>
     public bool IsAdministrator { get; init; }
 
     /// <summary>The response to the handshake.</summary>
     public ConnectResponse Session { get; private set; }
 
-    /// <summary>The number of unanswered requests.</summary>
     public int Unanswered => _asked.Count;
 
     /// <summary>Records a request that must get a reply.</summary>
@@ -40,7 +37,7 @@ internal sealed class FuzzConnection(ClientLink link, byte[] canary)
         byte[] output = Link.Output.WrittenSpan.ToArray();
         Link.Output.Clear();
         if (!IsAdministrator && output.AsSpan().IndexOf(canary) >= 0)
-            throw new FuzzFailure("nobody reads what he may not read", Convert.ToHexString(output));
+            throw new FuzzFailure("no client receives data that it may not read", Convert.ToHexString(output));
 
         for (int at = 0; at < output.Length;)
         {
@@ -70,14 +67,14 @@ internal sealed class FuzzConnection(ClientLink link, byte[] canary)
         ReplyHeader header = ReplyHeader.Read(ref reader);
         OpCode type = header.Xid == WellKnownXid.Notification ? OpCode.Notification : TakeAsked(header.Xid);
         if (header.Error != ErrorCode.Ok && reader.Remaining > 0)
-            throw new FuzzFailure("nothing follows an error", $"{type}, {header.Error}, {reader.Remaining} bytes");
+            throw new FuzzFailure("an error reply has no body", $"{type}, {header.Error}, {reader.Remaining} bytes");
         if (header.Error == ErrorCode.Ok)
             Expect(_parser.Parse(bytes, start + ReplyHeader.Size, end, Schema.OfReply(type)), $"{type}");
         if (type is OpCode.Notification or OpCode.Auth or OpCode.Sasl || header.Zxid <= 0)
             return;
 
         if (header.Zxid < _lastZxid)
-            throw new FuzzFailure("the zxid of a reply never goes back", $"{header.Zxid} after {_lastZxid}");
+            throw new FuzzFailure("the zxid of a reply never decreases", $"{header.Zxid} after {_lastZxid}");
         _lastZxid = header.Zxid;
     }
 
@@ -86,7 +83,7 @@ internal sealed class FuzzConnection(ClientLink link, byte[] canary)
     {
         int at = _asked.Count > 0 && _asked[0].Xid == xid ? 0 : _asked.FindIndex(asked => asked.Type is (OpCode.Auth or OpCode.Sasl) && asked.Xid == xid);
         if (at < 0)
-            throw new FuzzFailure("replies come in the order of requests, one for each", $"{xid} instead of {_asked.FirstOrDefault()}");
+            throw new FuzzFailure("replies arrive in request order, one for each request", $"{xid} instead of {_asked.FirstOrDefault()}");
 
         OpCode type = _asked[at].Type;
         _asked.RemoveAt(at);

@@ -7,8 +7,8 @@ using Coordination.Server.Watches;
 namespace Coordination.Fuzz.Tests.Serving;
 
 /// <summary>
-/// An in-memory replica with its connections, a shadow state built only from the log, and a disk that confirms on demand. Every input is an
-/// action, so the same actions always produce the same state.
+/// An in-memory replica with its connections, a shadow state built only from the log, and a disk that acknowledges writes on demand. Every
+/// input is an action, so the same actions always produce the same state.
 /// </summary>
 internal sealed class FuzzWorld
 {
@@ -75,7 +75,7 @@ internal sealed class FuzzWorld
         }
         catch (Exception e) when (e is not FuzzFailure)
         {
-            throw new FuzzFailure("nothing that arrives makes the replica throw", $"{e}");
+            throw new FuzzFailure("no input makes the replica throw", $"{e}");
         }
     }
 
@@ -169,7 +169,7 @@ internal sealed class FuzzWorld
 
     private void Persist()
     {
-        // Repeats in case applying entries logs new ones.
+        // Loops, because applying entries can append new entries to the log.
         for (bool again = true; again;)
         {
             Zxid until = _logged;
@@ -186,7 +186,7 @@ internal sealed class FuzzWorld
         foreach (LogEntrySpan span in outbox.Log.Entries)
         {
             if (span.Zxid <= _logged)
-                throw new FuzzFailure("entries of the log have growing zxids", $"{span.Zxid} after {_logged}");
+                throw new FuzzFailure("entries of the log have increasing zxids", $"{span.Zxid} after {_logged}");
             _logged = span.Zxid;
             if (LosesEntries == 0 || ++_entries % LosesEntries != 0)
                 _shadow.Replay(outbox.Log.Bytes.WrittenSpan.Slice(span.Offset, span.Length));

@@ -2,18 +2,16 @@ using System.Diagnostics;
 
 namespace Coordination.Fuzz.Tests.Serving;
 
-/// <summary>Runs episodes on one thread, each from an empty replica and a seed of its own.</summary>
-/// <param name="firstSeed">The seed of the first episode.</param>
-/// <param name="worldOf">Creates the fixture for an episode.</param>
+/// <summary>
+/// Runs episodes on one thread. An episode is a sequence of random actions with its own seed, applied to an empty replica.
+/// </summary>
 internal sealed class ReplicaFuzzer(int firstSeed, Func<FuzzWorld> worldOf)
 {
     private const int ActionsPerEpisode = 3000;
     private const int ActionsPerCheck = 500;
 
-    /// <summary>The time limit for shrinking a failing episode.</summary>
     private static readonly TimeSpan ShrinkTime = TimeSpan.FromSeconds(20);
 
-    /// <summary>The number of frames sent.</summary>
     public long Frames { get; private set; }
 
     /// <summary>The number of packets that the replicas counted as received.</summary>

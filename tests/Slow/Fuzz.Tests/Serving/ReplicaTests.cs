@@ -28,7 +28,7 @@ public sealed class ReplicaTests
         long transactions = fuzzers.Sum(static fuzzer => fuzzer.Transactions);
         long live = GC.GetTotalMemory(forceFullCollection: true);
         TestContext.Current.SendDiagnosticMessage(
-            "fuzz, replica: {0:n0} frames in {1:n1} s, {2:n0} received, {3:n0} transactions, {4:n1} us CPU each, {5:n0} MiB live after all",
+            "fuzz, replica: {0:n0} frames in {1:n1} s, {2:n0} received, {3:n0} transactions, {4:n1} us CPU each, {5:n0} MiB retained",
             frames, seconds, fuzzers.Sum(static fuzzer => fuzzer.Received), transactions, cpu.TotalMicroseconds / frames, live >> 20);
 
         // A fuzzer whose frames are all rejected would never reach the write path.

@@ -27,14 +27,14 @@ internal sealed class WorldRules(FuzzWorld world)
             Require(
                 connection.Unanswered == 0 || connection.Link.Session is not { IsClosing: false },
                 "every request is answered, or its connection ends",
-                $"{connection.Unanswered} are open");
+                $"{connection.Unanswered} are unanswered");
         }
 
-        Require(replica.Statistics.Outstanding == 0, "nothing is outstanding at rest", $"{replica.Statistics.Outstanding}");
+        Require(replica.Statistics.Outstanding == 0, "an idle replica has no outstanding requests", $"{replica.Statistics.Outstanding}");
         int watches = world.Open.Sum(static connection => connection.Link.DataWatches.Count + connection.Link.ChildWatches.Count);
         Require(replica.Statistics.WatchCount == watches, "watches belong to connections", $"{replica.Statistics.WatchCount}, not {watches}");
         Require(watches <= 60, "watches are bounded", $"{watches}");
-        Require(replica.Links.Count == world.Open.Count(), "connections that ended are forgotten", $"{replica.Links.Count}");
+        Require(replica.Links.Count == world.Open.Count(), "closed connections are removed", $"{replica.Links.Count}");
     }
 
     private void CheckSecrets()
@@ -51,7 +51,7 @@ internal sealed class WorldRules(FuzzWorld world)
         ZnodeStat? stat = world.Replica.State.Tree.Find(path)?.ToWireStat();
         Require(
             stat is { Version: 0, Aversion: 0 } && stat.Value.NumChildren == children && stat.Value.Cversion == children,
-            "what is closed to all stays as it is",
+            "protected znodes are unchanged",
             $"{path}: {stat}");
     }
 
@@ -61,11 +61,12 @@ internal sealed class WorldRules(FuzzWorld world)
         CommittedState state = world.Replica.State;
         RecoveredState shadow = world.Shadow;
         Require(shadow.LastZxid == world.Replica.LastProcessed, "the log holds every transaction", $"{shadow.LastZxid}, not {world.Replica.LastProcessed}");
-        Require(shadow.DigestMismatches == 0, "what a transaction plans is what it does", $"{shadow.DigestMismatches} digests differ");
-        RequireSame(state, shadow, "the log leads to the same state");
-        Require(shadow.Sessions.Count == state.Sessions.Count, "the log leads to the same state", "sessions");
+        Require(
+            shadow.DigestMismatches == 0, "each transaction produces its predicted digest", $"{shadow.DigestMismatches} digests differ");
+        RequireSame(state, shadow, "replaying the log produces the same state");
+        Require(shadow.Sessions.Count == state.Sessions.Count, "replaying the log produces the same state", "sessions");
         foreach (long owner in state.Tree.Indexes.SessionsWithEphemerals())
-            Require(state.Sessions.TryGet(owner, out _), "ephemerals go with their session", $"0x{owner:x}");
+            Require(state.Sessions.TryGet(owner, out _), "every ephemeral has a live session", $"0x{owner:x}");
     }
 
     /// <summary>
@@ -82,7 +83,9 @@ internal sealed class WorldRules(FuzzWorld world)
 
         byte[] written = bytes.WrittenSpan.ToArray();
         RequireSame(
-            world.Replica.State, RecoveredState.Load(new MemorySnapshotInput(written), world.Replica.LastProcessed), "a snapshot leads to the same state");
+            world.Replica.State,
+            RecoveredState.Load(new MemorySnapshotInput(written), world.Replica.LastProcessed),
+            "loading a snapshot produces the same state");
         var children = new Dictionary<string, int>(StringComparer.Ordinal);
         List<string> paths = PathsIn(written);
         foreach (string path in paths.Where(static path => path.Length > 0))
@@ -106,7 +109,7 @@ internal sealed class WorldRules(FuzzWorld world)
         Require(other.Tree.Count == state.Tree.Count, rule, $"{other.Tree.Count} znodes, not {state.Tree.Count}");
         Require(other.Tree.ApproximateDataSize == state.Tree.ApproximateDataSize, rule, "size");
         Require(other.Tree.Indexes.EphemeralCount == state.Tree.Indexes.EphemeralCount, rule, "ephemerals");
-        Require(other.Tree.Acls.Count == state.Tree.Acls.Count, rule, $"{other.Tree.Acls.Count} access lists, not {state.Tree.Acls.Count}");
+        Require(other.Tree.Acls.Count == state.Tree.Acls.Count, rule, $"{other.Tree.Acls.Count} ACLs, not {state.Tree.Acls.Count}");
     }
 
     private static List<string> PathsIn(byte[] snapshot)

@@ -10,9 +10,6 @@ namespace Coordination.Fuzz.Tests.Sockets;
 /// A client on its own thread that completes a handshake and then sends mutated frames at a fixed rate. It reconnects whenever the server
 /// closes the connection.
 /// </summary>
-/// <param name="server">The server's endpoint.</param>
-/// <param name="seed">The random seed that determines all frames.</param>
-/// <param name="framesPerSecond">The send rate.</param>
 internal sealed class SocketFuzzer(IPEndPoint server, int seed, int framesPerSecond)
 {
     private const int FramesPerBurst = 50;
@@ -23,16 +20,15 @@ internal sealed class SocketFuzzer(IPEndPoint server, int seed, int framesPerSec
     private readonly byte[] _sink = new byte[1 << 16];
     private int _xid;
 
-    /// <summary>Frames sent.</summary>
+    /// <summary>The number of frames sent.</summary>
     public long Frames { get; private set; }
 
-    /// <summary>Bytes sent.</summary>
+    /// <summary>The number of bytes sent.</summary>
     public long Bytes { get; private set; }
 
-    /// <summary>Connections made.</summary>
     public int Connections { get; private set; }
 
-    /// <summary>Bytes received.</summary>
+    /// <summary>The number of bytes received.</summary>
     public long Received { get; private set; }
 
     /// <summary>Sends on the calling thread until cancelled.</summary>

@@ -15,7 +15,7 @@ public sealed class SocketTests
     private static TimeSpan Length => TimeSpan.FromSeconds(TestScale.Of(quick: 4, middle: 5, full: 120));
 
     [Fact]
-    public async Task A_healthy_client_is_served_while_others_send_garbage_and_their_resources_are_freed()
+    public async Task Clients_that_send_garbage_leak_no_resources_and_do_not_block_a_healthy_client()
     {
         int seed = TestSeed.Value;
         await using CoordinationProcess server = await ServerVitals.StartAsync(tickTime: 1000, Cancellation);

@@ -5,12 +5,8 @@ namespace Coordination.Fuzz.Tests.Wire;
 
 /// <summary>A recorded message, split into tokens.</summary>
 /// <param name="Name">For example <c>create request</c>.</param>
-/// <param name="ToServer">Whether a client sent it.</param>
-/// <param name="Type">The operation; null for a handshake.</param>
-/// <param name="Xid">The recorded xid.</param>
+/// <param name="Type">The operation, or null for a handshake.</param>
 /// <param name="Bytes">The record without the header.</param>
-/// <param name="Fields">The record's fields.</param>
-/// <param name="Tokens">The record's tokens.</param>
 internal sealed record Seed(string Name, bool ToServer, OpCode? Type, int Xid, byte[] Bytes, Field[] Fields, Token[] Tokens);
 
 /// <summary>

@@ -5,10 +5,9 @@ using Coordination.Protocol;
 namespace Coordination.Fuzz.Tests.Wire;
 
 /// <summary>
-/// Parses bytes with a schema. It yields the tokens for the mutator and the verdict that the codec must agree with. It is independent of
+/// Parses bytes with a schema. It produces the tokens for the mutator, and the verdict that the codec must agree with. It is independent of
 /// the codec, so the two cannot share a bug.
 /// </summary>
-/// <param name="maxLength">The maximum length of a string or buffer.</param>
 internal sealed class FrameParser(int maxLength)
 {
     private static readonly Field[] StatFields =
@@ -69,7 +68,7 @@ internal sealed class FrameParser(int maxLength)
         Field.Stat => Fields(StatFields),
         Field.MultiOperations => MultiOperations(),
         Field.MultiResults => MultiResults(),
-        _ => throw new InvalidOperationException($"{field} is no field."),
+        _ => throw new InvalidOperationException($"{field} is not a known field type."),
     };
 
     private bool Fixed(TokenKind kind, int length)
@@ -156,7 +155,7 @@ internal sealed class FrameParser(int maxLength)
             if (Schema.OfMultiOperation(type) is not { } fields || !Fields(fields) || (reads ?? isRead) != isRead)
                 return false;
 
-            // The watch flag of a read is dropped.
+            // The codec drops the watch flag of a read in a multi, so a set flag makes the record non-canonical.
             _isLoose |= isRead && _bytes[_position - 1] != 0;
             reads = isRead;
         }

@@ -7,8 +7,6 @@ namespace Coordination.Fuzz.Tests.Wire;
 /// Mutates recorded messages. It first swaps, replaces, repeats or drops tokens and falsifies lengths, and then sometimes changes single
 /// bytes. The same random numbers produce the same result.
 /// </summary>
-/// <param name="corpus">The recorded messages.</param>
-/// <param name="random">The source of all random choices.</param>
 internal sealed class Mutator(Corpus corpus, Random random)
 {
     private const int MostPieces = 2000;
@@ -22,10 +20,10 @@ internal sealed class Mutator(Corpus corpus, Random random)
     /// <summary>The length of the last generated record.</summary>
     public int Length { get; private set; }
 
-    /// <summary>Generates a record by mutating a corpus entry.</summary>
-    /// <param name="seed">The corpus entry.</param>
-    /// <param name="mutations">The number of mutations.</param>
-    /// <param name="commonPaths">Whether the path is usually replaced by one that other connections also use.</param>
+    /// <summary>
+    /// Generates a record by mutating a corpus entry. If <paramref name="commonPaths"/> is true, the path is usually replaced by one that
+    /// other connections also use.
+    /// </summary>
     public void Make(Seed seed, int mutations, bool commonPaths)
     {
         _pieces.Clear();

@@ -12,13 +12,13 @@ internal enum Field
     /// <summary>A boolean that may be missing at the end.</summary>
     TrailingBool,
 
-    /// <summary>Text whose null form counts as empty.</summary>
+    /// <summary>A string in which null is read as empty.</summary>
     Text,
 
-    /// <summary>Text that may not be null.</summary>
+    /// <summary>A string that must not be null.</summary>
     TextNotNull,
 
-    /// <summary>Text that may be null.</summary>
+    /// <summary>A string that may be null.</summary>
     OptionalText,
 
     Bytes,
