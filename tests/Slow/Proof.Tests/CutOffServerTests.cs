@@ -9,8 +9,8 @@ using Coordination.Testing;
 namespace Coordination.Proof.Tests;
 
 /// <summary>
-/// Tests the local deadline when the holder's connection is healthy but its server, a follower or a deposed leader, is partitioned from the
-/// quorum. That server keeps responding while the others expire the session.
+/// Tests the client's local session deadline when the lock holder's connection is healthy but its server (a follower or a deposed leader)
+/// is partitioned from the quorum. That server keeps responding while the quorum expires the session.
 /// </summary>
 [Collection(nameof(Exclusive))]
 [Trait("Category", "Safety")]
@@ -24,7 +24,7 @@ public sealed class CutOffServerTests
 
     private const int SyncLimit = 300;
 
-    /// <summary>The maximum number of attempts to set up holders that all still hold their locks when the partition starts.</summary>
+    /// <summary>The maximum number of setup attempts. An attempt fails if a holder loses its lock before the partition starts.</summary>
     private const int MostScenes = 5;
 
     private static readonly TimeSpan RivalTimeout = TimeSpan.FromSeconds(60);
@@ -34,7 +34,7 @@ public sealed class CutOffServerTests
     [InlineData(MemberKind.Current, true)]
     [InlineData(MemberKind.Apache, false)]
     [InlineData(MemberKind.Apache, true)]
-    public async Task The_lost_token_fires_before_another_client_acquires(MemberKind kind, bool leads)
+    public async Task The_lost_token_fires_before_another_client_acquires_the_lock(MemberKind kind, bool leads)
     {
         if (kind == MemberKind.Apache)
             Peers.Require(Peer.Apache);
@@ -51,7 +51,8 @@ public sealed class CutOffServerTests
                     ["initLimit"] = $"{SyncLimit}",
                     ["syncLimit"] = $"{SyncLimit}",
 
-                    // The heartbeat would stop the server within two seconds. The client must be safe without it.
+                    // With the member heartbeat on, the partitioned server would stop serving within two seconds. The client must be safe
+                    // without that.
                     ["coordination.heartbeatTimeout"] = "0",
                 },
             },
@@ -72,23 +73,23 @@ public sealed class CutOffServerTests
         await trial.Naive.AnswerAsync(Cancellation).WaitAsync(Hang.Limit, Cancellation);
         bool naiveBelieved = trial.Naive.SafeFor > TimeSpan.Zero;
 
-        // A late token is already a violation. Waiting for it shows how late it was.
+        // A lost token that fires late is already a violation. The test waits only to report the delay.
         await Task.WhenAll(trial.Holders.Select(static one => one.FiresAsync()));
         (Held[] held, TimeSpan cutOff) = (trial.Holders, trial.LookedAt);
         TimeSpan?[] margins = [.. held.Zip(acquired, static (one, at) => at - one.Fired)];
         TestReport.Line(
             $"local deadline on a {(leads ? "leader" : "follower")} of {kind} without its quorum: {held.Length} holders,"
             + $" token first in {margins.Count(static lead => lead >= TimeSpan.Zero)}; lead min {margins.Min()?.TotalMilliseconds:f0} ms;"
-            + $" rivals {acquired.Min(at => at - cutOff).TotalSeconds:f1} to {acquired.Max(at => at - cutOff).TotalSeconds:f1} s after the cut;"
-            + $" who counts from the last answer {(naiveBelieved ? "still believed" : "had given up")}");
-        Assert.All(margins, lead => Assert.True(lead >= TimeSpan.Zero, $"a token fired {-lead} after a rival held\n{ensemble}"));
-        Assert.All(held, one => Assert.True(one.Fired >= cutOff, "a token fired without a reason"));
+            + $" waiters {acquired.Min(at => at - cutOff).TotalSeconds:f1} to {acquired.Max(at => at - cutOff).TotalSeconds:f1} s after the partition;"
+            + $" a deadline counted from the last response {(naiveBelieved ? "had not expired" : "had expired")}");
+        Assert.All(margins, lead => Assert.True(lead >= TimeSpan.Zero, $"a lost token fired {-lead} after a waiter acquired\n{ensemble}"));
+        Assert.All(held, one => Assert.True(one.Fired >= cutOff, "a lost token fired before the partition"));
 
         // The test is meaningful only if a deadline counted from the last response would have been wrong.
-        Assert.True(naiveBelieved, $"the server that was cut off did not go on answering\n{ensemble}");
+        Assert.True(naiveBelieved, $"the partitioned server stopped responding\n{ensemble}");
     }
 
-    /// <summary>Retries the setup, because a stall of half a second legitimately ends such short sessions before the test begins.</summary>
+    /// <summary>Retries the setup, because a half-second stall can legitimately end these short sessions before the test begins.</summary>
     private static async Task<Trial> PrepareTrialAsync(CoordinationClient rival, string server)
     {
         for (int number = 1; ; number++)
@@ -123,10 +124,12 @@ public sealed class CutOffServerTests
     private static Task AwaitQueueAsync(CoordinationClient rival, ZnodePath path, CancellationToken cancellationToken) =>
         rival.WaitForChildrenAsync(path, static names => names?.Count == 2, cancellationToken);
 
-    /// <summary>The holders on the server that will be partitioned. Each has a waiter that is connected to the other servers.</summary>
+    /// <summary>
+    /// The lock holders on the server that will be partitioned. For each lock, a second client waits on one of the other servers.
+    /// </summary>
     private sealed record Trial(NaiveHolder Naive, Task<TimeSpan> NaiveRival, Held[] Holders, Task<TimeSpan>[] Rivals) : IAsyncDisposable
     {
-        /// <summary>The time of the last check that all holders still hold.</summary>
+        /// <summary>The time of the last check that no holder has lost its lock.</summary>
         public TimeSpan LookedAt { get; private set; }
 
         public static async Task<Trial> SetAsync(CoordinationClient rival, string server, int number)
@@ -151,7 +154,7 @@ public sealed class CutOffServerTests
             return new Trial(naive, naiveRival, held, rivals);
         }
 
-        /// <summary>Returns whether all holders still hold.</summary>
+        /// <summary>Returns whether every holder still has its lock.</summary>
         public bool IsWhole()
         {
             LookedAt = BootClock.Now;
@@ -172,7 +175,7 @@ public sealed class CutOffServerTests
         private readonly TaskCompletionSource _hasFired = new(TaskCreationOptions.RunContinuationsAsynchronously);
         private long _fired;
 
-        /// <summary>When the token fired; null if it has not.</summary>
+        /// <summary>When the lost token fired, or null if it has not.</summary>
         public TimeSpan? Fired => Interlocked.Read(ref _fired) is > 0 and var ticks ? new TimeSpan(ticks) : null;
 
         public void Fire()
@@ -181,7 +184,7 @@ public sealed class CutOffServerTests
             _hasFired.TrySetResult();
         }
 
-        /// <summary>Waits up to 10 s for the token to fire.</summary>
+        /// <summary>Waits up to 10 s for the lost token to fire.</summary>
         public async Task FiresAsync() =>
             await _hasFired.Task.WaitAsync(TimeSpan.FromSeconds(10), Cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }

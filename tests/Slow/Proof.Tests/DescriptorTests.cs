@@ -11,7 +11,7 @@ public sealed class DescriptorTests
     private const int Spare = 3;
 
     [Fact]
-    public async Task Without_a_free_descriptor_accepting_pauses_and_existing_clients_are_served()
+    public async Task A_server_out_of_file_descriptors_pauses_accepting_and_serves_existing_clients()
     {
         await using CoordinationProcess server = await ServerVitals.StartAsync(tickTime: 2000, Cancellation);
         var endpoint = new IPEndPoint(IPAddress.Loopback, server.Port);
@@ -32,7 +32,7 @@ public sealed class DescriptorTests
             TimeSpan cpu = server.CpuTime();
             await WriteAsync(server, early);
             TimeSpan used = server.CpuTime() - cpu;
-            Assert.True(used < TimeSpan.FromMilliseconds(600), $"{used} of processor time for waiting");
+            Assert.True(used < TimeSpan.FromMilliseconds(600), $"{used} of CPU time while accepting was paused");
             Assert.InRange(server.Descriptors(), 0, limit);
 
             // Once descriptors are available, the waiting connections are served without reconnecting.

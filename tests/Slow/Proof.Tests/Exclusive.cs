@@ -1,5 +1,7 @@
 namespace Coordination.Proof.Tests;
 
-/// <summary>Tests that measure or block the whole process, and safety checks in real time, run with no other test beside them.</summary>
+/// <summary>
+/// The collection of tests that must run alone: those that measure or block the whole process, and real-time safety checks.
+/// </summary>
 [CollectionDefinition(nameof(Exclusive), DisableParallelization = true)]
 public sealed class Exclusive;

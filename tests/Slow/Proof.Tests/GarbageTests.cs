@@ -13,16 +13,18 @@ public sealed class GarbageTests
 {
     private const int MaxFrame = 0xfffff;
 
-    /// <summary>The memory allowed per open connection. The slack below is allowed once, for any number of connections.</summary>
+    /// <summary>The memory allowed per open connection, in addition to the fixed <see cref="SlackBytes"/>.</summary>
     private const long BytesPerConnection = 32 * 1024;
     private const long SlackBytes = 96L * 1024 * 1024;
 
-    /// <summary>The allowance for garbage collector noise between waves. A leak of 4 KiB per connection would exceed it.</summary>
+    /// <summary>
+    /// The memory growth allowed between waves of connections, to absorb GC noise. A leak of 4 KiB per connection would exceed it.
+    /// </summary>
     private const long GrowthPerWaves = 48L * 1024 * 1024;
 
     /// <summary>
-    /// The log lines allowed per wave. Each kind of problem is logged when it starts and summarized when it ends, and some span two log
-    /// intervals.
+    /// The log lines allowed per wave of connections. Each kind of problem is logged when it starts and summarized when it ends, and some
+    /// span two log intervals.
     /// </summary>
     private const int MostLogLines = 40;
 
@@ -54,7 +56,7 @@ public sealed class GarbageTests
         Assert.All(waves, wave => AssertCut(wave, stalled));
         AssertClientWasServed(figures, stalled);
         AssertMemory(before, waves.Max(wave => wave.Peak), waves[^1].After, ProofCounts.SilentSockets + (3 * ProofCounts.GarbagePeers) + ProofCounts.DrippingPeers);
-        Assert.True(waves[^1].After <= waves[0].After + GrowthPerWaves, "Each wave leaves something behind.");
+        Assert.True(waves[^1].After <= waves[0].After + GrowthPerWaves, "The server's memory grows with each wave.");
         AssertSaidOnce(lines, waves.Count);
     }
 
@@ -137,8 +139,9 @@ public sealed class GarbageTests
         return server.ResidentBytes();
     }
 
-    /// <param name="wave">The wave.</param>
-    /// <param name="stalled">The allowance for the machine's own scheduling delays.</param>
+    /// <summary>
+    /// Asserts that the server closed every connection in time. <paramref name="stalled"/> allows for the machine's scheduling delays.
+    /// </summary>
     private static void AssertCut(GarbageWave wave, TimeSpan stalled)
     {
         Assert.All(wave.Reports, report => Assert.True(report.Left == 0 && report.Unopened == 0, $"{report}"));
@@ -151,7 +154,9 @@ public sealed class GarbageTests
     {
         Assert.True(figures.Operations.Count > 100, $"{figures}");
         double longest = Math.Max(figures.Operations.Longest, figures.Watches.Longest);
-        Assert.True(longest < (LongestWait + stalled).TotalMilliseconds, $"{figures}, {stalled.TotalMilliseconds:f0} ms are the machine's");
+        Assert.True(
+            longest < (LongestWait + stalled).TotalMilliseconds,
+            $"{figures}, {stalled.TotalMilliseconds:f0} ms allowed for machine stalls");
     }
 
     private static void AssertMemory(long before, long peak, long after, int connections)
@@ -162,12 +167,12 @@ public sealed class GarbageTests
 
     private static void AssertSaidOnce(string[] lines, int waves)
     {
-        // Each session that ends has exactly one line. Everything else is rate-limited.
+        // Each session that ends logs exactly one line. All other messages are rate-limited.
         ILookup<bool, string> byKind = lines.ToLookup(static line => line.Contains("[301] Session 0x", StringComparison.Ordinal));
         Assert.Distinct(byKind[true].Select(static line => line.Split("Session ")[1].Split(' ')[0]));
         lines = [.. byKind[false]];
         Assert.NotEmpty(lines);
-        Assert.True(lines.Length <= MostLogLines * waves, $"{lines.Length} lines, of which the first: {string.Join('\n', lines.Take(60))}");
+        Assert.True(lines.Length <= MostLogLines * waves, $"{lines.Length} lines, starting with: {string.Join('\n', lines.Take(60))}");
     }
 }
 

@@ -7,7 +7,7 @@ using Coordination.Testing;
 namespace Coordination.Proof.Tests;
 
 /// <summary>
-/// Whenever and however a holder's connection fails, its lost token fires before another client acquires. Both instants come from one clock
+/// However a lock holder's connection fails, its lost token fires before another client acquires the lock. Both times come from one clock
 /// in one process: the first in the token's callback, and the second when the acquisition returns.
 /// </summary>
 [Collection(nameof(Exclusive))]
@@ -16,7 +16,9 @@ public sealed class LocalDeadlineTests
 {
     private const int TickTime = 200;
 
-    /// <summary>The maximum number of attempts at a trial whose token fires before the black hole.</summary>
+    /// <summary>
+    /// The maximum number of attempts per trial. A trial is repeated if the lost token fires before the network fault begins.
+    /// </summary>
     private const int MostTrials = 4;
 
     /// <summary>
@@ -25,20 +27,22 @@ public sealed class LocalDeadlineTests
     private static readonly TimeSpan[] Timeouts = [TimeSpan.FromSeconds(2), TimeSpan.FromSeconds(2.5), TimeSpan.FromSeconds(3)];
 
     [Fact]
-    public async Task The_lost_token_fires_before_another_client_acquires()
+    public async Task The_lost_token_fires_before_another_client_acquires_the_lock()
     {
         await using CoordinationProcess server = await ServerVitals.StartAsync(TickTime, Cancellation);
         await ProveAsync("our server", server.ConnectionString);
     }
 
     [Fact]
-    public async Task The_lost_token_fires_before_another_client_acquires_on_Apaches_server()
+    public async Task The_lost_token_fires_before_another_client_acquires_the_lock_on_Apaches_server()
     {
         await using ApacheServer server = await ApacheServer.StartAsync(new ServerProcessOptions { TickTime = TickTime }, Cancellation);
         await ProveAsync("Apache 3.8.0", server.ConnectionString);
     }
 
-    /// <summary>Shows that the test can fail: a deadline counted from the last response fires after the other client acquires.</summary>
+    /// <summary>
+    /// Shows that the test can fail: a deadline counted from the last response expires after the other client acquires the lock.
+    /// </summary>
     [Fact]
     public async Task A_deadline_counted_from_the_last_response_is_detected_as_too_late()
     {
@@ -70,7 +74,8 @@ public sealed class LocalDeadlineTests
             {
                 var plan = DeadlinePlan.Draw(new Random(seed + number), Timeouts);
 
-                // A stall of half a second legitimately fires the token before the black hole. Such a trial shows nothing and is repeated.
+                // A half-second stall can legitimately fire the lost token before the network fault. Such a trial is inconclusive and is
+                // repeated.
                 for (int trial = 1; trial <= MostTrials; trial++)
                 {
                     DeadlineOutcome outcome = await new DeadlineTrial(server, $"/deadline-{number}-{trial}", plan).RunAsync(cancel);
@@ -85,14 +90,14 @@ public sealed class LocalDeadlineTests
         TestReport.Line(
             $"local deadline on {name}: {ordered.Length} black holes, token first in {ordered.Count(outcome => outcome.Lead >= TimeSpan.Zero)};"
             + $" lead min {ordered[0].Lead.TotalMilliseconds:f0} ms, median {ordered[ordered.Length / 2].Lead.TotalMilliseconds:f0} ms;"
-            + $" rival {useful.Select(outcome => outcome.Acquired - outcome.BlackHoled).DefaultIfEmpty().Max().TotalMilliseconds:f0} ms after the"
+            + $" waiter {useful.Select(outcome => outcome.Acquired - outcome.BlackHoled).DefaultIfEmpty().Max().TotalMilliseconds:f0} ms after the"
             + $" black hole at most; {ordered.Length - useful.Length} tokens fired before it;"
             + $" the machine stalls up to {machine.Longest.TotalMilliseconds:f0} ms");
 
         Assert.All(ordered, static outcome => Assert.True(outcome.Lead >= TimeSpan.Zero, $"{outcome}"));
-        Assert.True(useful.Length * 10 >= ProofCounts.BlackHoles * 9, $"{useful.Length} of {ordered.Length} trials were of any use.");
+        Assert.True(useful.Length * 10 >= ProofCounts.BlackHoles * 9, $"{useful.Length} of {ordered.Length} trials were conclusive.");
         Assert.True(
             useful.Length * 10 >= ordered.Length * TestScale.Of(quick: 3, middle: 5, full: 9),
-            $"{ordered.Length - useful.Length} of {ordered.Length} tokens fired without a reason.");
+            $"{ordered.Length - useful.Length} of {ordered.Length} lost tokens fired before the network fault.");
     }
 }

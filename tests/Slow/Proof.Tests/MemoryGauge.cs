@@ -4,7 +4,7 @@ using Coordination.Testing;
 
 namespace Coordination.Proof.Tests;
 
-/// <summary>Samples the memory of the server from outside.</summary>
+/// <summary>Samples the memory usage of the server process.</summary>
 internal sealed class MemoryGauge : IAsyncDisposable
 {
     private readonly CoordinationProcess _server;

@@ -16,7 +16,9 @@ public sealed class MutualExclusionTests : IAsyncLifetime
     private const int LeastSectionsPerSecond = 2;
     private static readonly TimeSpan SessionTimeout = TimeSpan.FromSeconds(2);
 
-    /// <summary>A holder that has been inside for longer than this is in one of the long sections.</summary>
+    /// <summary>
+    /// A holder that has been in the critical section for longer than this is running one of the deliberately long sections.
+    /// </summary>
     private static readonly TimeSpan ShortStay = TimeSpan.FromMilliseconds(50);
 
     private readonly Random _random = new(TestSeed.Value);
@@ -31,7 +33,7 @@ public sealed class MutualExclusionTests : IAsyncLifetime
     public ValueTask DisposeAsync() => _recorder.DisposeAsync();
 
     [Fact]
-    public async Task No_two_sections_overlap_while_workers_and_the_server_are_killed()
+    public async Task Critical_sections_never_overlap_while_workers_and_the_server_are_killed()
     {
         await using CoordinationProcess server = await ServerVitals.StartAsync(TickTime, Cancellation);
         await using var fleet = new WorkerFleet(Options(server) with { Linger = TimeSpan.FromSeconds(2), LingersOneIn = 40 }, _recorder);
@@ -43,7 +45,7 @@ public sealed class MutualExclusionTests : IAsyncLifetime
         int faults = 0;
         double leastSections = LeastSectionsPerSecond * ProofCounts.MutualExclusion.TotalSeconds;
 
-        // If restarts are slow, the faults continue until enough sections have run.
+        // If restarts are slow, the faults continue until enough critical sections have run.
         while (BootClock.Now - begun is var lasted
             && (lasted < ProofCounts.MutualExclusion || (_recorder.Count(ProofEventKind.Enter) < leastSections && lasted < ProofCounts.MutualExclusion + Hang.Limit)))
         {
@@ -63,8 +65,8 @@ public sealed class MutualExclusionTests : IAsyncLifetime
         IReadOnlyList<string> violations = SectionHistory.Violations(sections);
         TestReport.Line(
             $"mutual exclusion: {sections.Count} sections in {(end - begun).TotalSeconds:f0} s, {_killedWorkers} workers killed"
-            + $" ({_killedInside} of them inside), server killed {_killedServers} times ({_outagesInside} times for long with"
-            + $" somebody inside), {sections.Count(section => section.Lost)} lost tokens,"
+            + $" ({_killedInside} of them in a section), server killed {_killedServers} times ({_outagesInside} long outages"
+            + $" during a section), {sections.Count(section => section.Lost)} lost tokens,"
             + $" {violations.Count} violations; the machine stalls up to {machine.Longest.TotalMilliseconds:f0} ms");
         Assert.Empty(violations);
         Assert.Empty(fleet.Obituaries());
@@ -78,7 +80,7 @@ public sealed class MutualExclusionTests : IAsyncLifetime
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task An_outage_causes_an_overlap_only_if_the_holder_ignores_its_lost_token(bool ignoresToken)
+    public async Task An_outage_breaks_mutual_exclusion_only_if_the_holder_ignores_its_lost_token(bool ignoresToken)
     {
         await using CoordinationProcess server = await ServerVitals.StartAsync(TickTime, Cancellation);
         FleetOptions options = Options(server) with
@@ -130,7 +132,7 @@ public sealed class MutualExclusionTests : IAsyncLifetime
 
     private async Task KillServerAsync(CoordinationProcess server)
     {
-        // Every third outage is long enough for sessions to be presumed lost, and begins during a long section.
+        // Every third outage begins during a long critical section, and lasts until the clients presume that their sessions are lost.
         bool isLong = _killedServers++ % 3 == 0;
         TimeSpan begun = BootClock.Now;
         while (isLong && !SomebodyStays() && BootClock.Now - begun < SessionTimeout * 3)

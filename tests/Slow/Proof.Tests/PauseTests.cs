@@ -8,8 +8,8 @@ using Coordination.Testing;
 namespace Coordination.Proof.Tests;
 
 /// <summary>
-/// A paused process (SIGSTOP) cannot stop its work in time, so the guarantee is weaker and depends on the resource checking fencing tokens.
-/// <see cref="FencingHistory"/> defines it.
+/// A paused (SIGSTOP) lock holder cannot stop its work in time, so safety depends on the guarded resource checking fencing tokens.
+/// <see cref="FencingHistory"/> defines this weaker guarantee.
 /// </summary>
 public sealed class PauseTests
 {
@@ -27,8 +27,8 @@ public sealed class PauseTests
         TestReport.Line(
             $"pauses: {_pauses.Count} ({_pauses.Count(pause => pause.Length > SessionTimeout)} longer than the session), {history.Accepted.Count} operations"
             + $" accepted, {history.Refused.Count} refused ({history.Refused.Count(fact => fact.SessionAlive)} of them with the session alive),"
-            + $" {history.LooksAfterLongPauses.Count} first looks after long pauses,"
-            + $" {history.LooksAfterShortPauses.Count(fact => fact.Look!.Confirmed)} of {history.LooksAfterShortPauses.Count} holds survived a short one,"
+            + $" {history.LooksAfterLongPauses.Count} first checks after long pauses,"
+            + $" {history.LooksAfterShortPauses.Count(fact => fact.Look!.Confirmed)} of {history.LooksAfterShortPauses.Count} locks survived a short one,"
             + $" {history.Violations().Count} violations");
         Assert.Empty(history.Violations());
         Assert.NotEmpty(history.Accepted);
@@ -37,7 +37,7 @@ public sealed class PauseTests
     }
 
     [Fact]
-    public async Task A_resource_that_ignores_fencing_tokens_is_detected_accepting_a_stale_write()
+    public async Task The_checker_detects_a_stale_write_if_the_resource_ignores_fencing_tokens()
     {
         // A holder paused after its last write does no harm, so one violation in several trials is enough.
         IReadOnlyList<string> violations = [];
@@ -46,7 +46,7 @@ public sealed class PauseTests
 
         Assert.Contains(violations, IsHarm);
 
-        static bool IsHarm(string violation) => violation.Contains("was carried out after", StringComparison.Ordinal);
+        static bool IsHarm(string violation) => violation.Contains("was accepted after", StringComparison.Ordinal);
     }
 
     private async Task<FencingHistory> RunAsync(int pauses, bool fences)
@@ -85,7 +85,7 @@ public sealed class PauseTests
         TimeSpan begun = BootClock.Now;
         while (true)
         {
-            Assert.True(BootClock.Now - begun < Hang.Limit, $"No holder could be caught. {excuse()}");
+            Assert.True(BootClock.Now - begun < Hang.Limit, $"No holder was paused in its critical section. {excuse()}");
             ProofEvent? inside = recorder.Inside;
             if (inside is not null
                 && fleet.Find(inside.Process) is { } holder
@@ -103,7 +103,7 @@ public sealed class PauseTests
         {
             await Task.Delay(length, Cancellation);
 
-            // A busy machine can delay the next holder, and without its write there would be nothing to fence.
+            // A busy machine can delay the next holder. Until that holder writes, the resource has no newer fencing token to compare with.
             if (isLong)
                 await Eventually.HoldsAsync(() => recorder.WasOvertaken(inside), excuse);
         }

@@ -7,7 +7,9 @@ using Coordination.Testing;
 
 namespace Coordination.Proof.Tests;
 
-/// <summary>Three processes with clocks 2.5 s apart run a one-second job, while runs are killed and paused and the servers fail over.</summary>
+/// <summary>
+/// Three processes with clocks 2.5 s apart run a job every second, while processes are killed and paused and the servers fail over.
+/// </summary>
 [Collection(nameof(Exclusive))]
 public sealed class ScheduledJobTests
 {
@@ -73,8 +75,9 @@ public sealed class ScheduledJobTests
                 continue;
             }
 
-            Assert.True(run.Attempt == 1 && run.ScheduledTime > before.ScheduledTime, $"Repeated after its end:{pair}");
-            Assert.True(run.ScheduledTime <= run.StartTime && run.StartTime < run.ScheduledTime + Period, $"Not the latest due:{pair}");
+            Assert.True(run.Attempt == 1 && run.ScheduledTime > before.ScheduledTime, $"Repeated after it completed:{pair}");
+            Assert.True(
+                run.ScheduledTime <= run.StartTime && run.StartTime < run.ScheduledTime + Period, $"Not the latest due occurrence:{pair}");
             for (DateTimeOffset gap = before.ScheduledTime + Period; gap < run.ScheduledTime; gap += Period, missed++)
                 Assert.True(_faults.Exists(fault => gap + Period > fault.From && gap < fault.To), $"Missed {gap:O} without a fault:{pair}");
         }
@@ -100,7 +103,9 @@ public sealed class ScheduledJobTests
         _workers[index] = StartWorker(ensemble, index);
     }
 
-    /// <summary>Pauses a run until another instance has taken over. It must then find its write refused and its token canceled.</summary>
+    /// <summary>
+    /// Pauses a job run until another instance has taken over. The paused run's write must then be rejected and its token canceled.
+    /// </summary>
     private async Task PauseRunAsync()
     {
         while (true)
@@ -127,7 +132,7 @@ public sealed class ScheduledJobTests
         await serves;
     }
 
-    /// <summary>Waits for an attempt that has just made its first write.</summary>
+    /// <summary>Waits for a job attempt that has just made its first write.</summary>
     private async Task<(int Worker, long Token)> CatchRunAsync()
     {
         long seen = _runs.Keys.Last();
@@ -151,7 +156,7 @@ public sealed class ScheduledJobTests
         return UntilAsync(_ => _runs.Values.Count(run => run.FencingToken > seen && run.Outcome == ScheduledJobOutcome.Succeeded) >= count);
     }
 
-    /// <summary>Reads the job until a condition holds, and keeps every attempt, because the stored history is bounded.</summary>
+    /// <summary>Polls the job's status until a condition holds. Records every attempt, because the stored history is bounded.</summary>
     private async Task<ScheduledJobStatus> UntilAsync(Func<ScheduledJobStatus, bool> condition)
     {
         ScheduledJobStatus? job = null;

@@ -42,7 +42,7 @@ public sealed class StormTests
         await stop.CancelAsync();
         Summary writes = await others;
         TestReport.Line(
-            $"watch storm: {ProofCounts.StormSessions} watchers, the last heard after {Summary.Of(deliveries)}; writes of others {writes}, before that {alone};"
+            $"watch storm: {ProofCounts.StormSessions} watchers, the last notified after {Summary.Of(deliveries)}; writes of others {writes}, before that {alone};"
             + $" the machine stalls up to {machine.Longest.TotalMilliseconds:f0} ms");
         Assert.Equal(ProofCounts.Storms + 1, Delivered(crowd).Length);
         Assert.True(writes.Count >= ProofCounts.Storms, $"{writes}");
@@ -64,7 +64,7 @@ public sealed class StormTests
         long[] returned = Numbers(crowd, Storms.ReturnedPrefix).Single();
         TimeSpan took = TimeSpan.FromTicks(returned[2]) - serving;
 
-        TestReport.Line($"session storm: {returned[0]} sessions came back within {took.TotalSeconds:f2} s, {returned[1]} were lost");
+        TestReport.Line($"session storm: {returned[0]} sessions reconnected within {took.TotalSeconds:f2} s, {returned[1]} were lost");
         Assert.Equal((ProofCounts.StormSessions, 0), (returned[0], returned[1]));
         await Task.Delay(TimeSpan.FromSeconds(3), Cancellation);
         Assert.DoesNotContain(server.LogLines(), static line => line.Contains("expired", StringComparison.Ordinal));

@@ -37,7 +37,6 @@ internal sealed class WellBehavedClient : IAsyncDisposable
         _work = Task.Run(WorkAsync);
     }
 
-    /// <summary>Connects and starts the workload.</summary>
     public static async Task<WellBehavedClient> StartAsync(string server, CancellationToken cancellationToken)
     {
         CoordinationClient client = await Clients.ConnectAsync(server, TimeSpan.FromSeconds(10), cancellationToken);
@@ -140,9 +139,8 @@ internal sealed class WellBehavedClient : IAsyncDisposable
     }
 }
 
-/// <summary>What a well-behaved client measured.</summary>
-/// <param name="Operations">The latency of requests.</param>
-/// <param name="Watches">The time from the start of a write until a stream delivers it.</param>
+/// <summary>The latencies that a well-behaved client measured.</summary>
+/// <param name="Watches">The time from the start of a write until a watch stream delivers the change.</param>
 internal sealed record ClientFigures(Summary Operations, Summary Watches)
 {
     public override string ToString() => $"operations {Operations}, watches {Watches}";

@@ -7,13 +7,10 @@ using Coordination.Testing;
 
 namespace Coordination.Proof.Tests.Deadline;
 
-/// <summary>The network fault of a trial, chosen at random in advance.</summary>
-/// <param name="SessionTimeout">The holder's session timeout.</param>
-/// <param name="Phase">The time from the acquisition to the black hole.</param>
+/// <summary>The network fault of a trial, chosen at random in advance. A black hole silently drops all traffic.</summary>
+/// <param name="Phase">The time from acquiring the lock to the start of the black hole.</param>
 /// <param name="Direction">The direction that is blocked, or null for both.</param>
-/// <param name="DelayToServer">The latency towards the server before the black hole.</param>
-/// <param name="DelayToClient">The latency towards the client before the black hole.</param>
-/// <param name="IsTerm">Whether a leader's term is held instead of a lock.</param>
+/// <param name="IsTerm">Whether the client holds leadership instead of a lock.</param>
 internal sealed record DeadlinePlan(
     TimeSpan SessionTimeout, TimeSpan Phase, FrameDirection? Direction, TimeSpan DelayToServer, TimeSpan DelayToClient, bool IsTerm)
 {
@@ -37,27 +34,27 @@ internal sealed record DeadlinePlan(
 }
 
 /// <summary>The result of a trial.</summary>
-/// <param name="Plan">The fault that was injected.</param>
 /// <param name="BlackHoled">When the black hole began.</param>
-/// <param name="Fired">When the holder's lost token fired, or null if it had not fired two timeouts after the other client
-/// acquired.</param>
-/// <param name="Acquired">When the other client acquired.</param>
+/// <param name="Fired">
+/// When the holder's lost token fired, or null if it did not fire within two timeouts of the other client's acquisition.
+/// </param>
+/// <param name="Acquired">When the other client acquired the lock.</param>
 internal sealed record DeadlineOutcome(DeadlinePlan Plan, TimeSpan BlackHoled, TimeSpan? Fired, TimeSpan Acquired)
 {
-    /// <summary>How long before the other client's acquisition the token fired. A negative value is a violation.</summary>
+    /// <summary>The time from the lost token firing to the other client acquiring the lock. A negative value is a violation.</summary>
     public TimeSpan Lead => Fired is { } fired ? Acquired - fired : TimeSpan.MinValue;
 
-    /// <summary>Whether the token fired before the black hole began. That is safe, but the trial shows nothing.</summary>
+    /// <summary>Whether the lost token fired before the black hole began. That is safe, but makes the trial inconclusive.</summary>
     public bool IsPremature => Fired < BlackHoled;
 
     public override string ToString() =>
         $"lead {Lead.TotalMilliseconds:f0} ms; black hole ({Plan.Direction?.ToString() ?? "both ways"}) {Plan.Phase.TotalMilliseconds:f0} ms after the acquisition,"
-        + $" token {(Fired - BlackHoled)?.TotalMilliseconds:f0} ms and rival {(Acquired - BlackHoled).TotalMilliseconds:f0} ms after it,"
+        + $" token {(Fired - BlackHoled)?.TotalMilliseconds:f0} ms and waiter {(Acquired - BlackHoled).TotalMilliseconds:f0} ms after it,"
         + $" timeout {Plan.SessionTimeout.TotalMilliseconds:f0} ms, latency {Plan.DelayToServer.TotalMilliseconds:f0}/{Plan.DelayToClient.TotalMilliseconds:f0} ms";
 }
 
 /// <summary>
-/// One trial: a holder connected through a proxy, a directly connected waiter, and a black hole between holder and server.
+/// One trial: a lock holder connects through a proxy, a waiter connects directly, and the proxy then drops the holder's traffic.
 /// </summary>
 internal sealed class DeadlineTrial(string server, ZnodePath path, DeadlinePlan plan)
 {
@@ -75,7 +72,9 @@ internal sealed class DeadlineTrial(string server, ZnodePath path, DeadlinePlan 
         return await RunAsync(holder, proxy, () => Task.Delay(plan.Phase, cancellationToken), cancellationToken);
     }
 
-    /// <summary>Runs the trial with a <see cref="NaiveHolder"/>. The black hole begins just after it receives a response.</summary>
+    /// <summary>
+    /// Runs the trial with a <see cref="NaiveHolder"/>. The black hole begins just after that holder receives a response.
+    /// </summary>
     public async Task<DeadlineOutcome> RunNaiveAsync(CancellationToken cancellationToken)
     {
         await using FaultProxy proxy = FaultProxy.Start(server);
@@ -111,10 +110,10 @@ internal sealed class DeadlineTrial(string server, ZnodePath path, DeadlinePlan 
         }
         catch (TimeoutException e)
         {
-            throw new TimeoutException($"The rival has not acquired within {Hang.Limit}; token fired: {fired.Task.IsCompleted}; {plan}", e);
+            throw new TimeoutException($"The waiter did not acquire within {Hang.Limit}; token fired: {fired.Task.IsCompleted}; {plan}", e);
         }
 
-        // A late token is already a violation. Waiting for it shows how late it was.
+        // A lost token that fires late is already a violation. The test waits only to report the delay.
         await ((Task)fired.Task).WaitAsync(plan.SessionTimeout * 2, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         TimeSpan? firedAt = fired.Task.IsCompletedSuccessfully ? await fired.Task : null;
         proxy.Heal();

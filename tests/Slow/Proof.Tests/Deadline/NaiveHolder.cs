@@ -7,8 +7,8 @@ using Coordination.Testing;
 namespace Coordination.Proof.Tests.Deadline;
 
 /// <summary>
-/// A planted defect: a holder that trusts its session for one timeout after the last response, as many clients do. Its znode has a
-/// contender's name, so a Coordination lock waits for it.
+/// A planted defect: a lock holder that trusts its session for one timeout after the last response, as many clients do. Its znode is named
+/// like a lock contender's, so a Coordination lock waits for it.
 /// </summary>
 internal sealed class NaiveHolder : IFenced, IAsyncDisposable
 {
@@ -47,7 +47,7 @@ internal sealed class NaiveHolder : IFenced, IAsyncDisposable
         return holder;
     }
 
-    /// <summary>Waits for the next answer to a ping.</summary>
+    /// <summary>Waits for the next ping response.</summary>
     public async Task AnswerAsync(CancellationToken cancellationToken)
     {
         while (await _answers.WaitAsync(0, cancellationToken))

@@ -35,7 +35,7 @@ internal sealed class EventRecorder : IAsyncDisposable
         }
     }
 
-    /// <summary>The enter event of the current holder, or null if the section is empty.</summary>
+    /// <summary>The enter event of the current lock holder, or null if no holder is in the critical section.</summary>
     public ProofEvent? Inside
     {
         get
@@ -48,14 +48,15 @@ internal sealed class EventRecorder : IAsyncDisposable
         }
     }
 
-    /// <summary>Whether a section has been left.</summary>
     public bool HasLeft(string section)
     {
         lock (_gate)
             return _events.Exists(fact => fact.Kind == ProofEventKind.Leave && string.Equals(fact.Section, section, StringComparison.Ordinal));
     }
 
-    /// <summary>Whether the resource has accepted an operation with a higher fencing token than that of a section.</summary>
+    /// <summary>
+    /// Whether the guarded resource has accepted an operation with a higher fencing token than the given critical section's.
+    /// </summary>
     public bool WasOvertaken(ProofEvent section)
     {
         lock (_gate)
@@ -69,7 +70,6 @@ internal sealed class EventRecorder : IAsyncDisposable
             return _events.FindLast(fact => fact.Process == process && fact.Kind is ProofEventKind.Enter or ProofEventKind.Leave)?.Kind == ProofEventKind.Enter;
     }
 
-    /// <summary>Returns the number of events of a kind.</summary>
     public int Count(ProofEventKind kind)
     {
         lock (_gate)

@@ -3,7 +3,6 @@ using Coordination.Proof.Worker.Evidence;
 namespace Coordination.Proof.Tests.Evidence;
 
 /// <summary>One pause of a process, timed by the test. The process did not run between the two instants.</summary>
-/// <param name="Process">The process ID.</param>
 /// <param name="Stopped">An instant after all its threads were seen to be stopped.</param>
 /// <param name="Resumed">An instant before it was resumed.</param>
 internal sealed record ProcessPause(int Process, TimeSpan Stopped, TimeSpan Resumed)
@@ -11,31 +10,29 @@ internal sealed record ProcessPause(int Process, TimeSpan Stopped, TimeSpan Resu
     public TimeSpan Length => Resumed - Stopped;
 }
 
-/// <summary>Checks the fencing guarantees against the resource's reports, the holders' checks and the pauses.</summary>
-/// <param name="events">All events in the order of their arrival; the resource's arrive in its own order.</param>
-/// <param name="pauses">All pauses.</param>
-/// <param name="sessionTimeout">A holder paused for longer has lost its session.</param>
+/// <summary>
+/// Checks the fencing guarantees against the guarded resource's reports, the holders' lock checks and the process pauses.
+/// </summary>
+/// <param name="events">All events in order of arrival. The resource's events arrive in the order in which it processed them.</param>
+/// <param name="sessionTimeout">A holder that was paused for longer than this has lost its session.</param>
 internal sealed class FencingHistory(IReadOnlyList<ProofEvent> events, IReadOnlyList<ProcessPause> pauses, TimeSpan sessionTimeout)
 {
-    /// <summary>Operations that the resource accepted.</summary>
     public IReadOnlyList<ProofEvent> Accepted { get; } = [.. events.Where(fact => fact.Kind == ProofEventKind.Accepted)];
 
-    /// <summary>Operations that the resource rejected.</summary>
     public IReadOnlyList<ProofEvent> Refused { get; } = [.. events.Where(fact => fact.Kind == ProofEventKind.Refused)];
 
-    /// <summary>Each holder's first check after a pause that was longer than the session timeout.</summary>
+    /// <summary>Each holder's first check of its lock handle after a pause longer than the session timeout.</summary>
     public IReadOnlyList<ProofEvent> LooksAfterLongPauses { get; } =
     [
         .. pauses.Where(pause => pause.Length > sessionTimeout).SelectMany(pause => FirstLooksAfter(events, pause)),
     ];
 
-    /// <summary>Each holder's first check after a pause that was no longer than the session timeout.</summary>
+    /// <summary>Each holder's first check of its lock handle after a pause no longer than the session timeout.</summary>
     public IReadOnlyList<ProofEvent> LooksAfterShortPauses { get; } =
     [
         .. pauses.Where(pause => pause.Length <= sessionTimeout).SelectMany(pause => FirstLooksAfter(events, pause)),
     ];
 
-    /// <summary>Returns a description of each violation.</summary>
     public IReadOnlyList<string> Violations() => [.. OrderViolations(), .. RefusalViolations(), .. LookViolations()];
 
     private IEnumerable<string> OrderViolations()
@@ -45,9 +42,9 @@ internal sealed class FencingHistory(IReadOnlyList<ProofEvent> events, IReadOnly
         foreach (ProofEvent fact in Accepted)
         {
             if (fact.FencingToken < highest)
-                yield return $"an operation of {fact.Section} with number {fact.FencingToken} was carried out after one with {highest}";
+                yield return $"an operation of {fact.Section} with token {fact.FencingToken} was accepted after one with {highest}";
             if (owners.TryGetValue(fact.FencingToken, out string? owner) && !string.Equals(owner, fact.Section, StringComparison.Ordinal))
-                yield return $"{fact.Section} and {owner} both used number {fact.FencingToken}";
+                yield return $"{fact.Section} and {owner} both used token {fact.FencingToken}";
             owners[fact.FencingToken] = fact.Section;
             highest = Math.Max(highest, fact.FencingToken);
         }
@@ -58,9 +55,9 @@ internal sealed class FencingHistory(IReadOnlyList<ProofEvent> events, IReadOnly
         foreach (ProofEvent fact in Refused)
         {
             if (fact.FencingToken >= fact.HighestToken)
-                yield return $"{fact.Section} was refused with number {fact.FencingToken}, though none above {fact.HighestToken} had been seen";
+                yield return $"{fact.Section} was rejected with token {fact.FencingToken}, but the highest seen was {fact.HighestToken}";
             if (fact.SessionAlive)
-                yield return $"{fact.Section} was refused with number {fact.FencingToken} while its session was alive";
+                yield return $"{fact.Section} was rejected with token {fact.FencingToken} while its session was alive";
         }
     }
 
@@ -70,17 +67,18 @@ internal sealed class FencingHistory(IReadOnlyList<ProofEvent> events, IReadOnly
         {
             HoldLook look = fact.Look!;
             if (look.SafeFor > TimeSpan.Zero)
-                yield return $"{fact.Section} was told {look.SafeFor.TotalMilliseconds:f0} ms of safety after a pause longer than its session";
+                yield return $"{fact.Section} had {look.SafeFor.TotalMilliseconds:f0} ms of safe time after its session timed out";
             if (look.Confirmed)
-                yield return $"{fact.Section} was confirmed after a pause longer than its session";
+                yield return $"{fact.Section} was confirmed after a pause longer than its session timeout";
         }
 
-        // A guarded transaction must not commit if the holder knew of its loss, or if the resource had already rejected it.
+        // A guarded transaction must not commit if the holder knew that its lock was lost, or if the resource had already rejected the
+        // holder.
         ILookup<string, ProofEvent> refusals = Refused.ToLookup(fact => fact.Section, StringComparer.Ordinal);
         foreach (ProofEvent fact in events.Where(fact => fact.Kind == ProofEventKind.Look && fact.Look!.GuardedWriteDone))
         {
             if (fact.Look!.SafeFor <= TimeSpan.Zero || refusals[fact.Section].Any(refusal => refusal.At < fact.Look.Before))
-                yield return $"a guarded transaction of {fact.Section} was committed although its hold was lost";
+                yield return $"a guarded transaction of {fact.Section} was committed although its lock was lost";
         }
     }
 

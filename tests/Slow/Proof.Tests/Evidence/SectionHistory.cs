@@ -3,12 +3,9 @@ using Coordination.Proof.Worker.Evidence;
 namespace Coordination.Proof.Tests.Evidence;
 
 /// <summary>One execution of the critical section.</summary>
-/// <param name="Name">Its unique name.</param>
-/// <param name="Process">The process ID.</param>
-/// <param name="Contender">The contender's number within that process.</param>
-/// <param name="FencingToken">The lock's fencing token.</param>
+/// <param name="Contender">The contender's number within its process.</param>
 /// <param name="Begin">The instant after the lock was acquired.</param>
-/// <param name="End">The instant after the last step in the section, or the death of the process.</param>
+/// <param name="End">The instant after the last step in the section, or when the process died.</param>
 /// <param name="Lost">Whether the lost token fired during the section.</param>
 internal sealed record GuardedSection(
     string Name, int Process, int Contender, long FencingToken, TimeSpan Begin, TimeSpan End, bool Lost);
@@ -20,10 +17,10 @@ internal sealed record GuardedSection(
 /// </summary>
 internal static class SectionHistory
 {
-    /// <summary>Builds the sections from the reported events.</summary>
-    /// <param name="events">All events.</param>
-    /// <param name="end">The end of the test, which ends sections that are still open.</param>
-    /// <returns>The sections, ordered by their start.</returns>
+    /// <summary>
+    /// Builds the critical sections from the reported events, ordered by start time. Sections that are still open end at
+    /// <paramref name="end"/>.
+    /// </summary>
     public static IReadOnlyList<GuardedSection> Sections(IReadOnlyList<ProofEvent> events, TimeSpan end)
     {
         Dictionary<string, TimeSpan> left = Instants(events, ProofEventKind.Leave, fact => fact.Section);
@@ -44,7 +41,7 @@ internal static class SectionHistory
         ];
     }
 
-    /// <summary>Returns a description of each violation in sections that are ordered by their start.</summary>
+    /// <summary>Returns a description of each violation. The sections must be ordered by start time.</summary>
     public static IReadOnlyList<string> Violations(IReadOnlyList<GuardedSection> sections)
     {
         List<string> violations = [];
@@ -55,12 +52,12 @@ internal static class SectionHistory
             if (latest is not null && section.Begin < latest.End)
             {
                 violations.Add(
-                    $"{section.Name} (number {section.FencingToken}) began {(latest.End - section.Begin).TotalMilliseconds:f1} ms before"
+                    $"{section.Name} (token {section.FencingToken}) began {(latest.End - section.Begin).TotalMilliseconds:f1} ms before"
                     + $" {latest.Name} (number {latest.FencingToken}) ended");
             }
 
             if (section.FencingToken <= highest)
-                violations.Add($"{section.Name} was granted number {section.FencingToken} after {highest}");
+                violations.Add($"{section.Name} was granted token {section.FencingToken} after {highest}");
 
             // A later section that overlaps any earlier one also overlaps the one that ends last.
             if (latest is null || section.End > latest.End)

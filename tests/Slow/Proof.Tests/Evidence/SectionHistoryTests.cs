@@ -10,7 +10,7 @@ public sealed class SectionHistoryTests
     private readonly List<ProofEvent> _events = [];
 
     [Fact]
-    public void Consecutive_sections_are_not_a_violation()
+    public void Consecutive_critical_sections_are_not_a_violation()
     {
         Add(ProofEventKind.Enter, 1, "a", token: 5, process: 1);
         Add(ProofEventKind.Leave, 2, "a", token: 5, process: 1);
@@ -20,7 +20,7 @@ public sealed class SectionHistoryTests
     }
 
     [Fact]
-    public void Each_section_that_starts_inside_a_longer_one_is_a_violation()
+    public void Each_critical_section_that_starts_during_another_is_a_violation()
     {
         Add(ProofEventKind.Enter, 1, "a", token: 5, process: 1);
         Add(ProofEventKind.Enter, 2, "b", token: 6, process: 2);
@@ -32,7 +32,7 @@ public sealed class SectionHistoryTests
     }
 
     [Fact]
-    public void The_death_of_a_process_ends_its_section_and_the_lost_token_alone_does_not()
+    public void A_critical_section_ends_when_its_process_dies_but_not_when_its_lost_token_fires()
     {
         Add(ProofEventKind.Enter, 1, "a", token: 5, process: 1);
         Add(ProofEventKind.Gone, 2, "", token: 0, process: 1);

@@ -5,20 +5,19 @@ using Coordination.Testing;
 
 namespace Coordination.Proof.Tests.Processes;
 
-/// <summary>The options of a <see cref="WorkerFleet"/>.</summary>
 internal sealed record FleetOptions
 {
     public required string Server { get; init; }
 
     public required TimeSpan SessionTimeout { get; init; }
 
-    /// <summary>The duration of a long section.</summary>
+    /// <summary>The duration of a long critical section.</summary>
     public required TimeSpan Linger { get; init; }
 
-    /// <summary>One in this many sections is long.</summary>
+    /// <summary>One in this many critical sections is long.</summary>
     public int LingersOneIn { get; init; } = 20;
 
-    /// <summary>The port of the guarded resource; null if sections only take time.</summary>
+    /// <summary>The port of the guarded resource, or null if the holders only wait in their critical sections.</summary>
     public int? Resource { get; init; }
 
     /// <summary>A planted defect: holders ignore the lost token.</summary>
@@ -68,10 +67,8 @@ internal sealed class WorkerFleet : IAsyncDisposable
         _workers[index] = StartWorker();
     }
 
-    /// <summary>The worker with a process id; null if it is none of these.</summary>
     public WorkerProcess? Find(int? process) => Array.Find(_workers, worker => worker.Process.Id == process);
 
-    /// <summary>The index of the worker with a process id, or -1 if there is none.</summary>
     public int IndexOf(int process) => Array.FindIndex(_workers, worker => worker.Process.Id == process);
 
     /// <summary>Returns the output of the workers that exited by themselves, or an empty string if none did.</summary>

@@ -21,12 +21,10 @@ internal sealed class WorkerProcess : IAsyncDisposable
         return new WorkerProcess(RunningProcess.Start("dotnet", [program, role, .. settings]));
     }
 
-    /// <summary>Pauses the process (SIGSTOP), waits, and resumes it.</summary>
-    /// <param name="stand">Completes when the process may resume.</param>
-    /// <param name="worthwhile">Called during the pause. If it returns false, the process was paused at the wrong point and resumes at
-    /// once.</param>
-    /// <param name="cancellationToken">Cancels the wait for the process to stop.</param>
-    /// <returns>The pause, or null if <paramref name="worthwhile"/> returned false.</returns>
+    /// <summary>
+    /// Pauses the process (SIGSTOP) until <paramref name="stand"/> completes. If <paramref name="worthwhile"/> returns false, the process
+    /// was paused at the wrong point, so it resumes immediately and the result is null.
+    /// </summary>
     public async Task<ProcessPause?> PauseAsync(Func<Task> stand, Func<bool> worthwhile, CancellationToken cancellationToken)
     {
         Process.Signal(PosixSignalNumber.Stop);
