@@ -28,7 +28,7 @@ internal static class Program
                 "garbage" => GarbagePeers.RunAsync(settings, stop.Token),
                 "watch" => Storms.WatchAsync(settings, stop.Token),
                 "return" => Storms.ReturnAsync(settings, stop.Token),
-                var role => throw new ArgumentException($"{role} is no role."),
+                var role => throw new ArgumentException($"{role} is not a known role."),
             });
             return 0;
         }

@@ -17,12 +17,10 @@ internal sealed class Crowd(string kind, IPEndPoint server, int count) : IDispos
     private int _opened;
     private int _unopened;
 
-    /// <summary>Runs all connections until they end, and prints a report.</summary>
-    /// <param name="kind">The name in the report.</param>
-    /// <param name="server">The server's endpoint.</param>
-    /// <param name="count">The number of connections.</param>
-    /// <param name="misbehave">Acts on one socket, given its number. The crowd then waits for the server to close it.</param>
-    /// <param name="stop">Cancels the run.</param>
+    /// <summary>
+    /// Opens the connections, calls <paramref name="misbehave"/> with each socket and its number, waits for the server to close them, and
+    /// prints a report.
+    /// </summary>
     public static async Task RunAsync(
         string kind, IPEndPoint server, int count, Func<Socket, int, CancellationToken, Task> misbehave, CancellationToken stop)
     {
@@ -45,7 +43,7 @@ internal sealed class Crowd(string kind, IPEndPoint server, int count) : IDispos
         using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
         await _opening.WaitAsync(stop);
 
-        // Taken before connecting, because this busy process may notice the established connection a second late.
+        // The start time is read before connecting, because this busy process may notice the established connection a second late.
         TimeSpan born = BootClock.Now;
         try
         {

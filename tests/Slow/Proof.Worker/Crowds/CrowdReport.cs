@@ -2,14 +2,9 @@ using System.Text.Json;
 
 namespace Coordination.Proof.Worker.Crowds;
 
-/// <summary>The result of a group of misbehaving connections.</summary>
-/// <param name="Kind">The kind of misbehavior.</param>
-/// <param name="Opened">The number of established connections.</param>
-/// <param name="Unopened">The number of connections that could not be established.</param>
-/// <param name="EndedByServer">The number of connections that the server closed.</param>
-/// <param name="Shortest">The shortest lifetime of a connection that the server closed.</param>
-/// <param name="Median">The median lifetime.</param>
-/// <param name="Longest">The longest lifetime.</param>
+/// <summary>
+/// The result of a group of misbehaving connections. The durations are the lifetimes of the connections that the server closed.
+/// </summary>
 internal sealed record CrowdReport(
     string Kind, int Opened, int Unopened, int EndedByServer, TimeSpan Shortest, TimeSpan Median, TimeSpan Longest)
 {

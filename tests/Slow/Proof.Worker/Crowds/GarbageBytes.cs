@@ -4,14 +4,14 @@ using Coordination.Testing;
 
 namespace Coordination.Proof.Worker.Crowds;
 
-/// <summary>Generates invalid protocol input, reproducibly.</summary>
-/// <param name="seed">The random seed that determines all bytes.</param>
-/// <param name="maxFrame">The server's <c>jute.maxbuffer</c>.</param>
+/// <summary>
+/// Generates invalid protocol input from a random seed. <paramref name="maxFrame"/> is the server's <c>jute.maxbuffer</c>.
+/// </summary>
 internal sealed class GarbageBytes(int seed, int maxFrame)
 {
     private const int SessionTimeout = 4000;
 
-    /// <summary>Up to 4 KiB of noise.</summary>
+    /// <summary>Returns up to 4 KiB of random bytes.</summary>
     public ReadOnlyMemory<byte> Random(int number)
     {
         var random = new Random(seed + number);
@@ -41,7 +41,7 @@ internal sealed class GarbageBytes(int seed, int maxFrame)
         _ => AfterHandshake(Integers(16, 1, (int)OpCode.Create, 0, -3)),
     };
 
-    /// <summary>A handshake frame that stops partway.</summary>
+    /// <summary>Returns a truncated handshake frame.</summary>
     public ReadOnlyMemory<byte> HalfFrame(int number)
     {
         byte[] handshake = Handshake().ToArray();
@@ -49,7 +49,6 @@ internal sealed class GarbageBytes(int seed, int maxFrame)
         return handshake.AsMemory(0, cut);
     }
 
-    /// <summary>A valid handshake.</summary>
     public ReadOnlyMemory<byte> Handshake()
     {
         using var buffer = new FrameBuffer();

@@ -29,7 +29,7 @@ internal static class IdleSessions
 
     private static async Task PingAsync(IdleSession[] sessions, TimeSpan interval, CancellationToken stop)
     {
-        // A tenth of the sessions at a time, so that the server sees a stream and no bursts.
+        // A tenth of the sessions ping at a time, so that the server gets a steady load instead of bursts.
         const int Slices = 10;
         using var timer = new PeriodicTimer(interval / Slices);
         for (int slice = 0; await timer.WaitForNextTickAsync(stop); slice = (slice + 1) % Slices)
@@ -63,13 +63,13 @@ internal static class IdleSessions
             BinaryPrimitives.WriteInt32BigEndian(request.AsSpan(28), 16);
             await _socket.SendAsync(request, cancellationToken);
 
-            // The answer without the read-only byte: length, version, timeout, id, password.
+            // The handshake response without the read-only byte: length, version, timeout, session ID, password.
             byte[] answer = new byte[40];
             for (int read = 0; read < answer.Length;)
             {
                 int count = await _socket.ReceiveAsync(answer.AsMemory(read), cancellationToken);
                 if (count == 0)
-                    throw new IOException("The server closed instead of granting a session.");
+                    throw new IOException("The server closed the connection during the handshake.");
                 read += count;
             }
 

@@ -42,7 +42,6 @@ internal sealed class StormSession : IDisposable
             throw new InvalidDataException($"The watch was refused: {header.Error}");
     }
 
-    /// <summary>Waits for one event.</summary>
     public async Task NextEventAsync(CancellationToken cancellationToken) => await ReadFrameAsync(cancellationToken);
 
     /// <summary>Waits until the connection is closed.</summary>
@@ -98,7 +97,7 @@ internal sealed class StormSession : IDisposable
         {
             int count = await _socket.ReceiveAsync(target, cancellationToken);
             if (count == 0)
-                throw new EndOfStreamException("The server closed.");
+                throw new EndOfStreamException("The server closed the connection.");
             target = target[count..];
         }
     }

@@ -10,7 +10,8 @@ internal static class Storms
     public const string ReadyLine = "ready";
 
     /// <summary>
-    /// The prefix of the line printed when all sessions have received a change. The boot clock's ticks at the last notification follow.
+    /// The prefix of the line printed when all sessions have received a change. It is followed by the time of the last notification in
+    /// <see cref="BootClock"/> ticks.
     /// </summary>
     public const string DeliveredPrefix = "delivered ";
 

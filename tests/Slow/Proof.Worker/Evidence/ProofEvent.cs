@@ -8,10 +8,10 @@ internal enum ProofEventKind
     /// <summary>The first event of a process's connection.</summary>
     Hello,
 
-    /// <summary>The instant after a lock was acquired, before anything was done under it.</summary>
+    /// <summary>The instant after a lock was acquired, before the first operation under it.</summary>
     Enter,
 
-    /// <summary>The instant after the last thing was done under the lock, before it is released.</summary>
+    /// <summary>The instant after the last operation under the lock, before the lock is released.</summary>
     Leave,
 
     /// <summary>The handle's lost token fired.</summary>
@@ -48,7 +48,7 @@ internal sealed record ProofEvent
 
     public required TimeSpan At { get; init; }
 
-    /// <summary>The process that reports; the resource reports under its own id.</summary>
+    /// <summary>The ID of the reporting process. The guarded resource uses its own process ID.</summary>
     public int Process { get; init; }
 
     /// <summary>Identifies one execution of the critical section across all processes.</summary>
@@ -67,7 +67,6 @@ internal sealed record ProofEvent
     /// <summary>For a rejection: whether the holder's session still existed on the server immediately afterwards.</summary>
     public bool SessionAlive { get; init; }
 
-    /// <summary>The failure message.</summary>
     public string Text { get; init; } = "";
 
     public string ToLine() => JsonSerializer.Serialize(this);

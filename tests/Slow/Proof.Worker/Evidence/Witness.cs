@@ -48,7 +48,7 @@ internal sealed class Witness : IDisposable
             await _writer.WriteLineAsync(line);
             await _writer.FlushAsync();
             if (acknowledged && await _reader.ReadLineAsync() is null)
-                throw new IOException("The recorder is gone.");
+                throw new IOException("The recorder closed the connection.");
         }
         finally
         {

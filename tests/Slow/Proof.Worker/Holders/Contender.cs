@@ -7,9 +7,9 @@ namespace Coordination.Proof.Worker.Holders;
 /// <summary>The work that is done while a lock is held.</summary>
 internal interface ISection
 {
-    /// <summary>Does the work, and reports entering and leaving the section.</summary>
-    /// <param name="hold">The lock.</param>
-    /// <param name="enter">The event for the instant at which the lock was acquired.</param>
+    /// <summary>
+    /// Does the work, and reports entering and leaving the critical section. <paramref name="enter"/> records when the lock was acquired.
+    /// </summary>
     Task RunAsync(IDistributedLockHandle hold, ProofEvent enter);
 }
 

@@ -6,9 +6,9 @@ using Coordination.Recipes;
 namespace Coordination.Proof.Worker.Holders;
 
 /// <summary>
-/// Writes to the guarded resource and checks its lock handle after each write. After a delay, such as a pause, or when the lock is lost, it
-/// also confirms the handle, tries a guarded transaction, and reports the results. A holder that has lost the lock then writes once more,
-/// so that the resource has to reject a stale write.
+/// A critical section that writes to the guarded resource and checks its lock handle after each write. After a delay, such as a pause, or
+/// when the lock is lost, it also confirms the handle, tries a guarded transaction, and reports the results. A holder that has lost the
+/// lock then writes once more, so that the resource has to reject a stale write.
 /// </summary>
 internal sealed class FencedSection(
     ICoordinationClient client, Witness witness, ResourceConnection resource, SessionMarks marks, Random random) : ISection

@@ -7,8 +7,8 @@ using Microsoft.Extensions.Hosting;
 namespace Coordination.Proof.Worker.Holders;
 
 /// <summary>
-/// An application with a wrong clock and a one-second job. Each attempt makes a guarded write when it begins and another when it ends, so
-/// the servers' order of those writes shows any overlap.
+/// An application with a skewed clock and a job that runs every second. Each attempt makes one guarded write when it begins and another
+/// when it ends, so the order of those writes on the servers reveals any overlap.
 /// </summary>
 internal static class JobProcess
 {
@@ -59,7 +59,7 @@ internal static class JobProcess
             }
             catch (CoordinationException e) when (e is OutcomeUnknownException or ConnectionUnavailableException)
             {
-                // A second mark of the same attempt does no harm.
+                // Retrying is safe, because a duplicate write from the same attempt is harmless.
             }
         }
     }

@@ -4,11 +4,7 @@ using System.Text.Json;
 
 namespace Coordination.Proof.Worker.Holders;
 
-/// <summary>A write to the guarded resource.</summary>
-/// <param name="Section">The name of the writer's section.</param>
-/// <param name="Process">The holder's process.</param>
-/// <param name="FencingToken">The fencing token that the resource checks.</param>
-/// <param name="Mark">An ephemeral znode of the holder's session.</param>
+/// <summary>A write to the guarded resource. <paramref name="Mark"/> is the path of an ephemeral znode of the holder's session.</summary>
 internal sealed record ResourceWrite(string Section, int Process, long FencingToken, string Mark);
 
 /// <summary>A holder's connection to the guarded resource. It sends one request at a time.</summary>
@@ -38,7 +34,7 @@ internal sealed class ResourceConnection : IDisposable
         {
             await _writer.WriteLineAsync(JsonSerializer.Serialize(new ResourceWrite(section, Environment.ProcessId, fencingToken, mark)));
             await _writer.FlushAsync();
-            string answer = await _reader.ReadLineAsync() ?? throw new IOException("The resource is gone.");
+            string answer = await _reader.ReadLineAsync() ?? throw new IOException("The resource closed the connection.");
             return string.Equals(answer, AcceptedAnswer, StringComparison.Ordinal);
         }
         finally

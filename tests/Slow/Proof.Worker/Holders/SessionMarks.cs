@@ -4,7 +4,7 @@ using Coordination.Protocol;
 
 namespace Coordination.Proof.Worker.Holders;
 
-/// <summary>One ephemeral znode per session, by which others can tell whether the session has ended.</summary>
+/// <summary>Creates one ephemeral marker znode per session, so that other processes can check whether the session has ended.</summary>
 internal sealed class SessionMarks(ICoordinationClient client, ZnodePath parent)
 {
     private string _last = "";
@@ -17,7 +17,7 @@ internal sealed class SessionMarks(ICoordinationClient client, ZnodePath parent)
     public async Task<string> EnsureAsync(IFenced hold)
     {
         Znode contender = await client.TryGetAsync(hold.HolderPath!.Value)
-            ?? throw new SessionLostException("The hold's znode is gone.", hold.HolderPath);
+            ?? throw new SessionLostException("The lock's znode was deleted.", hold.HolderPath);
         long session = contender.Stat.EphemeralOwner;
         ZnodePath path = Parent.Child(session.ToString("x", CultureInfo.InvariantCulture));
         if (string.Equals(_last, path.Value, StringComparison.Ordinal))
@@ -28,14 +28,14 @@ internal sealed class SessionMarks(ICoordinationClient client, ZnodePath parent)
             Znode mark = await client.CreateAsync(path, options: new CreateOptions { Kind = CreateKind.Ephemeral });
             if (mark.Stat.EphemeralOwner != session)
             {
-                // A later session of this client created the earlier session's marker, which would make that session appear alive.
+                // The client's new session created the old session's marker, which would make the old session appear alive.
                 await client.DeleteAsync(path);
-                throw new SessionLostException("The session changed while it was being marked.", path);
+                throw new SessionLostException("The session changed while its marker znode was being created.", path);
             }
         }
         catch (ZnodeExistsException)
         {
-            // Another contender of this process was faster.
+            // Another contender in this process created the marker first.
         }
 
         return _last = path.Value;

@@ -4,8 +4,8 @@ using Coordination.Recipes;
 namespace Coordination.Proof.Worker.Holders;
 
 /// <summary>
-/// Stays in the section for a while, and checks the lost token before each step of one to two milliseconds. A worker that ignores the token
-/// is a planted defect that the checker must report.
+/// Stays in the critical section for a while, and checks the lost token every one to two milliseconds. A worker that ignores the token is a
+/// planted defect that the checker must report.
 /// </summary>
 internal sealed class TimedSection(Witness witness, bool ignoresToken, TimeSpan linger, int lingersOneIn, Random random) : ISection
 {

@@ -9,10 +9,10 @@ namespace Coordination.Proof.Worker.Visitors;
 /// <summary>The workload of <c>CuratorCrowd.java</c>, run with Coordination's recipes on one client.</summary>
 internal sealed class OwnCrowd : IAsyncDisposable
 {
-    /// <summary>The number of visitors per Curator client.</summary>
+    /// <summary>The number of contenders per Curator client.</summary>
     public const int CuratorVisitors = 12;
 
-    /// <summary>The number of visitors per Coordination client: the same as Curator's, plus two for a lock with kazoo's naming.</summary>
+    /// <summary>The number of contenders per Coordination client: the same as Curator's, plus two for a lock with kazoo's naming.</summary>
     public const int Visitors = CuratorVisitors + 2;
 
     private readonly CancellationTokenSource _over = new();
@@ -22,11 +22,7 @@ internal sealed class OwnCrowd : IAsyncDisposable
     private readonly List<Visitor> _visitors = [];
     private readonly Task _workers;
 
-    /// <summary>Starts all visitors.</summary>
-    /// <param name="client">The client that they share.</param>
-    /// <param name="referee">The checker that they report to.</param>
-    /// <param name="name">The process name in their reports.</param>
-    /// <param name="leases">The semaphore's number of leases.</param>
+    /// <summary>Starts all contenders on a shared client. They report under the process name <paramref name="name"/>.</summary>
     public OwnCrowd(CoordinationClient client, IReferee referee, string name, int leases)
     {
         (_client, _referee, _name) = (client, referee, name);
@@ -53,12 +49,13 @@ internal sealed class OwnCrowd : IAsyncDisposable
             DiscoverAsync());
     }
 
-    /// <summary>Whether a holder stays in its section until the lock is lost.</summary>
+    /// <summary>Whether a holder stays in its critical section until the lock is lost.</summary>
     public bool Lingers { get; set; }
 
     public async ValueTask DisposeAsync()
     {
-        // The source is never disposed, because a test disposes a crowd twice: before it checks the leftovers, and at its end.
+        // The token source is never disposed, because a test disposes this object twice: before it checks for leftover znodes, and at the
+        // end.
         await _over.CancelAsync();
         await _workers;
         _visitors.ForEach(_referee.Forget);
@@ -94,7 +91,7 @@ internal sealed class OwnCrowd : IAsyncDisposable
             await value.UpdateAsync(static text => (int.Parse(text, CultureInfo.InvariantCulture) + 1).ToString(CultureInfo.InvariantCulture), _over.Token)));
     }
 
-    /// <summary>Registers an instance, and checks that both it and Curator's instances are listed.</summary>
+    /// <summary>Registers a service instance, and checks that discovery lists both it and Curator's instances.</summary>
     private async Task DiscoverAsync()
     {
         await using IServiceRegistration registration = _client.RegisterService(
@@ -109,7 +106,7 @@ internal sealed class OwnCrowd : IAsyncDisposable
         });
     }
 
-    /// <summary>Runs an operation that the referee counts. Entering marks it as started, and leaving marks it as completed.</summary>
+    /// <summary>Runs an operation, and reports its start and completion to <see cref="IReferee"/>.</summary>
     private async Task DoAsync(Visitor visitor, Func<Task> work)
     {
         await _referee.EnterAsync(visitor, exclusive: false, static () => true);
@@ -166,7 +163,7 @@ internal sealed class OwnCrowd : IAsyncDisposable
         await _referee.LeaveAsync(visitor);
     }
 
-    /// <summary>A careful holder checks both the token and the deadline, because the token can fire late in a starved process.</summary>
+    /// <summary>Checks both the lost token and the deadline, because the token can fire late in a CPU-starved process.</summary>
     private Func<bool> BeliefIn(CancellationToken lost)
     {
         SessionInfo session = _client.Session;

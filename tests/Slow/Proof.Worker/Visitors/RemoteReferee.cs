@@ -4,7 +4,9 @@ using System.Net.Sockets;
 
 namespace Coordination.Proof.Worker.Visitors;
 
-/// <summary>A connection to the referee in the test process. Each visitor has its own, like the visitors in other languages.</summary>
+/// <summary>
+/// A connection to the mutual exclusion checker in the test process. Each contender has its own, as in the Java and Python clients.
+/// </summary>
 internal sealed class RemoteReferee(int port) : IReferee
 {
     private readonly ConcurrentDictionary<Visitor, Line> _lines = new();
@@ -36,7 +38,7 @@ internal sealed class RemoteReferee(int port) : IReferee
         Line line = _lines[visitor];
         await line.Writer.WriteLineAsync(question);
         if (await line.Reader.ReadLineAsync() is null)
-            throw new IOException("The referee is gone.");
+            throw new IOException("The checker closed the connection.");
     }
 
     private sealed class Line
