@@ -28,7 +28,7 @@ public sealed partial class ExampleTests
 
     [Theory]
     [MemberData(nameof(Pages))]
-    public void The_examples_of_a_page_compile(string page)
+    public void The_examples_on_each_documentation_page_compile(string page)
     {
         ArgumentNullException.ThrowIfNull(page);
         string scene = $"{Scenes}/{Path.ChangeExtension(page, ".cs")}";

@@ -61,7 +61,7 @@ public sealed class LayeringTests
         Rule.HasNoViolations(violations);
     }
 
-    /// <summary>A cycle needs at least one reference to a later row.</summary>
+    /// <summary>Each row may use only earlier rows, which rules out cycles.</summary>
     [Theory]
     [InlineData("project")]
     [InlineData("folder of Server")]

@@ -20,19 +20,19 @@ public sealed class TidyTests
     private static readonly string[] Everything = ["src", "tests", "samples", "bench"];
 
     [Fact]
-    public void Types_are_short_including_all_their_partials() => Assert.Equal(
+    public void Types_stay_within_the_line_limit_across_all_their_partials() => Assert.Equal(
         Allowed("type"),
         Types().Select(static type => (type.Key, Lines: type.Sum(LinesOf)))
             .Where(static type => type.Lines > LongestType).ToDictionary(StringComparer.Ordinal));
 
     [Fact]
-    public void Types_have_few_fields_including_auto_properties_and_captured_parameters() => Assert.Equal(
+    public void Types_stay_within_the_field_limit_counting_auto_properties_and_captured_parameters() => Assert.Equal(
         Allowed("fields"),
         Types().Select(static type => (type.Key, Fields: type.Sum(FieldsOf) + HiddenFieldsOf([.. type])))
             .Where(static type => type.Fields > MostFields).ToDictionary(StringComparer.Ordinal));
 
     [Fact]
-    public void Constructors_have_few_parameters()
+    public void Constructors_stay_within_the_parameter_limit()
     {
         var longest =
             from file in Repository.Sources("src")
@@ -44,7 +44,7 @@ public sealed class TidyTests
     }
 
     [Fact]
-    public void Folders_are_small()
+    public void Source_folders_stay_within_the_file_limit()
     {
         var violations =
             from file in Repository.Sources("src")
@@ -55,7 +55,7 @@ public sealed class TidyTests
     }
 
     [Fact]
-    public void Methods_are_short()
+    public void Methods_stay_within_the_line_limit()
     {
         var lengths =
             from file in Repository.Sources(Everything)
@@ -110,8 +110,8 @@ public sealed class TidyTests
     }
 
     /// <summary>
-    /// Leaving the context at each await would let code escape a simulated scheduler. Public members leave the caller's context once
-    /// instead.
+    /// <c>ConfigureAwait(false)</c> would move continuations off the simulated scheduler. Instead, each public member leaves the caller's
+    /// synchronization context once, on entry.
     /// </summary>
     [Fact]
     public void The_client_and_the_recipes_never_call_ConfigureAwait_false()
@@ -125,7 +125,7 @@ public sealed class TidyTests
         Rule.HasNoViolations(violations);
     }
 
-    /// <summary>Otherwise, completing a source runs arbitrary continuations inline.</summary>
+    /// <summary>Without this option, completing a <c>TaskCompletionSource</c> runs arbitrary continuations inline.</summary>
     [Fact]
     public void Completion_sources_run_their_continuations_asynchronously()
     {
@@ -138,7 +138,7 @@ public sealed class TidyTests
         Rule.HasNoViolations(violations);
     }
 
-    /// <summary>.NET 10 reports success even if the fsync has failed.</summary>
+    /// <summary>In .NET 10, the runtime's flush reports success even if the fsync fails.</summary>
     [Fact]
     public void Source_code_never_calls_the_runtimes_flush_to_disk()
     {
@@ -153,7 +153,7 @@ public sealed class TidyTests
     }
 
     [Fact]
-    public void Only_the_standalone_program_ends_the_process()
+    public void Only_the_server_entry_point_calls_Exit_or_FailFast()
     {
         var violations =
             from file in Repository.Sources("src")
@@ -240,7 +240,9 @@ public sealed class TidyTests
         _ => "",
     };
 
-    /// <summary>The exceptions to a limit. Each states its exact current size, so it cannot grow unnoticed.</summary>
+    /// <summary>
+    /// Reads the allowed exceptions to a size limit. Each entry gives the exact current size, so the code cannot grow unnoticed.
+    /// </summary>
     private static Dictionary<string, int> Allowed(string kind) =>
         Repository.Text(Allowances).Split('\n')
             .Where(line => line.Length > 0 && !line.StartsWith('#'))

@@ -6,7 +6,7 @@ sealed class FakeTimeProvider : TimeProvider
     }
 }
 
-// Stand in for the class in Microsoft.AspNetCore.Mvc.Testing and for the application under test.
+// Stubs for the class in Microsoft.AspNetCore.Mvc.Testing and for the application under test.
 sealed class WebApplicationFactory<TEntryPoint> : IAsyncDisposable
 {
     public WebApplicationFactory<TEntryPoint> WithWebHostBuilder(Action<IWebHostBuilder> configure) => this;
