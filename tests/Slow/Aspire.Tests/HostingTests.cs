@@ -14,11 +14,11 @@ using TempDirectory = Coordination.Testing.TempDirectory;
 
 namespace Coordination.Aspire.Tests;
 
-/// <summary>The resource of <c>AddCoordination</c> in a real AppHost.</summary>
+/// <summary>Tests the resource that <c>AddCoordination</c> adds to a real AppHost.</summary>
 public sealed class HostingTests
 {
     [Fact]
-    public async Task Server_becomes_healthy_logs_restarts_and_removes_its_temporary_directory()
+    public async Task Server_keeps_its_data_across_a_restart_and_deletes_its_temporary_directory_on_exit()
     {
         string abandoned = OwnedDirectory();
         string inUse = OwnedDirectory();
@@ -50,7 +50,7 @@ public sealed class HostingTests
     }
 
     [Fact]
-    public async Task Resource_links_to_a_dashboard_that_needs_the_token_and_outlives_a_stop_of_the_server()
+    public async Task The_linked_dashboard_requires_a_token_and_stays_up_while_the_server_is_stopped()
     {
         IDistributedApplicationBuilder builder = CreateBuilder();
         CoordinationResource zk = builder.AddCoordination("zk").Resource;
@@ -102,7 +102,7 @@ public sealed class HostingTests
     }
 
     [Fact]
-    public async Task Port_in_use_fails_only_that_resource_which_can_be_started_later()
+    public async Task A_resource_whose_port_is_in_use_fails_alone_and_starts_once_the_port_is_free()
     {
         using TcpListener other = new(IPAddress.Loopback, LoopbackPort.Free());
         other.Start();

@@ -24,7 +24,7 @@ public sealed class RollingRestartTests(ITestOutputHelper output)
     private readonly ConcurrentQueue<string> _failures = new();
     private readonly ConcurrentQueue<string> _startupFailures = new();
 
-    // Each hop, with the process that answered it.
+    // Records which processes have responded on each hop of a request.
     private readonly ConcurrentDictionary<(string Hop, int Process), bool> _answered = new();
     private int _calls;
     private volatile bool _isRestarting;
@@ -48,7 +48,7 @@ public sealed class RollingRestartTests(ITestOutputHelper output)
             await AnsweredAsync(Replicas, "stock", "grpc", "orders");
             await AssertTracedAsync(gateway, traces);
 
-            // Until now, the gateway may not have learned of the first instances.
+            // Failures count only from here on, because the gateway may not have discovered the instances earlier.
             _isRestarting = true;
             Interlocked.Exchange(ref _calls, 0);
             await Task.WhenAll(RestartAsync(app, "stock", "stock", "grpc"), RestartAsync(app, "orders", "orders"));
@@ -86,7 +86,9 @@ public sealed class RollingRestartTests(ITestOutputHelper output)
             Cancellation);
     }
 
-    /// <summary>Restarts the replicas one at a time. The next one stops when the new process has answered on each of its hops.</summary>
+    /// <summary>
+    /// Restarts the replicas one at a time, and waits after each restart until the new process has responded on every hop.
+    /// </summary>
     private async Task RestartAsync(DistributedApplication app, string service, params string[] hops)
     {
         List<string> replicas = await app.ResourceNotifications.WatchAsync(Cancellation)

@@ -42,7 +42,10 @@ internal sealed class TraceCollector : IAsyncDisposable
         return collector;
     }
 
-    /// <summary>Whether one export has both a trace and a text. Protocol Buffers store IDs and strings as plain bytes.</summary>
+    /// <summary>
+    /// Whether a single export contains both the trace ID and the text. Protocol Buffers store both as plain bytes, so no parsing is
+    /// needed.
+    /// </summary>
     public bool Has(string traceId, string text) => _exports.Any(export =>
         export.AsSpan().IndexOf(Convert.FromHexString(traceId)) >= 0 && export.AsSpan().IndexOf(Encoding.UTF8.GetBytes(text)) >= 0);
 
