@@ -2,7 +2,6 @@ using Coordination.Testing;
 
 namespace Coordination.Browser.Tests;
 
-/// <summary>Runs LiveBoard against Apache ZooKeeper.</summary>
 public sealed class ApacheTests(Chromium chromium)
 {
     [Fact]

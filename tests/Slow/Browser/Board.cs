@@ -11,7 +11,7 @@ internal sealed class Board : IAsyncDisposable
     public const string HoldsLock = "Held by this instance";
     public const string WaitsForLock = "This instance is waiting";
 
-    // These processes run for a few seconds and share the cores, so recompiling hot code, server GC and spinning only cost time.
+    // The processes are short-lived and share the cores, so tiered recompilation, server GC and spinning are turned off.
     private static readonly ProcessOptions Options = new()
     {
         Environment = new Dictionary<string, string?>(StringComparer.Ordinal)
@@ -32,21 +32,18 @@ internal sealed class Board : IAsyncDisposable
         Page = page;
     }
 
-    /// <summary>The connection string that this instance uses.</summary>
     public string Server { get; }
 
     public IPage Page { get; }
 
-    /// <summary>The name of this instance on every page.</summary>
+    /// <summary>The name under which the pages show this instance.</summary>
     public string Name => $"board-{_process.Id}";
 
     public ILocator this[string id] => Page.Locator($"#{id}");
 
-    /// <summary>Starts an instance with an embedded server.</summary>
     public static Task<Board> HostAsync(Chromium chromium, string directory) =>
         StartAsync(chromium, "--port", "0", "--data", directory);
 
-    /// <summary>Starts an instance with an embedded ensemble.</summary>
     public static Task<Board> HostEnsembleAsync(Chromium chromium, string directory, int servers) =>
         StartAsync(chromium, "--port", "0", "--data", directory, "--ensemble", $"{servers}");
 
@@ -69,7 +66,6 @@ internal sealed class Board : IAsyncDisposable
         return elected!;
     }
 
-    /// <summary>Kills the process, like <c>kill -9</c>.</summary>
     public async Task KillAsync()
     {
         _process.Kill();

@@ -25,7 +25,7 @@ public sealed class LiveBoardTests(ThreeBoards fixture) : IClassFixture<ThreeBoa
     }
 
     [Fact]
-    public async Task No_page_is_a_background_tab()
+    public async Task Each_instance_page_opens_in_its_own_browser_window()
     {
         HashSet<int> windows = [];
         Board[] boards = await fixture.GetAsync();
@@ -93,7 +93,6 @@ public sealed class LiveBoardTests(ThreeBoards fixture) : IClassFixture<ThreeBoa
             await board.SeesAsync("leader", next.Name);
     }
 
-    /// <summary>Replaces the screenshot in the README.</summary>
     private static async Task SaveScreenshotAsync(Board board)
     {
         await board["motto-input"].FillAsync("Ship small, ship often");

@@ -12,7 +12,7 @@ public sealed class PageTests(ScriptedPage fixture) : IClassFixture<ScriptedPage
     [Theory]
     [InlineData(360)]
     [InlineData(780)]
-    public async Task Ensemble_and_long_values_do_not_overflow_horizontally(int width)
+    public async Task The_server_table_and_long_values_do_not_overflow_horizontally(int width)
     {
         IPage page = await fixture.OpenAsync(width);
         await SendAsync(page, """
@@ -49,7 +49,7 @@ public sealed class PageTests(ScriptedPage fixture) : IClassFixture<ScriptedPage
     [InlineData("Idle", "board-1", "Releasing", "board-1")]
     [InlineData("Waiting", "board-2", Board.WaitsForLock, "board-2")]
     [InlineData("Held", "", Board.HoldsLock, "board-1")]
-    public async Task Lock_status_agrees_with_the_holder(string state, string first, string status, string holder)
+    public async Task The_lock_badge_and_the_holder_name_match_the_lock_state(string state, string first, string status, string holder)
     {
         IPage page = await fixture.OpenAsync();
         await SendAsync(page, $$"""
@@ -74,7 +74,7 @@ public sealed class PageTests(ScriptedPage fixture) : IClassFixture<ScriptedPage
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task Values_are_marked_stale_while_the_feed_is_broken_or_silent(bool isBroken)
+    public async Task Values_are_marked_stale_while_the_event_stream_is_broken_or_silent(bool isBroken)
     {
         IPage page = await fixture.OpenAsync();
         await SendAsync(page);

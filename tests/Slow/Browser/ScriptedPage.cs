@@ -27,7 +27,7 @@ public sealed class ScriptedPage(Chromium chromium) : IAsyncLifetime
 
     public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
-    /// <summary>Loads the page again. It has received no events yet.</summary>
+    /// <summary>Reloads the page and returns it before it has received any event.</summary>
     public async Task<IPage> OpenAsync(int width = 1180)
     {
         if (_host is null)

@@ -9,7 +9,7 @@ namespace Coordination.Browser.Tests.Dashboard;
 public sealed class DashboardTests(Chromium chromium)
 {
     [Fact]
-    public async Task Updates_keep_the_focus_and_the_selection_and_an_outage_is_shown()
+    public async Task Live_updates_preserve_focus_and_selection_and_an_outage_shows_a_banner()
     {
         await using Site site = await Site.StartAsync();
         await site.QueueAsync("/locks/m", "first");
@@ -63,7 +63,7 @@ public sealed class DashboardTests(Chromium chromium)
     }
 
     [Fact]
-    public async Task A_comparison_hides_values_until_the_viewer_asks_for_them()
+    public async Task A_revision_diff_hides_values_until_Show_values_is_clicked()
     {
         await using Site site = await Site.StartAsync();
         await new ConfigurationWriter(site.Client, "/config").SetAsync("Smtp:Pass", "hunter2");
@@ -76,7 +76,7 @@ public sealed class DashboardTests(Chromium chromium)
     }
 
     [Fact]
-    public async Task An_edit_is_validated_compared_and_guarded_against_a_concurrent_change()
+    public async Task The_editor_validates_JSON_shows_a_diff_and_detects_a_concurrent_change()
     {
         await using Site site = await Site.WritableAsync();
         await site.CreateAsync("/config/app", "{\r\n  \"Vat\": 19\r\n}");

@@ -36,7 +36,7 @@ internal sealed class DashboardWindow : IAsyncDisposable
         return window;
     }
 
-    /// <summary>Changes the route, and returns when the previous view is gone.</summary>
+    /// <summary>Navigates to a route, and waits until the previous view has been removed.</summary>
     public Task GoAsync(string route) =>
         Page.EvaluateAsync("route => new Promise(done => { onhashchange = () => done(); location.hash = `#/${route}`; })", route);
 

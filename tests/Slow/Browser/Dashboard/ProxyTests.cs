@@ -7,9 +7,12 @@ namespace Coordination.Browser.Tests.Dashboard;
 
 public sealed class ProxyTests(Chromium chromium)
 {
-    /// <summary>This proxy adds no header, uses HTTP/1.1 and sends the application's own address as the host, as a local browser does.</summary>
+    /// <summary>
+    /// With this configuration, proxied requests look like those of a local browser: HTTP/1.1, no forwarding header, and the application's
+    /// own address as the host.
+    /// </summary>
     [Fact]
-    public async Task Behind_a_bare_nginx_proxy_only_a_viewer_with_the_login_token_sees_data()
+    public async Task The_dashboard_requires_the_login_token_behind_a_minimal_nginx_proxy()
     {
         Peers.Require(Peer.Nginx);
         await using Site site = await Site.StartAsync(static options => options.WritePolicy = Site.Everyone, environment: "Production");

@@ -8,7 +8,7 @@ namespace Coordination.Browser.Tests.Dashboard;
 public sealed class RolloutTests(Chromium chromium)
 {
     [Fact]
-    public async Task Save_shows_an_accepting_a_rejecting_and_a_disconnected_host_and_can_be_rolled_back()
+    public async Task A_saved_change_shows_the_rollout_status_of_each_host_and_can_be_rolled_back()
     {
         await using Site site = await Site.WritableAsync();
         await site.CreateAsync("/config/Prices/Vat", "19");

@@ -5,7 +5,10 @@ using Microsoft.Playwright;
 
 namespace Coordination.Browser.Tests.Dashboard;
 
-/// <summary>Visits every page of a shop's ensemble. With <c>COORDINATION_SAVE_PICTURE=1</c> it renews the screenshots in the docs.</summary>
+/// <summary>
+/// Visits every dashboard page with the data of a sample shop. Set <c>COORDINATION_SAVE_PICTURE=1</c> to update the screenshots in the
+/// docs.
+/// </summary>
 public sealed class ShopTourTests(Chromium chromium)
 {
     private const string Settings = """
@@ -20,7 +23,7 @@ public sealed class ShopTourTests(Chromium chromium)
         """;
 
     [Fact]
-    public async Task Every_page_shows_the_shop_on_a_desktop_and_a_phone()
+    public async Task Every_page_shows_the_sample_data_and_fits_desktop_and_phone_screens()
     {
         await using EmbeddedEnsemble ensemble = await EmbeddedEnsemble.StartAsync(3, new() { SyncLimit = 300, InitLimit = 300 });
         await using Site site = await Site.StartAsync(static options => options.WritePolicy = Site.Everyone, connectionString: ensemble.ConnectionString);
