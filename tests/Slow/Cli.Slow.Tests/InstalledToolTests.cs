@@ -12,10 +12,10 @@ using Microsoft.Extensions.Hosting;
 
 namespace Coordination.Cli.Slow.Tests;
 
-/// <summary>An operator who has only the installed tool sets up an ensemble, uses it, and undoes a mistake.</summary>
+/// <summary>Uses only the installed tool to set up an ensemble, work with it and undo an accidental delete.</summary>
 public sealed class InstalledToolTests
 {
-    // A busy machine must not cause an election.
+    // Generous timeouts, so that a busy machine does not cause an election.
     private static readonly string[] Steady = ["-Dcoordination.heartbeatTimeout=0", "-DsyncLimit=30", "-DinitLimit=30", "-DpreAllocSize=1024"];
 
     [Fact]
@@ -115,7 +115,7 @@ public sealed class InstalledToolTests
             await tool.SucceedAsync("rm", "-r", "/catalog", "--yes");
             Assert.Equal(ExitCodes.NotFound, (await tool.RunAsync("ls", "/catalog")).ExitCode);
 
-            // A follower can be behind, so the history comes from the leader.
+            // A follower may lag, so restore from the leader's data directory.
             using var status = JsonDocument.Parse(await tool.SucceedAsync("status", "--json"));
             string history = $"ensemble/member-{status.RootElement.GetProperty("leaderId")}/data";
             await tool.SucceedAsync("restore", history, "--to", $"{mistake.AddSeconds(-1):O}", "--subtree", "/catalog");

@@ -5,11 +5,11 @@ using Coordination.Testing;
 
 namespace Coordination.Cli.Tests.Backups;
 
-/// <summary>Backup files, and directories that move between Coordination and Apache ZooKeeper.</summary>
+/// <summary>Tests backup files, and moving data directories between Coordination and Apache ZooKeeper.</summary>
 public sealed class BackupFileTests
 {
     [Fact]
-    public async Task A_backup_is_private_and_a_failed_or_damaged_one_changes_nothing()
+    public async Task A_backup_file_is_owner_only_and_a_failed_backup_or_restore_changes_no_file()
     {
         await using TestTool tool = new();
         await using EmbeddedEnsemble server = await EmbeddedEnsemble.StartAsync(1, new EmbeddedEnsembleOptions { Configure = Configure }, Cancellation);
@@ -49,7 +49,7 @@ public sealed class BackupFileTests
             Assert.Null(await WriteAndBackUpAsync(lost, 1, ""));
         }
 
-        // The new ensemble passes the zxid of the good backup.
+        // The new ensemble writes past the good backup's zxid, so comparing zxids alone would allow the overwrite.
         byte[] good = await File.ReadAllBytesAsync(path, Cancellation);
         await using EmbeddedEnsemble fresh = await StartAsync();
         Assert.Equal($"kept-2-{name}", await WriteAndBackUpAsync(fresh, 20, "a different ensemble"));
@@ -73,7 +73,7 @@ public sealed class BackupFileTests
     }
 
     [Fact]
-    public async Task Apaches_history_is_restored_to_a_past_point_twice_and_Apache_opens_the_result()
+    public async Task Point_in_time_restores_of_Apache_data_raise_the_epoch_and_can_be_opened_by_Apache()
     {
         Peers.Require(Peer.Apache);
         await using TestTool tool = new();
@@ -87,10 +87,10 @@ public sealed class BackupFileTests
             await client.DeleteAsync("/a/b", cancellationToken: Cancellation);
         }
 
-        // The second restore follows within the same second.
+        // The second restore must get a higher epoch even if it runs within the same second as the first.
         int first = Epoch(await tool.SucceedAsync("restore", old, "--to", $"{point}", "--data-dir", "one", "--data-log-dir", "logs", "--json"));
         int second = Epoch(await tool.SucceedAsync("restore", old, "--to", $"{point}", "--data-dir", old, "--overwrite", "--json"));
-        Assert.True(second > first, $"{second} follows {first}");
+        Assert.True(second > first, $"Epoch {second} is not above {first}.");
 
         long token = Zxid.Create(second + 100_000, 7).Value;
         CommandResult above = await tool.RunAsync(

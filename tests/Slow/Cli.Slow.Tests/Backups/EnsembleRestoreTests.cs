@@ -9,7 +9,7 @@ using Coordination.Testing;
 
 namespace Coordination.Cli.Tests.Backups;
 
-/// <summary>Backups and restores of three members, in real time.</summary>
+/// <summary>Tests backups and restores of a three-member ensemble on the real clock.</summary>
 public sealed class EnsembleRestoreTests : IAsyncLifetime
 {
     private const string Password = "secret";
@@ -67,8 +67,8 @@ public sealed class EnsembleRestoreTests : IAsyncLifetime
     [Fact]
     public async Task Each_restore_of_one_backup_raises_fencing_tokens_and_notifies_clients()
     {
-        // The hold after a restore lasts as long as the backup's longest session timeout. A busy machine may expire such a short session,
-        // so every call is retried.
+        // After a restore, new sessions are refused for the longest session timeout in the backup, so use a short timeout. A busy machine
+        // may expire such a short session, so every call is retried.
         _maxSessionTimeout = TimeSpan.FromSeconds(2);
         await using CoordinationClient client = Connect(_maxSessionTimeout);
         await SetAsync(client, 1);
@@ -87,7 +87,7 @@ public sealed class EnsembleRestoreTests : IAsyncLifetime
             Assert.Equal([1], (await RepeatAsync(() => client.TryGetAsync("/key", Cancellation)))!.Data.ToArray());
             Assert.True(await SetAsync(client, 3) > token);
 
-            // Each election takes only milliseconds, so these raise the epoch faster than the clock advances.
+            // Each election takes only milliseconds, so these transfers raise the epoch faster than the clock advances.
             for (int i = 0; round == 1 && i < 6; i++)
                 await _ensemble.TransferLeadershipAsync(((await _ensemble.WaitForLeaderAsync(Cancellation)).Id % 3) + 1, Cancellation);
             token = await SetAsync(client, 4);
@@ -106,7 +106,7 @@ public sealed class EnsembleRestoreTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task An_unrestored_member_is_rejected_and_every_new_member_enforces_the_hold()
+    public async Task An_unrestored_member_is_rejected_and_a_new_member_enforces_the_restore_hold()
     {
         await using (CoordinationClient client = Connect())
             await SetAsync(client, 1);
@@ -127,7 +127,7 @@ public sealed class EnsembleRestoreTests : IAsyncLifetime
         await Eventually.HoldsAsync(() => _log.ToString().Contains("it has data of ensemble", StringComparison.Ordinal), _log.ToString);
         Assert.Equal(EmbeddedMemberState.Looking, _ensemble[3].State);
 
-        // An empty member learns of the hold from the leader, and keeps it as the leader.
+        // An empty member receives the restore hold from the leader, and still enforces it after becoming the leader.
         await _ensemble.StopAsync(3, Cancellation);
         Directory.Delete(Path.Combine(_ensemble[3].DataDirectory, "version-2"), recursive: true);
         await StartAsync(3);
@@ -197,7 +197,7 @@ public sealed class EnsembleRestoreTests : IAsyncLifetime
             async () => (await client.TryGetAsync("/load", Cancellation))!.Stat.Version >= target, static () => "the load stalled");
     }
 
-    /// <returns>The zxid of the write, which a lock would use as its fencing token.</returns>
+    /// <summary>Writes the key and returns the zxid of the write, which a lock would use as its fencing token.</summary>
     private static async Task<long> SetAsync(CoordinationClient client, byte value) =>
         (await RepeatAsync(() => client.CreateOrSetAsync("/key", new[] { value }, Cancellation))).Mzxid;
 

@@ -10,7 +10,7 @@ using Coordination.Testing;
 
 namespace Coordination.Cli.Tests.Backups;
 
-/// <summary>Steps of a full restore that an operator repeats, mistypes or leaves out.</summary>
+/// <summary>Tests a full restore in which the operator repeats, mistypes or omits a step.</summary>
 public sealed class RestoreMistakeTests : IAsyncLifetime
 {
     private readonly TestTool _tool = new();
@@ -20,7 +20,7 @@ public sealed class RestoreMistakeTests : IAsyncLifetime
     public ValueTask DisposeAsync() => _tool.DisposeAsync();
 
     [Fact]
-    public async Task Join_does_not_rewind_a_standalone_server_within_its_epoch()
+    public async Task Restore_with_join_is_refused_if_it_would_move_a_standalone_servers_zxid_backwards()
     {
         string snapshot = WriteRestoredSnapshot("used", TimeSpan.Zero);
         EmbeddedServerOptions options = new() { DataDirectory = _tool.Directory.Combine("used"), MaxSessionTimeout = TimeSpan.FromSeconds(1) };
@@ -34,7 +34,7 @@ public sealed class RestoreMistakeTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task The_snapshot_of_an_old_restore_can_be_restored_but_not_joined()
+    public async Task A_snapshot_restored_over_a_day_ago_is_accepted_only_without_the_join_option()
     {
         string snapshot = WriteRestoredSnapshot("old", TimeSpan.FromDays(2));
 
@@ -55,7 +55,7 @@ public sealed class RestoreMistakeTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_repeated_join_leaves_the_previous_data_as_it_was()
+    public async Task Repeating_a_restore_with_join_leaves_the_moved_aside_data_unchanged()
     {
         long last = await WriteHistoryAsync("data");
         new CommitRecordFile(PhysicalDisk.Instance, Storage("data")).Replace(CommitRecord.None with { Committed = new Zxid(last) });
@@ -90,7 +90,7 @@ public sealed class RestoreMistakeTests : IAsyncLifetime
 
     private StorageOptions Storage(string name) => new() { DataDirectory = _tool.Directory.Combine(name) };
 
-    /// <returns>The zxid of a create in the history.</returns>
+    /// <summary>Creates a data directory with one znode, and returns the zxid of the create.</summary>
     private async Task<long> WriteHistoryAsync(string data, string? logs = null)
     {
         EmbeddedServerOptions options = new()
@@ -104,7 +104,7 @@ public sealed class RestoreMistakeTests : IAsyncLifetime
         return (await client.CreateAsync("/key", cancellationToken: Cancellation)).Stat.Czxid;
     }
 
-    /// <returns>The snapshot of a restore that took place some time ago.</returns>
+    /// <summary>Simulates a restore that ran <paramref name="age"/> ago, and returns the path of its snapshot.</summary>
     private string WriteRestoredSnapshot(string name, TimeSpan age)
     {
         long time = (DateTimeOffset.UtcNow - age).ToUnixTimeMilliseconds();

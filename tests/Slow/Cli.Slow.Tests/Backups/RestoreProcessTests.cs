@@ -6,7 +6,7 @@ using Coordination.Testing;
 
 namespace Coordination.Cli.Tests.Backups;
 
-/// <summary>Slips around a full restore, with server processes.</summary>
+/// <summary>Tests operator mistakes and edge cases of a full restore against real server processes.</summary>
 public sealed class RestoreProcessTests : IAsyncLifetime
 {
     private const string Password = "secret";
@@ -17,7 +17,7 @@ public sealed class RestoreProcessTests : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        // The source of every restore. Its short sessions keep the hold short.
+        // Creates the data that every test restores. The short session timeout keeps the restore hold short.
         await using CoordinationProcess server = await CoordinationProcess.StartAsync(Standalone("source", ("maxSessionTimeout", "2000")), Cancellation);
         await Eventually.HoldsAsync(
             async () => (await _tool.RunAsync("create", "/key", "--server", server.ConnectionString)).ExitCode is ExitCodes.Success or ExitCodes.Conflict,
@@ -27,7 +27,7 @@ public sealed class RestoreProcessTests : IAsyncLifetime
     public ValueTask DisposeAsync() => _tool.DisposeAsync();
 
     [Fact]
-    public async Task An_emptied_member_that_joins_again_does_not_elect_a_leader_without_acknowledged_writes()
+    public async Task A_wiped_member_that_rejoins_does_not_vote_for_a_member_that_lacks_acknowledged_writes()
     {
         await using ProcessEnsemble ensemble = CreateEnsemble(("db.autocreate", "no"), ("maxSessionTimeout", "5000"));
         (MemberProcess first, MemberProcess second, MemberProcess third) = (ensemble.Members[0], ensemble.Members[1], ensemble.Members[2]);
@@ -36,7 +36,7 @@ public sealed class RestoreProcessTests : IAsyncLifetime
         ensemble.StartAll();
         await ensemble.ServesAsync(Cancellation);
 
-        // The restored member misses the write, and then the disk of one member that has it is lost.
+        // The restored member misses a write. Then one of the two members that have the write loses its disk.
         await first.KillAsync();
         await ensemble.ServesAsync(Cancellation);
         await CreateAsync(ensemble.ConnectionString, "/acknowledged");
@@ -51,7 +51,7 @@ public sealed class RestoreProcessTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Joined_members_elect_only_with_the_restored_member()
+    public async Task Members_restored_with_join_elect_no_leader_until_the_first_restored_member_starts()
     {
         await using ProcessEnsemble ensemble = CreateEnsemble(("maxSessionTimeout", "5000"));
         string snapshot = await RestoreAsync(ensemble.Members[0].DataDirectory);
@@ -64,7 +64,7 @@ public sealed class RestoreProcessTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_standalone_server_refuses_a_joined_directory()
+    public async Task A_standalone_server_refuses_a_directory_restored_with_join()
     {
         await _tool.SucceedAsync("restore", await RestoreAsync("first"), "--join", "--data-dir", "joined");
 
@@ -119,7 +119,7 @@ public sealed class RestoreProcessTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_long_hold_is_reported_and_an_authorized_operator_can_end_it_on_a_follower()
+    public async Task A_long_restore_hold_is_reported_and_the_superuser_can_end_it_through_a_follower()
     {
         int port = LoopbackPort.Free();
         await using ProcessEnsemble ensemble = CreateEnsemble(("maxSessionTimeout", "60000000"));
@@ -181,7 +181,7 @@ public sealed class RestoreProcessTests : IAsyncLifetime
         ("DigestAuthenticationProvider.superDigest", DigestIdentity.Create("super", Password)),
     ];
 
-    /// <returns>The answer of the readiness probe, or null while the AdminServer does not listen.</returns>
+    /// <summary>Returns the readiness probe's response, or null if the AdminServer is not listening yet.</summary>
     private static async Task<string?> ReadinessAsync(HttpClient http)
     {
         try
@@ -195,7 +195,9 @@ public sealed class RestoreProcessTests : IAsyncLifetime
         }
     }
 
-    /// <summary>Starts two of three members. They hear each other, and the second reports that it is still waiting.</summary>
+    /// <summary>
+    /// Starts two of three members, and asserts that they elect no leader and that the joined member logs why it does not vote.
+    /// </summary>
     private static async Task AssertNoLeaderAsync(MemberProcess other, MemberProcess joined)
     {
         other.Start();
@@ -225,7 +227,7 @@ public sealed class RestoreProcessTests : IAsyncLifetime
     private ServerProcessOptions Standalone(string directory, params (string Key, string Value)[] settings) =>
         new() { DataDirectory = _tool.Directory.Combine(directory), Configuration = Settings(settings) };
 
-    /// <returns>A copy of the snapshot for the other members.</returns>
+    /// <summary>Restores into a directory, and returns a copy of the resulting snapshot for the other members to join with.</summary>
     private async Task<string> RestoreAsync(string directory)
     {
         string snapshot = (await _tool.SucceedAsync("restore", "source", "--data-dir", directory, "--json")).Json.GetProperty("snapshot").GetString()!;

@@ -21,7 +21,7 @@ public sealed class SequenceCounterTests : IAsyncLifetime
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_restored_queue_continues_above_its_highest_item(bool isApache)
+    public async Task A_restored_queue_numbers_new_items_after_its_highest_item(bool isApache)
     {
         await StartAsync(isApache);
         await using CoordinationClient client = CoordinationClient.Create(
@@ -43,7 +43,7 @@ public sealed class SequenceCounterTests : IAsyncLifetime
         Assert.Equal(8, (await client.GetChildrenAsync("/shop/queue", Cancellation)).Names.Count);
         Assert.Equal("/shop/queue/item-0000000011", await AddAsync("/shop/queue"));
 
-        // One item returns to a queue that the application has created again.
+        // Restore a single item into a queue that the application has recreated.
         await _tool.SucceedAsync("rm", "-ry", "/shop/queue");
         await _tool.SucceedAsync("create", "/shop/queue");
         await _tool.SucceedAsync([.. restore, "/queue/item-0000000005"]);
@@ -53,7 +53,7 @@ public sealed class SequenceCounterTests : IAsyncLifetime
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task An_imported_queue_continues_above_its_highest_item_and_keeps_its_ACL(bool isApache)
+    public async Task An_imported_queue_numbers_new_items_after_its_highest_item_and_keeps_its_ACL(bool isApache)
     {
         await StartAsync(isApache);
         _tool.WithInput("""
@@ -71,7 +71,7 @@ public sealed class SequenceCounterTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_counter_past_the_limit_stays_low_with_a_warning_and_the_others_are_raised()
+    public async Task Import_raises_sequence_counters_but_warns_and_skips_one_that_is_past_the_limit()
     {
         const string Export = """{ "znodes": [ { "path": "/users/0612345678" }, { "path": "/queue/item-0000000020" } ] }""";
         await StartAsync(isApache: false);

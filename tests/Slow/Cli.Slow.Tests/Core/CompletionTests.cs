@@ -3,10 +3,9 @@ using Coordination.Testing;
 
 namespace Coordination.Cli.Slow.Tests.Core;
 
-/// <summary>Presses Tab in real shells.</summary>
 public sealed class CompletionTests
 {
-    // It puts "echo" before the completed line, and waits for the line in capitals.
+    // The script types a command with tabs, wraps the completed line in "echo ... | tr a-z A-Z", and waits for the uppercase output.
     private const string Typist = """
         import os, pty, sys
         pid, terminal = pty.fork()

@@ -3,7 +3,7 @@ using Coordination.Testing;
 
 namespace Coordination.Cli.Slow.Tests.Core;
 
-/// <summary>Every reader gets input without an end, in a process that has 256 MiB of memory.</summary>
+/// <summary>Feeds infinite input to every command that reads a file or standard input, in a process limited to 256 MiB of heap.</summary>
 public sealed class EndlessInputTests
 {
     [Theory]

@@ -6,7 +6,7 @@ namespace Coordination.Cli.Slow.Tests.Core;
 /// <summary>Behavior that needs a real process: signals, pipes and a terminal.</summary>
 public sealed class ToolProcessTests
 {
-    // Runs the shell on a pseudo-terminal. Each step waits for a text and then types.
+    // Runs the tool's shell on a pseudo-terminal. Each step waits for the expected output and then types its keys.
     private const string Typist = """
         import os, pty, signal, sys
         pid, terminal = pty.fork()

@@ -6,7 +6,7 @@ using Coordination.Testing;
 
 namespace Coordination.Cli.Slow.Tests.Ensembles;
 
-/// <summary><c>doctor</c> and <c>status</c> name the causes of faults in server processes.</summary>
+/// <summary>Tests that <c>doctor</c> and <c>status</c> report the causes of faults in real server processes.</summary>
 public sealed class DiagnosisTests : IAsyncDisposable
 {
     private readonly TestTool _tool = new();
@@ -17,7 +17,7 @@ public sealed class DiagnosisTests : IAsyncDisposable
     [InlineData(MemberKind.Current, "mntr")]
     [InlineData(MemberKind.Current, "srvr")]
     [InlineData(MemberKind.Apache, "srvr")]
-    public async Task Servers_of_two_ensembles_are_an_error(MemberKind kind, string whitelist)
+    public async Task Status_and_doctor_report_an_error_for_servers_of_two_different_ensembles(MemberKind kind, string whitelist)
     {
         ProcessEnsembleOptions options = new()
         {
@@ -35,14 +35,14 @@ public sealed class DiagnosisTests : IAsyncDisposable
             Assert.Contains("different ensembles", (await FindingsAsync(servers))["ensembles error"].Single(), StringComparison.Ordinal);
         }
 
-        // A second name for the leader is not a second leader.
+        // A leader that is listed under two host names must not count as two leaders.
         string twice = $"{one.ConnectionString},localhost:{leaders[0].ClientPort}";
         await _tool.SucceedAsync("status", "--server", twice);
         Assert.Empty((await FindingsAsync(twice))["ensembles error"]);
     }
 
     [Fact]
-    public async Task Two_Apache_leaders_are_an_error_although_their_member_lists_overlap()
+    public async Task Status_reports_an_error_for_two_Apache_leaders_with_overlapping_member_lists()
     {
         await using ProcessEnsemble ensemble = ProcessEnsemble.Create(new()
         {
@@ -64,7 +64,7 @@ public sealed class DiagnosisTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_member_reports_why_it_does_not_serve_and_forgets_causes_that_have_ended()
+    public async Task Doctor_reports_why_a_member_is_not_serving_and_omits_resolved_causes()
     {
         await using ProcessEnsemble earlier =
             await ProcessEnsemble.StartAsync(new() { Kinds = [MemberKind.Current, MemberKind.Current] }, Cancellation);
@@ -97,7 +97,7 @@ public sealed class DiagnosisTests : IAsyncDisposable
     [Theory]
     [InlineData("mntr", "There is no data in")]
     [InlineData("srvr", "4lw.commands.whitelist")]
-    public async Task A_cause_that_is_logged_only_at_the_start_is_shown_if_the_whitelist_allows_it(string whitelist, string expected)
+    public async Task Doctor_shows_a_problem_logged_at_startup_only_if_the_whitelist_allows_mntr(string whitelist, string expected)
     {
         await using ProcessEnsemble ensemble = ProcessEnsemble.Create(new()
         {
@@ -155,7 +155,7 @@ public sealed class DiagnosisTests : IAsyncDisposable
     private static Task LoggedAsync(MemberProcess member, string text) =>
         Eventually.HoldsAsync(() => member.ToString().Contains(text, StringComparison.Ordinal), member.ToString);
 
-    /// <summary>Runs <c>doctor</c>, and returns each message with its advice under its check and severity.</summary>
+    /// <summary>Runs <c>doctor</c>, and returns the message and advice of each finding, keyed by check and severity.</summary>
     private async Task<ILookup<string, string>> FindingsAsync(string servers)
     {
         JsonElement findings = (await _tool.RunAsync("doctor", "--json", "--server", servers)).Json.GetProperty("findings");

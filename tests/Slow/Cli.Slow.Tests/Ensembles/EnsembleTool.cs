@@ -4,10 +4,10 @@ using Coordination.Testing;
 
 namespace Coordination.Cli.Slow.Tests.Ensembles;
 
-/// <summary>Runs the ensemble commands with the waits that a busy machine needs.</summary>
+/// <summary>Runs the tool's ensemble commands, with polling and retries for a busy machine.</summary>
 internal static class EnsembleTool
 {
-    /// <summary>Waits until <c>status</c> shows a leader and a number of serving members.</summary>
+    /// <summary>Waits until <c>status</c> shows a leader and <paramref name="count"/> serving members.</summary>
     public static async Task<JsonElement> WaitForMembersAsync(this TestTool tool, int count, params string[] options)
     {
         CommandResult? last = null;
@@ -20,7 +20,7 @@ internal static class EnsembleTool
         return last!.Json;
     }
 
-    /// <summary>Runs <c>transfer</c>. The AdminServer waits only 5 s for its event loop, so that one failure is retried.</summary>
+    /// <summary>Runs <c>transfer</c>, and retries only if the AdminServer's 5 s wait for the event loop times out.</summary>
     public static async Task<CommandResult> TransferAsync(this TestTool tool, params string[] arguments)
     {
         CommandResult? last = null;

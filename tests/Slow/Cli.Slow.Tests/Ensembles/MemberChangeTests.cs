@@ -9,7 +9,7 @@ public sealed class MemberChangeTests
     [Theory]
     [InlineData(MemberKind.Current, "mntr")]
     [InlineData(MemberKind.Apache, "srvr")]
-    public async Task An_unsafe_change_needs_force(MemberKind kind, string whitelist)
+    public async Task An_unsafe_membership_change_requires_the_force_option(MemberKind kind, string whitelist)
     {
         await using ProcessEnsemble ensemble = await ProcessEnsemble.StartAsync(
             new()
@@ -39,7 +39,7 @@ public sealed class MemberChangeTests
         (await tool.RunAsync("members", "add", line, "--observer", "--replace")).Expect(ExitCodes.CheckFailed, "next failure");
         Assert.Equal(before, (await tool.SucceedAsync("members", "list", "--json")).Output);
 
-        // A forced member that does not exist uses up the fault tolerance, and only its removal restores it.
+        // Forcing in a voter that does not exist uses up the fault tolerance, until that voter is removed.
         await tool.SucceedAsync("members", "add", $"4={nowhere}", "--force");
         await ensemble.ServesAsync(Cancellation);
         (await tool.RunAsync("members", "add", $"5=127.0.0.1:{unused[2]}:{unused[3]}")).Expect(ExitCodes.CheckFailed, "Server 5");
@@ -55,7 +55,7 @@ public sealed class MemberChangeTests
         await tool.SucceedAsync("members", "add", line);
         await ensemble.ServesAsync(Cancellation);
 
-        // The first step in replacing a failed member needs no force, once the leader has noticed the failure.
+        // Removing a failed member, the first step in replacing it, does not need --force once the leader has detected the failure.
         await other.KillAsync();
         CommandResult? last = null;
         await Eventually.HoldsAsync(

@@ -6,14 +6,14 @@ using Microsoft.Extensions.Configuration;
 
 namespace Coordination.Cli.Slow.Tests.Ensembles;
 
-/// <summary>An ensemble from <c>init</c> is started and operated with the tool alone.</summary>
+/// <summary>Starts and operates an ensemble created by <c>init</c>, using only the tool.</summary>
 public sealed class SecureEnsembleTests
 {
-    // A busy machine must not cause an election.
+    // Generous timeouts, so that a busy machine does not cause an election.
     private static readonly string[] Steady = ["-Dcoordination.heartbeatTimeout=0", "-DsyncLimit=30", "-DinitLimit=30", "-DpreAllocSize=64"];
 
     [Fact]
-    public async Task The_administrator_operates_the_ensemble_and_other_clients_cannot()
+    public async Task Only_the_administrator_can_operate_an_ensemble_created_by_init()
     {
         await using var tool = new TestTool();
         string Ports() => string.Join(',', LoopbackPort.Free(3));
@@ -40,7 +40,7 @@ public sealed class SecureEnsembleTests
             async () => (await tool.RunAsync("status", "--connect-timeout", "2s")).ExitCode == ExitCodes.CheckFailed,
             static () => "status still reports a quorum");
 
-        // The reconfigurations have rewritten zoo.cfg.
+        // The member must be able to restart from the zoo.cfg that the reconfigurations have rewritten.
         tool.Start(["serve", "ensemble/member-1/zoo.cfg", .. Steady]);
         await tool.WaitForMembersAsync(2);
         Assert.Equal("hello", (await tool.SucceedAsync("get", "/greeting")).Output);
@@ -70,7 +70,7 @@ public sealed class SecureEnsembleTests
     {
         (long next, long third) = ((leader % 3) + 1, ((leader + 1) % 3) + 1);
 
-        // The only address is that of a follower that is not the target.
+        // Pass only the address of a follower that is not the transfer target.
         JsonElement moved = (await tool.TransferAsync($"{next}", "--admin", admin[third - 1], "--json")).Expect(ExitCodes.Success).Json;
         Assert.Equal(next, moved.GetProperty("leader").GetInt64());
         Assert.Equal(next, (await tool.WaitForMembersAsync(3)).GetProperty("leaderId").GetInt64());

@@ -2,7 +2,9 @@ using System.Text.Json.Nodes;
 
 namespace Coordination.Cli.Slow.Tests.Kubernetes;
 
-/// <summary>Reads Kubernetes objects. A path, such as <c>metadata.name</c>, may be absent.</summary>
+/// <summary>
+/// Reads fields of Kubernetes objects by dotted path, such as <c>metadata.name</c>. A missing field gives a default value.
+/// </summary>
 internal static class ApiObjects
 {
     public static JsonNode? At(this JsonNode? node, string path) => path.Split('.').Aggregate(node, static (parent, key) => parent?[key]);

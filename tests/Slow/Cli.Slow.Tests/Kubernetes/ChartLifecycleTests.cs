@@ -2,7 +2,9 @@ using Coordination.Testing;
 
 namespace Coordination.Cli.Slow.Tests.Kubernetes;
 
-/// <summary>The chart on a real control plane. Sessions expire in real time, so these tests run alone.</summary>
+/// <summary>
+/// The tests of the Helm chart on a real Kubernetes control plane. Sessions expire in real time, so these tests run alone.
+/// </summary>
 [CollectionDefinition(nameof(OnControlPlane), DisableParallelization = true)]
 public sealed class OnControlPlane : ICollectionFixture<ControlPlane>;
 
@@ -32,7 +34,7 @@ public sealed class ChartLifecycleTests(ControlPlane plane) : IDisposable
     }
 
     [Fact]
-    public async Task A_member_that_loses_its_volume_copies_the_data()
+    public async Task A_member_that_loses_its_volume_resyncs_from_the_ensemble()
     {
         await using Installation zk = await Installation.CreateAsync(plane);
         await zk.InstallAsync(3);
@@ -54,7 +56,7 @@ public sealed class ChartLifecycleTests(ControlPlane plane) : IDisposable
     }
 
     [Fact]
-    public async Task After_an_upgrade_the_only_member_does_not_serve_an_empty_volume()
+    public async Task After_an_upgrade_a_single_replica_refuses_to_serve_from_an_empty_volume()
     {
         await using Installation zk = await Installation.CreateAsync(plane);
         await zk.InstallAsync(1);
@@ -85,7 +87,7 @@ public sealed class ChartLifecycleTests(ControlPlane plane) : IDisposable
     }
 
     [Fact]
-    public async Task Release_0_1_1_upgrades_with_its_values_and_rolls_back()
+    public async Task Chart_0_1_1_can_be_upgraded_with_reused_values_and_rolled_back()
     {
         await using Installation zk = await Installation.CreateAsync(plane);
         await zk.InstallAsync(3, await ReleasedChartAsync());
@@ -126,7 +128,7 @@ public sealed class ChartLifecycleTests(ControlPlane plane) : IDisposable
     }
 
     [Fact]
-    public async Task With_a_tool_that_only_renders_a_member_without_data_does_not_vote()
+    public async Task A_member_without_data_does_not_vote_when_deployed_with_helm_template()
     {
         await using Installation zk = await Installation.CreateAsync(plane);
         await ApplyAsync(zk, 3);
@@ -138,7 +140,7 @@ public sealed class ChartLifecycleTests(ControlPlane plane) : IDisposable
     [Theory]
     [InlineData(3, 7)]
     [InlineData(1, 3)]
-    public async Task With_a_tool_that_only_renders_more_replicas_join_the_same_ensemble(int before, int after)
+    public async Task Added_replicas_join_the_existing_ensemble_when_deployed_with_helm_template(int before, int after)
     {
         await using Installation zk = await Installation.CreateAsync(plane);
         await ApplyAsync(zk, before);
@@ -152,7 +154,7 @@ public sealed class ChartLifecycleTests(ControlPlane plane) : IDisposable
     [Theory]
     [InlineData(3, 7)]
     [InlineData(1, 3)]
-    public async Task More_replicas_join_the_same_ensemble_and_a_rollback_removes_them(int before, int after)
+    public async Task Added_replicas_join_the_existing_ensemble_and_a_rollback_removes_them(int before, int after)
     {
         await using Installation zk = await Installation.CreateAsync(plane);
         await zk.InstallAsync(before);
@@ -164,7 +166,7 @@ public sealed class ChartLifecycleTests(ControlPlane plane) : IDisposable
     }
 
     [Fact]
-    public async Task One_replica_of_three_does_not_serve_and_says_why_until_the_others_return()
+    public async Task After_scaling_from_three_replicas_to_one_the_member_refuses_to_serve_and_logs_why()
     {
         await using Installation zk = await Installation.CreateAsync(plane);
         await zk.InstallAsync(3);
@@ -212,7 +214,10 @@ public sealed class ChartLifecycleTests(ControlPlane plane) : IDisposable
 
     public void Dispose() => _directory.Dispose();
 
-    /// <summary>Members 1 and 2 acknowledge writes without 3. Then 2 goes down and 1 loses its volume, so 1 and 3 lack them.</summary>
+    /// <summary>
+    /// Members 1 and 2 acknowledge writes while member 3 is down. Then member 2 goes down and member 1 loses its volume. Members 1 and 3
+    /// both lack the writes, so they must not serve.
+    /// </summary>
     private static async Task EmptyAndOutdatedMembersDoNotServeAsync(Installation zk)
     {
         await zk.SetNodesDownAsync(3);
@@ -234,7 +239,7 @@ public sealed class ChartLifecycleTests(ControlPlane plane) : IDisposable
         Assert.True(tool.Phase == "Succeeded", tool.Log);
     }
 
-    /// <summary>Does what Argo CD does: the chart sees neither the cluster nor an earlier release.</summary>
+    /// <summary>Applies the rendered templates as Argo CD does, so the chart cannot see the cluster or an earlier release.</summary>
     private static async Task ApplyAsync(Installation zk, int replicas) =>
         await zk.KubectlAsync(["apply", "--filename=-"], await zk.HelmAsync(["template", "zk", Chart, .. zk.Values(replicas)]));
 

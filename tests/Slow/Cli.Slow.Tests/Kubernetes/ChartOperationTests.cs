@@ -5,14 +5,14 @@ using Coordination.Testing;
 
 namespace Coordination.Cli.Slow.Tests.Kubernetes;
 
-/// <summary>The image's tool and the chart's optional values, on a real control plane.</summary>
+/// <summary>Tests the image's command-line tool and the chart's optional features on a real control plane.</summary>
 [Collection(nameof(OnControlPlane))]
 public sealed class ChartOperationTests(ControlPlane plane)
 {
     private const string Name = Installation.Name;
 
     [Fact]
-    public async Task The_health_check_of_the_image_passes_only_in_a_quorum()
+    public async Task The_image_health_check_passes_only_while_there_is_a_quorum()
     {
         await using Installation zk = await Installation.CreateAsync(plane);
         await zk.InstallAsync(3);

@@ -12,7 +12,7 @@ namespace Coordination.Cli.Slow.Tests.Kubernetes;
 /// </summary>
 internal sealed class ContainerRuntime(string directory)
 {
-    // Every step replaces the shell, so signals reach the container's program.
+    // Each step uses exec, so signals reach the container's program.
     private const string Enter = """
         set -e
         root=$1 user=$2
@@ -61,7 +61,7 @@ internal sealed class ContainerRuntime(string directory)
 
     private readonly string _etc = Directory.CreateDirectory(Path.Combine(directory, "etc")).FullName;
 
-    /// <summary>The image's variables. The search path has only the image's own programs, so there is no shell.</summary>
+    /// <summary>The image's environment variables. <c>PATH</c> contains only the image's own programs, so no shell is available.</summary>
     public static Dictionary<string, string> Variables(string address) =>
         new(Find(@"(?<key>ZOO_\w+)=(?<value>\S+)").ToDictionary(static match => match.Groups["key"].Value, ValueOf))
         {

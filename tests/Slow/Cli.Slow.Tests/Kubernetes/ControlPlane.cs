@@ -8,7 +8,7 @@ using Coordination.Testing;
 
 namespace Coordination.Cli.Slow.Tests.Kubernetes;
 
-/// <summary>A real etcd, API server and controller manager on loopback. <see cref="Kubelet"/> stands in for the rest.</summary>
+/// <summary>A real etcd, API server and controller manager on loopback. <see cref="Kubelet"/> simulates the rest of the cluster.</summary>
 public sealed class ControlPlane : IAsyncDisposable
 {
     private readonly TempDirectory _directory = new("coordination-kubernetes-");
@@ -35,7 +35,7 @@ public sealed class ControlPlane : IAsyncDisposable
 
     private string Kubeconfig => _directory.Combine("kubeconfig");
 
-    /// <summary>Starts the programs for the first test. If one is missing, each test is skipped.</summary>
+    /// <summary>Starts the control plane on first use. If one of its programs is not installed, the calling test is skipped.</summary>
     public Task StartAsync() => _started ??= StartProgramsAsync();
 
     /// <summary>Runs <c>helm</c> or <c>kubectl</c>. It inherits no variables, so it cannot find the user's own cluster.</summary>

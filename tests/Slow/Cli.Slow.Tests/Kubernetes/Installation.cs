@@ -5,7 +5,9 @@ using Coordination.Testing;
 
 namespace Coordination.Cli.Slow.Tests.Kubernetes;
 
-/// <summary>A namespace with the release <c>zk</c> and a <see cref="Workload"/>. Every wait fails if the workload does.</summary>
+/// <summary>
+/// A Kubernetes namespace with the Helm release <c>zk</c> and a <see cref="Workload"/>. Every wait fails if the workload has failed.
+/// </summary>
 internal sealed class Installation : IAsyncDisposable
 {
     public const string Name = "zk-coordination";
@@ -43,7 +45,7 @@ internal sealed class Installation : IAsyncDisposable
 
     public string HostOf(string pod) => $"{pod}.{Name}-headless.{Namespace}.svc.cluster.local";
 
-    /// <summary>Helm's arguments for free ports and short ticks.</summary>
+    /// <summary>The Helm arguments that select free ports and a short tick time.</summary>
     public string[] Values(int replicas, string prefix = "")
     {
         string[] values =
@@ -93,7 +95,9 @@ internal sealed class Installation : IAsyncDisposable
         return Kubelet.Pods.First(IsIt);
     }
 
-    /// <summary>Waits until the rollout is complete and writes succeed, and checks that every member has all of them.</summary>
+    /// <summary>
+    /// Waits until the rollout is complete and writes succeed, and then checks that every member has all acknowledged writes.
+    /// </summary>
     public async Task ServesAsync(int replicas)
     {
         await UntilAsync(
@@ -113,7 +117,9 @@ internal sealed class Installation : IAsyncDisposable
         return UntilAsync(() => Workload.Writes >= goal && Workload.Holds > 0, "writes succeed");
     }
 
-    /// <summary>Checks that members run, but that no pod becomes ready in many times the duration of an election.</summary>
+    /// <summary>
+    /// Checks that the members are running, but that no pod becomes ready during a period long enough for many elections.
+    /// </summary>
     public async Task RefusesToServeAsync(params int[] members)
     {
         await UntilAsync(() => members.All(id => Member(id).IsLive) && Kubelet.Ready.Length == 0, "the members run but are not ready");
@@ -149,7 +155,7 @@ internal sealed class Installation : IAsyncDisposable
         await (Workload.Failure ?? Task.CompletedTask);
     }
 
-    // The workload's sessions would bury everything else.
+    // Drops the lines about the workload's many sessions, which would crowd out the rest of the log.
     private static string Shorten(string log) => string.Join(
         '\n', log.Split('\n').Where(static line => !line.Contains("Session 0x", StringComparison.OrdinalIgnoreCase)).TakeLast(60));
 

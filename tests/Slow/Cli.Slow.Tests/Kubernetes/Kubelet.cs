@@ -4,7 +4,7 @@ using Coordination.Testing;
 
 namespace Coordination.Cli.Slow.Tests.Kubernetes;
 
-/// <summary>Stands in for the scheduler, the kubelet and DNS in one namespace. Each pod gets a new loopback address.</summary>
+/// <summary>Simulates the scheduler, the kubelet and DNS for one namespace. Each pod gets a new loopback address.</summary>
 internal sealed class Kubelet : IAsyncDisposable
 {
     private readonly TempDirectory _directory = new("coordination-kubelet-");
@@ -20,19 +20,19 @@ internal sealed class Kubelet : IAsyncDisposable
         Running = RunAsync();
     }
 
-    /// <summary>Ends early only if the kubelet has failed.</summary>
+    /// <summary>The kubelet's main loop. It completes before disposal only if it fails.</summary>
     public Task Running { get; }
 
     /// <summary>Every pod that has run here, oldest first.</summary>
     public IEnumerable<Pod> Pods => _pods;
 
-    /// <summary>The ready members, which a Service sends its clients to.</summary>
+    /// <summary>The ready members, to which a Service routes clients.</summary>
     public Pod[] Ready => [.. _pods.Where(static pod => pod.IsReady && pod.Spec.Text("spec.restartPolicy") == "Always")];
 
     /// <summary>The names of the pods whose nodes are down.</summary>
     public string[] Down { get; set; } = [];
 
-    /// <summary>How often the kubelet has probed all pods.</summary>
+    /// <summary>The number of completed rounds of probing all pods.</summary>
     public int Rounds { get; private set; }
 
     private string Api => $"/api/v1/namespaces/{_space}";
@@ -54,7 +54,8 @@ internal sealed class Kubelet : IAsyncDisposable
         (PodInputs? inputs, JsonNode[] services) = (null, []);
         while (await timer.WaitForNextTickAsync(_stop.Token))
         {
-            // A new pod must not start with objects that are older than itself. Running pods get changes later, as in a cluster.
+            // Reload the objects before scheduling a pod, so that it never starts with stale ones. As in a real cluster, running pods see
+            // changes after a delay.
             JsonNode[] specs = await _plane.ListAsync($"{Api}/pods");
             if (inputs is null || Rounds % 10 == 0 || specs.Any(static spec => spec.At("spec.nodeName") is null))
             {

@@ -53,7 +53,7 @@ internal sealed class Pod : IAsyncDisposable
         ? number
         : (int)_container.Each("ports").Single(entry => entry.Text("name") == port).Number("containerPort");
 
-    /// <summary>Takes the next step. While the pod's node is down, its container does not run.</summary>
+    /// <summary>Advances the pod's lifecycle by one step. The container does not run while the pod's node is down.</summary>
     public async Task SyncAsync(PodInputs inputs, bool isDeleted, bool isNodeDown)
     {
         if (isNodeDown)
@@ -161,7 +161,7 @@ internal sealed class Pod : IAsyncDisposable
         Phase = "Running";
     }
 
-    // Probes run more often than their periods say, to save time. A container is still killed only after the full time.
+    // To save time, probes ignore periodSeconds. A container is still killed only after failing for periodSeconds * failureThreshold.
     private async Task ProbeAsync(RunningProcess process)
     {
         JsonNode? probe = _container[_hasStarted ? "livenessProbe" : "startupProbe"];

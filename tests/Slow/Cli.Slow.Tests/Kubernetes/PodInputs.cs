@@ -5,7 +5,7 @@ using Coordination.Testing;
 
 namespace Coordination.Cli.Slow.Tests.Kubernetes;
 
-/// <summary>Derives a pod's variables and files from the objects of its namespace, as they were at one moment.</summary>
+/// <summary>Derives a pod's environment variables and files from a snapshot of its namespace's objects.</summary>
 /// <remarks>A missing object or key throws <see cref="KeyNotFoundException"/>. As in a cluster, the pod then waits.</remarks>
 internal sealed class PodInputs(JsonNode[] configMaps, JsonNode[] secrets, JsonNode[] claims)
 {

@@ -24,7 +24,7 @@ internal sealed class Workload : IAsyncDisposable
 
     public int Writes => _acknowledged.Count;
 
-    /// <summary>How often the long-lived client has acquired its lock. It is 1 if the client never lost it.</summary>
+    /// <summary>The number of times that the long-lived client has acquired its lock: 1 if it has never lost the lock.</summary>
     public int Holds => Volatile.Read(ref _holds);
 
     /// <summary>The client that has found a violation, if any.</summary>
@@ -38,7 +38,10 @@ internal sealed class Workload : IAsyncDisposable
         await CheckWritesAsync(client);
     }
 
-    /// <summary>Expects only the first writes from now on, because a restore has undone the others. The clients must be disconnected.</summary>
+    /// <summary>
+    /// Forgets all but the first <paramref name="writes"/> writes, because a restore has undone the rest. Call it only while the clients
+    /// are disconnected.
+    /// </summary>
     public void KeepOnly(int writes) => _acknowledged = new(_acknowledged.Take(writes));
 
     public async ValueTask DisposeAsync()
@@ -61,7 +64,7 @@ internal sealed class Workload : IAsyncDisposable
             }
             catch (CoordinationException)
             {
-                // An outage is allowed. A scenario that needs progress waits for it.
+                // Outages are allowed. A test that needs progress waits for it explicitly.
             }
         }
     }

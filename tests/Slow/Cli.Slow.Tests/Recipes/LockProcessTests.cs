@@ -10,7 +10,10 @@ namespace Coordination.Cli.Slow.Tests.Recipes;
 /// <summary>Runs <c>coordination lock</c> as a process, with shell scripts as its commands.</summary>
 public sealed class LockProcessTests : IAsyncLifetime
 {
-    /// <summary>Prints the IDs of the shell, a child, and an orphan in a session of its own. The two ignore SIGTERM.</summary>
+    /// <summary>
+    /// A script that prints the process IDs of the shell, a child, and an orphan in its own session. The child and the orphan ignore
+    /// SIGTERM.
+    /// </summary>
     private const string StubbornFamily = """
         trap '' TERM
         orphan=$(setsid env -i sleep 600 >/dev/null 2>&1 & echo $!)
@@ -41,7 +44,7 @@ public sealed class LockProcessTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Command_gets_its_arguments_streams_and_token_and_sets_the_exit_code()
+    public async Task Lock_passes_arguments_streams_and_fencing_token_to_the_command_and_returns_its_exit_code()
     {
         await _client.CreateAsync("/locks");
         await using RunningProcess tool = Start(
@@ -72,7 +75,7 @@ public sealed class LockProcessTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Missing_base_path_is_not_reported_if_no_chroot_has_one()
+    public async Task Missing_base_path_is_not_reported_unless_it_exists_under_a_chroot()
     {
         await _client.CreateAsync("/shop");
 

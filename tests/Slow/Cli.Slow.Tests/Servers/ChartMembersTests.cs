@@ -5,7 +5,7 @@ using Coordination.Testing;
 
 namespace Coordination.Cli.Slow.Tests.Servers;
 
-/// <summary>The chart's members keep one history, whatever happens to <c>replicas</c> and to their volumes.</summary>
+/// <summary>Tests that changing <c>replicas</c> or losing volumes never splits the chart's members into two histories.</summary>
 public sealed class ChartMembersTests : IAsyncDisposable
 {
     private readonly ChartPods _pods = new();
@@ -27,7 +27,7 @@ public sealed class ChartMembersTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_pod_that_is_left_without_a_quorum_says_why_and_a_rollback_loses_nothing()
+    public async Task A_pod_left_without_a_quorum_logs_the_reason_and_a_rollback_loses_no_data()
     {
         await InstallAsync(3);
         await _pods.KillAsync(1);
@@ -47,7 +47,7 @@ public sealed class ChartMembersTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task The_ensemble_grows_to_five_shrinks_to_three_and_takes_its_old_volumes_back()
+    public async Task After_scaling_to_five_and_back_to_three_the_old_volumes_rejoin_without_a_vote()
     {
         await InstallAsync(3);
         await _pods.RenderAsync("replicas=5");
@@ -78,7 +78,7 @@ public sealed class ChartMembersTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task One_lost_volume_is_replaced_and_two_need_an_operator()
+    public async Task One_lost_volume_recovers_automatically_but_two_require_an_operator()
     {
         await InstallAsync(3);
         await LoseVolumesAsync(3);
@@ -96,7 +96,7 @@ public sealed class ChartMembersTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Old_members_stay_out_while_a_new_ensemble_serves_at_their_address()
+    public async Task Old_members_do_not_serve_while_a_new_ensemble_runs_at_a_voters_address()
     {
         await InstallAsync(3);
         await _pods.KillAsync(2, 3);
@@ -119,7 +119,7 @@ public sealed class ChartMembersTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Old_members_that_already_have_a_leader_stop_when_they_reach_the_new_ensemble()
+    public async Task Old_members_with_their_own_leader_stop_serving_when_they_detect_a_new_ensemble()
     {
         await InstallAsync(3);
         await _pods.KillAsync(2, 3);
@@ -141,7 +141,7 @@ public sealed class ChartMembersTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Volumes_follow_their_pods_to_other_addresses()
+    public async Task Members_restart_from_their_volumes_after_their_addresses_change()
     {
         await InstallAsync(3);
         await _pods.KillAsync(1, 2, 3);
@@ -154,13 +154,13 @@ public sealed class ChartMembersTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Members_of_the_last_release_store_their_voters_in_a_rolling_upgrade_and_roll_back()
+    public async Task A_rolling_upgrade_from_the_last_release_persists_the_voter_list_and_can_be_rolled_back()
     {
         IReadOnlyList<string> released = ServerProgram.ReleasedCommand("0.1.1");
         await _pods.RenderAsync();
         string current = _pods.Configuration;
 
-        // That release ignores the keys that it does not know.
+        // Release 0.1.1 ignores unknown keys, so it can run with the current configuration after this one change.
         string old = current.Replace("db.autocreate=false", "db.autocreate=true", StringComparison.Ordinal);
         (_pods.Image, _pods.Configuration) = (released, old);
         await _pods.StartAndWaitAsync(1, 2, 3);
@@ -212,7 +212,7 @@ public sealed class ChartMembersTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task The_backup_jobs_arguments_replace_its_file_with_a_backup()
+    public async Task The_backup_job_replaces_an_existing_file_with_a_verified_backup()
     {
         string[] values = ["replicas=1", "superuser.existingSecret=admin", "backup.enabled=true", "backup.existingClaim=files"];
         await _pods.RenderAsync(values);

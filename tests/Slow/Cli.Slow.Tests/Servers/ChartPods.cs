@@ -15,7 +15,7 @@ internal sealed class ChartPods : IAsyncDisposable
 {
     private const string Password = "not a real password";
 
-    // A busy machine must not cause an election.
+    // Binds to loopback, and relaxes the timeouts so that a busy machine does not cause an election.
     private static readonly string[] Overrides =
     [
         "-DquorumListenOnAllIPs=false", "-Dadmin.serverAddress=127.0.0.1", "-DmetricsProvider.httpHost=127.0.0.1",
@@ -36,10 +36,10 @@ internal sealed class ChartPods : IAsyncDisposable
     /// <summary>The tool, as the superuser.</summary>
     public TestTool Tool { get; } = new();
 
-    /// <summary>The <c>zoo.cfg</c> of the pods that start from now on.</summary>
+    /// <summary>The <c>zoo.cfg</c> for pods that are started later.</summary>
     public string Configuration { get; set; } = "";
 
-    /// <summary>The server of the pods that start from now on.</summary>
+    /// <summary>The server command for pods that are started later.</summary>
     public IReadOnlyList<string> Image { get; set; } = ServerProgram.Command;
 
     public async Task RenderAsync(params string[] values) =>
@@ -50,7 +50,7 @@ internal sealed class ChartPods : IAsyncDisposable
     public int Port(int pod, string port) =>
         _ports.TryGetValue((pod, port), out int mapped) ? mapped : _ports[(pod, port)] = LoopbackPort.Free();
 
-    /// <summary>Gives the pods other addresses from their next start on.</summary>
+    /// <summary>Assigns new addresses to the pods, which take effect at their next start.</summary>
     public void Move() => _ports.Clear();
 
     public string Server(int pod) => $"--server=127.0.0.1:{Port(pod, "2181")}";

@@ -2,7 +2,7 @@ using Coordination.Testing;
 
 namespace Coordination.Cli.Slow.Tests.Servers;
 
-/// <summary>What the chart renders from its values, and which values it refuses.</summary>
+/// <summary>Tests the manifests that the chart renders from its values, and its validation of those values.</summary>
 public sealed class ChartValuesTests : IDisposable
 {
     // The defaults of release 0.1.1. `helm upgrade --reuse-values` uses them instead of values.yaml.
@@ -58,7 +58,7 @@ public sealed class ChartValuesTests : IDisposable
     }
 
     [Fact]
-    public async Task The_chart_is_a_dependency_with_global_values_and_a_condition()
+    public async Task The_chart_renders_as_a_subchart_with_global_values_and_a_condition()
     {
         CopyChartTo("shop/charts/coordination");
         await File.WriteAllTextAsync(
@@ -104,7 +104,7 @@ public sealed class ChartValuesTests : IDisposable
     [InlineData(Everything + ",backup.schedules.hourly=5 * * * *", "name: zk-coordination-backup-hourly")]
     [InlineData("runAsUser=1000680000,runAsGroup=0", "runAsUser: 1000680000\n        runAsGroup: 0\n        fsGroup: 0")]
     [InlineData("runAsUser=auto,runAsGroup=auto", "runAsNonRoot: true\n        fsGroupChangePolicy")]
-    public async Task A_value_reaches_the_manifests(string values, string expected) =>
+    public async Task A_chart_value_appears_in_the_rendered_manifests(string values, string expected) =>
         Assert.Contains(expected, await HelmChart.RenderAsync(_home, values), StringComparison.Ordinal);
 
     public void Dispose() => _home.Dispose();

@@ -107,7 +107,9 @@ public sealed class DeploymentTests : IAsyncDisposable
     private int Port(int member, string port) =>
         _ports.TryGetValue((member, port), out int mapped) ? mapped : _ports[(member, port)] = LoopbackPort.Free();
 
-    /// <summary>Moves each <c>host:quorum:election;client</c> to loopback. The host's pattern captures the member id.</summary>
+    /// <summary>
+    /// Rewrites each <c>host:quorum:election;client</c> to loopback. The <paramref name="host"/> pattern must capture the member id.
+    /// </summary>
     private string MapMembers(string text, string host) => Regex.Replace(
         text, host + @":(\d+):(\d+);(\d+)",
         match =>

@@ -9,7 +9,7 @@ internal static class HelmChart
 
     public static string Folder { get; } = Path.Combine(Root, "deploy/helm/coordination");
 
-    /// <exception cref="InvalidOperationException">Helm has failed.</exception>
+    /// <summary>Runs <c>helm</c> and returns its output. Throws <see cref="InvalidOperationException"/> if it fails.</summary>
     public static Task<string> RunAsync(TempDirectory home, params string[] arguments)
     {
         string? helm = (Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator)

@@ -10,10 +10,10 @@ internal sealed class ThreeHosts(string server) : IAsyncDisposable
 {
     private readonly List<IHost> _hosts = [];
 
-    /// <summary>The link of the third application.</summary>
+    /// <summary>The proxy through which the third application connects.</summary>
     public FaultProxy Link { get; } = FaultProxy.Start(server);
 
-    /// <summary>Starts the applications and waits for their reports.</summary>
+    /// <summary>Starts the applications and waits until each reports that it has applied the configuration.</summary>
     public async Task StartAsync(ICoordinationClient observer)
     {
         await StartAsync<TextPrices>("lenient", server);

@@ -50,7 +50,7 @@ public sealed class QuotaTests : IAsyncDisposable
     [Theory]
     [InlineData(MemberKind.Current)]
     [InlineData(MemberKind.Apache)]
-    public async Task A_quota_follows_the_chroot_and_is_as_protected_as_the_other_quotas(MemberKind kind)
+    public async Task Quota_commands_honor_the_chroot_and_the_ACL_of_the_quota_root(MemberKind kind)
     {
         await using ServerProcess server = await StartAsync(kind, Enforcing);
         _tool.Variables["COORDINATION_PASSWORD"] = "secret";
