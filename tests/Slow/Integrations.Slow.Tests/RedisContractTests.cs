@@ -6,7 +6,9 @@ using StackExchange.Redis;
 
 namespace Coordination.Integrations.Slow.Tests;
 
-/// <summary>Shows that the adapter's contract tests describe DistributedLock, by running them against its Redis provider.</summary>
+/// <summary>
+/// Runs the adapter's contract tests against DistributedLock's Redis provider, to confirm that they match the library's behavior.
+/// </summary>
 public sealed class RedisContractTests(RedisContractTests.RedisFixture redis)
     : ProviderContract<RedisDistributedSynchronizationProvider>, IClassFixture<RedisContractTests.RedisFixture>, IAsyncLifetime
 {
@@ -24,7 +26,7 @@ public sealed class RedisContractTests(RedisContractTests.RedisFixture redis)
 
     protected override Task RevokeFirstAsync() => redis.Connections[0].GetDatabase().ExecuteAsync("FLUSHDB");
 
-    // No lease expires during a test, and the frequent extensions notice a deleted key.
+    // Long leases never expire during a test, and frequent extensions detect a deleted key quickly.
     private static RedisDistributedSynchronizationProvider Provider(ConnectionMultiplexer connection) => new(
         connection.GetDatabase(),
         static options => options
