@@ -2,7 +2,6 @@ using Orleans.Placement;
 
 namespace Coordination.OrleansSilo;
 
-/// <summary>A grain that reports where it runs.</summary>
 public interface ILocationGrain : IGrainWithIntegerKey
 {
     Task<int> GetProcessIdAsync();

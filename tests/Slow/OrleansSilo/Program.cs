@@ -32,7 +32,9 @@ internal static class Program
         await host.StopAsync();
     }
 
-    /// <summary>A separate method, so that a silo that is set up by configuration alone has not loaded the provider's assembly.</summary>
+    /// <summary>
+    /// Not inlined, so that a silo set up by configuration alone does not load the provider's assembly through this call.
+    /// </summary>
     [MethodImpl(MethodImplOptions.NoInlining)]
     private static void UseClustering(ISiloBuilder silo) => silo.UseCoordinationClustering();
 
