@@ -11,7 +11,7 @@ using Microsoft.Build.Utilities;
 /// </summary>
 public class PlantDefects : Task
 {
-    /// <summary>The folder with the defect lists.</summary>
+    /// <summary>The folder that contains the defect lists.</summary>
     public string Defects { get; set; }
 
     /// <summary>The folder with the server's source.</summary>

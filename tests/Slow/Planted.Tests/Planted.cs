@@ -6,13 +6,12 @@ internal static class Planted
     [ThreadStatic]
     private static int _active;
 
-    /// <summary>The number of the defect; 0 for none.</summary>
+    /// <summary>The number of the active defect, or 0 for none.</summary>
     public static int Active
     {
         get => _active;
         set => _active = value;
     }
 
-    /// <summary>Whether a defect is active.</summary>
     public static bool Is(int defect) => _active == defect;
 }

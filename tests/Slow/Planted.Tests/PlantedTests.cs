@@ -64,7 +64,7 @@ public sealed class PlantedTests
     }
 
     [Fact]
-    public void Every_defect_is_planted() => Assert.Empty(Missing.Defects);
+    public void Every_defect_patch_applies_to_the_server_source() => Assert.Empty(Missing.Defects);
 
     [Fact]
     public void A_run_without_a_defect_violates_no_invariant() => Assert.Null(new SimulationRun(1).Run().Failure);
@@ -75,10 +75,10 @@ public sealed class PlantedTests
     {
         int budget = TestScale.Of("COORDINATION_PLANTED_RUNS", within, within, within);
         (int runs, string? found, string others) = Find(number, rules, budget);
-        Assert.True(found is not null, $"Defect {number} ({what}) has survived {budget} runs. Other rules that were broken: {others}.");
+        Assert.True(found is not null, $"Defect {number} ({what}) has survived {budget} runs. Other invariants violated: {others}.");
         TestReport.Line($"planted defect {number} ({what}): found in run {runs}: {found}");
         if (others.Length > 0)
-            TestReport.Line($"planted defect {number}: before that, other rules were broken: {others}");
+            TestReport.Line($"planted defect {number}: other invariants violated earlier: {others}");
     }
 
     [Fact]
@@ -99,9 +99,10 @@ public sealed class PlantedTests
         }
     }
 
-    /// <param name="number">The number of the defect.</param>
-    /// <param name="rules">The invariants that count as finding it; empty for all.</param>
-    /// <param name="budget">The maximum number of runs.</param>
+    /// <summary>
+    /// Runs the simulator with a defect up to <paramref name="budget"/> times, until it violates one of the invariants in
+    /// <paramref name="rules"/> (any invariant if that is empty).
+    /// </summary>
     /// <returns>The run that found the defect, its violation, and the other invariants that earlier runs violated.</returns>
     private static (int Runs, string? Found, string Others) Find(int number, string rules, int budget)
     {
