@@ -51,8 +51,8 @@ internal static class Scenarios
     }
 
     /// <summary>
-    /// The long session timeout lets one server use up the whole connect timeout, so a client that misses a refusal fails. The client
-    /// shuffles the servers, so the scenario connects several times.
+    /// With this long session timeout, one dead server can use up the whole connect timeout, so the scenario fails if the client does not
+    /// detect a refused connection. It connects several times because the client shuffles the servers.
     /// </summary>
     public static async Task ConnectPastDeadServersAsync()
     {
@@ -97,8 +97,8 @@ internal static class Scenarios
     }
 
     /// <summary>
-    /// Kills the leader of three members and restarts it, then restarts a follower with an empty disk. The first catches up from the log,
-    /// and the second installs a snapshot.
+    /// Kills and restarts the leader of three members, and then restarts a follower with an empty disk. The former leader catches up from
+    /// the log, and the follower installs a snapshot.
     /// </summary>
     public static async Task FailOverAsync(string directory)
     {
@@ -139,7 +139,7 @@ internal static class Scenarios
     /// <summary>Adds znodes and returns how many there are.</summary>
     private static async Task<int> AddAsync(ICoordinationClient client, int count)
     {
-        // The client retries a read after a restart. A write on the old connection would have an unknown outcome.
+        // Start with a read, which the client retries after a server restart. A write on the old connection would have an unknown outcome.
         if (await client.ExistsAsync("/items") is null)
             await client.CreateAsync("/items");
         for (int i = 0; i < count; i++)
