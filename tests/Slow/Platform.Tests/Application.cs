@@ -3,8 +3,7 @@ using System.Text.Json.Nodes;
 
 namespace Coordination.Platform.Tests;
 
-/// <summary>A program that the build has compiled to portable IL.</summary>
-/// <param name="Name">The assembly name.</param>
+/// <summary>A program that the build has compiled to portable IL, identified by its assembly name.</summary>
 public sealed record Application(string Name)
 {
     public static Application Probe { get; } = new("Coordination.Platform.Probe");

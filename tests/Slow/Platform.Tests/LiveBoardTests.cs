@@ -3,7 +3,7 @@ using Coordination.Testing;
 
 namespace Coordination.Platform.Tests;
 
-/// <summary>The sample that the README starts first.</summary>
+/// <summary>Runs LiveBoard, the README's first sample, on Linux and Windows.</summary>
 public sealed class LiveBoardTests(Launcher launcher)
 {
     private const string Motto = "written-by-the-first-start";

@@ -2,7 +2,7 @@ using Coordination.Testing;
 
 namespace Coordination.Platform.Tests;
 
-/// <summary>An embedded server's data directory on each target.</summary>
+/// <summary>Tests an embedded server's use of its data directory on each target platform.</summary>
 public sealed class ServerTests(Launcher launcher) : IDisposable
 {
     private const int Refused = 2;
@@ -35,7 +35,7 @@ public sealed class ServerTests(Launcher launcher) : IDisposable
     [Theory]
     [InlineData(Target.Linux)]
     [InlineData(Target.Portable)]
-    public async Task The_lock_is_an_exclusive_flock_on_the_file_that_released_servers_lock(Target target)
+    public async Task The_data_directory_lock_is_an_exclusive_flock_compatible_with_earlier_releases(Target target)
     {
         string file = _directory.Combine("coordination.lock");
         await using (RunningProcess released = RunningProcess.Start("flock", [file, "sh", "-c", "echo locked; cat"]))
@@ -63,7 +63,7 @@ public sealed class ServerTests(Launcher launcher) : IDisposable
         Assert.Equal("znodes 60", await launcher.RunAsync(target, 0, "restart", data));
     }
 
-    /// <summary>Wine implements FlushFileBuffers with fsync.</summary>
+    /// <summary>Wine implements FlushFileBuffers with fsync, so strace can observe the flush.</summary>
     [Fact]
     public async Task The_Windows_code_flushes_the_directory_of_a_new_log()
     {

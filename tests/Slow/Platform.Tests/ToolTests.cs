@@ -3,11 +3,10 @@ using Coordination.Testing;
 
 namespace Coordination.Platform.Tests;
 
-/// <summary>The command-line tool on Windows.</summary>
 public sealed class ToolTests(Launcher launcher)
 {
     [Fact]
-    public async Task A_batch_file_under_a_lock_gets_its_arguments_as_text()
+    public async Task The_lock_command_quotes_the_arguments_of_a_batch_file()
     {
         using var directory = new TempDirectory();
         string injected = directory.Combine("injected");
