@@ -1,5 +1,5 @@
 namespace Coordination.Sdk.Slow.Tests;
 
-/// <summary>Tests that measure or block the whole process, and safety checks in real time, run with no other test beside them.</summary>
+/// <summary>Tests that measure or block the whole process, and real-time safety tests, run without other tests in parallel.</summary>
 [CollectionDefinition(nameof(Exclusive), DisableParallelization = true)]
 public sealed class Exclusive;

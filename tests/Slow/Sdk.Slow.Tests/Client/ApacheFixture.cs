@@ -2,7 +2,9 @@ using Coordination.Testing;
 
 namespace Coordination.Client.Tests;
 
-/// <summary>One Apache ZooKeeper server for the client's contracts. They count the server's watches, so they run one at a time.</summary>
+/// <summary>
+/// One Apache ZooKeeper server for the client's contract tests. The tests count the server's watches, so they run one at a time.
+/// </summary>
 public sealed class ApacheFixture : CoordinationServerFixture
 {
     private ApacheServer? _server;
@@ -18,7 +20,7 @@ public sealed class ApacheFixture : CoordinationServerFixture
 
     public override async ValueTask InitializeAsync()
     {
-        // Without Apache, each test reports that when it asks for the address.
+        // If Apache is not installed, ConnectionString skips or fails each test.
         if (Peers.Has(Peer.Apache))
             _server = await ApacheServer.StartAsync();
     }

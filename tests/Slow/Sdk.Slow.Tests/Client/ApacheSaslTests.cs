@@ -2,7 +2,7 @@ using Coordination.Testing;
 
 namespace Coordination.Client.Tests;
 
-/// <summary>DIGEST-MD5 against Apache ZooKeeper with <c>sessionRequireClientSASLAuth</c>.</summary>
+/// <summary>Tests DIGEST-MD5 against Apache ZooKeeper with <c>sessionRequireClientSASLAuth</c>.</summary>
 public sealed class ApacheSaslTests(ApacheSaslTests.SecuredServer secured) : SaslContract, IClassFixture<ApacheSaslTests.SecuredServer>
 {
     protected override string Server

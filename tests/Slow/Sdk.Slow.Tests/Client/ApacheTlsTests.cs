@@ -3,11 +3,10 @@ using Coordination.Testing;
 
 namespace Coordination.Client.Tests;
 
-/// <summary>TLS between the client and Apache ZooKeeper.</summary>
 public sealed class ApacheTlsTests : TlsClientSetup
 {
     [Fact]
-    public async Task The_client_talks_to_Apache_over_TLS()
+    public async Task The_client_connects_to_Apache_over_TLS()
     {
         Peers.Require(Peer.Apache);
         string keyStore = Files.Combine("server.pem");

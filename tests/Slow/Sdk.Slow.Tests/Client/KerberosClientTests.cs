@@ -7,7 +7,9 @@ using Coordination.Testing;
 
 namespace Coordination.Client.Tests;
 
-/// <summary>Kerberos against Apache ZooKeeper with <c>enforce.auth</c>, and problems with the KDC and the process's credentials.</summary>
+/// <summary>
+/// Tests Kerberos against Apache ZooKeeper with <c>enforce.auth</c>, including KDC failures and invalid process credentials.
+/// </summary>
 [Collection(nameof(Exclusive))]
 public sealed class ApacheKerberosClientTests(ApacheKerberosClientTests.Fixture fixture)
     : KerberosClientContract(fixture), IClassFixture<ApacheKerberosClientTests.Fixture>
@@ -94,7 +96,7 @@ public sealed class ApacheKerberosClientTests(ApacheKerberosClientTests.Fixture 
     }
 
     [Fact]
-    public async Task Wrong_mechanism_is_named_as_a_possible_cause()
+    public async Task The_authentication_error_names_a_wrong_SASL_mechanism_as_a_possible_cause()
     {
         await using CoordinationClient client = NewClient(new() { Mechanism = SaslMechanism.DigestMd5, UserName = "bob", Password = BobPassword });
 
@@ -122,7 +124,6 @@ public sealed class ApacheKerberosClientTests(ApacheKerberosClientTests.Fixture 
     }
 }
 
-/// <summary>Kerberos against the Coordination server.</summary>
 [Collection(nameof(Exclusive))]
 public sealed class CoordinationKerberosClientTests(CoordinationKerberosClientTests.Fixture fixture)
     : KerberosClientContract(fixture), IClassFixture<CoordinationKerberosClientTests.Fixture>

@@ -3,7 +3,7 @@ using Coordination.Testing;
 
 namespace Coordination.Client.Tests;
 
-/// <summary>The client depends on no thread but its own.</summary>
+/// <summary>Tests that the client works without the thread pool and without the caller's synchronization context.</summary>
 [Collection(nameof(Exclusive))]
 public sealed class ThreadingTests(ApacheFixture server) : IClassFixture<ApacheFixture>
 {
@@ -75,7 +75,7 @@ public sealed class ThreadingTests(ApacheFixture server) : IClassFixture<ApacheF
             }, null);
         }
 
-        // Nothing but the loss of the session may end this wait early.
+        // This wait ends early only if the session is lost.
         session.Lost.WaitHandle.WaitOne(time);
         var seen = (session.Lost.IsCancellationRequested, session.SafeFor, Volatile.Read(ref blocked));
         release.Set();

@@ -10,7 +10,7 @@ public sealed class ApacheFixture : IAsyncLifetime
 {
     private int _fixtures;
 
-    /// <summary>The server; null where Apache is not installed.</summary>
+    /// <summary>The server, or null if Apache is not installed.</summary>
     public ApacheServer? Server { get; private set; }
 
     /// <summary>The server's address, without a chroot.</summary>
@@ -35,8 +35,7 @@ public sealed class ApacheFixture : IAsyncLifetime
             await Server.DisposeAsync();
     }
 
-    /// <summary>A chroot that no other test uses.</summary>
-    /// <returns>Its path.</returns>
+    /// <summary>Returns a chroot path that no other test uses.</summary>
     public string NextChroot() => $"/test-{Interlocked.Increment(ref _fixtures)}";
 }
 

@@ -8,7 +8,7 @@ using Coordination.Testing;
 
 namespace Coordination.Sdk.Slow.Tests;
 
-/// <summary>Counts what the whole process allocates while a reader follows 100 and 1,000 znodes on an embedded server.</summary>
+/// <summary>Measures the allocations of the whole process while a reader watches 100 or 1,000 znodes on an embedded server.</summary>
 [Collection(nameof(Exclusive))]
 public sealed class ChangeCostTests(ITestOutputHelper output) : IAsyncDisposable
 {
@@ -21,7 +21,7 @@ public sealed class ChangeCostTests(ITestOutputHelper output) : IAsyncDisposable
     [InlineData("cache")]
     [InlineData("picker")]
     [InlineData("partitioner")]
-    public async Task At_ten_times_the_size_a_full_change_costs_at_most_12_times_and_a_single_one_twice(string reader)
+    public async Task Allocations_grow_linearly_with_the_number_of_changes_and_not_with_the_tree_size(string reader)
     {
         (long Single, long Full) small = await MeasureAsync(reader, 100);
         (long Single, long Full) large = await MeasureAsync(reader, 1000);
@@ -33,11 +33,11 @@ public sealed class ChangeCostTests(ITestOutputHelper output) : IAsyncDisposable
 
     private static string Id(int number) => $"m{number:D6}";
 
-    // A reader that lags can see all deletions before the first creation.
+    // The list can be empty, because a lagging reader may see all deletions before the first creation.
     private static T? Last<T>(IReadOnlyList<T> items)
         where T : class => items.Count == 0 ? null : items[^1];
 
-    /// <summary>Starts a reader that reports the ID that sorts last whenever it changes.</summary>
+    /// <summary>Starts the named reader, which calls <paramref name="seen"/> with the latest ID after each change.</summary>
     private static IDisposable Start(string reader, ICoordinationClient client, ZnodePath path, Action<string?> seen)
     {
         switch (reader)
@@ -77,7 +77,8 @@ public sealed class ChangeCostTests(ITestOutputHelper output) : IAsyncDisposable
 
         return (await MedianAsync(rounds: 21, count: 1), await MedianAsync(rounds: 7, count: size));
 
-        // The median leaves out one-time costs, such as buffers that grow, and rounds in which a second watch lags behind the one that reports.
+        // The median excludes outliers: one-time costs such as buffer growth, and rounds in which a second watch lags behind the measured
+        // one.
         async Task<long> MedianAsync(int rounds, int count)
         {
             long[] bytes = new long[rounds];

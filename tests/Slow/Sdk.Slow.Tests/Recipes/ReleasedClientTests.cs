@@ -15,7 +15,7 @@ public sealed class ReleasedClientTests
 
     [Theory]
     [MemberData(nameof(Pairs))]
-    public async Task Every_name_and_kind_excludes_the_other_version(ContenderNaming naming, bool releasedHolds)
+    public async Task Released_and_current_clients_exclude_each_other_on_every_lock_type(ContenderNaming naming, bool releasedHolds)
     {
         await using EmbeddedServer server = await EmbeddedServer.StartAsync();
         await using var holder = new VersionedLocks(releasedHolds, server.ConnectionString, naming);
@@ -31,7 +31,7 @@ public sealed class ReleasedClientTests
     }
 
     [Fact]
-    public async Task Nested_lock_of_the_released_client_does_not_block_and_does_not_hide_its_holder()
+    public async Task A_released_clients_nested_lock_neither_blocks_the_parent_lock_nor_hides_its_holder()
     {
         await using EmbeddedServer server = await EmbeddedServer.StartAsync();
         await using var released = new VersionedLocks(released: true, server.ConnectionString, ContenderNaming.Curator);

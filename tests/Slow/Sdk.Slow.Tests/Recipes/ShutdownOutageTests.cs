@@ -46,7 +46,7 @@ public sealed class ShutdownOutageTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task Release_does_not_wait_for_the_session_once_the_application_is_stopping()
+    public async Task Releasing_a_lock_during_an_outage_does_not_block_once_the_application_is_stopping()
     {
         await using EmbeddedServer server = await EmbeddedServer.StartAsync();
         await using FaultProxy proxy = FaultProxy.Start(server.ConnectionString);

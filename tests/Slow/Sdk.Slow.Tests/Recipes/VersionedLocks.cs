@@ -29,10 +29,10 @@ internal sealed class VersionedLocks : IAsyncDisposable
         _services = services.BuildServiceProvider();
     }
 
-    /// <summary>Makes one attempt without waiting.</summary>
-    /// <param name="kind"><c>Lock</c>, <c>ReadLock</c>, <c>WriteLock</c> or <c>Semaphore</c> (with one lease).</param>
-    /// <param name="name">The name.</param>
-    /// <returns>The handle, or null.</returns>
+    /// <summary>
+    /// Tries to acquire a lock without waiting, and returns null if it is held. <paramref name="kind"/> is <c>Lock</c>, <c>ReadLock</c>,
+    /// <c>WriteLock</c> or <c>Semaphore</c> (with one lease).
+    /// </summary>
     public async Task<IAsyncDisposable?> TryAcquireAsync(string kind, string name)
     {
         Type provider = Own(typeof(IDistributedLockProvider));

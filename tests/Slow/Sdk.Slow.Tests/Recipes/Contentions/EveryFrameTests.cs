@@ -10,7 +10,7 @@ namespace Coordination.Recipes.Tests;
 /// </summary>
 public sealed class EveryFrameTests
 {
-    // Every recipe at least creates, lists, confirms and deletes. A later frame may never be sent.
+    // Every recipe sends at least four frames: create, list, confirm and delete. A fault at a later frame may never trigger.
     private const int CertainFrames = 4;
 
     public static TheoryData<string> Recipes => Contention.Names;
@@ -61,7 +61,7 @@ public sealed class EveryFrameTests
         }
     }
 
-    /// <summary>Runs one acquisition with a fault, which may be required to happen.</summary>
+    /// <summary>Runs one acquisition with a fault. If <paramref name="mustHappen"/> is set, the fault must trigger.</summary>
     private static async Task OnceAsync(
         bool mustHappen, Contention contention, EmbeddedServer server, CoordinationClient observer, Func<FaultProxy, CoordinationClient, Task> fault, string where)
     {
@@ -76,16 +76,18 @@ public sealed class EveryFrameTests
 
         Task<Acquired> acquiring = contention.AcquireAsync(client, CancellationToken.None);
 
-        // The other client releases after the fault, or when the contender is waiting in its last queue and cannot otherwise continue.
+        // The competitor releases once the fault has triggered, or once the client under test is blocked in the recipe's last queue.
         await RecipeFixture.UntilAsync(
             async () => met.IsCompleted || acquiring.IsCompleted
                 || (await RecipeFixture.ChildrenAsync(observer, contention.Queues[^1])).Except(before, StringComparer.Ordinal).Any(),
-            $"{where}: the fault has happened or somebody waits");
+            $"{where}: the fault has triggered or the client is waiting");
         await rivals.DisposeAsync();
         try
         {
             Acquired acquired = await acquiring.WaitAsync(Hang.Limit);
-            await RecipeFixture.UntilAsync(async () => acquired.Lost.IsCancellationRequested || await acquired.ConfirmAsync(), $"{where}: held, or known to be lost");
+            await RecipeFixture.UntilAsync(
+                async () => acquired.Lost.IsCancellationRequested || await acquired.ConfirmAsync(),
+                $"{where}: the lock is held or reported lost");
             await acquired.Handle.DisposeAsync();
         }
         catch (Exception e) when (e is SessionLostException or OutcomeUnknownException)

@@ -33,7 +33,9 @@ internal sealed class DoubleBarrierScenario : Scenario
 {
     private volatile bool _otherComes;
 
-    /// <summary>Starts once a participant is waiting, and then enters repeatedly, because a fault may separate the two.</summary>
+    /// <summary>
+    /// Waits for the first participant, and then enters the barrier repeatedly, because a fault may make either participant miss a round.
+    /// </summary>
     public override async Task MeanwhileAsync(Stage stage, CancellationToken over)
     {
         await foreach (ChildrenView view in stage.Others.WatchChildrenAsync(stage.Root / "meeting", over))
@@ -55,7 +57,7 @@ internal sealed class DoubleBarrierScenario : Scenario
     {
         await using IBarrierStay stay = await stage.Client.CreateDoubleBarrier(stage.Root / "meeting", 2)
             .EnterAsync(cancellationToken: cancellationToken);
-        Assert.True(_otherComes, "Nobody else was there.");
+        Assert.True(_otherComes, "The barrier opened before the other participant entered.");
         await stay.LeaveAsync(cancellationToken: cancellationToken);
     }
 

@@ -5,7 +5,8 @@ using Coordination.Testing;
 namespace Coordination.Recipes.Tests;
 
 /// <summary>
-/// Adds three times while another client also adds. The total must include every confirmed addition, and at most the unknown ones besides.
+/// Increments a number three times while another client also increments it. The total must include every confirmed increment, and may
+/// include those with an unknown outcome.
 /// </summary>
 internal abstract class CountScenario : Scenario
 {
@@ -57,7 +58,7 @@ internal abstract class CountScenario : Scenario
     }
 }
 
-/// <summary>Counts with a shared count, which also has a stream.</summary>
+/// <summary>Increments a shared count, and also checks that its watch delivers the final value.</summary>
 internal sealed class SharedCountScenario : CountScenario
 {
     protected override async Task<bool> AddAsync(ICoordinationClient client, ZnodePath path, CancellationToken cancellationToken)
@@ -85,7 +86,7 @@ internal sealed class SharedCountScenario : CountScenario
     }
 }
 
-/// <summary>Counts with a counter, which can report an unknown outcome.</summary>
+/// <summary>Increments a counter, which can report an unknown outcome.</summary>
 internal sealed class CounterScenario : CountScenario
 {
     protected override async Task<bool> AddAsync(ICoordinationClient client, ZnodePath path, CancellationToken cancellationToken) =>

@@ -25,7 +25,7 @@ public sealed class EveryAwaitTests
 
     [Theory]
     [MemberData(nameof(Recipes))]
-    public Task Session_expiry_at_any_call_continues_with_the_next_session(string recipe) =>
+    public Task A_recipe_continues_with_a_new_session_after_an_expiry_at_any_call(string recipe) =>
         AtEveryCallAsync(recipe, static (stage, client, _, _, _) =>
         {
             stage.Bury(client.Session.Id);
@@ -43,9 +43,9 @@ public sealed class EveryAwaitTests
     public Task A_response_lost_at_any_call_preserves_the_recipes_guarantees(string recipe) =>
         AtEveryCallAsync(recipe, static (_, _, _, path, isAnswer) =>
         {
-            // Only the responses to writes are lost, because the client retries reads itself.
+            // Only write responses are dropped, because the client retries reads itself.
             if (isAnswer)
-                throw new OutcomeUnknownException("The answer was lost.", path);
+                throw new OutcomeUnknownException("The response was lost.", path);
         });
 
     private static async Task AtEveryCallAsync(string recipe, Fault fault)
@@ -86,7 +86,7 @@ public sealed class EveryAwaitTests
             cancel.Token);
 
         // Disposing a handle whose session is lost returns before the release has finished.
-        await RecipeFixture.UntilAsync(() => client.Holds == 0, $"{recipe}, at call {place}: nothing needs the session any more");
+        await RecipeFixture.UntilAsync(() => client.Holds == 0, $"{recipe}, at call {place}: all holds on the session are released");
 
         Task CallAsync(ZnodePath path, bool isAnswer)
         {

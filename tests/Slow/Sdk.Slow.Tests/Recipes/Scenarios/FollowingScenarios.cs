@@ -69,7 +69,7 @@ internal sealed class PickerScenario : Scenario
                 await Task.Delay(1, cancellationToken);
         }
 
-        await RecipeFixture.UntilAsync(() => IsEmpty(), "no instance is left");
+        await RecipeFixture.UntilAsync(() => IsEmpty(), "no instance remains");
 
         bool IsEmpty()
         {
@@ -79,7 +79,7 @@ internal sealed class PickerScenario : Scenario
             }
             catch (ConnectionUnavailableException)
             {
-                // The fault has cut the connection, so the picker does not know yet.
+                // The fault has cut the connection, so the picker has no current list yet.
                 return false;
             }
         }
@@ -122,7 +122,7 @@ internal sealed class ConfigurationScenario : Scenario
                 .Set(stage.Root / "settings" / "high", data)
                 .CommitAsync(cancellationToken);
             await RecipeFixture.UntilAsync(
-                () => Task.FromResult(settings["low"] == value && settings["high"] == value), $"the settings are those of change {i}");
+                () => Task.FromResult(settings["low"] == value && settings["high"] == value), $"the settings reflect change {i}");
         }
     }
 

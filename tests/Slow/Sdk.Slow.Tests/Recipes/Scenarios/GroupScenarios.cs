@@ -26,7 +26,7 @@ internal sealed class GroupScenario : Scenario
     }
 
     public override Task AfterwardsAsync(Stage stage) => RecipeFixture.UntilAsync(
-        async () => await GroupOf(stage.Others, stage).GetMembersAsync() is [{ Id: "other" }], "only the other is left");
+        async () => await GroupOf(stage.Others, stage).GetMembersAsync() is [{ Id: "other" }], "only the other member remains");
 
     public override Task CheckAsync(Stage stage) => RecipeFixture.UntilChildrenAsync(stage.Others, $"{stage.Root}/group", 0);
 
@@ -43,7 +43,7 @@ internal sealed class PersistentNodeScenario(bool ephemeral) : Scenario
         await node.SetAsync("2"u8.ToArray(), cancellationToken);
         await RecipeFixture.UntilAsync(
             async () => (await stage.Others.TryGetAsync(node.Path, cancellationToken))?.Data.Span.SequenceEqual("2"u8) == true,
-            "the znode is as it was wished");
+            "the znode has the updated data");
     }
 
     public override Task CheckAsync(Stage stage) => RecipeFixture.UntilChildrenAsync(stage.Others, stage.Root.Value, 0);
@@ -61,7 +61,7 @@ internal sealed class TimeToLiveScenario : Scenario
         await node.SetAsync("2"u8.ToArray(), cancellationToken);
         await RecipeFixture.UntilAsync(
             async () => (await stage.Others.TryGetAsync(node.Path, cancellationToken))?.Data.Span.SequenceEqual("2"u8) == true,
-            "the znode is as it was wished");
+            "the znode has the updated data");
     }
 
     public override async Task CheckAsync(Stage stage)
@@ -92,7 +92,7 @@ internal sealed class RegistrationScenario : Scenario
         IServiceDirectory directory = stage.Others.CreateServiceDirectory(stage.Root);
         await RecipeFixture.UntilAsync(
             async () => await directory.GetInstancesAsync("stock", cancellationToken) is [var found] && found == Second,
-            "the instance is listed as it was wished");
+            "the updated instance is registered");
     }
 
     public override Task CheckAsync(Stage stage) => RecipeFixture.UntilChildrenAsync(stage.Others, $"{stage.Root}/stock", 0);

@@ -4,7 +4,7 @@ using Coordination.Protocol;
 namespace Coordination.Recipes.Tests;
 
 /// <summary>
-/// Two participants lead until they are asked to hand over, and request a handover while they wait. A missed request hangs both.
+/// Two participants take turns as leader: each leads until the other requests a handover. If a request is lost, both hang.
 /// </summary>
 internal sealed class HandoverScenario : Scenario
 {
@@ -48,7 +48,9 @@ internal sealed class HandoverScenario : Scenario
 
     private static ZnodePath PathOf(Stage stage) => stage.Root / "led";
 
-    /// <summary>Repeats the request, because it applies to only one term and its sender cannot tell whether it arrived.</summary>
+    /// <summary>
+    /// Requests a handover repeatedly until this participant leads. A request applies to only one term and is not acknowledged.
+    /// </summary>
     private static async Task<LeaderTerm> AskAndWaitAsync(ILeaderLatch latch, CancellationToken cancellationToken)
     {
         while (true)

@@ -3,9 +3,10 @@ using Coordination.Protocol;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>Acquires an exclusive recipe twice, while another client contends for it continuously.</summary>
-/// <param name="acquire">Acquires the recipe.</param>
-/// <param name="competitor">The other client's acquisition, or null to use the same one.</param>
+/// <summary>
+/// Acquires a recipe's lock twice, while another client contends for it continuously. The other client uses <paramref name="competitor"/>,
+/// or <paramref name="acquire"/> if that is null.
+/// </summary>
 internal sealed class HoldScenario(
     Func<ICoordinationClient, ZnodePath, CancellationToken, Task<Acquired>> acquire,
     Func<ICoordinationClient, ZnodePath, CancellationToken, Task<Acquired>>? competitor = null) : Scenario

@@ -2,7 +2,7 @@ using Coordination.Client;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>Completes a job that is due once, while another client repeatedly begins it without completing it.</summary>
+/// <summary>Completes one run of a job, while another client repeatedly begins the job without completing it.</summary>
 internal sealed class JobLeaseScenario : Scenario
 {
     private static readonly TimeSpan Interval = TimeSpan.FromDays(1);
@@ -57,7 +57,7 @@ internal sealed class JobLeaseScenario : Scenario
         Assert.Equal(notes == 0, run is not null);
     }
 
-    /// <summary>Makes one attempt, and treats a connection failure as a missed one.</summary>
+    /// <summary>Tries once to begin the job, and returns null after a connection failure.</summary>
     private static async Task<IJobRun?> TryBeginAsync(IJobLease job, CancellationToken cancellationToken)
     {
         try

@@ -2,7 +2,9 @@ using Coordination.Client;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>Takes its share of the partitions, and then returns it to the member that had all of them.</summary>
+/// <summary>
+/// Joins a partitioner and takes a share of the partitions. After it leaves, the other member must own all of them again.
+/// </summary>
 internal sealed class PartitionerScenario : Scenario
 {
     private static readonly string[] Partitions = ["a", "b", "c", "d"];
@@ -14,14 +16,14 @@ internal sealed class PartitionerScenario : Scenario
         using var enough = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         Task running = RunAsync(stage, stage.Client, stage.Work, enough.Token);
         await RecipeFixture.UntilAsync(
-            async () => running.IsCompleted || await IsDividedAsync(stage), "the partitions are divided among the two as their hashes say");
+            async () => running.IsCompleted || await IsDividedAsync(stage), "each member owns its share of the partitions");
         await enough.CancelAsync();
         await running;
     }
 
     public override Task AfterwardsAsync(Stage stage) => RecipeFixture.UntilAsync(
-        () => Task.FromResult(Array.TrueForAll(Partitions, partition => stage.Sections.IsTaken(partition, "the rival"))),
-        "the rival has them all again");
+        () => Task.FromResult(Array.TrueForAll(Partitions, partition => stage.Sections.IsTaken(partition, "the competitor"))),
+        "the competitor owns all partitions again");
 
     public override Task CheckAsync(Stage stage) => RecipeFixture.UntilChildrenAsync(stage.Others, $"{stage.Root}/work/members", 0);
 
@@ -40,6 +42,7 @@ internal sealed class PartitionerScenario : Scenario
         string[] members = [.. await RecipeFixture.ChildrenAsync(stage.Others, $"{stage.Root}/work/members")];
         return members.Length == 2 && Array.Exists(members, own => Array.TrueForAll(
             Partitions,
-            partition => stage.Sections.IsTaken(partition, RendezvousHash.OwnerOf(members, partition) == own ? "the client" : "the rival")));
+            partition => stage.Sections.IsTaken(
+                partition, RendezvousHash.OwnerOf(members, partition) == own ? "the client" : "the competitor")));
     }
 }

@@ -7,11 +7,10 @@ namespace Coordination.Recipes.Tests;
 /// <summary>Runs a <see cref="Scenario"/> once and checks the resulting state.</summary>
 internal static class Performance
 {
-    /// <summary>Runs a scenario with one fault.</summary>
-    /// <param name="recipe">The scenario's name.</param>
-    /// <param name="stage">The clients and the root path.</param>
-    /// <param name="fault">Injects the fault and returns its description.</param>
-    /// <param name="cancellationToken">The token passed to the participant.</param>
+    /// <summary>
+    /// Runs the scenario named <paramref name="recipe"/>. <paramref name="fault"/> injects one fault and returns its description. The
+    /// cancellation token is passed to the participant.
+    /// </summary>
     public static async Task RunAsync(string recipe, Stage stage, Func<string> fault, CancellationToken cancellationToken = default)
     {
         string what = "";
@@ -72,7 +71,7 @@ internal static class Performance
                 await FindAsync(stage.Root);
                 return left.Count == 0;
             },
-            $"no session's znode is left, but there is {string.Join(", ", left)}");
+            $"no ephemeral znode remains, but found {string.Join(", ", left)}");
 
         async Task FindAsync(ZnodePath path)
         {

@@ -3,7 +3,7 @@ using Coordination.Testing;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>Puts, requeues and completes one item each, while another client takes and releases items.</summary>
+/// <summary>Puts one item, requeues one and completes one, while another client takes and releases items.</summary>
 internal sealed class QueueScenario : Scenario
 {
     private const int Prepared = 2;

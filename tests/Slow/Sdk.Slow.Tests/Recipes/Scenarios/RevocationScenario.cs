@@ -4,7 +4,7 @@ using Coordination.Protocol;
 namespace Coordination.Recipes.Tests;
 
 /// <summary>
-/// Two clients hold a lock until they are asked to release it, and request its release while they wait. A missed request hangs both.
+/// Two clients take turns with a lock: each holds it until the other requests its release. If a request is lost, both hang.
 /// </summary>
 internal sealed class RevocationScenario : Scenario
 {
@@ -48,7 +48,9 @@ internal sealed class RevocationScenario : Scenario
 
     private static ZnodePath PathOf(Stage stage) => stage.Root / "held";
 
-    /// <summary>Repeats the request, because it applies to only one holder and its sender cannot tell whether it arrived.</summary>
+    /// <summary>
+    /// Requests a release repeatedly until the lock is acquired. A request applies to only one holder and is not acknowledged.
+    /// </summary>
     private static async Task<IDistributedLockHandle> AskAndAcquireAsync(IDistributedLock wanted, CancellationToken cancellationToken)
     {
         while (true)

@@ -7,7 +7,6 @@ namespace Coordination.Recipes.Tests;
 /// </summary>
 internal abstract class Scenario
 {
-    /// <summary>Every scenario, by name.</summary>
     public static readonly IReadOnlyDictionary<string, Func<Scenario>> All = new Dictionary<string, Func<Scenario>>(StringComparer.Ordinal)
     {
         ["lock"] = static () => HoldScenario.Lock,
@@ -44,13 +43,10 @@ internal abstract class Scenario
     /// <summary>The scenarios that only watch changes, so they make no write whose outcome could be unknown.</summary>
     private static readonly string[] Followers = ["caches", "picker", "configuration"];
 
-    /// <summary>The names, for theories.</summary>
     public static TheoryData<string> Names => [.. All.Keys];
 
-    /// <summary>The names of the scenarios that write.</summary>
     public static TheoryData<string> Writers => [.. All.Keys.Except(Followers, StringComparer.Ordinal)];
 
-    /// <summary>Creates the initial state.</summary>
     public virtual Task PrepareAsync(Stage stage) => Task.CompletedTask;
 
     /// <summary>Runs the other clients' activity until <paramref name="over"/> is cancelled.</summary>

@@ -17,12 +17,10 @@ internal sealed class Sections
         }
     }
 
-    /// <summary>Records that a client starts to work on a resource.</summary>
-    /// <param name="thing">The resource's name.</param>
-    /// <param name="who">The client's name.</param>
-    /// <param name="believes">Returns whether the client still considers itself the holder. It is false once the client knows of its
-    /// loss.</param>
-    /// <returns>To be disposed when the work is done.</returns>
+    /// <summary>
+    /// Records that a client works on a resource until the result is disposed. <paramref name="believes"/> returns false once the client
+    /// knows that it has lost the lock.
+    /// </summary>
     public IDisposable Enter(string thing, string who, Func<bool> believes)
     {
         var presence = new Presence(this, thing, who, believes);
@@ -30,7 +28,7 @@ internal sealed class Sections
         {
             // The test may have expired the client's session while it was entering.
             if (believes() && _inside.Find(other => other.Thing == thing && other.Believes()) is { } other)
-                _faults.Add($"{who} worked on {thing} beside {other.Who}");
+                _faults.Add($"{who} worked on {thing} at the same time as {other.Who}");
             _inside.Add(presence);
         }
 
