@@ -16,7 +16,7 @@ public sealed class CoreExplorationTests
 
     /// <summary>
     /// Explores all interleavings up to the state limit. Cases with few detours reach deeper states, because they stay close to the default
-    /// order, in which the leader hears from one server after another.
+    /// order, in which the leader processes the messages of one server after another.
     /// </summary>
     /// <param name="proposals">The number of proposals.</param>
     /// <param name="crashes">The number of power losses.</param>
@@ -37,7 +37,7 @@ public sealed class CoreExplorationTests
         exploration.Run(Limit);
         TestReport.Line($"three servers, {proposals} proposals, {crashes} crashes, {detours} detours: {exploration}");
 
-        // The explored model checks its invariants at every step. These assertions check that it got far enough.
+        // The model checks its invariants at every step. These assertions only check that the exploration went deep enough.
         Assert.Contains("NewLeader", exploration.Probes);
         Assert.InRange(exploration.Depth, 9, int.MaxValue);
         Assert.True(exploration.IsComplete || Limit < all, $"{exploration}");

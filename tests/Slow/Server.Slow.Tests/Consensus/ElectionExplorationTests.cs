@@ -39,7 +39,7 @@ public sealed class ElectionExplorationTests
 
         Assert.True(seen.Count > (Depth > 5 ? 5_000 : 1_000), $"only {seen.Count} states");
         foreach (int[] path in frontier)
-            Assert.True(Replay(path, initial).EventuallySettles(), $"does not end after {string.Join(' ', path)}");
+            Assert.True(Replay(path, initial).EventuallySettles(), $"The election does not terminate after {string.Join(' ', path)}");
         TestContext.Current.SendDiagnosticMessage($"{seen.Count} states, {frontier.Count} of them at depth {Depth}");
 
         static Vote Of(long id, int counter) => new(id, Zxid.Create(1, (uint)counter), 1, 0);

@@ -14,11 +14,11 @@ public sealed class CheckerTests
 
     private static Dictionary<string, Func<List<HistoryOperation>, Random, bool>> Planted { get; } = new(StringComparer.Ordinal)
     {
-        ["a write tells another version than it made"] = TellAnotherVersion,
-        ["a synced read tells what was overwritten before it was called"] = ReadThePast,
+        ["a write returns the wrong version"] = TellAnotherVersion,
+        ["a synced read returns an overwritten value"] = ReadThePast,
         ["an acknowledged write is lost"] = LoseAWrite,
-        ["two writes took effect against the order of time"] = SwapTimes,
-        ["a write that took effect is told to have failed"] = DenyAWrite,
+        ["two writes are applied against real-time order"] = SwapTimes,
+        ["an applied write is reported as failed"] = DenyAWrite,
     };
 
     [Fact]
@@ -39,7 +39,7 @@ public sealed class CheckerTests
         int planted = 0;
         for (int seed = 0; planted < Histories / 5; seed++)
         {
-            Assert.True(seed < 1000, "It could hardly ever be planted.");
+            Assert.True(seed < 1000, "Too few histories allow this anomaly.");
             InventedHistory history = new(seed, Length, unknownInHundred: 0);
             List<HistoryOperation> operations = history.Operations;
             if (!Planted[lie](operations, new Random(seed)))
@@ -61,7 +61,7 @@ public sealed class CheckerTests
     }
 
     [Fact]
-    public void An_unanswered_write_that_was_read_must_be_in_the_log()
+    public void A_write_without_a_reply_must_be_in_the_log_if_a_read_returned_its_value()
     {
         HistoryOperation lost = new(1, [new Step(StepKind.Create, 0, 7)]) { Session = 1, Xid = 1, Called = 1 };
         HistoryOperation read = new(2, null) { Register = 0, IsSynced = true, Called = 5, Returned = 6, Zxid = 1, Value = 7, Versions = [0] };

@@ -28,7 +28,7 @@ internal sealed class HistoryClient(int number, int seed, IReadOnlyList<Embedded
     private long _seen;
     private long _lastValue;
 
-    /// <summary>How often the client has resumed its session on a new connection.</summary>
+    /// <summary>The number of times that the client has resumed its session on a new connection.</summary>
     public int Moves { get; private set; }
 
     public static string PathOf(int register) => $"/r{register}";
@@ -76,7 +76,7 @@ internal sealed class HistoryClient(int number, int seed, IReadOnlyList<Embedded
             RawClient connection = await connecting.WaitAsync(Patience);
             if (connection.Session.SessionId == 0)
             {
-                // Expired: the next handshake opens a new one.
+                // The session has expired, so the next handshake opens a new one.
                 (_session, _password) = (0, null);
                 connection.Dispose();
                 return false;

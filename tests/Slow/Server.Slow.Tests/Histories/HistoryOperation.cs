@@ -34,13 +34,13 @@ internal sealed record HistoryOperation(int Client, IReadOnlyList<Step>? Steps)
     /// <summary>The time before the request was sent. For a synced read, the time before its sync was sent.</summary>
     public long Called { get; init; }
 
-    /// <summary>The time after the reply; <see cref="long.MaxValue"/> if there was none and the outcome is unknown.</summary>
+    /// <summary>The time after the reply arrived, or <see cref="long.MaxValue"/> if no reply arrived and the outcome is unknown.</summary>
     public long Returned { get; init; } = long.MaxValue;
 
     /// <summary>The zxid in the header of the reply.</summary>
     public long Zxid { get; init; }
 
-    /// <summary>The largest zxid that the client had seen before.</summary>
+    /// <summary>The largest zxid that the client had seen before this operation.</summary>
     public long SeenBefore { get; init; }
 
     public ErrorCode Error { get; init; }

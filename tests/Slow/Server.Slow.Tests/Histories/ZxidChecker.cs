@@ -13,7 +13,6 @@ internal sealed class ZxidChecker(IReadOnlyList<HistoryOperation> history, IRead
     private readonly Dictionary<int, List<(long Zxid, long Value, int Version)>> _registers = [];
     private readonly List<string> _violations = [];
 
-    /// <summary>Returns the violations in the history.</summary>
     public IReadOnlyList<string> Check()
     {
         List<(long Zxid, HistoryOperation Write)> writes = [.. history
@@ -22,7 +21,7 @@ internal sealed class ZxidChecker(IReadOnlyList<HistoryOperation> history, IRead
             .Where(static it => it.Zxid != 0)
             .OrderBy(static it => it.Zxid)];
         for (int i = 1; i < writes.Count; i++)
-            Require(writes[i - 1].Zxid < writes[i].Zxid, writes[i].Write, "its zxid is another one's too");
+            Require(writes[i - 1].Zxid < writes[i].Zxid, writes[i].Write, "another write has the same zxid");
 
         foreach ((long zxid, HistoryOperation write) in writes)
             Replay(zxid, write);
@@ -65,9 +64,9 @@ internal sealed class ZxidChecker(IReadOnlyList<HistoryOperation> history, IRead
 
         if (write.IsKnown)
         {
-            Require(write.Error == error, write, $"at its zxid it would have ended with {error}");
+            Require(write.Error == error, write, $"the model returns {error} at this zxid");
             if (error == ErrorCode.Ok && write.Error == ErrorCode.Ok)
-                Require(write.Versions.SequenceEqual(versions), write, $"at its zxid the versions would have been {string.Join(',', versions)}");
+                Require(write.Versions.SequenceEqual(versions), write, $"the model has the versions {string.Join(',', versions)}");
         }
 
         if (error != ErrorCode.Ok)
@@ -80,7 +79,7 @@ internal sealed class ZxidChecker(IReadOnlyList<HistoryOperation> history, IRead
     {
         (long value, int version) = Newest(read.Register, read.Zxid);
         bool fits = value == 0 ? read.Error == ErrorCode.NoNode : read.Error == ErrorCode.Ok && read.Value == value && read.Versions[0] == version;
-        Require(fits, read, $"at its zxid there was {value} in version {version}");
+        Require(fits, read, $"the model has value {value} with version {version} at this zxid");
     }
 
     /// <summary>Checks that zxids follow real time: between writes, from a write to a synced read, and from any read to a write.</summary>
@@ -111,11 +110,11 @@ internal sealed class ZxidChecker(IReadOnlyList<HistoryOperation> history, IRead
             }
             else if (operation.IsWrite)
             {
-                Require(zxid > seen, operation, $"0x{seen:x} was told to somebody before it was called");
+                Require(zxid > seen, operation, $"0x{seen:x} was returned to a client before this write started");
             }
             else if (operation.IsSynced)
             {
-                Require(zxid >= written, operation, $"0x{written:x} had returned before its sync was called");
+                Require(zxid >= written, operation, $"0x{written:x} was acknowledged before this read's sync started");
             }
         }
     }
@@ -136,7 +135,7 @@ internal sealed class ZxidChecker(IReadOnlyList<HistoryOperation> history, IRead
         foreach ((long zxid, HistoryOperation write) in writes)
         {
             int before = last.GetValueOrDefault(write.Session, -1);
-            Require(write.Xid > before, write, $"it took effect at 0x{zxid:x}, behind number {before} of its session, and is number {write.Xid}");
+            Require(write.Xid > before, write, $"xid {write.Xid} was applied at 0x{zxid:x}, after xid {before} of the same session");
             last[write.Session] = Math.Max(before, write.Xid);
         }
     }

@@ -9,7 +9,7 @@ namespace Coordination.Server.Tests.Hosting;
 public sealed class EnsembleAuditTests
 {
     [Fact]
-    public async Task A_write_is_logged_by_its_clients_member_and_an_ephemeral_deletion_by_every_member()
+    public async Task Only_the_clients_server_audits_a_write_but_every_member_audits_an_ephemeral_deletion()
     {
         CancellationToken cancellation = TestContext.Current.CancellationToken;
         using var log = new FakeLoggerProvider();

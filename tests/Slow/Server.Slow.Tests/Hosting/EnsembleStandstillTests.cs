@@ -18,7 +18,7 @@ public sealed class EnsembleStandstillTests(ITestOutputHelper output) : IDisposa
 
     /// <summary>The leader learns of session activity from ping replies, and sends no pings while it is paused.</summary>
     [Fact]
-    public async Task Sessions_at_a_follower_survive_a_pause_of_the_leader()
+    public async Task Sessions_on_a_follower_survive_a_pause_of_the_leader()
     {
         await using EmbeddedEnsemble ensemble = await StartAsync(new EmbeddedEnsembleOptions
         {
@@ -30,10 +30,12 @@ public sealed class EnsembleStandstillTests(ITestOutputHelper output) : IDisposa
         // If a busy machine delays the client, its session expires legitimately, so the trial is repeated.
         int trial = 1;
         while (!await OutlivesStandstillAsync(ensemble, trial))
-            Assert.True(++trial <= 5, "The client was never in time.");
+            Assert.True(++trial <= 5, "The client stalled in every trial.");
     }
 
-    /// <returns>False if the session expired after the client was silent for half of its timeout.</returns>
+    /// <summary>
+    /// Runs one trial. Returns false if it was inconclusive, because the client itself stalled for half of its session timeout.
+    /// </summary>
     private static async Task<bool> OutlivesStandstillAsync(EmbeddedEnsemble ensemble, int trial)
     {
         const int Timeout = 600;
@@ -80,7 +82,9 @@ public sealed class EnsembleStandstillTests(ITestOutputHelper output) : IDisposa
         }
     }
 
-    /// <summary>This happens when the host is suspended. No member has been silent for longer than the others.</summary>
+    /// <summary>
+    /// All members pause together when their host is suspended. They must not mistake the pause for a failure of the others.
+    /// </summary>
     [Fact]
     public async Task An_ensemble_keeps_its_leader_after_all_members_pause_together()
     {

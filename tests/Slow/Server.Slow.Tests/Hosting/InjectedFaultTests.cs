@@ -18,7 +18,7 @@ public sealed class InjectedFaultTests : IDisposable
         ("ftruncate", "EIO", 8), ("pwrite64", "EIO", 90), ("fsync", "ENOSPC", 12),
     ];
 
-    // Otherwise the runtime maps its memory through a file, and the injected failure could hit that file's ftruncate.
+    // With W^X enabled, the runtime maps its memory through a file, and the injected failure could hit that file's ftruncate.
     private const string WithoutFilesOfTheRuntime = "DOTNET_EnableWriteXorExecute=0";
 
     private readonly TempDirectory _directory = new();
@@ -117,18 +117,19 @@ public sealed class InjectedFaultTests : IDisposable
         }
         catch (Exception e) when (e is IOException or SocketException)
         {
-            // The program has ended.
+            // The server has exited.
         }
     }
 
     /// <summary>
-    /// Checks that the server sends nothing after a log failure. Only one request is in flight, so a later send cannot be the reply to an
-    /// earlier write. strace counts calls per thread, so other failures may come first. If none is in the log, there is nothing to check.
+    /// Checks that the server sends nothing after a failed call on the log. Only one request is in flight, so a later send cannot be the
+    /// reply to an earlier write. strace counts calls per thread, so the injected failure may hit only other files, in which case there is
+    /// nothing to check.
     /// </summary>
     private static async Task RequireSilenceAsync(string trace, string what)
     {
         string[] lines = await File.ReadAllLinesAsync(trace, TestContext.Current.CancellationToken);
-        Assert.True(Array.Exists(lines, IsInjected), $"{what}: it never came to that");
+        Assert.True(Array.Exists(lines, IsInjected), $"{what}: the failure was never injected");
 
         // Ignore failures in a purged log whose space is being released, because no reply depends on it.
         int failed = Array.FindIndex(lines, line => IsInjected(line) && Whole(line) is var call
@@ -139,7 +140,7 @@ public sealed class InjectedFaultTests : IDisposable
         string? sent = lines.Skip(failed).FirstOrDefault(static line =>
             (line.Contains("<socket:", StringComparison.Ordinal) || line.Contains("<TCP", StringComparison.Ordinal))
             && (line.Contains(" sendto(", StringComparison.Ordinal) || line.Contains(" sendmsg(", StringComparison.Ordinal) || line.Contains(" write", StringComparison.Ordinal)));
-        Assert.True(sent is null, $"{what}: sent afterwards: {sent}");
+        Assert.True(sent is null, $"{what}: sent after the failure: {sent}");
 
         static bool IsInjected(string line) => line.Contains("(INJECTED)", StringComparison.Ordinal);
 

@@ -52,7 +52,7 @@ public sealed class LaggingMemberTests(ITestOutputHelper output) : IDisposable
         await ensemble.WaitForMemberAsync(follower.Id).AsTask().WaitAsync(Hang.Limit, TestContext.Current.CancellationToken);
         string said = _log.ToString()[before..];
         int asked = said.IndexOf("AskFiles from", StringComparison.Ordinal);
-        Assert.True(asked >= 0, "What it missed was in memory.");
+        Assert.True(asked >= 0, "The missed transactions were still in memory.");
         Assert.Contains(way, said[asked..], StringComparison.Ordinal);
 
         using RawClient reader = await RawClient.ConnectAsync(IPEndPoint.Parse(follower.ConnectionString), 30_000);
@@ -61,7 +61,8 @@ public sealed class LaggingMemberTests(ITestOutputHelper output) : IDisposable
     }
 
     /// <summary>
-    /// Whether all retained snapshots are newer than the log file that contains a transaction, and optionally that file is purged.
+    /// Whether all retained snapshots are newer than the log file that contains <paramref name="last"/>. With <paramref name="isPurged"/>,
+    /// that file must also have been purged.
     /// </summary>
     private static bool HasPassed(EmbeddedMember member, Zxid last, bool isPurged)
     {

@@ -6,7 +6,7 @@ using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Hosting;
 
-/// <summary>How other processes affect a server's directories and files.</summary>
+/// <summary>Tests how other processes affect a server's directories and files.</summary>
 public sealed class OtherProcessTests : IDisposable
 {
     private readonly TempDirectory _directory = new();
@@ -59,12 +59,12 @@ public sealed class OtherProcessTests : IDisposable
         using GradualRelease release = new();
         release.Delete(PhysicalDisk.Instance, linked);
         release.Delete(PhysicalDisk.Instance, read);
-        release.Run(_ => Assert.Fail("Nothing may be cut."));
+        release.Run(_ => Assert.Fail("No file may be truncated."));
         Assert.Equal(5 << 20, new FileInfo(link).Length);
         Assert.Equal(5 << 20, reader.Length);
     }
 
-    /// <summary>A child process has a copy of every descriptor between fork and exec.</summary>
+    /// <summary>Between fork and exec, a child process has a copy of every descriptor, including the one that holds the lock.</summary>
     [Fact]
     public async Task A_directory_lock_is_released_immediately_while_child_processes_start()
     {

@@ -12,10 +12,10 @@ internal sealed partial class ProgramProcess : IAsyncDisposable
     /// <summary>The server's process, or its wrapper's.</summary>
     public RunningProcess Process { get; }
 
-    /// <summary>Starts the server.</summary>
-    /// <param name="directory">Receives the configuration file and the <c>data</c> directory.</param>
-    /// <param name="lines">Additional configuration lines.</param>
-    /// <param name="front">An optional wrapper program and its arguments.</param>
+    /// <summary>
+    /// Starts the server with its configuration file and data in <paramref name="directory"/>. <paramref name="lines"/> are extra
+    /// configuration lines, and <paramref name="front"/> is an optional wrapper command.
+    /// </summary>
     public static ProgramProcess Start(TempDirectory directory, string lines = "", params string[] front)
     {
         string file = directory.Combine("zoo.cfg");
@@ -26,8 +26,7 @@ internal sealed partial class ProgramProcess : IAsyncDisposable
         return new ProgramProcess(RunningProcess.Start(command[0], command[1..]));
     }
 
-    /// <summary>Waits until the server serves.</summary>
-    /// <returns>The client endpoint, or null if the process exited first.</returns>
+    /// <summary>Waits until the server accepts clients. Returns its client endpoint, or null if the process exited first.</summary>
     public async Task<IPEndPoint?> ServesAsync()
     {
         try
@@ -52,7 +51,6 @@ internal sealed partial class ProgramProcess : IAsyncDisposable
         }
     }
 
-    /// <summary>Waits for the process to exit.</summary>
     public async Task<int> ExitCodeAsync()
     {
         await Process.WaitForExitAsync(TestContext.Current.CancellationToken).WaitAsync(Hang.Limit, TestContext.Current.CancellationToken);

@@ -5,7 +5,6 @@ using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Hosting;
 
-/// <summary>The server executable as a process: signals and exit codes.</summary>
 [Trait("Category", "Gate")]
 public sealed partial class ProgramTests : IDisposable
 {

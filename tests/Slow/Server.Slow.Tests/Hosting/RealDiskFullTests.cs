@@ -7,7 +7,7 @@ using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Hosting;
 
-/// <summary>The server program on a small file system of its own, which fills up.</summary>
+/// <summary>Runs the server process on a small private file system, and fills that file system up.</summary>
 public sealed class RealDiskFullTests : IDisposable
 {
     private readonly TempDirectory _directory = new();
@@ -26,7 +26,7 @@ public sealed class RealDiskFullTests : IDisposable
         int written = await WriteUntilRefusedAsync(client, 0);
         Assert.InRange(written, 50, 300);
         long free = new DriveInfo(inside).AvailableFreeSpace;
-        // The reserve can be exceeded by the budget between two checks, the client's writes in flight and the log's preallocation.
+        // Free space can fall below the reserve by the write budget between two checks, the writes in flight and the log's preallocation.
         const long after = (64 << 10) + (8 * 100_000) + (512 << 10);
         Assert.True(free >= reserve - after - 65_536, $"{free} bytes are left of a reserve of {reserve}");
         for (int session = 0; session < 20; session++)
@@ -43,7 +43,9 @@ public sealed class RealDiskFullTests : IDisposable
         Assert.Equal(0, program.Process.ExitCode);
     }
 
-    /// <summary>The logs hold overwritten values. A snapshot lets the server purge them, although no write makes one due.</summary>
+    /// <summary>
+    /// The logs contain only overwritten values. The server must take a snapshot to purge them, although no snapshot is due.
+    /// </summary>
     [Fact]
     public async Task A_disk_full_of_logs_accepts_writes_again_without_an_operator()
     {
@@ -108,10 +110,10 @@ public sealed class RealDiskFullTests : IDisposable
         Assert.Equal(0, program.Process.ExitCode);
     }
 
-    /// <summary>Starts the server with its data on a tmpfs, in a mount namespace that ends with the process.</summary>
-    /// <param name="disk">The mount options.</param>
-    /// <param name="lines">Additional configuration lines.</param>
-    /// <param name="others">Bytes that another program already uses, in the file <c>other</c>.</param>
+    /// <summary>
+    /// Starts the server with its data on a private tmpfs that has the mount options <paramref name="disk"/>. The file <c>other</c> takes
+    /// up <paramref name="others"/> bytes of it, to simulate another program's data.
+    /// </summary>
     private ProgramProcess StartOnItsOwnDisk(string disk, string lines = "", int others = 0)
     {
         string data = _directory.Combine("data");

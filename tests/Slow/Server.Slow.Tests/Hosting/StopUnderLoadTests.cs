@@ -54,11 +54,11 @@ public sealed class StopUnderLoadTests : IDisposable
 
         await using TestServer last = await TestServer.StartAsync(options, disk).WaitAsync(Hang.Limit);
         await VerifyAsync(last);
-        Assert.All(_acknowledged, static count => Assert.True(count > 0, "a writer never got a word"));
+        Assert.All(_acknowledged, static count => Assert.True(count > 0, "A writer had no write acknowledged."));
     }
 
     /// <summary>
-    /// Timers still fire while the stop hands the log to another thread and disposes it. A session expiry must not interfere.
+    /// Timers still fire while the stopping server hands the log to another thread and disposes it. A session expiry must not disturb that.
     /// </summary>
     [Theory]
     [InlineData(TransportKind.Streams)]
@@ -98,7 +98,7 @@ public sealed class StopUnderLoadTests : IDisposable
         await again.AssertServesNewClientAsync();
     }
 
-    /// <summary>Each deletion is a separate transaction, so on a slow disk one is always in flight.</summary>
+    /// <summary>Each container deletion is a separate transaction, so on a slow disk there is always a deletion in flight.</summary>
     [Fact]
     public async Task A_stop_does_not_wait_until_all_empty_containers_are_deleted()
     {
@@ -135,7 +135,7 @@ public sealed class StopUnderLoadTests : IDisposable
     private async Task WrittenAsync(int bursts)
     {
         for (int i = 0; i < bursts || _acknowledged.Contains(0); i++)
-            Assert.True(await _bursts.WaitAsync(Hang.Limit), "nothing is written");
+            Assert.True(await _bursts.WaitAsync(Hang.Limit), "No write was acknowledged.");
     }
 
     private async Task VerifyAsync(TestServer server)
@@ -145,7 +145,7 @@ public sealed class StopUnderLoadTests : IDisposable
         {
             byte[]? data = await reader.ReadAsync($"/w{number}");
             int found = data is null ? 0 : BinaryPrimitives.ReadInt32BigEndian(data);
-            Assert.True(found >= _acknowledged[number], $"writer {number}: {_acknowledged[number]} was acknowledged, {found} is there");
+            Assert.True(found >= _acknowledged[number], $"writer {number}: {_acknowledged[number]} was acknowledged, but found {found}");
             _acknowledged[number] = found;
         }
     }

@@ -6,7 +6,7 @@ using Coordination.Testing;
 
 namespace Coordination.Server.Slow.Tests.Liveness;
 
-/// <summary>A follower restarts while a client writes 10 KB 60 times per second.</summary>
+/// <summary>Restarts a follower while a client sends 60 writes of 10 KB per second.</summary>
 [Collection(nameof(Exclusive))]
 public sealed class CatchUpUnderLoadTests
 {
@@ -15,7 +15,7 @@ public sealed class CatchUpUnderLoadTests
 
     private static readonly SetDataRequest Write = new("/value", new byte[ValueSize], -1);
 
-    /// <summary>The settings are the defaults. The tree has 40 MB and the newest log 150 MB, of which the follower misses 11 MB.</summary>
+    /// <summary>Uses the default settings, a 40 MB tree and a 150 MB log, of which the follower misses 11 MB.</summary>
     [Theory]
     [InlineData(MemberKind.Current)]
     [InlineData(MemberKind.Apache)]
@@ -50,7 +50,7 @@ public sealed class CatchUpUnderLoadTests
     }
 
     [Fact]
-    public async Task A_follower_that_is_slower_than_the_writers_causes_a_warning_and_joins_once_it_is_faster()
+    public async Task A_follower_that_cannot_catch_up_causes_a_warning_and_joins_once_its_link_is_faster()
     {
         await using ProcessEnsemble ensemble = await StartAsync(tickTime: 1000, initLimit: 30);
         MemberProcess leader = await ensemble.ServesAsync(Cancellation);
@@ -85,7 +85,10 @@ public sealed class CatchUpUnderLoadTests
 
     private static async Task<bool> FollowsAsync(MemberProcess member) => await member.ModeAsync(Cancellation) == "follower";
 
-    /// <summary>Every write must succeed, and none waits for the check of the condition.</summary>
+    /// <summary>
+    /// Writes 60 times per second until the condition holds. Every write must succeed. The condition is polled concurrently, so it never
+    /// delays a write.
+    /// </summary>
     private static async Task WriteUntilAsync(ProcessEnsemble ensemble, RawClient client, Func<Task<bool>> condition)
     {
         Task waiting = Eventually.HoldsAsync(condition, EnsembleFaults.RecoveryTimeout, ensemble.ToString, Cancellation);

@@ -69,7 +69,6 @@ internal static class EnsembleFaults
         }
     }
 
-    /// <summary>Waits until a member's log contains a text.</summary>
     public static Task LogsAsync(this MemberProcess member, string text) =>
         Eventually.HoldsAsync(() => member.HasLogged(text), RecoveryTimeout, member.ToString, Cancellation);
 

@@ -6,13 +6,13 @@ using Coordination.Testing;
 namespace Coordination.Server.Slow.Tests.Liveness;
 
 /// <summary>
-/// A connected quorum resumes service. A tick lasts a minute, which is longer than these tests wait, so <c>initLimit</c> and
-/// <c>syncLimit</c> cannot be what ends the outage. The length of each outage is reported, not asserted.
+/// Tests that a connected quorum resumes service after a fault. The tick time is one minute, longer than the tests wait, so recovery cannot
+/// rely on <c>initLimit</c> or <c>syncLimit</c>. Outage durations are reported, not asserted.
 /// </summary>
 public sealed class FailoverTests
 {
     [Fact]
-    public async Task A_leader_whose_machine_vanishes_is_replaced()
+    public async Task A_leader_that_becomes_unreachable_is_replaced()
     {
         await using DividedNetwork network = await DividedNetwork.CreateAsync(3);
         await using ProcessEnsemble ensemble = await StartAsync(3, network);
@@ -27,9 +27,9 @@ public sealed class FailoverTests
     }
 
     [Fact]
-    public async Task A_winner_with_a_blocked_quorum_port_is_skipped()
+    public async Task An_election_winner_with_a_blocked_quorum_port_is_replaced()
     {
-        // Nothing reads what arrives here, as with a firewall that drops packets.
+        // This listener never reads, which simulates a firewall that drops packets.
         using TcpListener blackHole = new(IPAddress.Loopback, 0);
         blackHole.Start();
         await using ProcessEnsemble ensemble = await StartAsync(3);
@@ -44,7 +44,7 @@ public sealed class FailoverTests
     }
 
     [Fact]
-    public async Task A_winner_whose_disk_hangs_is_skipped()
+    public async Task An_election_winner_whose_disk_hangs_is_replaced()
     {
         Peers.Require(Peer.Strace);
         await using ProcessEnsemble ensemble = await StartAsync(5);

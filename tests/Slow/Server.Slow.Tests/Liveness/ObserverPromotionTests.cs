@@ -25,7 +25,8 @@ public sealed class ObserverPromotionTests
         await Eventually.HoldsAsync(
             async () => await joiner.ModeAsync(Cancellation) == "follower", EnsembleFaults.RecoveryTimeout, ensemble.ToString, Cancellation);
 
-        // The leader counts the follower when it has acknowledged the history, which is before the follower serves.
+        // The leader counts a follower as synced once it acknowledges the history, which happens before it serves, so no further wait is
+        // needed.
         string line = ensemble.Lines[1].Replace(":observer", $":participant;{joiner.ClientPort}", StringComparison.Ordinal);
         Assert.Equal(ErrorCode.Ok, (await client.CallAsync(OpCode.Reconfig, new ReconfigRequest(line, null, null, -1))).Header.Error);
         await ensemble.WriteAsync(joiner);

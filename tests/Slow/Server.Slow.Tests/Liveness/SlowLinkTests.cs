@@ -32,7 +32,7 @@ public sealed class SlowLinkTests
         await WriteLargeAsync(leader);
         Assert.False(followers[1].HasLogged("Lost the leader"), ensemble.ToString());
 
-        // The quorum now needs the follower whose ping replies wait behind the write that it forwards.
+        // The quorum now depends on a follower whose ping replies are queued behind the large write that it forwards.
         await followers[1].KillAsync();
         await WriteLargeAsync(followers[0]);
         Assert.False(followers[0].HasLogged("Lost the leader"), ensemble.ToString());

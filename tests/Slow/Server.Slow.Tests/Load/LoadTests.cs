@@ -8,7 +8,8 @@ using Coordination.Testing;
 namespace Coordination.Server.Tests.Load;
 
 /// <summary>
-/// Tests the replica without sockets, at sizes that a process could not reach with them, to see how long one request delays the others.
+/// Measures how long one request delays the others. The replica runs without sockets, which allows more clients than one process could
+/// connect.
 /// </summary>
 [Collection(nameof(Slow.Tests.Exclusive))]
 public sealed class LoadTests
@@ -19,7 +20,7 @@ public sealed class LoadTests
     private readonly ReplicaDriver _driver = new();
 
     [Fact]
-    public void A_change_reaches_all_watching_connections_in_one_iteration()
+    public void A_change_notifies_all_watching_connections_in_one_loop_iteration()
     {
         int count = TestScale.Of(quick: 20_000, middle: 100_000, full: 1_000_000);
         TestClient writer = _driver.Connect(40_000);
@@ -50,7 +51,7 @@ public sealed class LoadTests
     }
 
     [Fact]
-    public void All_sessions_reconnect_in_one_iteration_and_expire_in_a_few()
+    public void Thousands_of_sessions_reconnect_in_one_loop_iteration_and_expire_within_ten()
     {
         const int Timeout = 20_000;
         int count = TestScale.Of(quick: 3_000, middle: 20_000, full: 200_000);
@@ -85,7 +86,7 @@ public sealed class LoadTests
         RecoveredState recovered = _driver.Recover();
         Assert.Equal((1, _driver.Replica.State.Tree.Digest), (recovered.Sessions.Ordered().Length, recovered.Tree.Digest));
 
-        Report($"session storm in process: {count} came back in {returning.TotalMilliseconds:f0} ms of CPU, expired with an ephemeral each in {expiring.TotalMilliseconds:f0} ms and {turns} turns");
+        Report($"session storm in process: {count} came back in {returning.TotalMilliseconds:f0} ms of CPU, expired with an ephemeral each in {expiring.TotalMilliseconds:f0} ms and {turns} iterations");
         Assert.True(returning < Generous && expiring < Generous, $"{returning}, {expiring}");
     }
 
@@ -97,7 +98,7 @@ public sealed class LoadTests
         client.CreateOrFail("/parent");
         TimeSpan filling = Time(() => InMultis(client, count, static i => new MultiOperation(OpCode.Create2, Child(i), [], Acl.Open)));
 
-        // Other clients wait only while the response is built. It is sent concurrently.
+        // Other clients wait only while the response is built, not while it is sent.
         TimeSpan listing = Time(() => client.Send(OpCode.GetChildren, new GetChildrenRequest("/parent", false)));
         TimeSpan again = Time(() => client.Send(OpCode.GetChildren, new GetChildrenRequest("/parent", false)));
         Reply list = client.Next();

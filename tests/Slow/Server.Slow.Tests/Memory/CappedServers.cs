@@ -20,7 +20,7 @@ internal sealed class CappedServers(ProcessEnsemble ensemble) : IAsyncDisposable
             Steady = false,
             TickTime = 2000,
 
-            // The long limits leave a paused follower connected until its backlog forces the decision.
+            // With these long timeouts, a paused follower stays connected until its backlog exceeds the memory limit.
             Configuration = new Dictionary<string, string>
             {
                 ["initLimit"] = "30",
@@ -37,7 +37,9 @@ internal sealed class CappedServers(ProcessEnsemble ensemble) : IAsyncDisposable
 
     public Task<RawClient> ConnectAsync(int server) => RawClient.ConnectAsync(ensemble.Members[server].Endpoint, 40_000);
 
-    /// <summary>Waits until every running server serves the same transactions. Returns the leader, or the standalone server.</summary>
+    /// <summary>
+    /// Waits until all running servers have the same last zxid. Returns the index of the leader or of the standalone server.
+    /// </summary>
     public async Task<int> ServeAsync()
     {
         int leader = -1;

@@ -12,7 +12,7 @@ public sealed class FullTreeTests
     [Theory]
     [InlineData(CreateKind.Persistent)]
     [InlineData(CreateKind.Ephemeral)]
-    public async Task Another_application_still_locks_elects_and_registers(CreateKind kind)
+    public async Task Locks_elections_and_registrations_still_work_when_another_application_fills_the_tree(CreateKind kind)
     {
         await using IsolationRun run = new(new() { Configuration = new Dictionary<string, string> { ["coordination.memoryLimitInKb"] = "1024" } });
         (_, MemberProcess follower, _) = await run.ServeAllAsync();
@@ -34,7 +34,7 @@ public sealed class FullTreeTests
             }
         }
 
-        // More lock cycles than one session's share of the growth reserve could hold.
+        // Together, these lock znodes exceed one session's share of the growth reserve, so each release must free its space.
         for (int i = 0; i < 200; i++)
             await (await other.CreateLock("/locks/orders/1").AcquireAsync(Hang.Limit, Cancellation)).DisposeAsync();
         await using IServiceRegistration service = other.RegisterService(new() { Name = "orders", Id = "1", Port = 1 });

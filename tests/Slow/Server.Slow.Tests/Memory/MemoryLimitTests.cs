@@ -14,7 +14,9 @@ public sealed class MemoryLimitTests(ITestOutputHelper output) : IAsyncDisposabl
 
     private CappedServers? _servers;
 
-    /// <summary>Values of 22,000 bytes fill the tree's blocks worst, and small ones fragment them most.</summary>
+    /// <summary>
+    /// Values of 22,000 bytes waste the most space in the tree's memory blocks, and small values cause the most fragmentation.
+    /// </summary>
     public static TheoryData<int, int> HeapsAndValues => TestScale.Of(0, 0, 1) == 0
         ? new() { { 192, 22_000 } }
         : new() { { 192, 22_000 }, { 192, 2_000 }, { 192, Megabyte }, { 384, 22_000 } };
@@ -31,7 +33,7 @@ public sealed class MemoryLimitTests(ITestOutputHelper output) : IAsyncDisposabl
     [Theory]
     [InlineData(1, 20_000)]
     [InlineData(3, Megabyte)]
-    public async Task Full_tree_rejects_growth_keeps_serving_and_restarts(int count, int size)
+    public async Task A_server_with_a_full_tree_rejects_growth_but_keeps_serving_and_can_restart(int count, int size)
     {
         CappedServers servers = _servers = await CappedServers.StartAsync(count, heapMiB: 192);
         int leader = await servers.ServeAsync();
@@ -65,7 +67,9 @@ public sealed class MemoryLimitTests(ITestOutputHelper output) : IAsyncDisposabl
         Assert.Equal(ErrorCode.Ok, (await after.CreateAsync("/n0", new byte[size])).Header.Error);
     }
 
-    /// <summary>The follower needs a snapshot of a full tree each time, and loads it next to its own while the writes continue.</summary>
+    /// <summary>
+    /// In each round, the follower loads a snapshot of a full tree while it still holds its own tree and the writes continue.
+    /// </summary>
     [Theory]
     [MemberData(nameof(HeapsAndValues))]
     public async Task Paused_follower_is_dropped_and_catches_up_by_snapshot(int heapMiB, int size)
@@ -97,9 +101,9 @@ public sealed class MemoryLimitTests(ITestOutputHelper output) : IAsyncDisposabl
         Assert.Equal(0, await servers.MonitorAsync(follower, "zk_digest_mismatches_count"));
     }
 
-    /// <summary>The clients send more than the heap holds, while the follower that every commit needs is paused.</summary>
+    /// <summary>The clients send more data than fits in the heap, while the follower that the quorum depends on is paused.</summary>
     [Fact]
-    public async Task Many_large_writers_are_slowed_to_the_pace_of_the_quorum()
+    public async Task Many_clients_with_large_writes_are_throttled_to_the_speed_of_the_quorum()
     {
         const int Pipelined = 3;
         CappedServers servers = _servers = await CappedServers.StartAsync(3, heapMiB: 192);
@@ -137,8 +141,8 @@ public sealed class MemoryLimitTests(ITestOutputHelper output) : IAsyncDisposabl
     }
 
     /// <summary>
-    /// All listings together exceed the heap. A listing carries the zxid at which the server made it, so the zxids show how many listings
-    /// ran without a write in between. The longest write is reported, not asserted.
+    /// The listings together exceed the heap. Each response carries the zxid at which it was built, so equal zxids show how many listings
+    /// ran without a write in between. The longest write latency is reported, not asserted.
     /// </summary>
     [Fact]
     public async Task Many_large_listings_are_interleaved_with_writes()
@@ -180,7 +184,8 @@ public sealed class MemoryLimitTests(ITestOutputHelper output) : IAsyncDisposabl
             {
                 for (int i = 0; i < 2; i++)
                 {
-                    // Length, header, count and names. The bytes are discarded, so that the test stays faster than the server.
+                    // A response consists of the length, header, count and names. Discard the names, so that the test reads faster than the
+                    // server sends.
                     await reader.SendAsync(OpCode.GetChildren, new GetChildrenRequest("/parent", false));
                     for (int filled = 0; filled < start.Length;)
                     {

@@ -9,10 +9,12 @@ using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Monitoring;
 
-/// <summary>What the members of an ensemble report about replication.</summary>
 public sealed class EnsembleStatusTests
 {
-    /// <summary>The names that public dashboards and alerts query, without Apache's internal stages and the scheme <c>ensemble</c>.</summary>
+    /// <summary>
+    /// The metric names that public dashboards and alerts query, except those of Apache's internal stages and of the <c>ensemble</c>
+    /// authentication scheme.
+    /// </summary>
     private const string Queried = """
         uptime quorum_size znode_count ephemerals_count watch_count approximate_data_size global_sessions local_sessions num_alive_connections
         outstanding_requests outstanding_tls_handshake avg_latency min_latency max_latency packets_received packets_sent open_file_descriptor_count
@@ -37,7 +39,7 @@ public sealed class EnsembleStatusTests
         string key = $"{{key=\"{follower.Id}\"}}";
         using RawClient client = await RawClient.ConnectAsync(leader.Host!.Endpoint, 60_000);
 
-        // An ensemble chooses its identity with a transaction of its own, which must not fall between the counts.
+        // A new ensemble commits one transaction to set its identity. Wait for it, so that it does not skew the counts below.
         Dictionary<string, double> before = await AwaitAsync(leader.Host, samples =>
             samples.GetValueOrDefault($"learner_lag_transactions{key}", -1) == 0 && samples["proposal_count"] == samples["commit_count"]
             && samples.Keys.Any(static name => name.StartsWith("ensemble_id", StringComparison.Ordinal)));
@@ -94,7 +96,7 @@ public sealed class EnsembleStatusTests
         await AwaitAsync(host, static samples => samples["ready"] == 0 && !samples.ContainsKey("leader_uptime"));
     }
 
-    /// <summary>A paused follower must stay connected, and a busy machine must not cause an election.</summary>
+    /// <summary>Uses long timeouts, so that a paused follower stays connected and a busy machine does not cause an election.</summary>
     private static ValueTask<EmbeddedEnsemble> StartAsync() => EmbeddedEnsemble.StartAsync(3, new EmbeddedEnsembleOptions
     {
         SyncLimit = 300,

@@ -10,7 +10,7 @@ namespace Coordination.Server.Slow.Tests.Monitoring;
 public sealed class PausedMemberMeterTests
 {
     [Fact]
-    public async Task Collection_skips_a_paused_member_while_the_clock_is_stopped()
+    public async Task Collecting_metrics_does_not_hang_on_a_paused_member_when_the_clock_is_stopped()
     {
         int measurements = 0;
         using MeterListener listener = new()

@@ -6,7 +6,7 @@ using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Monitoring;
 
-/// <summary>Probes and scrapes are answered while the server itself cannot work.</summary>
+/// <summary>Tests that health probes and scrapes get a response while the server's event loop or disk is stuck.</summary>
 public sealed class StuckServerTests : IDisposable
 {
     private readonly TempDirectory _directory = new();
@@ -14,7 +14,7 @@ public sealed class StuckServerTests : IDisposable
     public void Dispose() => _directory.Dispose();
 
     [Fact]
-    public async Task Requests_fail_instead_of_hanging_while_the_loop_is_stuck()
+    public async Task HTTP_requests_fail_instead_of_hanging_while_the_event_loop_is_stuck()
     {
         await using TestServer server = await TestServer.StartAsync(HttpProbe.Options(_directory.Path), time: TimeProvider.System);
         using ManualResetEventSlim released = new();

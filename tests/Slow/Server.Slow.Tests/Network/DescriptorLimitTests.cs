@@ -6,7 +6,7 @@ namespace Coordination.Server.Tests.Network;
 
 public sealed class DescriptorLimitTests
 {
-    /// <summary>The runtime raises the limit before a test runs, but Native AOT does not, so the test lowers it by one first.</summary>
+    /// <summary>The .NET runtime has already raised the limit (Native AOT would not), so the test first lowers it by one.</summary>
     [Fact]
     public async Task The_process_raises_its_descriptor_limit_to_the_hard_limit()
     {

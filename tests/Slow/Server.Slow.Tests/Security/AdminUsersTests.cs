@@ -6,11 +6,11 @@ using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Security;
 
-/// <summary>A client cannot open the AdminServer for itself by changing the ACL of the root.</summary>
+/// <summary>A client must not gain access to the AdminServer by changing the root znode's ACL.</summary>
 public sealed class AdminUsersTests
 {
     [Fact]
-    public async Task The_ACL_of_the_root_counts_only_on_a_member_without_named_users()
+    public async Task The_root_ACL_grants_AdminServer_access_only_if_adminUsers_is_not_set()
     {
         await using IsolationRun run = new();
         int[] ports = LoopbackPort.Free(2);

@@ -6,7 +6,6 @@ using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Security;
 
-/// <summary>Key stores written by Java's keytool.</summary>
 public sealed class KeytoolTests : IDisposable
 {
     private const string Keytool = "/usr/bin/keytool";

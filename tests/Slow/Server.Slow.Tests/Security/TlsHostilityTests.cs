@@ -9,7 +9,7 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace Coordination.Server.Tests.Security;
 
-/// <summary>The TLS port with misbehaving clients. It has the limits of the plaintext port, plus limits on the handshake.</summary>
+/// <summary>Tests the TLS port with misbehaving clients. It enforces the plaintext port's limits, plus limits on the handshake.</summary>
 public sealed class TlsHostilityTests
 {
     /// <summary>The start of a ClientHello that is never completed.</summary>
@@ -22,7 +22,7 @@ public sealed class TlsHostilityTests
         using RawClient client = await RawClient.DialAsync(world.Secure);
         await client.SendFrameAsync(new ConnectRequest(0, 0, 10_000, 0, new byte[16], false));
         byte[] answer = await client.ReadToEndAsync();
-        Assert.True(answer.Length < 16, "at most an alert");
+        Assert.True(answer.Length < 16, "The server sent more than a TLS alert.");
         await world.Server.AssertServesNewClientAsync();
     }
 
@@ -77,12 +77,12 @@ public sealed class TlsHostilityTests
         {
             // Call 0 is the trial handshake that runs when the certificates are loaded.
             if (Interlocked.Increment(ref handshakes) == 1)
-                throw new InvalidOperationException("the host's own");
+                throw new InvalidOperationException("callback failed");
         });
         X509Certificate2 bob = world.Authority.Issue("CN=bob");
         Assert.False(await world.IsServedAsync(bob));
         Assert.Contains(world.Server.Log, static line =>
-            line.StartsWith("205 ", StringComparison.Ordinal) && line.Contains("the host's own", StringComparison.Ordinal));
+            line.StartsWith("205 ", StringComparison.Ordinal) && line.Contains("callback failed", StringComparison.Ordinal));
         Assert.True(await world.IsServedAsync(bob));
     }
 
@@ -131,7 +131,7 @@ public sealed class TlsHostilityTests
         await Eventually.HoldsAsync(
             async () => await world.Server.Host.CallAsync(static (_, traffic) => traffic.SessionlessCount) == 1,
             TimeSpan.FromSeconds(30),
-            () => "it was not accepted");
+            () => "The connection was not accepted.");
         time.Advance(TimeSpan.FromMilliseconds(500));
         Assert.Empty(await idle.ReadToEndAsync());
 

@@ -3,14 +3,16 @@ using Coordination.Simulation.Scenarios;
 
 namespace Coordination.Server.Tests.Simulator;
 
-/// <summary>The operator's procedures in the simulator. The gate plays each in one start order, and this class in all of them.</summary>
+/// <summary>
+/// Simulates the operator's procedures in every order of member startup. The CI gate runs each procedure in only one order.
+/// </summary>
 public sealed class ProcedureTests
 {
     public static TheoryData<string> Names => [.. ProcedureScenarios.All.Select(static scenario => scenario.Name)];
 
     [Theory]
     [MemberData(nameof(Names))]
-    public void A_procedure_gives_the_same_result_in_every_start_order(string name)
+    public void An_operator_procedure_succeeds_in_every_order_of_member_startup(string name)
     {
         Scenario scenario = Array.Find(ProcedureScenarios.All, scenario => scenario.Name == name)!;
         for (ulong seed = 1; seed <= 2 * Operator.Orders; seed++)

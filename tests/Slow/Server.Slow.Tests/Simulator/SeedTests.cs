@@ -25,11 +25,11 @@ public sealed class SeedTests
         Assert.Empty(tally.ProbesHitByFewerThan(tally.Runs >= 1000 ? 5 : 1));
         TestReport.Line($"simulator: never reached at random: {string.Join(' ', CoverageProbes.Rare.Except(tally.Probes.Hits.Keys))}");
 
-        // A probe that no list names could stop being reached without a test failing.
+        // Every probe must be in one of the lists. Otherwise it could stop being reached without failing a test.
         Assert.Empty(tally.Probes.Hits.Keys.Except(CoverageProbes.Common).Except(CoverageProbes.Seldom).Except(CoverageProbes.Rare));
     }
 
-    /// <summary>Repeats one run in fifty, and each run that failed.</summary>
+    /// <summary>Repeats every fiftieth run, and every failed run, in a second process.</summary>
     [Fact]
     public void A_seed_gives_the_same_run_in_another_process()
     {

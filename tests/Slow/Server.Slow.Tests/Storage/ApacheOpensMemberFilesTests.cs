@@ -60,7 +60,9 @@ public sealed class ApacheOpensMemberFilesTests : IDisposable
         await AssertOpensAsync(disk, $"0x{0x200000001 + (installed & 0xF) + 2:x}");
     }
 
-    /// <summary>If the new state is ahead of the old one, Apache also recovers one of the two after a crash at any point.</summary>
+    /// <summary>
+    /// If the installed snapshot is newer than the old state, Apache also recovers one of the two states after a crash at any point.
+    /// </summary>
     [Theory]
     [InlineData(8)]
     [InlineData(10)]

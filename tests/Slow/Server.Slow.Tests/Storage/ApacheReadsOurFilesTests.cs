@@ -46,7 +46,7 @@ public sealed class ApacheReadsOurFilesTests : IDisposable
     }
 
     /// <summary>
-    /// The data shrinks until the server accepts the request. The logged record is then a few hundred bytes below Apache's limit.
+    /// The test shrinks the data until the server accepts the request. The logged record is then a few hundred bytes below Apache's limit.
     /// </summary>
     [Fact]
     public async Task Apache_opens_a_log_with_the_largest_transaction()

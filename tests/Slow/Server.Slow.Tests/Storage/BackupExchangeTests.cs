@@ -10,7 +10,7 @@ namespace Coordination.Server.Tests.Storage;
 public sealed class BackupExchangeTests
 {
     [Fact]
-    public async Task A_members_snapshot_is_refused_by_members_restored_standalone_and_opened_by_Apache()
+    public async Task A_live_restore_is_refused_by_members_but_works_standalone_and_Apache_opens_the_result()
     {
         Peers.Require(Peer.Apache);
         CancellationToken cancellation = TestContext.Current.CancellationToken;

@@ -109,7 +109,7 @@ public sealed class FlipTests : IDisposable
                 changed[offset] = (byte)value;
                 Outcome outcome = Open(golden, path, changed, $"byte {offset} of {path} is {value:x2}");
 
-                // An interrupted write leaves only zeros.
+                // An interrupted write leaves only zeros, so only a zeroed byte in the last record can pass for a torn write.
                 bool mayBeTorn = offset >= lastRecord && value == 0;
                 Assert.True(outcome != Outcome.Prefix || mayBeTorn, $"byte {offset} of {path} as {value:x2} hid acknowledged transactions");
                 cases++;
@@ -170,7 +170,7 @@ public sealed class FlipTests : IDisposable
                 // A snapshot without a digest does not record its zxid, so recovery must trust its name.
                 if (other == path || !NamesItself(golden.Files[path]) || Path.GetFileName(other).Split('.')[0] != Path.GetFileName(path).Split('.')[0])
                     continue;
-                Open(golden, other, golden.Files[path], $"{path} stands under the name of {other} too");
+                Open(golden, other, golden.Files[path], $"{path} is also copied to {other}");
                 cases++;
             }
         }
@@ -203,7 +203,7 @@ public sealed class FlipTests : IDisposable
             throw new InvalidOperationException($"{golden.Name}: {what}: {error.Message}", error);
         }
 
-        Assert.True(GC.GetAllocatedBytesForCurrentThread() - memory < MaxMemory, $"{what}: it took {GC.GetAllocatedBytesForCurrentThread() - memory} bytes");
+        Assert.True(GC.GetAllocatedBytesForCurrentThread() - memory < MaxMemory, $"{what}: allocated {GC.GetAllocatedBytesForCurrentThread() - memory} bytes");
         _outcomes[(int)outcome]++;
         return outcome;
     }

@@ -20,7 +20,7 @@ public sealed class ApacheEnsembleTests
         await ensemble.StartAsync();
         await using MemberProcess first = Start(second, clientPorts[second], configuration);
 
-        // Two Apache servers are a quorum and might not wait for Coordination's vote, so start only one at first.
+        // Start only one Apache server at first, because two would form a quorum and might not wait for the Coordination member's vote.
         await ServesAsync(member, first);
         await using MemberProcess other = Start(third, clientPorts[third], configuration);
         await ServesAsync(member, first, other);
@@ -60,7 +60,10 @@ public sealed class ApacheEnsembleTests
         }
     }
 
-    /// <summary>Apache forwards a client's identities in hash table order, so the IP address is rarely the first of the nine.</summary>
+    /// <summary>
+    /// Writes to a znode that only an <c>ip</c> ACL permits. The client has nine identities, which Apache forwards in hash table order, so
+    /// the IP address is rarely first.
+    /// </summary>
     private static async Task WriteByAddressAsync(RawClient client)
     {
         for (int i = 0; i < 8; i++)

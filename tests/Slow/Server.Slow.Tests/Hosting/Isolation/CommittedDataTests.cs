@@ -3,11 +3,13 @@ using static Coordination.Server.Tests.Hosting.Isolation.IsolationRun;
 
 namespace Coordination.Server.Tests.Hosting.Isolation;
 
-/// <summary>A member whose committed transactions the leader lacks keeps them, and does not join until an operator decides.</summary>
+/// <summary>
+/// A member that has committed transactions which the leader lacks must keep them, and must not join until an operator accepts their loss.
+/// </summary>
 public sealed class CommittedDataTests
 {
     [Fact]
-    public async Task A_standalone_server_keeps_its_data_when_the_empty_members_elect_first()
+    public async Task A_former_standalone_server_keeps_its_data_if_the_empty_members_elect_a_leader_first()
     {
         await using IsolationRun run = new();
         await run.ServeStandaloneAsync(run[1]);
@@ -20,7 +22,7 @@ public sealed class CommittedDataTests
     }
 
     [Fact]
-    public async Task A_standalone_server_that_joins_the_first_quorum_gives_its_data_to_the_ensemble()
+    public async Task A_former_standalone_server_in_the_first_quorum_replicates_its_data_to_the_ensemble()
     {
         await using IsolationRun run = new();
         await run.ServeStandaloneAsync(run[1]);
@@ -34,12 +36,12 @@ public sealed class CommittedDataTests
         await run.IdentityAsync(run.All);
     }
 
-    /// <summary>With further elections, the returning member has the same epoch as, or a later one than, the leader that it finds.</summary>
+    /// <summary>The extra elections give the returning member an epoch equal to or higher than the new leader's.</summary>
     [Theory]
     [InlineData(0)]
     [InlineData(1)]
     [InlineData(2)]
-    public async Task A_member_keeps_newer_writes_after_an_emptied_member_elected_a_lagging_one(int furtherElections)
+    public async Task A_member_keeps_its_newer_writes_after_a_wiped_member_and_a_lagging_one_form_a_quorum(int furtherElections)
     {
         await using IsolationRun run = new();
         (MemberProcess emptied, MemberProcess keeper, MemberProcess lagging) = await run.ServeAllAsync();
@@ -88,6 +90,6 @@ public sealed class CommittedDataTests
         await run.HaveAllWritesAsync(run.All);
         await run.IdentityAsync(run.All);
         MemberFiles.AssertQuarantined(history);
-        Assert.False(File.Exists(files.AcceptDataLossFile), "The file would also accept the next loss.");
+        Assert.False(File.Exists(files.AcceptDataLossFile), "The accept-data-loss file was not deleted after use.");
     }
 }

@@ -35,7 +35,7 @@ public sealed class DamagedMemberTests
     [Theory]
     [InlineData(Damage.FlippedBitInLog)]
     [InlineData(Damage.TruncatedLog)]
-    public async Task A_damaged_member_does_not_help_a_lagging_one_to_a_quorum(Damage damage)
+    public async Task A_damaged_member_does_not_form_a_quorum_with_a_lagging_member(Damage damage)
     {
         await using IsolationRun run = new();
         (MemberProcess leader, MemberProcess victim, MemberProcess lagging) = await run.ServeAllAsync();
@@ -92,7 +92,7 @@ public sealed class DamagedMemberTests
         await run.HaveAllWritesAsync(run.All);
         await run.WarningAsync(Repaired, second);
         MemberFiles.AssertQuarantined(damaged);
-        Assert.False(File.Exists(firstFiles.AcceptDataLossFile), "The file would also accept the next loss.");
+        Assert.False(File.Exists(firstFiles.AcceptDataLossFile), "The accept-data-loss file was not deleted after use.");
     }
 
     [Fact]

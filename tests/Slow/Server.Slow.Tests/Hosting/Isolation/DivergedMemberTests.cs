@@ -9,7 +9,7 @@ public sealed class DivergedMemberTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task A_diverged_follower_repairs_itself_and_can_take_over(bool inSnapshot)
+    public async Task A_diverged_follower_repairs_itself_and_can_become_the_leader(bool inSnapshot)
     {
         await using IsolationRun run = new();
         (MemberProcess leader, MemberProcess diverged, MemberProcess third) = await run.ServeAllAsync();
@@ -35,7 +35,7 @@ public sealed class DivergedMemberTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task A_diverged_member_with_the_longest_log_waits_for_a_quorum_without_it(bool inSnapshot)
+    public async Task A_diverged_member_with_the_longest_log_waits_for_the_others_to_form_a_quorum(bool inSnapshot)
     {
         await using IsolationRun run = new();
         (MemberProcess absent, MemberProcess diverged, MemberProcess lagging) = await run.ServeAllAsync();
@@ -48,7 +48,7 @@ public sealed class DivergedMemberTests
         divergedFiles.ChangeValue("/a100", inSnapshot);
         (Dictionary<string, byte[]> wrong, Dictionary<string, byte[]> right) = (divergedFiles.History(), laggingFiles.History());
 
-        // The diverged member must not lead, and must not help the lagging one to a quorum either.
+        // The diverged member must neither lead nor form a quorum with the lagging member.
         diverged.Start();
         lagging.Start();
         await run.ErrorAsync(Damaged, diverged);

@@ -3,7 +3,10 @@ using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Hosting.Isolation;
 
-/// <summary>An older leader lets a client overwrite the identity. The next leader of this version recovers it and protects it.</summary>
+/// <summary>
+/// A leader of an older version lets a client overwrite the ensemble identity in <c>/zookeeper</c>. The next leader of the current version
+/// must recover the identity and protect it.
+/// </summary>
 public sealed class ErasedIdentityTests
 {
     private const int Recovered = 760;
@@ -14,7 +17,7 @@ public sealed class ErasedIdentityTests
     [InlineData(MemberKind.Released, false)]
     [InlineData(MemberKind.Released, true)]
     [InlineData(MemberKind.Apache, false)]
-    public async Task An_erased_identity_is_recovered_and_protected(MemberKind older, bool isOnlyInOldFiles)
+    public async Task An_overwritten_ensemble_identity_is_recovered_and_then_write_protected(MemberKind older, bool isOnlyInOldFiles)
     {
         await using IsolationRun run = new(new()
         {

@@ -11,7 +11,7 @@ public sealed class ForeignDataTests
     [Theory]
     [InlineData(MemberKind.Current)]
     [InlineData(MemberKind.Released)]
-    public async Task A_leftover_volume_with_a_higher_epoch_is_refused(MemberKind writer)
+    public async Task A_volume_from_another_ensemble_is_refused_even_with_a_higher_epoch(MemberKind writer)
     {
         await using IsolationRun earlier = new(new() { Kinds = [writer, writer, writer] });
         new MemberFiles(earlier[2]).SetEpoch(20);

@@ -92,7 +92,7 @@ internal sealed class IsolationRun : IAsyncDisposable
     /// <summary>Stops expecting writes that the test has deliberately lost.</summary>
     public void Forget(string prefix) => _acknowledged.RemoveAll(path => path.StartsWith($"/{prefix}", StringComparison.Ordinal));
 
-    /// <summary>Checks that each member has exactly the acknowledged znodes, with their data.</summary>
+    /// <summary>Asserts that each member has exactly the acknowledged znodes, with the right data.</summary>
     public async Task HaveAllWritesAsync(params MemberProcess[] members)
     {
         foreach (MemberProcess member in members)
@@ -116,8 +116,7 @@ internal sealed class IsolationRun : IAsyncDisposable
         return [.. replies[0].As<GetChildrenResponse>().Children!.Select(name => $"{parent.TrimEnd('/')}/{name}")];
     }
 
-    /// <summary>Waits until one of the members has logged an error since its last start.</summary>
-    /// <returns>The line.</returns>
+    /// <summary>Waits until one of the members has logged the error since its last start, and returns the log line.</summary>
     public Task<string> ErrorAsync(int eventId, params MemberProcess[] members) => LoggedAsync("fail", eventId, members);
 
     public Task<string> WarningAsync(int eventId, params MemberProcess[] members) => LoggedAsync("warn", eventId, members);
@@ -125,7 +124,7 @@ internal sealed class IsolationRun : IAsyncDisposable
     public static bool HasLogged(MemberProcess member, int eventId) =>
         member.Process.Output.Contains($"Coordination.Server[{eventId}]", StringComparison.Ordinal);
 
-    /// <summary>Checks for a while that the members keep running and serve no clients.</summary>
+    /// <summary>Asserts that the members keep running but serve no clients for the <see cref="Observation"/> period.</summary>
     public async Task StayOutAsync(params MemberProcess[] members)
     {
         long start = Stopwatch.GetTimestamp();
@@ -141,7 +140,7 @@ internal sealed class IsolationRun : IAsyncDisposable
         while (Stopwatch.GetElapsedTime(start) < Observation);
     }
 
-    /// <summary>Waits until the members report the same identity.</summary>
+    /// <summary>Waits until the members report the same ensemble identity, and returns it.</summary>
     public async Task<string> IdentityAsync(params MemberProcess[] members)
     {
         const string Key = "zk_ensemble_id\t";

@@ -5,7 +5,7 @@ using static Coordination.Server.Tests.Hosting.Isolation.IsolationRun;
 
 namespace Coordination.Server.Tests.Hosting.Isolation;
 
-/// <summary>Faults of the data directory that a member handles without the help of the others.</summary>
+/// <summary>Tests data directory faults that a member handles without the other members.</summary>
 public sealed class LostFilesTests
 {
     [Fact]

@@ -3,11 +3,13 @@ using static Coordination.Server.Tests.Hosting.Isolation.IsolationRun;
 
 namespace Coordination.Server.Tests.Hosting.Isolation;
 
-/// <summary>An operator who follows the log's advice ends up with the chosen history.</summary>
+/// <summary>
+/// Tests that the repair steps suggested in the server's log leave the ensemble with the history that the operator chose.
+/// </summary>
 public sealed class RepairProcedureTests
 {
     [Fact]
-    public async Task A_rejected_history_does_not_lead_when_its_member_starts_first()
+    public async Task A_member_whose_data_loss_was_accepted_does_not_become_leader_when_it_starts_first()
     {
         await using IsolationRun run = new();
         (MemberProcess emptied, MemberProcess rejected, MemberProcess lagging) = await run.ServeAllAsync();
@@ -29,7 +31,7 @@ public sealed class RepairProcedureTests
         await StopAsync(rejected);
         await Task.WhenAll(emptied.KillAsync(), lagging.KillAsync());
 
-        // The decision must outlast a restart, and the operator may repeat it.
+        // Accepting the data loss must survive a restart and be safe to repeat.
         for (int start = 0; start < 2; start++)
         {
             await rejected.KillAsync();
@@ -51,7 +53,7 @@ public sealed class RepairProcedureTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task An_empty_member_gets_the_tree_that_matches_its_log(bool inSnapshot)
+    public async Task An_empty_member_syncs_from_the_correct_member_instead_of_the_diverged_one(bool inSnapshot)
     {
         await using IsolationRun run = new();
         (MemberProcess wrong, MemberProcess right, MemberProcess empty) = (run[3], run[2], run[1]);
@@ -77,7 +79,7 @@ public sealed class RepairProcedureTests
     }
 
     [Fact]
-    public async Task A_diverged_member_that_regained_its_vote_and_its_copy_do_not_outvote_the_correct_one()
+    public async Task The_correct_member_keeps_its_data_when_a_diverged_leader_syncs_an_empty_member()
     {
         await using IsolationRun run = new();
         (MemberProcess empty, MemberProcess wrong, MemberProcess right) = await run.ServeAllAsync();
@@ -100,7 +102,7 @@ public sealed class RepairProcedureTests
             await run.HaveAllWritesAsync(right);
         }
 
-        // The operator keeps the correct member's history, although its log now has the other tree's digests.
+        // The operator keeps the correct member's history, although its log now contains the diverged tree's digests.
         await StopAsync(right);
         await Task.WhenAll(wrong.KillAsync(), empty.KillAsync());
         Assert.False(Directory.Exists(new MemberFiles(right).Quarantine), right.ToString());
@@ -112,7 +114,7 @@ public sealed class RepairProcedureTests
     }
 
     [Fact]
-    public async Task Emptied_members_wait_for_a_damaged_member_that_has_the_only_copy()
+    public async Task Wiped_members_wait_for_a_damaged_member_that_has_the_only_copy_of_the_data()
     {
         await using IsolationRun run = new();
         (MemberProcess first, MemberProcess keeper, MemberProcess second) = await run.ServeAllAsync();
@@ -140,7 +142,7 @@ public sealed class RepairProcedureTests
     }
 
     [Fact]
-    public async Task The_only_copy_is_neither_served_nor_discarded_after_emptied_members_elect_a_leader()
+    public async Task The_last_member_with_data_keeps_it_but_does_not_serve_after_wiped_members_elect_a_leader()
     {
         Dictionary<string, string> settings = new(StringComparer.Ordinal) { ["readonlymode.enabled"] = "true" };
         await using IsolationRun run = new(new() { Configuration = settings });

@@ -8,9 +8,13 @@ namespace Coordination.Server.Tests.Hosting.Isolation;
 /// <summary>Changes the version of an ensemble one member at a time while clients write.</summary>
 internal static class RollingChange
 {
-    /// <summary>Fails if a write or a session is lost, if a member logs an error, or if the members disagree on their identity.</summary>
-    /// <param name="leaderFirst">The documentation asks for the leader last, but a StatefulSet restarts its pods in the order of their numbers.</param>
-    /// <param name="versions">The version that the ensemble starts with, and those that it changes to.</param>
+    /// <summary>
+    /// Fails if a write or a session is lost, if a member logs an error, or if the members disagree on the ensemble identity.
+    /// </summary>
+    /// <param name="leaderFirst">
+    /// The documentation recommends restarting the leader last, but a StatefulSet restarts pods by ordinal.
+    /// </param>
+    /// <param name="versions">The initial version, followed by the versions to change to.</param>
     public static async Task VerifyAsync(bool leaderFirst, params MemberKind[] versions)
     {
         await using IsolationRun run = new(new() { Kinds = [versions[0], versions[0], versions[0]] });
@@ -105,7 +109,7 @@ internal static class RollingChange
                 }
                 catch (Exception e) when (e is OutcomeUnknownException or ConnectionUnavailableException)
                 {
-                    // The client's member has stopped.
+                    // The member that the client was connected to has stopped.
                 }
             }
         }

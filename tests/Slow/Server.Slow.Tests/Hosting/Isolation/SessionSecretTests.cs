@@ -4,13 +4,16 @@ using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Hosting.Isolation;
 
-/// <summary>Members get the secret at different times, and accept Apache's password only for sessions that were opened without it.</summary>
+/// <summary>
+/// Tests a gradual rollout of the session secret. Apache's predictable session password is accepted only for sessions opened without the
+/// secret.
+/// </summary>
 public sealed class SessionSecretTests
 {
     private const int OlderSessionsExposed = 763;
 
     [Fact]
-    public async Task An_ensemble_that_has_always_had_a_secret_never_accepts_Apaches_password()
+    public async Task An_ensemble_created_with_a_secret_never_accepts_Apaches_predictable_session_password()
     {
         await using IsolationRun run = new();
         Array.ForEach(run.All, GiveSecret);
@@ -50,7 +53,7 @@ public sealed class SessionSecretTests
     }
 
     [Fact]
-    public async Task A_session_of_Apache_moves_to_a_member_that_starts_empty_with_a_secret()
+    public async Task A_session_opened_on_Apache_can_be_resumed_on_a_new_member_that_has_a_secret()
     {
         await using IsolationRun run = new(new() { Kinds = [MemberKind.Apache, MemberKind.Apache, MemberKind.Current] });
         await run.ServeAsync(run[1], run[2]);
@@ -62,7 +65,7 @@ public sealed class SessionSecretTests
     }
 
     [Fact]
-    public async Task A_session_from_before_the_secret_survives_an_attempt_on_a_new_member()
+    public async Task A_session_opened_before_the_secret_survives_a_rejected_reconnect_to_a_new_member()
     {
         await using IsolationRun run = new();
         await run.ServeAsync(run[1], run[2]);
@@ -74,7 +77,7 @@ public sealed class SessionSecretTests
 
         await Assert.ThrowsAsync<IOException>(() => OpenAsync(run[3], session.SessionId, session.Password));
 
-        // An older member answers with the keyed password, which the new member accepts.
+        // A member that ran before the secret was set accepts the old password and returns the keyed one, which the new member accepts.
         ConnectResponse resumed = await OpenAsync(run[1], session.SessionId, session.Password);
         Assert.Equal(session.SessionId, resumed.SessionId);
         await AssertResumesAsync(run, [resumed]);
@@ -109,7 +112,7 @@ public sealed class SessionSecretTests
 
     private static async Task AssertProtectedAsync(IsolationRun run, ConnectResponse[] sessions)
     {
-        // This also makes sure that every member has applied the sessions.
+        // Resuming first also ensures that every member has applied the sessions.
         await AssertResumesAsync(run, sessions);
         foreach (long id in sessions.Select(static session => session.SessionId))
         {

@@ -4,11 +4,10 @@ using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Network.Ensemble;
 
-/// <summary>Elections in which a Coordination server votes with Apache servers.</summary>
 public sealed class ApacheElectionTests
 {
     [Fact]
-    public async Task Coordination_votes_with_two_Apache_servers_and_finds_their_leader_before_and_after_a_failure()
+    public async Task A_voter_finds_the_Apache_leader_before_and_after_an_Apache_server_fails()
     {
         await using var ours = new ElectingServer(1);
         await ours.ListenAsync();
@@ -23,7 +22,8 @@ public sealed class ApacheElectionTests
         Assert.Equal(PeerState.Following, outcome.State);
         Assert.True(await ReachesModeAsync(outcome.Vote.Leader == 3 ? second : third, "follower", Hang.Limit), $"{second}\n{third}");
 
-        // The remaining Apache server and this one are a majority. Apache wins, because this server's history is empty.
+        // The remaining Apache server and the Coordination server are a majority. Apache wins, because the Coordination server's history is
+        // empty.
         await third.KillAsync();
         do
             outcome = await ElectAsync(ours, configuration);
