@@ -5,7 +5,7 @@ using Coordination.Testing;
 
 namespace Coordination.Client.Tests;
 
-/// <summary>Writing a value in one call, and parents that the server never deletes.</summary>
+/// <summary>Tests <c>CreateOrSetAsync</c> and the <c>PersistentParents</c> option.</summary>
 public sealed partial class CreateOrSetTests(EmbeddedServerFixture server) : IClassFixture<EmbeddedServerFixture>
 {
     private readonly ZnodePath _root = $"/{Guid.NewGuid():N}";
@@ -47,7 +47,7 @@ public sealed partial class CreateOrSetTests(EmbeddedServerFixture server) : ICl
     }
 
     [Fact]
-    public async Task Value_that_only_just_fits_in_a_request_gets_its_parents()
+    public async Task Parents_are_created_for_a_value_near_the_request_size_limit()
     {
         await using CoordinationClient client = TestClient.Create(server.ConnectionString, static options => options.MaxRequestSize = 1024);
 
@@ -57,7 +57,7 @@ public sealed partial class CreateOrSetTests(EmbeddedServerFixture server) : ICl
     }
 
     [Fact]
-    public void Reading_skips_compression_and_a_byte_order_mark()
+    public void Reading_decompresses_data_and_skips_a_byte_order_mark()
     {
         var znode = new Znode("/a", ZnodeData.Gzip("\uFEFF{\"Cents\":7}"u8.ToArray()), default);
 

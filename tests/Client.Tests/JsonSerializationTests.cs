@@ -11,7 +11,7 @@ public sealed partial class JsonSerializationTests(EmbeddedServerFixture server)
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void Path_is_a_string_as_a_value_and_as_a_key(bool generated)
+    public void ZnodePath_serializes_as_a_string_in_values_and_dictionary_keys(bool generated)
     {
         JsonSerializerOptions options = OptionsFor(generated);
         Dictionary<ZnodePath, ZnodePath?> paths = new() { [ZnodePath.Root] = new ZnodePath("/a/b"), ["/c"] = default(ZnodePath?) };

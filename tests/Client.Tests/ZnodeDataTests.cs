@@ -4,7 +4,7 @@ using Coordination.Protocol;
 
 namespace Coordination.Client.Tests;
 
-/// <summary>Compression and JSON conversion of znode data.</summary>
+/// <summary>Tests compression and JSON conversion of znode data.</summary>
 public sealed class ZnodeDataTests
 {
     [Fact]
@@ -61,7 +61,6 @@ public sealed class ZnodeDataTests
     }
 }
 
-/// <summary>A value whose constructor rejects negative numbers.</summary>
 internal sealed record Stock
 {
     public Stock(int amount)
@@ -73,6 +72,5 @@ internal sealed record Stock
     public int Amount { get; }
 }
 
-/// <summary>The JSON metadata for <see cref="Stock"/>.</summary>
 [JsonSerializable(typeof(Stock))]
 internal sealed partial class StockJson : JsonSerializerContext;

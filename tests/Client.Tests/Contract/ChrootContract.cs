@@ -21,7 +21,7 @@ public abstract class ChrootContract(CoordinationServerFixture server) : IAsyncL
     }
 
     [Fact]
-    public async Task Reads_see_an_empty_root_and_create_nothing()
+    public async Task Reads_of_a_missing_chroot_return_an_empty_root_and_create_nothing()
     {
         Assert.Empty((await Inside.GetChildrenAsync("/", Cancellation)).Names);
         Assert.Equal(0, (await Inside.ExistsAsync("/", Cancellation))?.Version);
@@ -64,7 +64,7 @@ public abstract class ChrootContract(CoordinationServerFixture server) : IAsyncL
     [Theory]
     [InlineData(CreateKind.Persistent)]
     [InlineData(CreateKind.PersistentSequential)]
-    public async Task Root_cannot_be_created(CreateKind kind)
+    public async Task Creating_the_root_fails_because_it_already_exists(CreateKind kind)
     {
         await Assert.ThrowsAsync<ZnodeExistsException>(async () => await Inside.CreateAsync("/", default, new() { Kind = kind }, Cancellation));
 
@@ -83,7 +83,7 @@ public abstract class ChrootContract(CoordinationServerFixture server) : IAsyncL
     }
 
     [Fact]
-    public async Task Transactions_find_the_root()
+    public async Task Transactions_treat_a_missing_chroot_as_existing()
     {
         Assert.Equal(ErrorCode.NodeExists, (await Inside.BeginTransaction().Create("/").CommitAsync(Cancellation)).Error);
         await RemoveChrootAsync();

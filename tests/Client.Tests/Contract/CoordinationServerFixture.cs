@@ -7,13 +7,10 @@ namespace Coordination.Client.Tests;
 /// <summary>A running server for the contract suites. Each subclass starts a different kind of server.</summary>
 public abstract class CoordinationServerFixture : IAsyncLifetime
 {
-    /// <summary>The server's connection string.</summary>
     public abstract string ConnectionString { get; }
 
-    /// <summary>Starts the server.</summary>
     public abstract ValueTask InitializeAsync();
 
-    /// <summary>Stops the server.</summary>
     public abstract ValueTask DisposeAsync();
 
     /// <summary>Returns the number of watches that the server holds for all clients.</summary>
@@ -25,23 +22,22 @@ public abstract class CoordinationServerFixture : IAsyncLifetime
         return int.Parse(line.Split('\t')[1]);
     }
 
-    /// <summary>A clock for a client of this server, or null if the server runs in real time and so needs heartbeats in real time.</summary>
+    /// <summary>Creates a test clock for a client. Returns null for a real-time server, which needs real-time heartbeats.</summary>
     public virtual ObservedTimeProvider? NewClock() => null;
 
-    /// <summary>Advances the server's clock. A server in real time ignores the call, so the test must wait for the effect in either case.</summary>
+    /// <summary>Advances the server's clock. This has no effect on a real-time server, so always wait for the result afterwards.</summary>
     public virtual void Advance(TimeSpan time)
     {
     }
 
-    /// <summary>Creates a client of this server.</summary>
     public CoordinationClient Connect(TimeSpan? sessionTimeout = null, string chroot = "", ObservedTimeProvider? clock = null) =>
         ClientOf(ConnectionString + chroot, options => options.SessionTimeout = sessionTimeout ?? TimeSpan.FromSeconds(10), clock);
 
-    /// <summary>Creates a client of any address, such as a proxy's, with a clock that suits this server.</summary>
+    /// <summary>Creates a client for any address, such as a proxy's. Its clock comes from <see cref="NewClock"/> by default.</summary>
     public CoordinationClient ClientOf(string connectionString, Action<CoordinationOptions>? configure = null, ObservedTimeProvider? clock = null) =>
         TestClient.Create(connectionString, configure, clock ?? NewClock() ?? TimeProvider.System);
 
-    /// <summary>Creates a client with its own services and a clock that suits this server.</summary>
+    /// <summary>Creates a client with custom services and a clock from <see cref="NewClock"/>.</summary>
     public CoordinationClient ClientFrom(CoordinationOptions options, CoordinationClientServices services) =>
         TestClient.From(options, services, NewClock() ?? TimeProvider.System);
 }

@@ -100,7 +100,7 @@ public abstract class FaultContract(CoordinationServerFixture server) : IAsyncLi
     }
 
     [Fact]
-    public async Task A_cancelled_protected_create_leaves_nothing_behind()
+    public async Task A_cancelled_protected_create_leaves_no_znode()
     {
         ZnodePath parent = NewPath();
         await _client.CreateAsync(parent, cancellationToken: Cancellation);
@@ -224,7 +224,7 @@ public abstract class FaultContract(CoordinationServerFixture server) : IAsyncLi
         await Eventually.HoldsAsync(() => session.Lost.IsCancellationRequested, static () => "the session is not lost");
         Advance(Short / 2);
 
-        Assert.True(await lostFirst.WaitAsync(Hang.Limit, Cancellation), "The znode went before the token fired.");
+        Assert.True(await lostFirst.WaitAsync(Hang.Limit, Cancellation), "The znode was deleted before the lost token fired.");
         Assert.Equal(TimeSpan.Zero, session.SafeFor);
         _proxy.Heal();
         SessionInfo next = await client.ConnectAsync(Cancellation);
@@ -287,7 +287,7 @@ public abstract class FaultContract(CoordinationServerFixture server) : IAsyncLi
 
         await enough.Task.WaitAsync(Hang.Limit, Cancellation);
 
-        // A heartbeat is sent every fifth of the timeout, and the deadline is a quarter of the timeout before expiry.
+        // Heartbeats are sent five times per session timeout. The client's deadline is at 75% of the timeout.
         Assert.False(lost.IsCancellationRequested);
         Assert.True(time.GetElapsedTime(start) > atFirst, "The first deadline has not passed yet.");
         Assert.InRange(client.Session.SafeFor, TimeSpan.FromMilliseconds(1), client.Session.Timeout * 0.75);
@@ -351,7 +351,7 @@ public abstract class FaultContract(CoordinationServerFixture server) : IAsyncLi
 
     private static ZnodePath NewPath() => "/" + Guid.NewGuid().ToString("N");
 
-    // In a handshake, these bytes are the upper half of a small zxid. They are zero, which matches no request type.
+    // A handshake has no opcode. Its bytes at this offset are the zero high half of a zxid, which match no request type.
     private static OpCode OpCodeOf(in ProxiedFrame frame) => (OpCode)BinaryPrimitives.ReadInt32BigEndian(frame.Body.Span[4..]);
 
     private void CutAtRequest(OpCode type)

@@ -8,7 +8,7 @@ namespace Coordination.Client.Tests;
 public abstract class InquiryContract(CoordinationServerFixture server)
 {
     [Fact]
-    public async Task Several_znodes_are_read_at_once_and_the_absent_ones_are_null()
+    public async Task Reading_several_znodes_returns_null_for_the_missing_ones()
     {
         string chroot = "/" + Guid.NewGuid().ToString("N");
         await using CoordinationClient client = server.Connect(chroot: chroot);
@@ -23,7 +23,7 @@ public abstract class InquiryContract(CoordinationServerFixture server)
     }
 
     [Fact]
-    public async Task Descendants_are_counted_and_own_ephemerals_listed()
+    public async Task The_client_counts_descendants_and_lists_its_sessions_ephemerals()
     {
         string chroot = "/" + Guid.NewGuid().ToString("N");
         await using CoordinationClient client = server.Connect(chroot: chroot);
@@ -147,7 +147,7 @@ public abstract class InquiryContract(CoordinationServerFixture server)
         Assert.Equal(session.Id, (await client.DetachAsync())!.Id);
     }
 
-    /// <summary>A released lock stops holding the session shortly after its znode is deleted, when a thread becomes available.</summary>
+    /// <summary>A released lock keeps its session hold until a thread pool callback runs, shortly after its znode is deleted.</summary>
     [Fact]
     public async Task Detaching_waits_for_a_session_hold_that_is_being_released()
     {
@@ -209,10 +209,8 @@ public abstract class InquiryContract(CoordinationServerFixture server)
     }
 }
 
-/// <summary>A sample value for JSON tests.</summary>
 internal sealed record Price(string Name, int Cents);
 
-/// <summary>The JSON metadata for <see cref="Price"/>.</summary>
 [JsonSerializable(typeof(Price))]
 internal sealed partial class PriceJson : JsonSerializerContext;
 

@@ -42,18 +42,18 @@ public abstract class ManyWatchesContract(CoordinationServerFixture server)
         proxy.RefusesConnections = false;
         await AllAsync(watched, static one => one.Has(Freshness.Resynced), "resynced");
         Assert.All(watched.Where(static (_, i) => i % 10 == 0), static one => Assert.Equal(1, one.Last.Version));
-        Assert.True(_setWatches.Count > 1, "one request was enough");
+        Assert.True(_setWatches.Count > 1, "The watches must not fit into a single request.");
         Assert.All(_setWatches, static length => Assert.InRange(length, 1, MaxFrame));
 
         _events.Clear();
         await CommitAsync(writer, paths, static (transaction, path) => transaction.Set(path, "after"u8.ToArray()));
-        await AllAsync(watched, static one => one.Last.Version == (one.WasMissed ? 2 : 1), "changed afterwards");
+        await AllAsync(watched, static one => one.Last.Version == (one.WasMissed ? 2 : 1), "updated after the reconnect");
 
         Assert.Equal(Watches, _events.Count);
         Assert.All(_events, static one => Assert.Equal(1, one.Value));
         Assert.All(watched, static one => Assert.True(one.IsWithoutRepetition, string.Join(", ", one.Views)));
         TestContext.Current.TestOutputHelper?.WriteLine(
-            $"{Watches} watches, {_setWatches.Count} requests of at most {_setWatches.Max()} bytes set them again");
+            $"Restored {Watches} watches with {_setWatches.Count} requests of at most {_setWatches.Max()} bytes.");
         foreach (Watched one in watched)
             one.Dispose();
     }
@@ -105,7 +105,7 @@ public abstract class ManyWatchesContract(CoordinationServerFixture server)
 
         public bool WasMissed => Views.Any(static view => view is { Freshness: Freshness.Resynced, Version: 1 });
 
-        /// <summary>Whether each version was delivered once as a live view, and the outage caused exactly one resynced view.</summary>
+        /// <summary>Whether each version was delivered exactly once, and the outage produced exactly one Resynced view.</summary>
         public bool IsWithoutRepetition =>
             Views.Where(static view => view.Freshness == Freshness.Live).GroupBy(static view => view.Version).All(static group => group.Count() == 1)
             && Views.Count(static view => view.Freshness == Freshness.Resynced) == 1;

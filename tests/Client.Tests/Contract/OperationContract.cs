@@ -70,7 +70,7 @@ public abstract class OperationContract(CoordinationServerFixture server)
     }
 
     [Fact]
-    public async Task A_protected_create_carries_curators_prefix()
+    public async Task A_protected_create_uses_Curators_name_prefix()
     {
         await using CoordinationClient client = server.Connect();
         ZnodePath root = "/" + Guid.NewGuid().ToString("N");
@@ -133,7 +133,7 @@ public abstract class OperationContract(CoordinationServerFixture server)
     }
 
     [Fact]
-    public async Task A_creator_ACL_denies_other_clients_until_the_owner_opens_it()
+    public async Task A_creator_ACL_denies_other_clients_until_the_owner_sets_an_open_ACL()
     {
         await using CoordinationClient owner = server.Connect();
         await using CoordinationClient stranger = server.Connect();
@@ -153,7 +153,7 @@ public abstract class OperationContract(CoordinationServerFixture server)
     [Fact]
     public async Task Thousands_of_requests_in_flight_are_answered_in_order()
     {
-        // The session's deadline counts from when an answered request was sent, so the whole burst must complete within one timeout.
+        // The session deadline counts from the send time of a request, so the whole burst must complete within one session timeout.
         await using CoordinationClient client = server.Connect(TimeSpan.FromSeconds(60));
         ZnodePath path = "/" + Guid.NewGuid().ToString("N");
         await client.CreateAsync(path, cancellationToken: Cancellation);

@@ -5,8 +5,7 @@ using Coordination.Testing;
 namespace Coordination.Client.Tests;
 
 /// <summary>After a reconnect, a subtree watch reports every difference without reading the whole subtree again.</summary>
-/// <param name="server">The server.</param>
-/// <param name="omitsValues">Whether the server can return many stats without their values.</param>
+/// <remarks><c>omitsValues</c> is true if the server can return the stats of many znodes without their data.</remarks>
 public abstract class ResyncContract(CoordinationServerFixture server, bool omitsValues) : IAsyncLifetime
 {
     private static readonly byte[] Small = "a small value"u8.ToArray();
@@ -35,7 +34,7 @@ public abstract class ResyncContract(CoordinationServerFixture server, bool omit
     }
 
     [Fact]
-    public async Task Five_thousand_unchanged_znodes_take_fewer_than_100_requests()
+    public async Task Resync_of_5000_unchanged_znodes_takes_fewer_than_100_requests()
     {
         await CreateAsync(Enumerable.Range(0, 500).Select(static i => $"/t/{i}"), Small);
         await CreateAsync(Enumerable.Range(0, 4500).Select(static i => $"/t/{i % 500}/{i}"), Small);
@@ -52,7 +51,7 @@ public abstract class ResyncContract(CoordinationServerFixture server, bool omit
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Every_kind_of_change_is_found_without_reading_a_large_unchanged_value(bool losesSession)
+    public async Task Resync_finds_every_kind_of_change_without_reading_a_large_unchanged_value(bool losesSession)
     {
         await CreateAsync(["/t/large", "/t/large/child"], Large);
         await CreateAsync(["/t/set", "/t/leaf", "/t/gone", "/t/gone/child", "/t/again", "/t/swap", "/t/swap/old", "/t/revoked"], Small);
@@ -93,7 +92,7 @@ public abstract class ResyncContract(CoordinationServerFixture server, bool omit
     }
 
     [Fact]
-    public async Task Znodes_below_the_maximum_depth_stay_out_of_the_watch()
+    public async Task Resync_ignores_znodes_deeper_than_MaxDepth()
     {
         await CreateAsync(["/t/a", "/t/a/deep"], Large);
         await using CoordinationClient client = server.ClientOf(_proxy.ConnectionString + _chroot);
@@ -108,7 +107,7 @@ public abstract class ResyncContract(CoordinationServerFixture server, bool omit
     [Theory]
     [InlineData(1024, 1_000_000)]
     [InlineData(1_000_000, 5000)]
-    public async Task A_comparison_that_exceeds_a_packet_limit_is_split(int maxRequestSize, int maxReplySize)
+    public async Task Resync_splits_a_batch_that_exceeds_the_request_or_reply_size_limit(int maxRequestSize, int maxReplySize)
     {
         await CreateAsync(Enumerable.Range(0, 100).Select(static i => $"/t/{i}"), Small);
         await CreateAsync(["/t/large"], Large);

@@ -8,7 +8,7 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace Coordination.Client.Tests;
 
-/// <summary>The client against a server that requires SASL and knows the users <c>alice</c> and <c>bob</c>.</summary>
+/// <summary>Tests the client against a server that requires SASL and has the users <c>alice</c> and <c>bob</c>.</summary>
 public abstract class SaslContract
 {
     public const string AlicePassword = "alice's \"sécret\", 1";
@@ -23,7 +23,7 @@ public abstract class SaslContract
     /// <summary>The clients' clock: real time if the server needs heartbeats, or null for a stopped clock.</summary>
     protected virtual TimeProvider? Clock => TimeProvider.System;
 
-    /// <summary>The part of an identity after the user name.</summary>
+    /// <summary>The suffix that follows the user name in a SASL identity.</summary>
     protected virtual string Realm => "";
 
     private SaslOptions Alice => Login("alice", AlicePassword);
@@ -115,7 +115,7 @@ public abstract class SaslContract
     }
 
     [Fact]
-    public async Task Server_without_sasl_is_named_as_the_cause()
+    public async Task Error_explains_that_the_server_has_no_sasl_configured()
     {
         await using EmbeddedServer open = await EmbeddedServer.StartAsync(new() { TimeProvider = new FakeTimeProvider() }, Cancellation);
         await using CoordinationClient client = NewClient(Alice, server: open.ConnectionString);
@@ -126,7 +126,7 @@ public abstract class SaslContract
     }
 
     [Fact]
-    public async Task Line_break_after_the_password_is_named_as_the_cause()
+    public async Task Error_points_out_a_line_break_after_the_password()
     {
         await using CoordinationClient client = NewClient(Login("bob", BobPassword + "\n"));
 
@@ -160,7 +160,7 @@ public abstract class SaslContract
         Assert.Equal("blue", configuration["Color"]);
         Assert.Contains("SASL authentication", error.Message, StringComparison.Ordinal);
 
-        // Loading blocks its thread.
+        // Loading configuration blocks, so it runs on a dedicated thread.
         Task<ConfigurationRoot> LoadAsync(SaslOptions sasl) => Task.Factory.StartNew(
             () => (ConfigurationRoot)new ConfigurationBuilder()
                 .AddCoordination(Server, _root, source => (source.Sasl, source.ConnectTimeout) = (sasl, Hang.Limit))

@@ -4,7 +4,7 @@ using Coordination.Testing;
 
 namespace Coordination.Client.Tests;
 
-/// <summary>Writes of text, the recursive delete and the linearizable read.</summary>
+/// <summary>Tests the extension methods for text writes, recursive deletes and linearizable reads.</summary>
 public abstract class ZnodeExtensionContract(CoordinationServerFixture server)
 {
     private readonly ZnodePath _root = $"/{Guid.NewGuid():N}";
@@ -68,7 +68,7 @@ public abstract class ZnodeExtensionContract(CoordinationServerFixture server)
     }
 
     [Fact]
-    public async Task Under_a_chroot_zookeeper_is_an_ordinary_name()
+    public async Task A_recursive_delete_accepts_the_zookeeper_path_under_a_chroot()
     {
         await using CoordinationClient client = TestClient.Create(server.ConnectionString + _root);
         await client.CreateOrSetAsync("/zookeeper/a", "x", Cancellation);
@@ -116,7 +116,7 @@ public abstract class ZnodeExtensionContract(CoordinationServerFixture server)
         Assert.Equal(default, (await client.TryGetLinearizableAsync("/", Cancellation))!.Stat);
     }
 
-    /// <summary>Records the requests, and cuts the connection at the first one of a type.</summary>
+    /// <summary>Records the opcode of each request, and cuts the connection at the first request of the given type.</summary>
     private static ConcurrentQueue<OpCode> LoseFirst(FaultProxy proxy, OpCode lost)
     {
         ConcurrentQueue<OpCode> requests = new();

@@ -11,7 +11,6 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace Coordination.Client.Tests;
 
-/// <summary>Resolves the client from a service container.</summary>
 public sealed class DependencyInjectionTests(EmbeddedServerFixture server) : IClassFixture<EmbeddedServerFixture>
 {
     [Fact]

@@ -5,7 +5,7 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 namespace Coordination.Client.Tests;
 
 /// <summary>
-/// The health check detects a server that has lost its quorum, which keeps the connection but responds to no transaction.
+/// The health check detects a server that has lost its quorum: the connection stays open, but transactions get no response.
 /// </summary>
 public sealed class HealthCheckTests
 {
@@ -54,7 +54,7 @@ public sealed class HealthCheckTests
     }
 
     [Fact]
-    public async Task A_short_reconnect_is_not_blamed_on_the_quorum()
+    public async Task A_brief_reconnect_during_a_check_still_reports_healthy()
     {
         await using var server = new ScriptedServer();
         await using CoordinationClient client = TestClient.Create(server.ConnectionString, static o => o.QuorumConfirmationAge = TimeSpan.Zero);

@@ -7,7 +7,7 @@ using Microsoft.Extensions.Options;
 
 namespace Coordination.Client.Tests;
 
-/// <summary>Every option as people write it in appsettings.json. The theories list the options by reflection, so they cover new ones.</summary>
+/// <summary>Tests binding every option from appsettings.json. The theories find options by reflection, so new ones are covered.</summary>
 public sealed class OptionsFromJsonTests
 {
     public static TheoryData<string> All => [.. Names(static _ => true).Where(static name => name != "ConnectionString")];
@@ -69,11 +69,11 @@ public sealed class OptionsFromJsonTests
     [InlineData("Sasl", """{ "Mechanism": "Kerberos", "KeyTab": "orders.keytab" }""", "KRB5_CLIENT_KTNAME")]
     [InlineData("Sasl", """{ "Mechanism": "Kerberos", "ServiceName": "zookeeper/zk@EXAMPLE.COM" }""", "must not contain")]
     [InlineData("DefaultAccess", "7", "Creator")]
-    public void Mistake_is_rejected_with_the_name_and_an_example(string name, string value, string hint) =>
+    public void Invalid_option_is_rejected_with_its_name_and_a_hint(string name, string value, string hint) =>
         AssertRejected(name, value, name, hint);
 
     [Fact]
-    public void Clean_values_are_bound()
+    public void Valid_values_are_bound()
     {
         CoordinationCredential credential = Assert.Single(Load("Credentials", """[{ "Scheme": null, "data": "u:p" }]""").Credentials);
 

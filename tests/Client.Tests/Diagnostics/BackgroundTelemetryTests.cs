@@ -64,7 +64,7 @@ public sealed class BackgroundTelemetryTests : IClassFixture<EmbeddedServerFixtu
     }
 
     [Fact]
-    public async Task Suppression_lasts_for_its_scope_and_ignores_a_request_that_has_ended()
+    public async Task SuppressRootSpans_keeps_only_spans_with_a_running_parent_until_it_is_disposed()
     {
         await using CoordinationClient client = _server.Connect();
         var ended = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);

@@ -5,7 +5,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Coordination.Client.Tests;
 
-/// <summary>The values that a meter listener reads from a client.</summary>
+/// <summary>Tests the metrics that a client reports to a meter listener.</summary>
 public sealed class ClientGaugeTests : IDisposable
 {
     private readonly ServiceProvider _services = new ServiceCollection().AddMetrics().BuildServiceProvider();

@@ -11,7 +11,7 @@ namespace Coordination.Client.Tests;
 public sealed class InstrumentTests(EmbeddedServerFixture server) : IClassFixture<EmbeddedServerFixture>
 {
     [Fact]
-    public async Task Names_and_units_are_those_of_the_documentation()
+    public async Task Instrument_names_and_units_match_the_documentation()
     {
         await using CoordinationClient client = TestClient.Create(server.ConnectionString);
         _ = client.CreateLock("/lock");
@@ -38,7 +38,7 @@ public sealed class InstrumentTests(EmbeddedServerFixture server) : IClassFixtur
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Disabling_the_clients_telemetry_also_disables_that_of_its_recipes(bool silent)
+    public async Task Disabling_client_telemetry_also_disables_recipe_telemetry(bool silent)
     {
         var services = new ServiceCollection();
         services.AddCoordination(options =>
@@ -83,6 +83,6 @@ public sealed class InstrumentTests(EmbeddedServerFixture server) : IClassFixtur
         string? at = AppContext.BaseDirectory;
         while (at is not null && !File.Exists(Path.Combine(at, "docs", "reference", "metrics.md")))
             at = Path.GetDirectoryName(at);
-        return at ?? throw new DirectoryNotFoundException("The documentation is not above the tests.");
+        return at ?? throw new DirectoryNotFoundException("No parent directory of the tests contains the documentation.");
     }
 }

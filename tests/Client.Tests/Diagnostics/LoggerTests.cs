@@ -49,7 +49,7 @@ public sealed class LoggerTests
     }
 
     [Fact]
-    public async Task Lines_keep_their_order_and_are_written_when_the_client_is_disposed()
+    public async Task Log_entries_keep_their_order_and_are_flushed_on_disposal()
     {
         var logger = new FakeLogger();
         await using var server = new ScriptedServer();

@@ -46,7 +46,7 @@ public sealed class MessageTests
     }
 
     [Fact]
-    public async Task Transaction_names_CreateParents_as_unsupported_and_gives_the_alternative()
+    public async Task Transaction_rejects_CreateParents_and_suggests_an_alternative()
     {
         await using var server = new ScriptedServer();
         await using CoordinationClient client = TestClient.Create(server.ConnectionString);

@@ -9,7 +9,7 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace Coordination.Client.Tests;
 
-/// <summary>The client asks every server for its status.</summary>
+/// <summary>Tests querying the status of every server in the ensemble.</summary>
 public sealed class EnsembleStatusTests : TlsClientSetup
 {
     private static readonly EnsembleStatusOptions WithMetrics = new() { IncludeMetrics = true };
@@ -85,7 +85,7 @@ public sealed class EnsembleStatusTests : TlsClientSetup
     }
 
     [Fact]
-    public async Task A_silent_server_times_out()
+    public async Task A_status_query_to_an_unresponsive_server_times_out()
     {
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();
@@ -103,7 +103,7 @@ public sealed class EnsembleStatusTests : TlsClientSetup
     [Theory]
     [InlineData("0.25")]
     [InlineData("0,25")]
-    public void Apaches_reply_is_parsed_in_any_locale(string average)
+    public void Apache_ZooKeeper_status_reply_is_parsed_in_any_locale(string average)
     {
         var reply = new StringBuilder("Zookeeper version: 3.8.0-5a02a05, built on 2022-02-25 08:49 UTC\r\n")
             .Append("Latency min/avg/max: 0/").Append(average).Append("/12\r\nReceived: 9\r\nSent: 8\r\nConnections: 2\r\nOutstanding: 1\r\n")

@@ -1,5 +1,5 @@
 namespace Coordination.Client.Tests;
 
-/// <summary>Tests that observe or block the whole process run alone.</summary>
+/// <summary>A collection that runs without parallelism, for tests that observe or block the whole process.</summary>
 [CollectionDefinition(nameof(Alone), DisableParallelization = true)]
 public sealed class Alone;

@@ -3,7 +3,7 @@ using Coordination.Testing;
 
 namespace Coordination.Client.Tests;
 
-/// <summary>Collects a stream so that a test can wait for what it expects.</summary>
+/// <summary>Records the values of a stream, so that a test can wait for a particular value.</summary>
 internal sealed class Recorder<T> : IObserver<T>, IDisposable
 {
     private readonly Channel<T> _values = Channel.CreateUnbounded<T>();
@@ -34,7 +34,7 @@ internal sealed class Recorder<T> : IObserver<T>, IDisposable
             }
             catch (OperationCanceledException e)
             {
-                throw new TimeoutException("Not seen. Seen were: " + string.Join(", ", seen), e);
+                throw new TimeoutException("The expected value did not arrive. Received: " + string.Join(", ", seen), e);
             }
         }
     }
@@ -45,7 +45,7 @@ internal sealed class Recorder<T> : IObserver<T>, IDisposable
     {
         await foreach (T _ in _values.Reader.ReadAllAsync(TestContext.Current.CancellationToken))
         {
-            // Only the end matters.
+            // Discards the values, because the caller only waits for completion.
         }
     }
 

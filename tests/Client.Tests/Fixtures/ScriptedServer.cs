@@ -6,7 +6,7 @@ using Coordination.Testing;
 
 namespace Coordination.Client.Tests;
 
-/// <summary>A server that sends exactly what a test tells it to, one connection at a time.</summary>
+/// <summary>A fake server whose responses are scripted by the test, one connection at a time.</summary>
 internal sealed class ScriptedServer : IAsyncDisposable
 {
     private readonly Socket _listener = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
@@ -47,7 +47,7 @@ internal sealed class ScriptedServer : IAsyncDisposable
         return ValueTask.CompletedTask;
     }
 
-    /// <summary>One connection.</summary>
+    /// <summary>The server's side of one client connection.</summary>
     internal sealed class Peer(Socket socket) : IDisposable
     {
         public ConnectRequest Handshake { get; set; }

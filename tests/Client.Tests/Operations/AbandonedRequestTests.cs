@@ -2,12 +2,11 @@ using Coordination.Protocol;
 
 namespace Coordination.Client.Tests;
 
-/// <summary>Requests that their caller has cancelled.</summary>
 public sealed class AbandonedRequestTests
 {
     /// <summary>A session can be lost and the next one connected before the thread pool runs the token's callbacks.</summary>
     [Fact]
-    public async Task A_cancelled_request_is_not_sent_however_late_the_tokens_callbacks_run()
+    public async Task A_cancelled_request_is_abandoned_before_its_token_callbacks_run()
     {
         using var cancel = new CancellationTokenSource();
         using var poolIsBusy = new ManualResetEventSlim();

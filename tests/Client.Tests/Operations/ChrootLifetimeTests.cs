@@ -7,7 +7,7 @@ namespace Coordination.Client.Tests;
 public sealed class ChrootLifetimeTests
 {
     [Fact]
-    public async Task Idle_chroot_keeps_its_data()
+    public async Task Container_cleanup_does_not_delete_an_empty_chroot()
     {
         var clock = new ObservedTimeProvider();
         await using EmbeddedServer server = await EmbeddedServer.StartAsync(
@@ -18,7 +18,7 @@ public sealed class ChrootLifetimeTests
         await client.SetAsync("/", "kept"u8.ToArray(), cancellationToken: Cancellation);
         await client.DeleteAsync("/a", cancellationToken: Cancellation);
 
-        // Two levels take two sweeps, so a whole sweep has run after the chroot became empty.
+        // Deleting two nested containers takes two cleanup sweeps, so at least one full sweep sees the empty chroot.
         await outside.CreateAsync("/container/a/b", default, new() { CreateParents = true }, Cancellation);
         await outside.DeleteAsync("/container/a/b", cancellationToken: Cancellation);
         await clock.AdvanceUntilAsync(outside.WaitUntilDeletedAsync("/container", Cancellation).AsTask(), TimeSpan.FromMilliseconds(20));

@@ -3,7 +3,7 @@ using Coordination.Testing;
 
 namespace Coordination.Client.Tests;
 
-/// <summary>Writes that servers reject, in some cases temporarily because of a full disk or a lost quorum.</summary>
+/// <summary>Tests writes that the server rejects, for example because its disk is full or it has lost its quorum.</summary>
 public sealed class RefusedWriteTests
 {
     private static readonly ZnodeStat SomeStat = new(1, 1, 0, 0, 0, 0, 0, 0, 0, 0, 1);
@@ -33,10 +33,10 @@ public sealed class RefusedWriteTests
         await peer.ReplyAsync(await peer.ExpectAsync(OpCode.Sync), new SyncResponse("/x"));
         await peer.ReplyAsync(await peer.ExpectAsync(OpCode.Exists), new ExistsResponse(SomeStat));
         await peer.ReplyAsync(await peer.ExpectAsync(OpCode.Delete), ErrorCode.Ok);
-        await Eventually.HoldsAsync(() => client.PendingGuaranteedDeletes == 0, static () => "it is still pending");
+        await Eventually.HoldsAsync(() => client.PendingGuaranteedDeletes == 0, static () => "the delete is still pending");
     }
 
-    /// <summary>A later znode of the same client is kept. A znode created after the call but before the rejection is deleted.</summary>
+    /// <summary>A znode created before the rejection is deleted. A znode created after it is kept, even if this session owns it.</summary>
     [Theory]
     [InlineData(9, 77, false)]
     [InlineData(4, 0, true)]
@@ -56,7 +56,7 @@ public sealed class RefusedWriteTests
         if (isDeleted)
             await peer.ReplyAsync(await peer.ExpectAsync(OpCode.Delete), ErrorCode.Ok, zxid: 10);
 
-        await Eventually.HoldsAsync(() => client.PendingGuaranteedDeletes == 0, static () => "it is still pending");
+        await Eventually.HoldsAsync(() => client.PendingGuaranteedDeletes == 0, static () => "the delete is still pending");
     }
 
     /// <summary>A new znode with the same name could have the same version.</summary>
@@ -91,12 +91,13 @@ public sealed class RefusedWriteTests
         }
 
         await _clock.AdvanceToTimerAsync(RetryPause, timers: 3);
-        await Eventually.HoldsAsync(() => client.PendingGuaranteedDeletes == 1, () => $"{client.PendingGuaranteedDeletes} are pending");
+        await Eventually.HoldsAsync(
+            () => client.PendingGuaranteedDeletes == 1, () => $"{client.PendingGuaranteedDeletes} deletes are pending");
         await client.DisposeAsync();
         await refusing;
     }
 
-    /// <summary>The next client would not know that it has to delete the znode.</summary>
+    /// <summary>The client that resumes the session would not know about the pending delete.</summary>
     [Fact]
     public async Task A_session_is_not_detached_while_its_deletes_are_rejected()
     {

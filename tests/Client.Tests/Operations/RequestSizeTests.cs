@@ -6,7 +6,7 @@ namespace Coordination.Client.Tests;
 /// <summary>The client rejects an oversized request itself, because the server would close the connection that all callers share.</summary>
 public sealed class RequestSizeTests
 {
-    // The size of the xid and operation, the two length prefixes, the path and the version.
+    // The request overhead: xid and opcode, two length prefixes, the path and the version.
     private const int Around = 8 + 8 + 2 + 4;
 
     [Fact]

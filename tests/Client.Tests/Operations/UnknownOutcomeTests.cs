@@ -41,9 +41,11 @@ public sealed class UnknownOutcomeTests
         await Assert.ThrowsAsync<OutcomeUnknownException>(() => writing.WaitAsync(Hang.Limit, Cancellation));
     }
 
-    /// <summary>Callers retry repeatedly during an outage. A search for each attempt would flood the servers when they return.</summary>
+    /// <summary>
+    /// Callers retry often during an outage. Searching for each attempt's znode would flood the servers when they recover.
+    /// </summary>
     [Fact]
-    public async Task A_create_that_was_never_sent_is_not_searched_for()
+    public async Task An_unsent_create_does_not_trigger_a_search_for_its_znode()
     {
         await using CoordinationClient client = TestClient.Create(
             "127.0.0.1:1", static o => o.OperationTimeout = TimeSpan.FromMilliseconds(200), _clock);
@@ -71,7 +73,7 @@ public sealed class UnknownOutcomeTests
         await Assert.ThrowsAsync<OutcomeUnknownException>(() => writing.WaitAsync(Hang.Limit, Cancellation));
     }
 
-    /// <summary>The reconfiguration in progress may be the first attempt of this one.</summary>
+    /// <summary>The reconfiguration that is already in progress may be this call's own first attempt.</summary>
     [Fact]
     public async Task A_reconfiguration_whose_retry_finds_one_in_progress_has_an_unknown_outcome()
     {

@@ -3,9 +3,8 @@ using Coordination.Protocol;
 namespace Coordination.Client.Tests;
 
 /// <summary>
-/// Tests the local deadline in virtual time. Whatever the network does and whatever a partitioned server responds, a held session is
-/// presumed lost before the ensemble can expire it. If the process was paused at that time, the session is presumed lost at the first check
-/// afterwards.
+/// Tests the client's session deadline in virtual time. Under any network fault, the client must declare a held session lost before the
+/// ensemble can expire it. A paused client must do so at its first check after it resumes.
 /// </summary>
 public sealed class BlackHoleTests
 {
@@ -18,7 +17,7 @@ public sealed class BlackHoleTests
         CutOffServer,
         Reconnect,
 
-        /// <summary>A server without a quorum accepts the client, as a deposed leader can until it notices.</summary>
+        /// <summary>The client reconnects to a server without a quorum, such as a deposed leader that has not yet stepped down.</summary>
         ReconnectToCutOffServer,
 
         /// <summary>The client is paused while time passes.</summary>

@@ -2,7 +2,7 @@ using Coordination.Protocol;
 
 namespace Coordination.Client.Tests;
 
-/// <summary>Tests the session state machine alone, with times that the test supplies.</summary>
+/// <summary>Tests the session state machine in isolation, with explicit timestamps.</summary>
 public sealed class ClientSessionTests
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(8);
@@ -17,12 +17,12 @@ public sealed class ClientSessionTests
     [InlineData(3, 1)]
     [InlineData(4, 1)]
     [InlineData(20, 5)]
-    public void The_margin_is_a_second_or_a_quarter_of_the_timeout(int timeout, int margin) => Assert.Equal(
+    public void The_default_safety_margin_is_a_quarter_of_the_timeout_but_at_least_one_second(int timeout, int margin) => Assert.Equal(
         TimeSpan.FromSeconds(margin),
         new SessionDeadline(TimeSpan.Zero).MarginFor(TimeSpan.FromSeconds(timeout)));
 
     [Fact]
-    public void The_margin_is_at_most_half_of_the_timeout() => Assert.Equal(
+    public void The_safety_margin_is_at_most_half_of_the_timeout() => Assert.Equal(
         TimeSpan.FromMilliseconds(500),
         new SessionDeadline(TimeSpan.FromSeconds(1)).MarginFor(TimeSpan.FromSeconds(1)));
 
@@ -78,7 +78,7 @@ public sealed class ClientSessionTests
     }
 
     [Fact]
-    public void A_late_answer_to_an_early_request_does_not_move_the_deadline_back()
+    public void A_late_response_to_an_earlier_request_does_not_shorten_the_deadline()
     {
         Connect(At(0), At(0));
         Answer(OpCode.SetData, ErrorCode.Ok, 8, sentAt: At(4));
@@ -115,7 +115,7 @@ public sealed class ClientSessionTests
         Assert.Equal(At(0) + TimeSpan.FromSeconds(3), SafeUntil);
     }
 
-    /// <summary>A restarted server or a new leader uses the original timeout, because only that one is in the log.</summary>
+    /// <summary>A restarted server or a new leader uses the original timeout, because the renegotiated timeout is not logged.</summary>
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
@@ -175,7 +175,7 @@ public sealed class ClientSessionTests
         Assert.Equal(Heartbeat.Quorum, _session.DueHeartbeat(At(3.4)));
     }
 
-    /// <summary>Otherwise the next heartbeat would be due only after the session is lost.</summary>
+    /// <summary>If the rejected write counted as a heartbeat, the next heartbeat would be due only after the session is lost.</summary>
     [Fact]
     public void A_rejected_write_after_a_reconnect_does_not_replace_the_heartbeat_of_a_held_session()
     {
@@ -274,12 +274,12 @@ public sealed class ClientSessionTests
     }
 
     [Fact]
-    public void After_a_timeout_of_rejected_handshakes_every_other_pass_offers_zxid_zero()
+    public void Handshakes_rejected_for_a_session_timeout_make_the_client_alternate_with_zxid_zero()
     {
         Connect(At(0), At(0));
         Answer(OpCode.SetData, ErrorCode.Ok, zxid: 42, sentAt: At(0));
 
-        // Each pass tries two servers.
+        // Each pass over the server list tries two servers.
         List<long> offers = [];
         foreach (double pass in (double[])[1, 8.9, 9, 9.1, 9.2])
         {
@@ -309,7 +309,7 @@ public sealed class ClientSessionTests
     }
 
     [Fact]
-    public void An_allowed_read_only_session_lasts_for_one_connection_and_never_replaces_a_normal_one()
+    public void A_read_only_session_lasts_for_one_connection_and_never_replaces_a_normal_session()
     {
         ClientSession session = new(Timeout, TimeSpan.FromSeconds(1), allowReadOnly: true);
         Assert.True(session.BeginHandshake(At(0)).ReadOnly);
@@ -322,7 +322,7 @@ public sealed class ClientSessionTests
         Assert.Equal(HandshakeResult.Created, session.EndHandshake(Response(2, Timeout), At(1)));
         Assert.Equal((SessionState.Connected, false), (session.State, session.IsReadOnly));
 
-        // A session that a quorum created is not abandoned for a read-only one.
+        // The client does not give up a normal session for a read-only session.
         session.Disconnected();
         Assert.False(session.BeginHandshake(At(2)).ReadOnly);
         Assert.Equal(HandshakeResult.ReadOnly, session.EndHandshake(Response(0, TimeSpan.Zero) with { ReadOnly = true }, At(2)));
@@ -352,7 +352,7 @@ public sealed class ClientSessionTests
         Assert.Equal((isLeft ? 0L : 1L, isLeft, !isLeft), (next.SessionId, next.ReadOnly, session.ClosesOldSession));
     }
 
-    /// <summary>A read-only server has no quorum to confirm a heartbeat, and its sessions do not depend on one.</summary>
+    /// <summary>A read-only server has no quorum to confirm a heartbeat, and read-only sessions need no quorum to stay alive.</summary>
     [Fact]
     public void A_held_read_only_session_is_kept_alive_by_any_response()
     {

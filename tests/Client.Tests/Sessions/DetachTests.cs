@@ -3,7 +3,7 @@ using Coordination.Testing;
 
 namespace Coordination.Client.Tests;
 
-/// <summary>A detached session carries no state that the next client could not clean up.</summary>
+/// <summary>Detaching a session must leave no pending work that the resuming client could not clean up.</summary>
 public sealed class DetachTests
 {
     [Fact]

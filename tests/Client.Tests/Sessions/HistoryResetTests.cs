@@ -87,7 +87,7 @@ public sealed class HistoryResetTests
     [InlineData(5, 200, true)]
     [InlineData(4, 200, true)]
     [InlineData(5, 100, false)]
-    public void A_tree_reports_replaced_data_even_if_its_zxid_is_not_newer(long created, long createdAt, bool isAnother)
+    public void A_tree_watch_reports_changes_after_a_data_reset_even_if_the_zxid_is_not_newer(long created, long createdAt, bool isAnother)
     {
         TreeCopy copy = new();
         List<TreeChange> changes = [];
@@ -105,9 +105,9 @@ public sealed class HistoryResetTests
             new() { ["/x"] = new("/x", new[] { data }, new(czxid, 5, ctime, ctime, 0, 0, 0, 0, 1, 0, czxid)) };
     }
 
-    /// <summary>The server's clock stands still, so the same steps produce the same stat with another value.</summary>
+    /// <summary>The server's clock is frozen, so repeating the steps produces an identical stat for different data.</summary>
     [Fact]
-    public async Task A_tree_watch_does_not_trust_an_equal_stat_in_replaced_data()
+    public async Task A_tree_watch_detects_changed_data_with_an_identical_stat_after_a_data_reset()
     {
         CancellationToken stop = TestContext.Current.CancellationToken;
         await using EmbeddedServer server = await StartServerAsync(stop);
@@ -141,7 +141,7 @@ public sealed class HistoryResetTests
         }
     }
 
-    /// <summary>Replaced data produces all changes at once, and changes beyond the buffer size are merged.</summary>
+    /// <summary>A data reset produces all changes at once, and changes that overflow the subscriber's buffer are merged.</summary>
     [Fact]
     public void A_slow_tree_subscriber_sees_a_znode_with_a_reused_zxid_as_recreated()
     {
@@ -177,7 +177,7 @@ public sealed class HistoryResetTests
     /// The znode has a lower zxid than the client had seen, but zxids from before the reset cannot show whether it is the same znode.
     /// </summary>
     [Fact]
-    public async Task A_guaranteed_delete_does_not_delete_a_znode_in_replaced_data()
+    public async Task A_guaranteed_delete_keeps_a_znode_with_the_same_path_after_a_data_reset()
     {
         CancellationToken stop = TestContext.Current.CancellationToken;
         await using var server = new ScriptedServer();
@@ -192,11 +192,9 @@ public sealed class HistoryResetTests
         await Assert.ThrowsAsync<OutcomeUnknownException>(() => deleting.WaitAsync(Hang.Limit, stop));
     }
 
-    /// <summary>
-    /// The server's minimum timeout makes the session outlast the rejected handshakes, and the backup contains the session.
-    /// </summary>
+    /// <summary>The session survives: the backup contains it, and the server's minimum timeout outlasts the rejected handshakes.</summary>
     [Fact]
-    public async Task A_guaranteed_delete_still_deletes_its_sessions_ephemeral_in_replaced_data()
+    public async Task A_guaranteed_delete_still_deletes_its_sessions_ephemeral_after_a_data_reset()
     {
         CancellationToken stop = TestContext.Current.CancellationToken;
         await using var server = new ScriptedServer();
@@ -216,7 +214,7 @@ public sealed class HistoryResetTests
 
     /// <summary>A lock is released while the disks are full, and the operators then restore a backup that contains the session.</summary>
     [Fact]
-    public async Task A_previously_rejected_guaranteed_delete_is_retried_in_replaced_data()
+    public async Task A_previously_rejected_guaranteed_delete_is_retried_after_a_data_reset()
     {
         CancellationToken stop = TestContext.Current.CancellationToken;
         await using var server = new ScriptedServer();
@@ -235,7 +233,7 @@ public sealed class HistoryResetTests
 
     private static Znode CreatedAt(long ctime) => new("/x", default, StatOf(5) with { Ctime = ctime });
 
-    // While the server is down, the system could give an ephemeral port to another test.
+    // Avoids an ephemeral port, which the OS could assign to another test while the server is down.
     private ValueTask<EmbeddedServer> StartServerAsync(CancellationToken cancellationToken) =>
         EmbeddedServer.StartAsync(new() { Port = LoopbackPort.Free(), TimeProvider = _serverClock }, cancellationToken);
 
@@ -284,7 +282,7 @@ public sealed class HistoryResetTests
             if (handshake.LastZxidSeen == 0 && handshake.SessionId == session)
                 return next;
 
-            // The client has seen the first refusal, from which it counts a session timeout.
+            // By now the client has seen the first rejection. It waits one session timeout from then before it offers zxid 0.
             if (connection == 2)
                 _clock.Advance(SessionTimeout);
             if (handshake.LastZxidSeen == 0)

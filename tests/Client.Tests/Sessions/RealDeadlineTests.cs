@@ -8,7 +8,7 @@ namespace Coordination.Client.Tests;
 public sealed class RealDeadlineTests
 {
     [Fact]
-    public async Task Session_with_a_silent_server_is_lost_on_the_machines_clock()
+    public async Task Session_with_an_unresponsive_server_is_lost_in_real_time()
     {
         await using var server = new ScriptedServer();
         await using CoordinationClient client = CoordinationClient.Create(server.ConnectionString, static o => o.ConnectTimeout = Hang.Limit);
@@ -36,14 +36,14 @@ public sealed class RealDeadlineTests
         await peer.ReplyAsync((await peer.ReadRequestAsync()).Header.Xid, ErrorCode.NoNode);
         await reading;
 
-        // A single caller continues on the I/O thread. Leave that thread, so that it can go to sleep.
+        // The continuation may be running on the I/O thread. Yield, so that the I/O thread can sleep.
         await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding | ConfigureAwaitOptions.ContinueOnCapturedContext);
         var lost = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         using CancellationTokenRegistration heard = session.Lost.Register(lost.SetResult);
-        // Like a suspension, this moves the clock but fires no timer.
+        // Simulates system sleep: the clock jumps, but no timer fires.
         clock.AdjustTime(clock.GetUtcNow().AddSeconds(300));
 
-        // The next heartbeat is due after 40 s.
+        // The loss must be detected before the next heartbeat, which is due after 40 s.
         await lost.Task.WaitAsync(TimeSpan.FromSeconds(20), cancellation);
     }
 }

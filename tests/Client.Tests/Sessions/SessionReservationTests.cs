@@ -3,14 +3,14 @@ using Coordination.Testing;
 
 namespace Coordination.Client.Tests;
 
-/// <summary>Tests how a reservation becomes a hold on the session.</summary>
+/// <summary>Tests upgrading a session reservation to a session hold.</summary>
 public sealed class SessionReservationTests
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(20);
 
-    /// <summary>The I/O thread can notice a hold long after its caller has checked the confirmation, for example after a pause.</summary>
+    /// <summary>After a pause, the I/O thread can see a new session hold long after the caller checked the quorum confirmation.</summary>
     [Fact]
-    public void A_confirmed_hold_gets_no_extra_time_although_pings_were_answered()
+    public void A_confirmed_session_hold_gets_no_grace_period_from_answered_pings()
     {
         TimeSpan start = TimeSpan.FromDays(1);
         ClientSession session = new(Timeout, TimeSpan.Zero);
@@ -26,7 +26,7 @@ public sealed class SessionReservationTests
     }
 
     [Fact]
-    public async Task A_refused_confirmation_yields_no_hold_and_starts_the_deadline()
+    public async Task A_rejected_confirmation_grants_no_session_hold_but_starts_quorum_heartbeats()
     {
         ObservedTimeProvider clock = new();
         await using var server = new ScriptedServer();
@@ -45,7 +45,7 @@ public sealed class SessionReservationTests
         Assert.Equal(ErrorCode.NotReadOnly, (await Assert.ThrowsAsync<CoordinationException>(() => confirming)).Code);
         Assert.Null(reservation.TryHold());
 
-        // Only a held session sends quorum heartbeats.
+        // The client now sends a quorum heartbeat, which shows that it treats the session as held.
         await AnswerAsync(OpCode.Multi, ErrorCode.NotReadOnly);
 
         async Task AnswerAsync(OpCode expected, ErrorCode error)

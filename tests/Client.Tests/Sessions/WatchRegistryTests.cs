@@ -2,7 +2,7 @@ using Coordination.Protocol;
 
 namespace Coordination.Client.Tests;
 
-/// <summary>Which listeners receive an event, and which watches are restored after a reconnect.</summary>
+/// <summary>Tests which listeners receive an event, and which watches are restored after a reconnect.</summary>
 public sealed class WatchRegistryTests
 {
     private readonly WatchRegistry _registry = new();
@@ -75,8 +75,8 @@ public sealed class WatchRegistryTests
     }
 
     /// <summary>
-    /// An unconfirmed watch is set by its own request again. A server that closes the connection on restoring such watches would otherwise
-    /// never reject that request.
+    /// An unconfirmed watch is requested again instead of restored. An old server closes the connection on the restore request, so the
+    /// client would never learn that the watch is unsupported.
     /// </summary>
     [Fact]
     public void A_recursive_watch_is_restored_only_after_a_server_has_accepted_it()
@@ -105,7 +105,7 @@ public sealed class WatchRegistryTests
     }
 
     [Fact]
-    public void Batches_hold_about_128_KiB_of_paths_and_every_path_once()
+    public void Watches_are_restored_once_each_in_batches_of_at_most_128_KiB()
     {
         string[] paths = [.. Enumerable.Range(0, 5000).Select(i => $"/{new string('x', 90)}/{i:D8}")];
         foreach (string path in paths)
@@ -141,7 +141,7 @@ public sealed class WatchRegistryTests
     [InlineData("h", "h:2181", "")]
     [InlineData("h1:1, h2/app/x/", "h1:1|h2:2181", "/app/x")]
     [InlineData("[::1]:3,[fe80::1],::1", "[::1]:3|[fe80::1]:2181|[::1]:2181", "")]
-    public void A_connection_string_names_servers_and_chroot(string text, string servers, string chroot)
+    public void A_connection_string_is_parsed_into_servers_and_a_chroot(string text, string servers, string chroot)
     {
         ServerList list = ServerList.Parse(text);
 
@@ -165,7 +165,7 @@ public sealed class WatchRegistryTests
     }
 
     [Fact]
-    public void With_local_first_every_search_begins_with_a_local_server()
+    public void A_server_list_that_prefers_local_servers_tries_them_first_in_every_search()
     {
         ServerList list = ServerList.Parse($"10.255.0.1,elsewhere.example,{Environment.MachineName}.example:1,[::1]:2", new Random(1), localFirst: true);
         ServerAddress[] first = [list.Next(), list.Next(), list.Next()];
@@ -184,7 +184,7 @@ public sealed class WatchRegistryTests
     [InlineData(":1")]
     [InlineData("[h]:1")]
     [InlineData("h/a//b")]
-    public void A_bad_connection_string_is_refused(string text) => Assert.Throws<FormatException>(() => ServerList.Parse(text));
+    public void An_invalid_connection_string_is_rejected(string text) => Assert.Throws<FormatException>(() => ServerList.Parse(text));
 
     private sealed class Listener : IWatchListener
     {

@@ -39,7 +39,7 @@ public sealed class ClosingServerTests : IAsyncLifetime
     [InlineData("", false)]
     [InlineData("/app", false)]
     [InlineData("/app", true)]
-    public async Task Lock_works_without_containers(string chroot, bool endsSession)
+    public async Task Lock_works_on_a_server_without_container_znodes(string chroot, bool endsSession)
     {
         await using CoordinationClient client = Connect(OpCode.CreateContainer, chroot, endsSession);
 
@@ -52,7 +52,7 @@ public sealed class ClosingServerTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Lock_fails_clearly_without_create2()
+    public async Task Lock_throws_ServerTooOldException_on_a_server_without_create2()
     {
         await using CoordinationClient client = Connect(OpCode.Create2);
 
@@ -87,7 +87,7 @@ public sealed class ClosingServerTests : IAsyncLifetime
     [Theory]
     [InlineData(OpCode.SetWatches)]
     [InlineData(OpCode.SetWatches2)]
-    public async Task Watches_survive_a_reconnect_without_being_restored(OpCode unknown)
+    public async Task Watches_survive_a_reconnect_to_a_server_without_SetWatches(OpCode unknown)
     {
         await using CoordinationClient client = Connect(unknown);
         await using CoordinationClient writer = TestClient.Create(_server.ConnectionString);
@@ -124,7 +124,7 @@ public sealed class ClosingServerTests : IAsyncLifetime
     [InlineData(OpCode.WhoAmI)]
     [InlineData(OpCode.GetEphemerals)]
     [InlineData(OpCode.GetAllChildrenNumber)]
-    public async Task Read_without_a_fallback_fails_clearly(OpCode unknown)
+    public async Task Unsupported_read_without_a_fallback_throws_ServerTooOldException(OpCode unknown)
     {
         await using CoordinationClient client = Connect(unknown);
 
@@ -140,7 +140,7 @@ public sealed class ClosingServerTests : IAsyncLifetime
     [InlineData(OpCode.CreateContainer)]
     [InlineData(OpCode.CreateTtl)]
     [InlineData(OpCode.Multi)]
-    public async Task Write_without_a_fallback_has_an_unknown_outcome_only_while_it_is_sent(OpCode unknown)
+    public async Task Unsupported_write_has_an_unknown_outcome_at_first_and_then_fails_as_unimplemented(OpCode unknown)
     {
         await using CoordinationClient client = Connect(unknown);
         CreateOptions options = unknown == OpCode.CreateTtl
@@ -161,7 +161,7 @@ public sealed class ClosingServerTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Operation_that_was_answered_once_is_not_blamed_for_a_bad_network()
+    public async Task Operation_that_once_succeeded_is_not_marked_unsupported_after_disconnects()
     {
         await using CoordinationClient client = Connect(OpCode.Create2);
         Func<ProxiedFrame, FrameVerdict>? cutting = _proxy.Filter;

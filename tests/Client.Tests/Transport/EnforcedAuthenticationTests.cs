@@ -4,7 +4,7 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace Coordination.Client.Tests;
 
-/// <summary>A server that rejects every request from a connection without credentials.</summary>
+/// <summary>Tests the client against a server that rejects every request from an unauthenticated connection.</summary>
 public sealed class EnforcedAuthenticationTests
 {
     [Fact]

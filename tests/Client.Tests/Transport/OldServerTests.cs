@@ -5,8 +5,8 @@ using Microsoft.Extensions.Logging.Testing;
 namespace Coordination.Client.Tests;
 
 /// <summary>
-/// Servers that are too old for an operation. Apache's server rejects an unknown operation at once, ahead of earlier requests, and closes
-/// the connection.
+/// Tests operations that a server is too old to support. Apache ZooKeeper rejects an unknown operation immediately, before it responds to
+/// earlier requests, and closes the connection.
 /// </summary>
 public sealed class OldServerTests
 {

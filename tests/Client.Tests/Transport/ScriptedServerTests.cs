@@ -4,7 +4,7 @@ using Coordination.Testing;
 
 namespace Coordination.Client.Tests;
 
-/// <summary>The client's handling of unusual server behavior, with every byte scripted by the test.</summary>
+/// <summary>Tests how the client handles unusual server behavior, with every response scripted by the test.</summary>
 public sealed class ScriptedServerTests
 {
     private static readonly ZnodeStat SomeStat = new(1, 1, 0, 0, 0, 0, 0, 0, 0, 0, 1);
@@ -197,7 +197,7 @@ public sealed class ScriptedServerTests
     }
 
     [Fact]
-    public async Task Refused_credentials_close_the_client()
+    public async Task Rejected_credentials_close_the_client()
     {
         await using var server = new ScriptedServer();
         await using CoordinationClient client = TestClient.Create(server.ConnectionString);
@@ -295,7 +295,7 @@ public sealed class ScriptedServerTests
     /// The create fills the socket's buffer, so the listing after it is never sent and would wait for the next connection.
     /// </summary>
     [Fact]
-    public async Task A_failed_create_throws_without_waiting_for_its_sibling_listing()
+    public async Task A_failed_create_with_ListSiblings_throws_without_waiting_for_the_listing()
     {
         await using var server = new ScriptedServer();
         await using CoordinationClient client = TestClient.Create(
@@ -393,7 +393,7 @@ public sealed class ScriptedServerTests
     }
 
     [Fact]
-    public async Task Sasl_is_refused_before_anything_is_sent()
+    public async Task A_credential_with_the_sasl_scheme_is_rejected_by_the_client()
     {
         await using CoordinationClient client = TestClient.Create("127.0.0.1:1");
         var sasl = new CoordinationCredential { Scheme = "sasl", Data = "ann" };

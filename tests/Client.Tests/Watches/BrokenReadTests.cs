@@ -3,7 +3,7 @@ using Coordination.Testing;
 
 namespace Coordination.Client.Tests;
 
-/// <summary>Streams whose read is interrupted by a disconnect or a concurrent change.</summary>
+/// <summary>Tests watch streams whose read is interrupted by a disconnect or a concurrent change.</summary>
 public sealed class BrokenReadTests
 {
     private static readonly ZnodeStat Stat = new(1, 1, 0, 0, 0, 0, 0, 0, 0, 0, 1);
@@ -41,7 +41,7 @@ public sealed class BrokenReadTests
 
     /// <summary>The server has no recursive watches, and a listing that fails with NoNode sets no watch.</summary>
     [Fact]
-    public async Task A_root_created_between_listing_and_reading_it_is_listed_again()
+    public async Task A_tree_watch_lists_its_root_again_if_it_was_created_during_the_read()
     {
         await using var server = new ScriptedServer();
         using CoordinationClient client = TestClient.Create(server.ConnectionString);

@@ -2,7 +2,7 @@ using Coordination.Protocol;
 
 namespace Coordination.Client.Tests;
 
-/// <summary>Watches on the root do not notice when the chroot is created or deleted on the server.</summary>
+/// <summary>Watch streams always report the client's root as existing, even if the chroot is missing on the server.</summary>
 public sealed class ChrootWatchTests(EmbeddedServerFixture server) : IClassFixture<EmbeddedServerFixture>
 {
     private readonly ZnodePath _chroot = $"/{Guid.NewGuid():N}";

@@ -3,7 +3,7 @@ using Coordination.Testing;
 
 namespace Coordination.Client.Tests;
 
-/// <summary>A wait for a deletion refers to the znode that the caller has seen.</summary>
+/// <summary>A wait for a deletion applies to the znode that the caller read, not to an earlier znode with the same path.</summary>
 public sealed class DeletionWaitTests
 {
     /// <summary>

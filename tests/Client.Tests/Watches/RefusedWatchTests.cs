@@ -11,7 +11,7 @@ public sealed class RefusedWatchTests
     private const long New = 7;
 
     [Fact]
-    public async Task A_tree_whose_watch_restore_is_throttled_is_watched_and_read_again()
+    public async Task A_tree_watch_is_set_again_and_resynced_if_restoring_it_is_throttled()
     {
         await using var server = new ScriptedServer();
         await using CoordinationClient client = TestClient.Create(server.ConnectionString);

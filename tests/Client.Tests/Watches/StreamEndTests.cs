@@ -11,7 +11,7 @@ public sealed class StreamEndTests
     private static readonly ZnodeStat SomeStat = new(1, 1, 0, 0, 0, 0, 0, 0, 0, 0, 1);
 
     [Fact]
-    public async Task A_stream_that_waits_for_its_server_ends_with_the_client()
+    public async Task Disposing_the_client_ends_a_stream_that_is_waiting_for_the_server()
     {
         var endpoint = new Endpoint(new TaskCompletionSource().Task, static _ => { });
         var client = TestClient.From(new(), new() { Endpoint = endpoint });

@@ -2,7 +2,7 @@ using Coordination.Protocol;
 
 namespace Coordination.Client.Tests;
 
-/// <summary>The local copy that a tree stream compares each read with.</summary>
+/// <summary>Tests the local copy of a subtree, which a tree watch uses to detect changes.</summary>
 public sealed class TreeCopyTests
 {
     [Fact]

@@ -4,7 +4,7 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace Coordination.Client.Tests;
 
-/// <summary>A connection string either means the same as its clean form or is rejected with the cause and an example.</summary>
+/// <summary>A connection string is either normalized, or rejected with the cause and an example.</summary>
 public sealed class ConnectionStringTests
 {
     [Theory]
@@ -15,7 +15,7 @@ public sealed class ConnectionStringTests
     [InlineData("zk_1.example.com.,10.0.0.1:1,zk-0.zk,1a", "zk_1.example.com.:2181|10.0.0.1:1|zk-0.zk:2181|1a:2181", "")]
     [InlineData("[2001:db8::1:2181],2001:db8::1,[fe80::1%1]:2", "[2001:db8::1:2181]:2181|[2001:db8::1]:2181|[fe80::1%1]:2", "")]
     [InlineData("a/my app/v1.2/env=prod/tenant:7/größe_/c++", "a:2181", "/my app/v1.2/env=prod/tenant:7/größe_/c++")]
-    public void Harmless_variations_mean_the_same_as_the_clean_form(string text, string servers, string chroot)
+    public void Harmless_variations_of_a_connection_string_are_normalized(string text, string servers, string chroot)
     {
         ServerList list = ServerList.Parse(text);
 
@@ -69,7 +69,7 @@ public sealed class ConnectionStringTests
     [InlineData("a:2181/app\r", "U+000D")]
     [InlineData("a:2181//app", "empty segment")]
     [InlineData(" ", "server")]
-    public void Other_mistakes_are_rejected_with_their_cause(string text, string cause) =>
+    public void Malformed_connection_string_is_rejected_with_the_cause(string text, string cause) =>
         Assert.Contains(cause, Rejection(text), StringComparison.Ordinal);
 
     [Theory]

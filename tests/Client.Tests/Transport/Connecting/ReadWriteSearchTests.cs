@@ -12,7 +12,7 @@ namespace Coordination.Client.Tests;
 public sealed class ReadWriteSearchTests
 {
     [Fact]
-    public async Task The_search_continues_after_the_applications_TLS_callback_throws()
+    public async Task The_search_for_a_writable_server_continues_after_the_TLS_callback_throws()
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
         limit.CancelAfter(Hang.Limit);
@@ -26,7 +26,7 @@ public sealed class ReadWriteSearchTests
         services.AddCoordination(listener.LocalEndpoint.ToString()!).UseTestClock().ConfigureTls(tls =>
         {
             if (Interlocked.Increment(ref connections) == 2)
-                throw new InvalidOperationException("The vault is closed.");
+                throw new InvalidOperationException("The certificate store is unavailable.");
             tls.RemoteCertificateValidationCallback = static (_, shown, _, _) => shown?.Subject == "CN=localhost";
         });
         await using ServiceProvider provider = services.BuildServiceProvider();

@@ -6,11 +6,11 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace Coordination.Client.Tests;
 
-/// <summary>How a client chooses a server and resolves its address.</summary>
+/// <summary>Tests how a client chooses a server and resolves its address.</summary>
 public sealed class ServerChoiceTests
 {
     [Fact]
-    public async Task A_name_is_looked_up_again_for_every_attempt()
+    public async Task A_host_name_is_resolved_again_for_every_connection_attempt()
     {
         await using EmbeddedServer server = await EmbeddedServer.StartAsync(new() { TimeProvider = new FakeTimeProvider() }, Cancellation);
         int asked = 0;

@@ -6,11 +6,11 @@ using Microsoft.Extensions.Logging.Testing;
 
 namespace Coordination.Client.Tests;
 
-/// <summary>DNS servers that respond late or not at all. The resolver is injected, and every name resolves to loopback.</summary>
+/// <summary>Tests slow and unresponsive DNS with an injected resolver that maps every name to loopback.</summary>
 public sealed class SlowDnsTests(EmbeddedServerFixture server) : IClassFixture<EmbeddedServerFixture>
 {
     [Fact]
-    public async Task Answer_that_arrives_after_the_attempt_timed_out_is_used()
+    public async Task Dns_result_that_arrives_after_the_attempt_timed_out_is_still_used()
     {
         var clock = new ObservedTimeProvider();
         using var timedOut = new ManualResetEventSlim();
@@ -76,7 +76,7 @@ public sealed class SlowDnsTests(EmbeddedServerFixture server) : IClassFixture<E
             signal.Set();
     }
 
-    /// <summary>Answers the first lookup only.</summary>
+    /// <summary>A resolver that succeeds once. Later lookups fail or hang.</summary>
     private sealed class FailingDns(bool silent) : IDisposable
     {
         private readonly object _gate = new();
@@ -85,7 +85,7 @@ public sealed class SlowDnsTests(EmbeddedServerFixture server) : IClassFixture<E
 
         public HostResolver Resolver => new(LookUp);
 
-        /// <summary>The clock that advances while a lookup is silent.</summary>
+        /// <summary>The test clock. Each lookup that hangs advances it by one second.</summary>
         public ObservedTimeProvider Clock { get; } = new();
 
         public int Lookups => Volatile.Read(ref _lookups);

@@ -6,7 +6,7 @@ using Polly;
 
 namespace Coordination.Client.Tests;
 
-/// <summary>The order of messages around a SASL exchange, and exchanges that go wrong.</summary>
+/// <summary>Tests the message order around a SASL exchange, and failed exchanges.</summary>
 public sealed class SaslExchangeTests : IAsyncDisposable
 {
     private static readonly TimeSpan SessionTimeout = TimeSpan.FromSeconds(60);
@@ -25,7 +25,7 @@ public sealed class SaslExchangeTests : IAsyncDisposable
         },
         new()
         {
-            // Without pauses between attempts, only the rule under test can delay a connection.
+            // Retries have no delay, so any wait before a reconnect comes from the behavior under test.
             ConfigureRetry = static builder => builder.AddRetry(new() { MaxRetryAttempts = int.MaxValue, Delay = TimeSpan.Zero }),
         },
         _clock);
@@ -130,7 +130,7 @@ public sealed class SaslExchangeTests : IAsyncDisposable
         _clock.Advance(2 * SessionTimeout);
     }
 
-    /// <summary>Lets the I/O thread run more iterations than it needs to end one pass and to open the connection of the next.</summary>
+    /// <summary>Runs enough I/O loop iterations for the client to finish one pass over the server list and connect again.</summary>
     private async Task RunIterationsAsync()
     {
         SessionLoop loop = (await _client.OperationsAsync(Cancellation)).Loop;
@@ -143,7 +143,7 @@ public sealed class SaslExchangeTests : IAsyncDisposable
     }
 
     /// <summary>
-    /// Performs the server's side of the exchange. A null password responds like a server with <c>allowSaslFailedClients</c>.
+    /// Performs the server's side of the exchange. With a null password, it acts like a server with <c>allowSaslFailedClients</c>.
     /// </summary>
     private static async Task AuthenticateAsync(ScriptedServer.Peer peer, string? password = "secret")
     {

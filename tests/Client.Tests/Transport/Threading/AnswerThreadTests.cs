@@ -26,7 +26,7 @@ public sealed class AnswerThreadTests(EmbeddedServerFixture server) : IClassFixt
             return found;
         });
 
-        Assert.True(inPlace > 0, "Every answer woke a thread of the pool.");
+        Assert.True(inPlace > 0, "No continuation ran on the I/O thread.");
     }
 
     [Fact]

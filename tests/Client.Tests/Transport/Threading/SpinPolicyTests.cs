@@ -1,12 +1,12 @@
 namespace Coordination.Client.Tests;
 
-/// <summary>When the I/O thread spins for a response before it sleeps.</summary>
+/// <summary>Tests when the I/O thread spins for a response before it sleeps.</summary>
 public sealed class SpinPolicyTests
 {
     private readonly SpinPolicy _policy = new();
 
     [Fact]
-    public void Each_further_failed_spin_doubles_the_pause()
+    public void Each_consecutive_failed_spin_doubles_the_backoff()
     {
         int[] expected = [0, 1, 2, 4, 8, 16, 32, 64, 128, 256, 512, 1024, 1024, 1024];
 
@@ -17,7 +17,7 @@ public sealed class SpinPolicyTests
     }
 
     [Fact]
-    public void A_successful_spin_resets_the_pause()
+    public void A_successful_spin_resets_the_backoff()
     {
         for (int i = 0; i < 20; i++)
             PauseAfter(inTime: false);

@@ -1,6 +1,6 @@
 namespace Coordination.Client.Tests;
 
-/// <summary>The fallback clock for systems whose monotonic clock stops during suspension.</summary>
+/// <summary>Tests the fallback clock for systems whose monotonic clock stops during system sleep.</summary>
 public sealed class SteadyClockTests
 {
     private static readonly TimeSpan Hour = TimeSpan.FromHours(1);
@@ -23,7 +23,7 @@ public sealed class SteadyClockTests
     }
 
     [Fact]
-    public void The_clock_counts_a_suspension_even_after_the_wall_clock_was_set_back()
+    public void The_clock_counts_system_sleep_even_after_the_wall_clock_was_set_back()
     {
         SteadyClock clock = New();
         TimeSpan start = clock.Now;
@@ -36,7 +36,7 @@ public sealed class SteadyClockTests
     }
 
     [Fact]
-    public void Slow_corrections_of_the_wall_clock_do_not_add_up()
+    public void Gradual_wall_clock_corrections_do_not_accumulate()
     {
         SteadyClock clock = New();
         TimeSpan start = clock.Now;

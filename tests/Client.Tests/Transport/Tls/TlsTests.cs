@@ -9,14 +9,14 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace Coordination.Client.Tests;
 
-/// <summary>Connections through TLS, with certificates on both sides.</summary>
+/// <summary>Tests connections with mutual TLS.</summary>
 public sealed class TlsTests : TlsClientSetup
 {
     [Theory]
     [InlineData(SslProtocols.Tls12, "client.pem")]
     [InlineData(SslProtocols.Tls13, "client.pem")]
     [InlineData(SslProtocols.Tls13, "client.p12")]
-    public async Task A_client_certificate_is_an_identity_and_large_data_round_trips(SslProtocols protocol, string file)
+    public async Task A_client_authenticates_with_its_certificate_and_transfers_large_data(SslProtocols protocol, string file)
     {
         await using EmbeddedServer server = await StartAsync(protocol);
         WriteClient(file);
