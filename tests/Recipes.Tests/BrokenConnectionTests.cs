@@ -39,7 +39,7 @@ public sealed class BrokenConnectionTests
         await other.SyncAsync("/counters/broken");
         long sum = await other.CreateCounter("/counters/broken").GetAsync();
         Assert.InRange(sum, applied, applied + unknown);
-        Assert.True(applied > 0 && unknown > 0, $"{applied} applied, {unknown} unknown: the connection broke at no interesting moment.");
+        Assert.True(applied > 0 && unknown > 0, $"{applied} applied, {unknown} unknown: both outcomes must occur.");
     }
 
     [Fact]
@@ -78,7 +78,7 @@ public sealed class BrokenConnectionTests
             () => Task.FromResult(
                 cache.Current.ChildrenOf("/history").Select(static z => (z.Path.Name, z.Stat.Czxid, z.Stat.Mzxid)).SequenceEqual(expected)
                 && cache.Current.Find("/history")!.Data.Span.SequenceEqual("end"u8)),
-            "the cache shows what the server has");
+            "the cache matches the server");
     }
 
     private static CoordinationClient ReconnectingAtOnce(FaultProxy proxy) => TestClient.From(

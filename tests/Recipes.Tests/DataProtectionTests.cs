@@ -5,11 +5,10 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>Data protection with keys that are stored in ZooKeeper.</summary>
 public sealed class DataProtectionTests
 {
     [Fact]
-    public async Task Protecting_without_a_server_fails_with_the_servers_address()
+    public async Task Data_protection_without_a_reachable_server_fails_and_names_the_address()
     {
         var services = new ServiceCollection();
         services.AddLogging();

@@ -10,7 +10,9 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>The recipes read the data in tests/Releases. See eng/release-data/Content.cs for what was written.</summary>
+/// <summary>
+/// The recipes can read the data that earlier releases wrote. The data is in tests/Releases, written by eng/release-data/Content.cs.
+/// </summary>
 public sealed class ReleasedDataTests : IAsyncDisposable
 {
     private TempDirectory? _directory;

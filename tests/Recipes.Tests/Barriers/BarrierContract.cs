@@ -65,7 +65,7 @@ public abstract class BarrierContract(RecipeFixture fixture) : RecipeContract(fi
 
         await Assert.ThrowsAsync<TimeoutException>(async () => await first[1].LeaveAsync(TimeSpan.Zero));
 
-        // The round lasts while the third participant is inside, although those that opened it are gone.
+        // The round continues while the third participant is inside, even though the first two have left.
         await RecipeFixture.UntilChildrenAsync(_one, Path, 2);
         IBarrierStay fourth = await barrier.EnterAsync().AsTask().WaitAsync(Hang.Limit);
         await Assert.ThrowsAsync<TimeoutException>(async () => await third.LeaveAsync(TimeSpan.Zero));
@@ -102,7 +102,7 @@ public abstract class BarrierContract(RecipeFixture fixture) : RecipeContract(fi
         await _two.CreateAsync(Path + "/ready", default, new() { CreateParents = true });
         await _one.SyncAsync(Path);
         Task<IBarrierStay> entering = _one.CreateDoubleBarrier(Path, 2).EnterAsync().AsTask();
-        await RecipeFixture.UntilAsync(async () => await _two.ExistsAsync(Path + "/ready") is null, "the door is closed");
+        await RecipeFixture.UntilAsync(async () => await _two.ExistsAsync(Path + "/ready") is null, "the ready znode is deleted");
         Assert.False(entering.IsCompleted);
 
         await using IBarrierStay stay = await _two.CreateDoubleBarrier(Path, 2).EnterAsync().AsTask().WaitAsync(Hang.Limit);

@@ -17,7 +17,7 @@ public sealed class DoubleBarrierFaultTests : IAsyncDisposable
 
     [Theory]
     [MemberData(nameof(Steps))]
-    public async Task Cancellation_at_each_step_of_entering_leaves_nothing(int step)
+    public async Task Cancellation_at_each_step_of_entering_leaves_no_znode(int step)
     {
         FakeClient client = _fixture.NewClient();
         using var cancel = new CancellationTokenSource();
@@ -40,7 +40,9 @@ public sealed class DoubleBarrierFaultTests : IAsyncDisposable
         await RecipeFixture.UntilChildrenAsync(client, Path, 0);
     }
 
-    /// <summary>The newcomer may not have seen this participant, and would then wait for the next round forever.</summary>
+    /// <summary>
+    /// A late participant may have missed this round. It then waits for the next round, so waiting for it would deadlock.
+    /// </summary>
     [Fact]
     public async Task Leaving_does_not_wait_for_a_participant_that_arrived_after_it_entered()
     {
@@ -92,7 +94,8 @@ public sealed class DoubleBarrierFaultTests : IAsyncDisposable
         string earlier = Assert.Single(await RecipeFixture.ChildrenAsync(two, Path));
         one.ExpireSession();
         await RecipeFixture.UntilAsync(
-            async () => await RecipeFixture.ChildrenAsync(two, Path) is [var name] && name != earlier, "the participant came back by another name");
+            async () => await RecipeFixture.ChildrenAsync(two, Path) is [var name] && name != earlier,
+            "the participant rejoins under a new name");
 
         await using IBarrierStay stay = await two.CreateDoubleBarrier(Path, 2).EnterAsync();
         await using IBarrierStay other = await entering.WaitAsync(Hang.Limit);
@@ -129,7 +132,7 @@ public sealed class DoubleBarrierFaultTests : IAsyncDisposable
         Assert.Equal([name], _fixture.Tree.Children(Path).Where(static child => child != "ready"));
     }
 
-    /// <summary>Two of three participants see each other and a <c>ready</c> znode left by participants that crashed.</summary>
+    /// <summary>Only two of three participants have arrived, and a crashed round has left a stale <c>ready</c> znode.</summary>
     [Fact]
     public async Task A_stale_ready_znode_does_not_admit_two_of_three_participants()
     {

@@ -3,7 +3,9 @@ using Coordination.Testing;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>One round of a double barrier follows another, so a participant can find the <c>ready</c> znode of the previous round.</summary>
+/// <summary>
+/// Tests consecutive rounds of a double barrier, in which a participant can find the previous round's <c>ready</c> znode.
+/// </summary>
 public sealed class DoubleBarrierRoundTests : IAsyncDisposable
 {
     private const string Path = "/barriers/rounds";
@@ -16,7 +18,7 @@ public sealed class DoubleBarrierRoundTests : IAsyncDisposable
     [Theory]
     [InlineData("children")]
     [InlineData("delete multi")]
-    public async Task A_participant_that_another_one_counted_enters_even_if_the_other_has_already_left(string pauseAt)
+    public async Task A_slow_participant_enters_even_if_its_partner_has_already_left(string pauseAt)
     {
         FakeClient slow = _fixture.NewClient();
         await slow.CreateAsync($"{Path}/ready", default, new() { CreateParents = true });
@@ -55,7 +57,7 @@ public sealed class DoubleBarrierRoundTests : IAsyncDisposable
         Assert.Empty(_fixture.Tree.Children(Path));
     }
 
-    /// <summary>The leaving participant has found no other inside, and is about to delete its znode.</summary>
+    /// <summary>The leaving participant has seen no other participants, and is about to delete its znode.</summary>
     [Fact]
     public async Task Leaving_waits_for_a_participant_that_enters_meanwhile()
     {
@@ -106,7 +108,7 @@ public sealed class DoubleBarrierRoundTests : IAsyncDisposable
             }
             catch (OperationCanceledException) when (enough.IsCancellationRequested)
             {
-                // The last participant has no partner.
+                // The last participant is cancelled, because no partner is left to enter with it.
             }
         }
     }

@@ -20,9 +20,10 @@ public sealed class ReopenedGateTests
         await gate.CloseAsync();
         Task waiting = client.CreateBarrier(Path).WaitAsync().AsTask();
         await RecipeFixture.UntilAsync(
-            async () => (await FourLetterWord.SendCommandAsync(server.Port, "mntr")).Contains("zk_watch_count\t1\n", StringComparison.Ordinal), "the gate is watched");
+            async () => (await FourLetterWord.SendCommandAsync(server.Port, "mntr")).Contains("zk_watch_count\t1\n", StringComparison.Ordinal),
+            "the barrier is watched");
 
-        // Responses arrive in order, so the wait's own requests have completed after this one.
+        // Responses arrive in order, so the waiter's earlier requests are complete when this read returns.
         await client.ExistsAsync(Path);
         proxy.RefusesConnections = true;
         proxy.CutAll();

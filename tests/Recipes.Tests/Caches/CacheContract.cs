@@ -30,7 +30,7 @@ public abstract class CacheContract(RecipeFixture fixture) : RecipeContract(fixt
         await _two.DeleteAsync("/cache/b");
         await RecipeFixture.UntilAsync(
             () => Task.FromResult(cache.Current.Find(Root)!.Data.Span.SequenceEqual("changed"u8) && cache.Current.Find("/cache/b") is null),
-            "the cache follows");
+            "the cache is updated");
         Assert.Equal("root"u8.ToArray(), first.Find(Root)!.Data.ToArray());
     }
 
@@ -82,7 +82,7 @@ public abstract class CacheContract(RecipeFixture fixture) : RecipeContract(fixt
                 await _two.SetAsync(Root, "b"u8.ToArray());
                 return updated.IsCompleted;
             },
-            "the change is told");
+            "the subscriber receives the update");
 
         TreeChange change = await updated;
         Assert.Equal(change.Before!.Stat.Czxid, change.After!.Stat.Czxid);
@@ -100,7 +100,7 @@ public abstract class CacheContract(RecipeFixture fixture) : RecipeContract(fixt
 
         await _two.CreateAsync(Root);
 
-        await RecipeFixture.UntilAsync(() => cache.Current.Znodes.Count == 1, "the cache follows");
+        await RecipeFixture.UntilAsync(() => cache.Current.Znodes.Count == 1, "the cache is updated");
         await cache.FirstAsync(static view => view.Znodes.Count == 1).Timeout(Hang.Limit).ToTask();
         blocked.Release(100);
     }

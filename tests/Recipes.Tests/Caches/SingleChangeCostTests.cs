@@ -3,7 +3,7 @@ using Coordination.Client;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>Applying one change and reading the result allocates at most twice as much at ten times the size.</summary>
+/// <summary>With ten times as many znodes, applying one change and reading the result may allocate at most twice as much.</summary>
 public sealed class SingleChangeCostTests
 {
     private const int Changes = 20;
@@ -16,7 +16,7 @@ public sealed class SingleChangeCostTests
     [InlineData(PickStrategy.RoundRobin)]
     [InlineData(PickStrategy.Weighted)]
     [InlineData(PickStrategy.ConsistentHash)]
-    public void Picker_change_cost_is_independent_of_size_after_a_failure(PickStrategy strategy) => AssertCostIsIndependentOfSize(client =>
+    public void Picker_updates_stay_cheap_after_a_failed_call(PickStrategy strategy) => AssertCostIsIndependentOfSize(client =>
     {
         IServicePicker picker = client.CreateServiceDirectory().CreatePicker(ScriptedTree.Service, strategy);
         return new(picker, () =>
@@ -44,7 +44,7 @@ public sealed class SingleChangeCostTests
     });
 
     [Fact]
-    public void Group() => AssertCostIsIndependentOfSize(static client =>
+    public void Group_applies_a_change_at_a_cost_independent_of_size() => AssertCostIsIndependentOfSize(static client =>
         new(client.CreateGroup(ScriptedTree.Root).Subscribe(static view => Assert.NotNull(view.Members[^1]))));
 
     [Fact]

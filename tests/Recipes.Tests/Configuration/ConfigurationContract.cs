@@ -8,8 +8,7 @@ using Microsoft.Extensions.Primitives;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>What live configuration promises, on whatever server.</summary>
-/// <param name="fixture">Where it runs.</param>
+/// <summary>The behavior of live configuration, tested against every kind of server.</summary>
 public abstract class ConfigurationContract(RecipeFixture fixture) : IAsyncLifetime
 {
     private const string Root = "/config/contract";
@@ -28,7 +27,7 @@ public abstract class ConfigurationContract(RecipeFixture fixture) : IAsyncLifet
     }
 
     [Fact]
-    public async Task Znodes_become_keys_and_empty_intermediate_ones_do_not()
+    public async Task Znodes_become_keys_except_for_empty_intermediate_znodes()
     {
         await WriteAsync("a/b/c", "1");
         await WriteAsync("a/b", "both");
@@ -43,7 +42,7 @@ public abstract class ConfigurationContract(RecipeFixture fixture) : IAsyncLifet
     }
 
     [Fact]
-    public async Task New_changed_and_deleted_keys_are_seen()
+    public async Task Added_changed_and_deleted_keys_are_reloaded()
     {
         await WriteAsync("x", "1");
         IConfigurationRoot root = await BuildAsync();
@@ -56,7 +55,7 @@ public abstract class ConfigurationContract(RecipeFixture fixture) : IAsyncLifet
     }
 
     [Fact]
-    public async Task A_burst_of_writes_is_one_reload_and_equal_values_are_none()
+    public async Task A_burst_of_writes_causes_one_reload_and_an_unchanged_value_causes_none()
     {
         await WriteAsync("x", "0");
         var delay = TimeSpan.FromMilliseconds(250);
@@ -70,14 +69,14 @@ public abstract class ConfigurationContract(RecipeFixture fixture) : IAsyncLifet
         await time.AdvanceUntilAsync(delay, () => Volatile.Read(ref reloads) > 0, "the burst is read");
         Assert.Equal((1, "10"), (reloads, root["x"]));
 
-        // Unlike the root's Reload, the provider's Load notifies listeners only of a change.
+        // Provider.Load notifies listeners only if a value changed, unlike IConfigurationRoot.Reload.
         await WriteAsync("x", "10");
         await Task.Run(root.Providers.Single().Load).WaitAsync(Hang.Limit);
         Assert.Equal(1, reloads);
     }
 
     [Fact]
-    public async Task An_optional_source_starts_empty_and_fills_itself()
+    public async Task An_optional_source_starts_empty_and_loads_keys_created_later()
     {
         IConfigurationRoot root = await BuildAsync(static s => s.Optional = true);
         Assert.Empty(root.AsEnumerable());
@@ -88,7 +87,7 @@ public abstract class ConfigurationContract(RecipeFixture fixture) : IAsyncLifet
     }
 
     [Fact]
-    public async Task An_absent_root_stops_the_start_unless_it_is_optional()
+    public async Task A_required_source_fails_at_startup_if_its_root_is_missing()
     {
         InvalidOperationException refused = await Assert.ThrowsAsync<InvalidOperationException>(() => BuildAsync());
 
@@ -110,7 +109,7 @@ public abstract class ConfigurationContract(RecipeFixture fixture) : IAsyncLifet
     [InlineData("{\"\\udfff\":1}")]
     [InlineData("[1]")]
     [InlineData("{")]
-    public async Task A_document_that_is_none_is_survived_and_the_next_one_is_read(string hostile)
+    public async Task Invalid_document_is_ignored_until_the_next_change(string hostile)
     {
         await _client.CreateAsync(Root, "{\"a\":\"1\"}"u8.ToArray(), Parents);
         IConfigurationRoot root = await BuildAsync(static s => s.Layout = ConfigurationLayout.JsonDocument);
@@ -120,11 +119,11 @@ public abstract class ConfigurationContract(RecipeFixture fixture) : IAsyncLifet
         await RecipeFixture.UntilAsync(() => provider.IsStale || root["a"] != "1", "the invalid document is read");
         Assert.Equal((true, "1"), (provider.IsStale, root["a"]));
         await _client.SetAsync(Root, "{\"a\":\"2\"}"u8.ToArray());
-        await RecipeFixture.UntilAsync(() => root["a"] == "2", "the good document is read");
+        await RecipeFixture.UntilAsync(() => root["a"] == "2", "the valid document is read");
     }
 
     [Fact]
-    public async Task Options_are_observed_by_value()
+    public async Task Observe_emits_options_only_when_their_values_change()
     {
         await WriteAsync("Prices/Vat", "19");
         await WriteAsync("Prices/Names/0", "a");
@@ -228,7 +227,7 @@ public abstract class ConfigurationContract(RecipeFixture fixture) : IAsyncLifet
     }
 
     [Fact]
-    public async Task The_last_known_values_serve_when_no_server_answers()
+    public async Task The_fallback_file_is_used_when_no_server_is_reachable()
     {
         using var directory = new Coordination.Testing.TempDirectory("fallback-");
         string file = directory.Combine("values.json");
@@ -245,7 +244,7 @@ public abstract class ConfigurationContract(RecipeFixture fixture) : IAsyncLifet
     }
 
     [Fact]
-    public void Without_a_server_the_start_fails_in_time_and_says_what_to_do()
+    public void Startup_without_a_server_times_out_and_suggests_making_the_source_optional()
     {
         var source = new CoordinationConfigurationSource { ConnectionString = "127.0.0.1:1", Root = Root, ConnectTimeout = TimeSpan.FromMilliseconds(200) };
 
@@ -256,7 +255,7 @@ public abstract class ConfigurationContract(RecipeFixture fixture) : IAsyncLifet
     }
 
     [Fact]
-    public async Task Rollout_waits_for_sets_deletes_and_writes_that_change_nothing()
+    public async Task Rollout_confirms_updates_deletes_and_writes_that_change_no_value()
     {
         await WriteAsync("application/x", "1");
         await WriteAsync("application/y", "1");

@@ -32,7 +32,7 @@ public sealed class ConfigurationFailureTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Missing_spring_contexts_are_listed()
+    public async Task Error_lists_the_missing_Spring_contexts()
     {
         await WriteAsync("/config/other/vat", "19");
         CoordinationConfigurationSource source = Source();
@@ -42,7 +42,7 @@ public sealed class ConfigurationFailureTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Fallback_file_that_is_set_is_named_and_not_recommended()
+    public async Task Error_names_a_missing_fallback_file_instead_of_suggesting_the_option()
     {
         CoordinationConfigurationSource source = Source();
         source.FallbackFile = _directory.Combine("values.json");

@@ -38,7 +38,9 @@ public abstract class ConfigurationFixture : IAsyncLifetime
     protected static string[] Dump(IConfiguration configuration) =>
         [.. configuration.AsEnumerable().Select(static pair => $"{pair.Key}={pair.Value ?? "(null)"}").Order(StringComparer.Ordinal)];
 
-    /// <summary>If two keys spell one section differently, .NET does not specify which spelling it lists.</summary>
+    /// <summary>
+    /// Ignores the case of keys, because .NET does not specify which spelling it lists if two keys differ in a section's case.
+    /// </summary>
     protected static string[] DumpIgnoringKeyCase(IConfiguration configuration) =>
     [
         .. configuration.AsEnumerable().Select(static pair => $"{pair.Key.ToUpperInvariant()}={pair.Value ?? "(null)"}")

@@ -14,7 +14,7 @@ public sealed class ConfigurationPlanTests
     [InlineData("""{"a": [1]}""", "a:5", "True", """{"a": {"0": 1, "5": true}}""")]
     [InlineData("""{"a:b": 1 /* , } */}""", "a:b", "x", """{"a:b": "x" /* , } */}""")]
     [InlineData("""{"a": {"b": 1}}""", "a", "x", """{"a": "x","a:b": 1}""")]
-    public void Edit_of_a_document_keeps_everything_else(string before, string key, string value, string after)
+    public void Editing_one_key_preserves_the_rest_of_a_JSON_document(string before, string key, string value, string after)
     {
         StoredConfiguration layer = LayerOf(ConfigurationLayout.JsonDocument, [new("/config", Encoding.UTF8.GetBytes(before), default)]);
 
@@ -25,7 +25,7 @@ public sealed class ConfigurationPlanTests
     [InlineData(ConfigurationLayout.KeyPerZnode)]
     [InlineData(ConfigurationLayout.JsonDocument)]
     [InlineData(ConfigurationLayout.SpringCloud)]
-    public void Any_sequence_of_edits_is_read_back_as_it_was_made(ConfigurationLayout layout)
+    public void Random_edits_are_read_back_and_change_no_unrelated_keys(ConfigurationLayout layout)
     {
         string[] names = ["a", "A", "b", "0", "1", "2", "a.b", "/", "", "extra-keys"];
         string?[] values = [null, "", "1", "-0", "1.50", "True", "true", "\"//", "\ufeff"];

@@ -9,7 +9,7 @@ using Microsoft.Extensions.Logging.Testing;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>Spring's layout, refused values and what the log says, on a server in memory.</summary>
+/// <summary>Tests the Spring layout, validation and change logging against an in-memory tree.</summary>
 public sealed class ConfigurationRulesTests : IAsyncLifetime
 {
     private static readonly CreateOptions Parents = new() { CreateParents = true };
@@ -27,7 +27,7 @@ public sealed class ConfigurationRulesTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Springs_layout_is_read_as_java_reads_it()
+    public async Task Spring_layout_merges_contexts_and_profiles_as_Spring_Cloud_does()
     {
         await WriteAsync("/config/application/db.url", "shared");
         await WriteAsync("/config/application/db/user", "shared");
@@ -66,7 +66,7 @@ public sealed class ConfigurationRulesTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_document_may_begin_with_a_byte_order_mark_as_files_of_Windows_do()
+    public async Task A_JSON_document_with_a_byte_order_mark_is_loaded()
     {
         await WriteAsync("/config", "\uFEFF{ \"vat\": 19 }");
 
@@ -76,7 +76,7 @@ public sealed class ConfigurationRulesTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Refused_values_leave_the_running_ones_in_place()
+    public async Task A_change_that_fails_validation_keeps_the_current_values()
     {
         await WriteAsync("/config/vat", "19");
         await WriteAsync("/config/name", "a");
@@ -98,7 +98,7 @@ public sealed class ConfigurationRulesTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Refused_values_stop_the_start_and_the_reason_is_told()
+    public async Task Values_that_fail_validation_fail_startup_with_the_reason()
     {
         await WriteAsync("/config/vat", "-1");
 
@@ -109,7 +109,7 @@ public sealed class ConfigurationRulesTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task With_a_predicate_for_secrets_the_log_shows_the_other_values()
+    public async Task The_change_log_masks_only_the_values_that_IsSecret_matches()
     {
         await WriteAsync("/config/Db/Password", "old");
         await WriteAsync("/config/gone", "1");
@@ -129,7 +129,7 @@ public sealed class ConfigurationRulesTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_refused_reading_ends_the_following_for_a_moment_only()
+    public async Task Reloading_resumes_after_reads_were_temporarily_denied()
     {
         await WriteAsync("/config/vat", "19");
         FakeClient refused = _fixture.NewClient();
@@ -149,7 +149,7 @@ public sealed class ConfigurationRulesTests : IAsyncLifetime
     }
 
     [Fact]
-    public void Many_changes_and_long_values_are_cut()
+    public void The_change_log_truncates_a_long_list_of_changes()
     {
         Dictionary<string, string?> many = Enumerable.Range(10, 30).ToDictionary(static i => $"n{i}", static i => (string?)new string('x', i * 10));
 
@@ -159,7 +159,7 @@ public sealed class ConfigurationRulesTests : IAsyncLifetime
         Assert.EndsWith("... and 10 more", text, StringComparison.Ordinal);
     }
 
-    private static Task UntilAsync(Func<bool> condition) => RecipeFixture.UntilAsync(condition, "the configuration has followed");
+    private static Task UntilAsync(Func<bool> condition) => RecipeFixture.UntilAsync(condition, "the configuration is updated");
 
     private async Task WriteAsync(string path, string value)
     {

@@ -48,7 +48,7 @@ public sealed class ConfigurationValueTests : ConfigurationFixture
     }
 
     [Fact]
-    public async Task Empty_arrays_and_objects_are_keys()
+    public async Task Empty_JSON_arrays_and_objects_become_keys()
     {
         await WriteAsync("/config", """{"list":[],"map":{}}""");
 
@@ -147,7 +147,7 @@ public sealed class ConfigurationValueTests : ConfigurationFixture
     }
 
     [Fact]
-    public async Task Spring_layout_reads_children_of_values_and_empty_leaves()
+    public async Task Spring_layout_reads_empty_leaves_and_the_children_of_znodes_with_data()
     {
         await WriteAsync("/config/application/proxy", "shared");
         await WriteAsync("/config/orders/proxy", "");

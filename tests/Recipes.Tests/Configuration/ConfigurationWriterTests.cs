@@ -6,7 +6,7 @@ namespace Coordination.Recipes.Tests;
 public sealed class ConfigurationWriterTests : ConfigurationFixture
 {
     [Fact]
-    public async Task Parents_value_and_revision_are_one_transaction()
+    public async Task Set_writes_the_parents_the_value_and_the_history_in_one_transaction()
     {
         var writer = new ConfigurationWriter(Writer, "/apps/orders") { Author = "ann" };
 
@@ -20,7 +20,7 @@ public sealed class ConfigurationWriterTests : ConfigurationFixture
     }
 
     [Fact]
-    public async Task Edit_survives_a_later_change_to_another_key_and_a_rollback_does_not()
+    public async Task A_concurrent_change_to_another_key_fails_a_planned_rollback_but_not_a_planned_edit()
     {
         var writer = new ConfigurationWriter(Writer, "/config");
         await writer.CommitAsync((await writer.ReadAsync()).PlanImport("""{"A": 1, "B": 1}"""));
@@ -36,7 +36,7 @@ public sealed class ConfigurationWriterTests : ConfigurationFixture
     }
 
     [Fact]
-    public async Task Write_by_another_client_between_the_read_and_the_commit_is_a_gap()
+    public async Task External_write_between_read_and_commit_prevents_rollback_past_it()
     {
         var writer = new ConfigurationWriter(Writer, "/config");
         await writer.CommitAsync((await writer.ReadAsync()).PlanImport("""{"A": 1, "B": 1}"""));
@@ -49,7 +49,7 @@ public sealed class ConfigurationWriterTests : ConfigurationFixture
     }
 
     [Fact]
-    public async Task Undo_keeps_later_changes_to_other_keys_and_refuses_to_overwrite_one()
+    public async Task Undo_keeps_later_changes_to_other_keys_and_fails_if_its_own_key_changed()
     {
         var writer = new ConfigurationWriter(Writer, "/config");
         ConfigurationCommit first = await writer.SetAsync("Section:A", "1");
@@ -63,7 +63,7 @@ public sealed class ConfigurationWriterTests : ConfigurationFixture
     }
 
     [Fact]
-    public async Task History_follows_a_root_that_is_protected_later_and_a_secret_returns_with_its_own_ACL()
+    public async Task History_adopts_a_new_root_ACL_and_rollback_restores_a_secret_with_its_ACL()
     {
         Acl[] acl = [new(Permissions.All, "ip", "127.0.0.1")];
         var writer = new ConfigurationWriter(Writer, "/config");
@@ -107,7 +107,7 @@ public sealed class ConfigurationWriterTests : ConfigurationFixture
     }
 
     [Fact]
-    public async Task Rollback_keeps_a_reader_that_was_added_to_a_key_and_refuses_a_key_that_was_opened()
+    public async Task Rollback_keeps_an_extended_ACL_but_rejects_a_key_that_became_world_readable()
     {
         Acl[] acl = [new(Permissions.All, "ip", "127.0.0.1"), new(Permissions.Read, "ip", "127.0.0.2")];
         var writer = new ConfigurationWriter(Writer, "/config");
@@ -126,7 +126,7 @@ public sealed class ConfigurationWriterTests : ConfigurationFixture
     }
 
     [Fact]
-    public async Task First_change_after_a_root_is_protected_purges_the_open_records()
+    public async Task First_change_after_restricting_the_root_ACL_purges_world_readable_history()
     {
         var writer = new ConfigurationWriter(Writer, "/config", ConfigurationLayout.JsonDocument);
         await writer.SetAsync("Password", "hunter2");
@@ -141,7 +141,7 @@ public sealed class ConfigurationWriterTests : ConfigurationFixture
     }
 
     [Fact]
-    public async Task New_history_starts_in_the_chroot_of_the_instances()
+    public async Task History_is_created_in_the_chroot_that_the_application_instances_use()
     {
         await WriteAsync("/shop/:config-status/%2Fconfig/instance", "");
         await using CoordinationClient inside = FrozenTime.CreateClient($"{Server.ConnectionString}/shop");
@@ -167,7 +167,7 @@ public sealed class ConfigurationWriterTests : ConfigurationFixture
     }
 
     [Fact]
-    public async Task Revision_that_lost_an_old_value_is_not_restored()
+    public async Task Rollback_fails_if_an_old_value_is_missing_from_the_history()
     {
         var writer = new ConfigurationWriter(Writer, "/config");
         await writer.SetAsync("A", "1");

@@ -15,12 +15,12 @@ using Microsoft.Extensions.Options;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary><c>builder.AddCoordination().AddConfiguration(path).AddLiveOptions&lt;T&gt;(section)</c>.</summary>
+/// <summary>Tests host setup with <c>AddCoordination</c>, <c>AddConfiguration</c> and <c>AddLiveOptions</c>.</summary>
 public sealed class HostSetupTests : ConfigurationFixture
 {
     private static readonly Action<CoordinationConfigurationSource> WaitsForTheLoad = static source => source.ConnectTimeout = Hang.Limit;
 
-    /// <summary>In the server's temporary directory, which is deleted with the server.</summary>
+    /// <summary>The path of the fallback file. It is in the server's temporary directory, so it is deleted with the server.</summary>
     private string Fallback => Path.Combine(Server.DataDirectory, "fallback.json");
 
     [Theory]
@@ -86,7 +86,7 @@ public sealed class HostSetupTests : ConfigurationFixture
     }
 
     [Fact]
-    public async Task Missing_chroot_is_a_missing_root_and_an_unusual_one_can_be_allowed()
+    public async Task Source_with_AllowUnusualChroot_fails_until_its_chroot_exists()
     {
         ConfigurationBuilder builder = new();
         builder.Add(new CoordinationConfigurationSource { ConnectionString = $"{Server.ConnectionString}/shop(eu)", Root = "/", AllowUnusualChroot = true });
@@ -209,7 +209,7 @@ public sealed class HostSetupTests : ConfigurationFixture
     }
 
     [Fact]
-    public async Task Document_in_place_of_a_section_is_an_error()
+    public async Task JSON_document_in_a_section_znode_fails_and_suggests_the_JsonDocument_layout()
     {
         await WriteAsync("/config/Prices", """{"Vat":21}""");
 

@@ -26,7 +26,7 @@ public sealed class IncrementalReloadTests : ConfigurationFixture
     }
 
     [Fact]
-    public async Task Tracker_reports_a_gap_after_a_disconnect()
+    public async Task Change_tracker_reports_that_changes_are_unknown_after_a_disconnect()
     {
         await using var link = Server.OpenLink();
         await using var client = FrozenTime.CreateClient($"{link.ConnectionString}/config");
@@ -148,7 +148,7 @@ public sealed class IncrementalReloadTests : ConfigurationFixture
     }
 
     [Fact]
-    public void Updated_keys_equal_keys_built_from_scratch()
+    public void Incrementally_updated_keys_match_a_full_rebuild()
     {
         string[] paths = ["/c/a", "/c/A", "/c/a/b", "/c/a/b/c", "/c/a:b", "/c/a/d", "/c/e"];
         var random = new Random(2);

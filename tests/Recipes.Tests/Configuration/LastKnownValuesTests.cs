@@ -5,7 +5,7 @@ using Microsoft.Extensions.Logging.Testing;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>What is left of configuration when its znodes are gone, on a server in memory.</summary>
+/// <summary>Tests which values a configuration source keeps after its znodes are deleted.</summary>
 public sealed class LastKnownValuesTests : IAsyncLifetime
 {
     private readonly FakeFixture _fixture = new();
@@ -33,7 +33,7 @@ public sealed class LastKnownValuesTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_required_source_whose_root_is_gone_keeps_its_values_and_its_file_and_says_so_once()
+    public async Task Deleting_a_required_root_keeps_the_values_and_the_fallback_file_and_logs_once()
     {
         IConfigurationRoot root = await BuildAsync();
         ((CoordinationConfigurationProvider)root.Providers.Single()).Log.Attach(new FakeLogger(_log));
@@ -46,11 +46,11 @@ public sealed class LastKnownValuesTests : IAsyncLifetime
         Assert.Contains("19", await ReadFileAsync(), StringComparison.Ordinal);
         Assert.Equal(1, _log.Text().Split("could not be loaded").Length - 1);
         await _client.CreateAsync("/config/vat", "20"u8.ToArray(), new() { CreateParents = true });
-        await UntilAsync(() => root["vat"] == "20", "the new root is followed");
+        await UntilAsync(() => root["vat"] == "20", "the recreated root is loaded");
     }
 
     [Fact]
-    public async Task Values_from_the_file_outlive_every_reading_of_an_absent_root()
+    public async Task Fallback_values_survive_reloads_while_the_root_is_missing()
     {
         ((IDisposable)await BuildAsync()).Dispose();
         await DeleteRootAsync();
@@ -66,7 +66,7 @@ public sealed class LastKnownValuesTests : IAsyncLifetime
     [InlineData(false, false)]
     [InlineData(true, false)]
     [InlineData(true, true)]
-    public async Task Values_that_were_taken_away_on_purpose_are_gone_but_stay_in_the_file(bool optional, bool withRoot)
+    public async Task Deleting_the_last_key_empties_the_configuration_but_not_the_fallback_file(bool optional, bool withRoot)
     {
         IConfigurationRoot root = await BuildAsync(source => source.Optional = optional);
 
@@ -82,7 +82,7 @@ public sealed class LastKnownValuesTests : IAsyncLifetime
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task Without_reloads_values_from_the_file_serve_until_the_first_ones_that_can_be_loaded(bool withoutRoot)
+    public async Task Without_ReloadOnChange_fallback_values_are_used_until_the_first_successful_load(bool withoutRoot)
     {
         ((IDisposable)await BuildAsync()).Dispose();
         if (withoutRoot)
@@ -101,14 +101,14 @@ public sealed class LastKnownValuesTests : IAsyncLifetime
         else
             await _client.SetAsync("/config/vat", "20"u8.ToArray());
 
-        await UntilAsync(() => again["vat"] == "20", "the first load");
+        await UntilAsync(() => again["vat"] == "20", "the first load succeeds");
 
-        // Nothing is followed after that: the source has closed its client.
+        // The source stops watching after its first successful load, and closes its client.
         await RecipeFixture.UntilCancelledAsync(_latest!.Session.Lost);
     }
 
     [Fact]
-    public async Task A_file_without_values_does_not_start_a_required_source()
+    public async Task A_required_source_fails_at_startup_if_its_fallback_file_is_empty()
     {
         await File.WriteAllTextAsync(FallbackFile, "{}", TestContext.Current.CancellationToken);
         await DeleteRootAsync();
@@ -120,11 +120,11 @@ public sealed class LastKnownValuesTests : IAsyncLifetime
 
     private Task<string> ReadFileAsync() => File.ReadAllTextAsync(FallbackFile, TestContext.Current.CancellationToken);
 
-    /// <summary>At once, as a server that comes back without its disk.</summary>
+    /// <summary>Deletes the whole root in one transaction, to simulate a server that restarts with an empty disk.</summary>
     private async Task DeleteRootAsync() =>
         Assert.True((await _client.BeginTransaction().Delete("/config/vat").Delete("/config").CommitAsync()).Committed);
 
-    /// <summary>Has the source read what is there now. It begins no reading before the last one has had its effect.</summary>
+    /// <summary>Reloads twice. Loads are sequential, so the start of the second load proves that the first was applied.</summary>
     private async Task ReadAgainAsync(IConfigurationRoot root)
     {
         for (int i = 0; i < 2; i++)

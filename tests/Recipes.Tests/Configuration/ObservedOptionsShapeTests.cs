@@ -19,7 +19,7 @@ public sealed class ObservedOptionsShapeTests
         AssertEmitsAsync<WithComputed>("Name", static (o, root) => o.Name = root["Name"], static o => o.Name, unchangedReload: true);
 
     [Fact]
-    public Task Endless_and_cyclic_properties_do_not_stop_the_sequence() =>
+    public Task Infinitely_nested_and_cyclic_properties_do_not_stop_the_sequence() =>
         AssertEmitsAsync<WithEndless>("Name", static (o, root) => o.Name = root["Name"], static o => o.Name);
 
     [Fact]

@@ -8,7 +8,7 @@ using Microsoft.Extensions.Options;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>Options as an observable, from a source in memory.</summary>
+/// <summary>Tests <c>IOptionsMonitor.Observe()</c> with an in-memory configuration source.</summary>
 public sealed class ObservedOptionsTests : IDisposable
 {
     private readonly IConfigurationRoot _root = new ConfigurationBuilder().AddInMemoryCollection().Build();
@@ -25,7 +25,7 @@ public sealed class ObservedOptionsTests : IDisposable
     public void Dispose() => _services.Dispose();
 
     [Fact]
-    public async Task A_new_password_in_an_address_is_a_change()
+    public async Task Observe_emits_when_only_the_password_in_a_URI_changes()
     {
         Change("amqp://shop:old@broker");
         using IDisposable subscription = Values.Subscribe(Note);
@@ -37,7 +37,7 @@ public sealed class ObservedOptionsTests : IDisposable
     }
 
     [Fact]
-    public async Task A_subscriber_that_throws_or_takes_long_holds_up_neither_the_source_nor_the_others()
+    public async Task A_slow_or_throwing_subscriber_blocks_neither_the_source_nor_other_subscribers()
     {
         using var goOn = new ManualResetEventSlim();
         using IDisposable broken = Values.Subscribe(static broker => _ = broker.Address is null ? 0 : throw new InvalidOperationException("broken"));
@@ -52,7 +52,7 @@ public sealed class ObservedOptionsTests : IDisposable
     }
 
     [Fact]
-    public async Task What_a_subscriber_throws_is_logged()
+    public async Task A_subscribers_exception_is_logged()
     {
         var log = new FakeLogger();
         var error = new InvalidOperationException("broken");
@@ -61,12 +61,12 @@ public sealed class ObservedOptionsTests : IDisposable
 
         Change("amqp://one");
 
-        await RecipeFixture.UntilAsync(() => log.Collector.Count > 0, "it is logged");
+        await RecipeFixture.UntilAsync(() => log.Collector.Count > 0, "the exception is logged");
         Assert.Equal((LogLevel.Error, error), (log.LatestRecord.Level, log.LatestRecord.Exception));
     }
 
     [Fact]
-    public void Native_code_does_not_judge_nested_objects_by_the_properties_it_happens_to_know()
+    public void Under_Native_AOT_options_with_nested_objects_always_count_as_changed()
     {
         static Shop NewShop(decimal vat, Broker? broker = null) => new() { Vat = vat, Broker = broker };
         static bool AreEqual(Shop x, Shop y, Type? onlyKnownType) => OptionsState.Comparer.Equals(new(x, onlyKnownType), new(y, onlyKnownType));

@@ -12,13 +12,13 @@ using Microsoft.Extensions.Options;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>Hosts report what they did with each change, and a writer can wait for them.</summary>
+/// <summary>Hosts report whether they applied or rejected each configuration change, and a writer can wait for those reports.</summary>
 public sealed class RolloutTests : HostFixture
 {
     private const string Reports = "/:config-status/%2Fconfig";
 
     [Fact]
-    public async Task Instances_are_applied_rejected_or_unknown()
+    public async Task Rollout_reports_each_instance_as_applied_rejected_or_unknown()
     {
         await WriteAsync("/config/Prices/Vat", "19");
         await using var link = Server.OpenLink();
@@ -44,7 +44,7 @@ public sealed class RolloutTests : HostFixture
     }
 
     [Fact]
-    public async Task Rollout_of_a_source_counts_the_readers_of_its_subtree_and_compares_their_layout()
+    public async Task Rollout_includes_only_readers_of_its_subtree_and_reports_other_layouts_as_unknown()
     {
         await WriteAsync("/config", "{}");
         using IHost orders = BuildHost(configure: static source => (source.Layout, source.ApplicationName) = (ConfigurationLayout.SpringCloud, "orders"));
@@ -87,7 +87,7 @@ public sealed class RolloutTests : HostFixture
     [InlineData("15", "Binding Prices threw ArgumentException. See the instance's log.")]
     [InlineData("16", "The source's Validate delegate rejected the values. See the instance's log.")]
     [InlineData("x' at 'hunter2", "Failed to convert configuration value at 'Prices:Vat' to type 'System.Int32'.")]
-    public async Task Rejection_never_contains_the_value(string value, string reason)
+    public async Task Rejection_reason_never_contains_the_rejected_value(string value, string reason)
     {
         await WriteAsync("/config/Prices/Vat", "19");
         using IHost host = BuildHost(
@@ -121,7 +121,7 @@ public sealed class RolloutTests : HostFixture
     }
 
     [Fact]
-    public async Task Invalid_options_count_only_against_the_source_of_their_section()
+    public async Task Invalid_options_are_reported_only_by_the_source_that_supplies_their_section()
     {
         await WriteAsync("/config/Prices/Vat", "19");
         await WriteAsync("/common/Name", "a");
@@ -136,7 +136,7 @@ public sealed class RolloutTests : HostFixture
     }
 
     [Fact]
-    public async Task Invalid_options_count_against_the_source_that_lost_its_last_key_of_their_section()
+    public async Task Options_invalidated_by_removing_a_section_are_reported_by_the_source_that_had_it()
     {
         await WriteAsync("/config/Prices/Vat", "21");
         await WriteAsync("/common/Prices/Currency", "EUR");
@@ -152,7 +152,7 @@ public sealed class RolloutTests : HostFixture
     }
 
     [Fact]
-    public async Task Key_that_the_instance_cannot_read_is_a_rejection()
+    public async Task Instance_rejects_a_change_if_it_has_no_permission_to_read_a_key()
     {
         await WriteAsync("/config/a", "1");
         using IHost host = BuildHost();
@@ -169,7 +169,8 @@ public sealed class RolloutTests : HostFixture
     [InlineData("/shop", "/config", "/shop/config")]
     [InlineData("/shop/eu", "/", "/shop/eu")]
     [InlineData("", "/", "/")]
-    public async Task Reports_are_found_from_outside_the_chroot_and_are_never_keys(string chroot, string root, string fullRoot)
+    public async Task Status_reports_are_found_from_outside_the_chroot_and_are_not_loaded_as_keys(
+        string chroot, string root, string fullRoot)
     {
         await WriteAsync(new ZnodePath(fullRoot).Child("a").Value, "1");
         using IHost host = NewBuilder(Server.ConnectionString + chroot, root).Build();
@@ -228,7 +229,7 @@ public sealed class RolloutTests : HostFixture
     [InlineData("null")]
     [InlineData("""{"application":null,"host":"h","processId":1,"layout":0,"zxids":{"/":0}}""")]
     [InlineData("""{"application":"a","host":"h","processId":1,"layout":0,"zxids":{"..":0}}""")]
-    public async Task Malformed_report_is_unknown(string data)
+    public async Task Instance_with_a_malformed_report_has_the_state_Unknown(string data)
     {
         await WriteAsync($"{Reports}/other", data);
 
@@ -236,7 +237,7 @@ public sealed class RolloutTests : HostFixture
     }
 
     [Fact]
-    public async Task Burst_costs_each_of_200_instances_one_write()
+    public async Task A_burst_of_changes_causes_one_status_write_for_each_of_200_instances()
     {
         const int Instances = 200;
         await WriteAsync("/config/a", "0");

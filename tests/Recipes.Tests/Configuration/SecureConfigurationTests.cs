@@ -7,11 +7,10 @@ using Microsoft.Extensions.Configuration;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>Configuration from servers that speak nothing but TLS and want to know who asks.</summary>
 public sealed class SecureConfigurationTests
 {
     [Fact]
-    public async Task A_source_proves_itself_with_its_certificate()
+    public async Task A_source_authenticates_with_its_TLS_client_certificate()
     {
         using var directory = new TempDirectory();
         using var authority = new TestAuthority();

@@ -3,11 +3,10 @@ using Coordination.Client;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>Reading a subtree that is not readable.</summary>
 public sealed class SubtreeSnapshotTests
 {
     [Fact]
-    public async Task No_failure_of_a_reading_goes_unobserved()
+    public async Task A_denied_subtree_read_leaves_no_unobserved_task_exception()
     {
         string path = $"/{Guid.NewGuid():N}";
         var unobserved = new ConcurrentQueue<string>();

@@ -61,7 +61,7 @@ public sealed class UnbindableValueTests : HostFixture
     }
 
     [Fact]
-    public async Task Delegate_can_read_a_value_in_its_own_format()
+    public async Task A_custom_binding_delegate_can_parse_its_own_value_format()
     {
         await WriteAsync("/config/Shop/Limits/acme", "1,000");
 
@@ -74,7 +74,7 @@ public sealed class UnbindableValueTests : HostFixture
     [Theory]
     [InlineData("Backends/1")]
     [InlineData("Backends/1/Standby")]
-    public async Task Empty_parent_is_not_an_element(string path)
+    public async Task Empty_znode_is_not_bound_as_a_list_element(string path)
     {
         await WriteAsync("/config/Shop/Backends/0/Url", "http://a");
         using IHost host = BuildHost(static builder => builder.AddLiveOptions<Shop>("Shop"));

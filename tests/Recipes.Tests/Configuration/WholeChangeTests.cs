@@ -7,7 +7,7 @@ using Microsoft.Extensions.Hosting;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>A source loses no values to a half-finished change, a wrapper, a shared file or a malformed setting.</summary>
+/// <summary>A configuration source keeps its values despite partial changes, wrapping providers and a shared fallback file.</summary>
 public sealed class WholeChangeTests : HostFixture
 {
     private static readonly string[] Keys = ["a", "b", "c"];
@@ -31,7 +31,7 @@ public sealed class WholeChangeTests : HostFixture
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Root_that_is_deleted_key_by_key_leaves_the_values_from_before(bool optional)
+    public async Task Deleting_the_root_key_by_key_keeps_the_last_complete_set_of_values(bool optional)
     {
         await WriteKeysAsync();
         using IHost host = BuildHost(configure: source =>
@@ -61,7 +61,7 @@ public sealed class WholeChangeTests : HostFixture
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Key_that_was_deleted_earlier_does_not_return(bool isFollowedByWrite)
+    public async Task Deleting_the_root_does_not_restore_a_key_that_was_deleted_earlier(bool isFollowedByWrite)
     {
         await WriteKeysAsync();
         var time = new ObservedTimeProvider();
@@ -101,7 +101,7 @@ public sealed class WholeChangeTests : HostFixture
     }
 
     [Fact]
-    public async Task Shared_fallback_file_is_always_whole()
+    public async Task Concurrent_writers_never_corrupt_a_shared_fallback_file()
     {
         var log = new ConfigurationLog();
         log.Attach(new Microsoft.Extensions.Logging.Testing.FakeLogger(Log));
@@ -152,7 +152,7 @@ public sealed class WholeChangeTests : HostFixture
     [InlineData("127.0.0.1:port", false)]
     [InlineData("", false)]
     [InlineData("127.0.0.1:port", true)]
-    public async Task Malformed_setting_is_not_excused(string connectionString, bool hasFallback)
+    public async Task Malformed_connection_string_fails_even_with_Optional_or_a_fallback_file(string connectionString, bool hasFallback)
     {
         await File.WriteAllTextAsync(Fallback, """{"a":"1"}""");
         IConfigurationBuilder builder = new ConfigurationBuilder().AddCoordination(

@@ -3,16 +3,13 @@ using Coordination.Protocol;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>An acquired lock, lease or leadership term.</summary>
-/// <param name="Handle">Releases it when disposed.</param>
-/// <param name="ConfirmAsync">Asks the server whether it is still held.</param>
-/// <param name="Lost">Cancelled when it is lost.</param>
+/// <summary>An acquired lock, lease or leadership term, with its ownership check and its lost token.</summary>
 internal sealed record Acquired(IAsyncDisposable Handle, Func<ValueTask<bool>> ConfirmAsync, CancellationToken Lost);
 
 /// <summary>A recipe that one client acquires while another holds it, so that every recipe can be tested with the same faults.</summary>
 /// <param name="Queues">The parent znodes of the contenders. They must have no children at the end.</param>
 /// <param name="AcquireAsync">The acquisition under test.</param>
-/// <param name="CompeteAsync">The competing acquisition that blocks it, or null if there is none.</param>
+/// <param name="CompeteAsync">A competing acquisition that blocks the first, or null.</param>
 internal sealed record Contention(
     IReadOnlyList<string> Queues,
     Func<ICoordinationClient, CancellationToken, Task<Acquired>> AcquireAsync,
@@ -68,7 +65,6 @@ internal sealed record Contention(
         ["selector"] = Election("/c/selector", ElectionLayout.Selector),
     };
 
-    /// <summary>The keys of <see cref="All"/>, as theory data.</summary>
     public static TheoryData<string> Names => [.. All.Keys];
 
     private static Contention Election(string path, ElectionLayout layout)

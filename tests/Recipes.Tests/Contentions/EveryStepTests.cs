@@ -33,7 +33,7 @@ public sealed class EveryStepTests
     public Task A_response_lost_at_any_step_is_recovered_or_fails_cleanly(string recipe) =>
         AtEveryStepAsync(
             recipe,
-            static (_, _, path) => throw new OutcomeUnknownException("The answer was lost.", path),
+            static (_, _, path) => throw new OutcomeUnknownException("The reply was lost.", path),
             mayFail: static e => e is OutcomeUnknownException);
 
     private static async Task AtEveryStepAsync(string recipe, Fault fault, Func<Exception, bool> mayFail)
@@ -58,7 +58,7 @@ public sealed class EveryStepTests
         var gate = new Lock();
         client.Before = client.After = (name, path, token) =>
         {
-            // A semaphore also makes calls in the background. Without the lock, the acquisition could overtake the call that gets the fault.
+            // A semaphore also makes background calls. The lock stops the acquisition from overtaking the call that receives the fault.
             lock (gate)
             {
                 bool now = ++taken == step;
@@ -79,7 +79,7 @@ public sealed class EveryStepTests
             Acquired acquired = await contention.AcquireAsync(client, cancel.Token).WaitAsync(Hang.Limit);
             await RecipeFixture.UntilAsync(
                 async () => acquired.Lost.IsCancellationRequested || await acquired.ConfirmAsync(),
-                $"step {step}: held or known to be lost");
+                $"the handle is confirmed or lost after the fault at step {step}");
             await acquired.Handle.DisposeAsync();
         }
         catch (Exception e) when (reached && mayFail(e))
@@ -87,11 +87,11 @@ public sealed class EveryStepTests
             // This fault is allowed to reach the caller.
         }
 
-        // In the semaphore case, the other client holds a lease that only the end of its session releases.
+        // In the semaphore case, the other client holds a lease that is released only when its session ends.
         rivals.ExpireSession();
         await RecipeFixture.UntilAsync(
             () => Task.FromResult(fixture.Tree.Ephemerals().Count == 0 && client.Holds == 0),
-            $"after step {step} nothing is left, but there is {string.Join(", ", fixture.Tree.Ephemerals())}, and {client.Holds} holds");
+            $"step {step} leaks nothing (znodes: {string.Join(", ", fixture.Tree.Ephemerals())}; session holds: {client.Holds})");
         return reached;
     }
 }

@@ -62,7 +62,7 @@ public abstract class ApplicationContract
     }
 
     [Fact]
-    public async Task A_container_disposed_synchronously_resigns()
+    public async Task Disposing_the_container_synchronously_resigns_leadership()
     {
         string server = await ServerAsync();
         await using var observer = FrozenTime.CreateClient(server, clock: Clock);

@@ -73,7 +73,7 @@ public sealed class EmbeddedHostTests : IDisposable
     }
 
     [Fact]
-    public async Task A_lock_before_the_host_starts_starts_the_server_that_the_host_then_uses()
+    public async Task Acquiring_a_lock_before_host_startup_starts_the_hosts_embedded_server()
     {
         using IHost host = BuildHost(serverFirst: true, concurrently: false);
         var client = host.Services.GetRequiredService<ICoordinationClient>();
@@ -107,7 +107,7 @@ public sealed class EmbeddedHostTests : IDisposable
         await services.GetRequiredKeyedService<IServiceRegistration>("orders").Status
             .FirstAsync(static status => status.State == RegistrationState.Registered).Timeout(Hang.Limit).ToTask();
 
-        // Leaves the subscriber's callback, because disposing the host synchronously inside it would deadlock.
+        // Yields to leave the subscriber's callback, because disposing the host synchronously inside it would deadlock.
         await Task.Yield();
     }
 

@@ -10,7 +10,7 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>Recipes wired into a host.</summary>
+/// <summary>Tests recipes that are registered in a generic host.</summary>
 public sealed class HostingTests
 {
     [Fact]

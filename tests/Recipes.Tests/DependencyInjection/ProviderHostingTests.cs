@@ -57,7 +57,7 @@ public sealed class ProviderHostingTests
 
         await RecipeFixture.UntilAsync(
             () => Task.FromResult(log.Text().Contains($"Lost ownership of {term.HolderPath}", StringComparison.Ordinal)),
-            "the log tells it");
+            "the lost term is logged");
     }
 
     [Fact]

@@ -6,7 +6,7 @@ using Microsoft.Extensions.Options;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>Options of recipes are options like all others: configured from anywhere, and judged when the host starts.</summary>
+/// <summary>Recipe options follow the .NET options pattern, and are validated when the host starts.</summary>
 public sealed class RecipeOptionsTests
 {
     public static TheoryData<string, Action<ICoordinationBuilder>> Nonsense => new()
@@ -28,7 +28,7 @@ public sealed class RecipeOptionsTests
 
     [Theory]
     [MemberData(nameof(Nonsense), DisableDiscoveryEnumeration = true)]
-    public async Task Values_that_make_no_sense_fail_at_the_start_and_are_named(string named, Action<ICoordinationBuilder> add)
+    public async Task Invalid_options_fail_at_startup_and_the_error_names_the_option(string named, Action<ICoordinationBuilder> add)
     {
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(new());
         add(builder.Services.AddCoordination("127.0.0.1:1"));
@@ -40,7 +40,7 @@ public sealed class RecipeOptionsTests
     }
 
     [Fact]
-    public async Task Whatever_configures_the_options_of_an_elected_service_is_heard()
+    public async Task PostConfigure_applies_to_the_options_of_an_elected_service()
     {
         ServiceCollection services = [];
         services.AddCoordination("127.0.0.1:1")
@@ -51,9 +51,9 @@ public sealed class RecipeOptionsTests
         Assert.Equal("test host", provider.GetRequiredService<Idle>().Latch.ParticipantId);
     }
 
-    /// <summary>Processes that lock below different paths would not exclude each other, and nobody would notice.</summary>
+    /// <summary>If a later call reset the base path, processes would lock different znodes and silently lose mutual exclusion.</summary>
     [Fact]
-    public async Task Locks_live_where_they_were_told_to_whatever_is_configured_afterwards()
+    public async Task AddLocks_without_a_base_path_keeps_the_previously_configured_base_path()
     {
         ServiceCollection services = [];
         services.Configure<LockOptions>(static o => o.BasePath = "/configured");
@@ -71,7 +71,7 @@ public sealed class RecipeOptionsTests
     }
 
     [Fact]
-    public async Task A_second_call_and_the_host_of_a_test_have_their_say_about_a_registration()
+    public async Task Repeated_AddServiceRegistration_calls_and_PostConfigure_merge_their_options()
     {
         await using EmbeddedServer server = await FrozenTime.StartServerAsync();
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(new());

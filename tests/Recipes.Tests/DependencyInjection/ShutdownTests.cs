@@ -3,7 +3,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>How long a stopping host waits for deletes that no server confirms.</summary>
+/// <summary>Tests how long a stopping host waits for deletes that get no response.</summary>
 public sealed class ShutdownTests
 {
     [Fact]

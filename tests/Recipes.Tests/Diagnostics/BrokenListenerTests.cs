@@ -84,5 +84,5 @@ public sealed class BrokenListenerTests : IAsyncDisposable
     }
 
     private Task UntilNothingIsLeftAsync(FakeClient client) =>
-        RecipeFixture.UntilAsync(() => _fixture.Tree.Ephemerals().Count == 0 && client.Holds == 0, "nothing is left");
+        RecipeFixture.UntilAsync(() => _fixture.Tree.Ephemerals().Count == 0 && client.Holds == 0, "no znode or hold remains");
 }

@@ -7,7 +7,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>What the recipes report to a tracing or metrics backend.</summary>
+/// <summary>Tests the spans and metrics that recipes emit.</summary>
 [Collection(nameof(ProcessWideTracing))]
 public sealed class RecipeTelemetryTests() : RecipeContract(new EmbeddedFixture())
 {
@@ -37,7 +37,7 @@ public sealed class RecipeTelemetryTests() : RecipeContract(new EmbeddedFixture(
     }
 
     [Fact]
-    public async Task Background_work_starts_no_spans_and_the_application_keeps_its_own()
+    public async Task Application_calls_are_traced_but_background_work_of_recipes_is_not()
     {
         string root = $"/{Guid.NewGuid():N}";
         var spans = new ConcurrentQueue<string>();

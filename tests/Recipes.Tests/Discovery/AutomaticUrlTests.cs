@@ -15,7 +15,7 @@ using NSubstitute;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>A registration without options asks the application's web server where it listens.</summary>
+/// <summary>A registration without options gets its address and port from the application's web server.</summary>
 public sealed class AutomaticUrlTests
 {
     private readonly FakeLogCollector _log = new();
@@ -44,7 +44,7 @@ public sealed class AutomaticUrlTests
     [Theory]
     [InlineData("10.1.2.3", 8080, "http://10.1.2.3:8080")]
     [InlineData("localhost", null)]
-    public async Task Any_web_server_is_registered_even_one_without_a_port(string host, int? port, params string[] urls)
+    public async Task A_web_server_other_than_Kestrel_is_registered_even_without_a_port(string host, int? port, params string[] urls)
     {
         await using EmbeddedServer server = await FrozenTime.StartServerAsync();
         var addresses = new ServerAddressesFeature();
@@ -56,7 +56,7 @@ public sealed class AutomaticUrlTests
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(new());
         builder.Logging.AddProvider(new FakeLoggerProvider(_log));
 
-        // An instance without a port stops without draining.
+        // An instance without a port must skip the drain delay, or the test would hang.
         builder.Services.AddSingleton(web).AddCoordination(server.ConnectionString).UseTestClock()
             .AddServiceRegistration("orders", options => options.DrainDelay = port is null ? TimeSpan.FromHours(1) : TimeSpan.Zero);
         using IHost app = builder.Build();
@@ -77,7 +77,7 @@ public sealed class AutomaticUrlTests
     [InlineData("0.0.0.0")]
     [InlineData("[::]")]
     [InlineData("*")]
-    public void Address_that_cannot_be_called_is_refused(string address)
+    public void Malformed_or_wildcard_address_is_rejected(string address)
     {
         string? violation = ServiceRegistrationRules.Violation(new() { Address = address, Port = 80 });
 
@@ -92,11 +92,11 @@ public sealed class AutomaticUrlTests
     [InlineData("[fd00::1]", null)]
     [InlineData("fe80::1%eth0", null)]
     [InlineData("/run/orders.sock", "unix://{address}")]
-    public void Address_that_can_be_called_is_accepted(string address, string? uriSpec) =>
+    public void Valid_host_name_IP_address_or_socket_path_is_accepted(string address, string? uriSpec) =>
         Assert.Null(ServiceRegistrationRules.Violation(new() { Address = address, Port = 80, UriSpec = uriSpec }));
 
     [Fact]
-    public void Delay_of_days_is_refused()
+    public void DrainDelay_or_ReadinessInterval_of_several_days_is_rejected()
     {
         TimeSpan days = TimeSpan.FromDays(5);
 

@@ -75,7 +75,7 @@ public sealed class CircuitBreakerTests : IDisposable
         _instances.Hold = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
         Task<HttpStatusCode[]> calls = Task.WhenAll(Enumerable.Range(0, 10).Select(async _ => (await CallAsync(1))[0]));
-        await RecipeFixture.UntilAsync(() => _instances.Count == 10, "all requests are under way");
+        await RecipeFixture.UntilAsync(() => _instances.Count == 10, "all requests are in flight");
         _instances.Hold.SetResult();
 
         Assert.Single(await calls, HttpStatusCode.InternalServerError);

@@ -1,6 +1,8 @@
 namespace Coordination.Recipes.Tests;
 
-/// <summary>A registration without a template is stored with one, which only other readers see.</summary>
+/// <summary>
+/// A registration without a URI template is stored with a default template for other clients. This client omits it on reading.
+/// </summary>
 public sealed class DefaultUriSpecTests
 {
     [Theory]
@@ -9,7 +11,8 @@ public sealed class DefaultUriSpecTests
     [InlineData("fe80::1%eth0", null, 443, "https://[fe80::1]:443")]
     [InlineData("localhost", null, null, null)]
     [InlineData("/run/stock.sock", 80, null, null)]
-    public void Stored_template_gives_the_preferred_URI_and_is_not_read_back(string address, int? port, int? sslPort, string? expected)
+    public void Default_template_builds_the_preferred_URI_and_is_omitted_when_read_back(
+        string address, int? port, int? sslPort, string? expected)
     {
         ServiceInstance instance = new() { Name = "stock", Id = "one", Address = address, Port = port, SslPort = sslPort };
 
@@ -20,7 +23,7 @@ public sealed class DefaultUriSpecTests
     }
 
     [Fact]
-    public void Template_of_the_application_is_kept()
+    public void Custom_URI_template_is_preserved()
     {
         ServiceInstance instance = new()
         {

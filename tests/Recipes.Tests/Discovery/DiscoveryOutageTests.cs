@@ -93,7 +93,7 @@ public sealed class DiscoveryOutageTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Outage_does_not_hide_a_service_whose_name_has_capitals()
+    public async Task Service_with_a_mixed_case_name_is_found_after_an_outage()
     {
         await RegisterAsync("Stock");
         Disconnect();
@@ -110,7 +110,7 @@ public sealed class DiscoveryOutageTests : IAsyncLifetime
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Request_blames_the_service_only_if_its_empty_list_is_current(bool isSuspended)
+    public async Task Request_reports_an_outage_instead_of_no_instances_if_the_empty_list_is_stale(bool isSuspended)
     {
         using var tree = new ScriptedTree();
         IServiceDirectory directory = Substitute.For<IServiceDirectory>();
@@ -132,7 +132,7 @@ public sealed class DiscoveryOutageTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Last_list_is_used_during_an_outage()
+    public async Task Last_known_instances_are_used_during_an_outage()
     {
         using var tree = new ScriptedTree();
         using IServicePicker picker = tree.Client.CreateServiceDirectory().CreatePicker(ScriptedTree.Service);
@@ -149,7 +149,7 @@ public sealed class DiscoveryOutageTests : IAsyncLifetime
     [InlineData(0, 2)]
     [InlineData(365 * TimeSpan.TicksPerDay, 1)]
     [InlineData(long.MaxValue, 1)]
-    public void Every_down_time_is_valid(long ticks, int instancesPicked)
+    public void Picker_accepts_any_DownTime_from_zero_to_the_maximum(long ticks, int instancesPicked)
     {
         using var tree = new ScriptedTree();
         using IServicePicker picker = tree.Client.CreateServiceDirectory()

@@ -3,7 +3,7 @@ using Microsoft.Extensions.Configuration;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>How named endpoints are found, validated and stored.</summary>
+/// <summary>Tests how named endpoints are discovered, validated and stored.</summary>
 public sealed class NamedEndpointTests
 {
     private static readonly ServiceInstance Instance = new() { Name = "stock", Id = "one", Address = "10.0.0.1", Port = 80 };
@@ -51,7 +51,7 @@ public sealed class NamedEndpointTests
     [InlineData("grpc", "http://*:0")]
     [InlineData("_grpc", "http://*:5001")]
     [InlineData("a.b", "http://*:5001")]
-    public void Endpoint_that_cannot_be_addressed_is_refused(string name, string url) =>
+    public void Invalid_named_endpoint_is_rejected(string name, string url) =>
         Assert.StartsWith("Endpoints", ServiceRegistrationRules.Violation(new() { Endpoints = { [name] = url } }), StringComparison.Ordinal);
 
     [Fact]
@@ -75,7 +75,7 @@ public sealed class NamedEndpointTests
     [Theory]
     [InlineData("http://_grpc.stock/a?b", "stock", "http://10.0.0.1:5001/a?b")]
     [InlineData("https+http://_grpc.stock/a", "_grpc.stock", "http://10.0.0.1/a")]
-    public void Handler_calls_the_named_endpoint_unless_the_service_has_the_whole_name(string url, string service, string expected)
+    public void Host_prefix_selects_a_named_endpoint_unless_it_is_part_of_the_service_name(string url, string service, string expected)
     {
         Dictionary<string, Uri> endpoints = new() { ["grpc"] = new("http://10.0.0.1:5001") };
         Uri uri = new(url);

@@ -197,6 +197,5 @@ public sealed class PickerTests : IDisposable
     private void Publish(params ServiceInstance[] instances) => _lists.OnNext(new("s", instances, 0, Freshness.Live));
 }
 
-/// <summary>The JSON metadata for these tests' payloads.</summary>
 [System.Text.Json.Serialization.JsonSerializable(typeof(Dictionary<string, string>))]
 internal sealed partial class WeightJson : System.Text.Json.Serialization.JsonSerializerContext;

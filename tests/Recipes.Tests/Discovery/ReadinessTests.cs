@@ -136,7 +136,7 @@ public sealed class ReadinessTests
         public void Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
         {
             Thrown.TrySetResult();
-            throw new IOException("The disk of the log is full.");
+            throw new IOException("The log disk is full.");
         }
 
         public void Dispose()

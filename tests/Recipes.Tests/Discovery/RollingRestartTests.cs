@@ -89,7 +89,7 @@ public sealed class RollingRestartTests(ITestOutputHelper output) : IAsyncLifeti
             await CallOnceAsync();
             return _answers.ContainsKey(instance);
         },
-        $"{instance} is called");
+        $"{instance} has served a request");
 
     /// <summary>
     /// Waits until no request can still be routed to a deregistered instance. In production, the drain delay covers this time.
@@ -102,7 +102,8 @@ public sealed class RollingRestartTests(ITestOutputHelper output) : IAsyncLifeti
         // Waits for two calls per caller: the one in flight, and one more in case a connection was still being opened for it.
         int[] last = [.. _turns.Select(static turn => turn + 2)];
         await RecipeFixture.UntilAsync(
-            () => Task.FromResult(Enumerable.Range(0, Callers).All(caller => Volatile.Read(ref _turns[caller]) >= last[caller])), "all call others");
+            () => Task.FromResult(Enumerable.Range(0, Callers).All(caller => Volatile.Read(ref _turns[caller]) >= last[caller])),
+            "all calls have ended");
     }
 
     private async Task CallAsync(int number, CancellationToken over)

@@ -15,7 +15,7 @@ namespace Coordination.Recipes.Tests;
 public sealed class SecureDiscoveryTests
 {
     [Fact]
-    public async Task The_certificate_has_to_name_the_instances_address_and_not_the_service()
+    public async Task TLS_validates_the_certificate_against_the_instance_address_not_the_service_name()
     {
         using var authority = new TestAuthority();
         using X509Certificate2 certificate = authority.Issue("CN=localhost", NameLocalhost, TestAuthority.ServerUse);
@@ -28,7 +28,7 @@ public sealed class SecureDiscoveryTests
         IServiceDirectory directory = registrar.CreateServiceDirectory();
         await RecipeFixture.UntilAsync(
             async () => (await directory.GetInstancesAsync("orders", Cancellation)).Count + (await directory.GetInstancesAsync("stock", Cancellation)).Count == 2,
-            "both are registered");
+            "both services are registered");
 
         await using ServiceProvider services = Trusting(authority.Root, server.ConnectionString);
         HttpClient http = services.GetRequiredService<IHttpClientFactory>().CreateClient("shop");

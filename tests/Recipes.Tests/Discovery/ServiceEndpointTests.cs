@@ -1,6 +1,6 @@
 namespace Coordination.Recipes.Tests;
 
-/// <summary>Which of a web server's listening addresses are advertised.</summary>
+/// <summary>Tests which of a web server's listening addresses are advertised.</summary>
 public sealed class ServiceEndpointTests
 {
     [Theory]

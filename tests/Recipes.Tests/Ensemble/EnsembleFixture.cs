@@ -13,7 +13,7 @@ internal sealed class EnsembleFixture(ITestOutputHelper output) : RecipeFixture
     private readonly MemberLog _log = new();
     private EmbeddedEnsemble? _ensemble;
 
-    public EmbeddedEnsemble Ensemble => _ensemble ?? throw new InvalidOperationException("Nobody has connected yet.");
+    public EmbeddedEnsemble Ensemble => _ensemble ?? throw new InvalidOperationException("The ensemble starts with the first client.");
 
     public async Task StartAsync()
     {
@@ -24,7 +24,7 @@ internal sealed class EnsembleFixture(ITestOutputHelper output) : RecipeFixture
 
     public override async Task<ICoordinationClient> ConnectAsync() => await ConnectAsync(null);
 
-    /// <param name="member">The only server in the client's connection string, or null for all servers.</param>
+    /// <summary>Connects to one member, or to all members if <paramref name="member"/> is null.</summary>
     public async Task<CoordinationClient> ConnectAsync(EmbeddedMember? member)
     {
         await StartAsync();
@@ -42,7 +42,7 @@ internal sealed class EnsembleFixture(ITestOutputHelper output) : RecipeFixture
         int port = ((IPEndPoint)client.Session.Server!).Port;
         await Ensemble.MakeLeaderAsync(Ensemble.Members.Single(member => member.Port == port).Id, Hang.Limit, Cancellation);
 
-        // The transfer can break the connection, and a write that is sent on it would have an unknown outcome.
+        // The leadership transfer can break the connection. Sync first, so that the next write cannot have an unknown outcome.
         await client.SyncAsync("/", Cancellation);
         return client;
     }

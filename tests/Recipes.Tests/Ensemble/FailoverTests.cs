@@ -6,7 +6,7 @@ using Coordination.Testing;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>What an application observes when the ensemble's leader is killed or partitioned.</summary>
+/// <summary>Tests what an application observes when the ensemble's leader is killed or partitioned.</summary>
 public sealed class FailoverTests(ITestOutputHelper output) : IAsyncLifetime
 {
     private const string Path = "/failover";
@@ -18,7 +18,7 @@ public sealed class FailoverTests(ITestOutputHelper output) : IAsyncLifetime
     public ValueTask DisposeAsync() => _fixture.DisposeAsync();
 
     [Fact]
-    public async Task A_lock_held_through_the_leaders_death_stays_held()
+    public async Task A_lock_stays_held_when_the_ensembles_leader_is_killed()
     {
         CoordinationClient holder = await _fixture.ConnectToLeaderAsync();
         ICoordinationClient other = await _fixture.ConnectAsync();
@@ -27,7 +27,7 @@ public sealed class FailoverTests(ITestOutputHelper output) : IAsyncLifetime
 
         await _fixture.KillLeaderAsync();
 
-        // A sync waits for the reconnect. A confirmation that is sent on the broken connection fails instead.
+        // Sync waits for the reconnect. Without it, the confirmation could be sent on the broken connection and fail.
         await holder.SyncAsync(Path, Cancellation);
         Assert.True(await hold.ConfirmAsync(Cancellation));
         Assert.False(hold.HandleLostToken.IsCancellationRequested);
@@ -102,7 +102,7 @@ public sealed class FailoverTests(ITestOutputHelper output) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task No_session_is_lost_and_ephemerals_are_exact_while_servers_die_in_turn()
+    public async Task Sessions_and_ephemerals_survive_when_servers_are_killed_one_at_a_time()
     {
         List<CoordinationClient> clients = [];
         for (int i = 0; i < 9; i++)

@@ -27,7 +27,7 @@ internal sealed class FakeClient : ICoordinationClient
         _changes = new(new(SessionState.Connected, Session));
     }
 
-    /// <summary>Recipes measure this on their own clock, which is the system's in most tests.</summary>
+    /// <summary>Recipes measure this timeout on their own clock, which is the system clock in most tests.</summary>
     public TimeSpan OperationTimeout => Hang.Limit;
 
     /// <summary>Runs before an operation takes effect, and receives the operation's name and path.</summary>
@@ -324,7 +324,7 @@ internal sealed class FakeClient : ICoordinationClient
     }
 
     /// <summary>Creates the error that a server with a full disk returns.</summary>
-    public static CoordinationException NoRoom(ZnodePath path) => new(ErrorCode.NotReadOnly, "There is no room.", path);
+    public static CoordinationException NoRoom(ZnodePath path) => new(ErrorCode.NotReadOnly, "The disk is full.", path);
 
     private async Task<bool> DeleteAfterOutageAsync(ZnodePath path, long czxid)
     {

@@ -32,7 +32,7 @@ internal sealed class FakeTransaction(FakeClient client, FakeTree tree) : IZnode
     public async ValueTask<TransactionOutcome> CommitAsync(CancellationToken cancellationToken = default)
     {
         if (_guards.Exists(static g => g.HandleLostToken.IsCancellationRequested))
-            throw new SessionLostException("A guarding hold is lost.");
+            throw new SessionLostException("The lock that guards the transaction is lost.");
         await client.StepAsync(client.Before, "multi", "/", cancellationToken);
         (int failed, ErrorCode error) = tree.AtOnce(Write);
         if (failed >= 0)
@@ -57,7 +57,7 @@ internal sealed class FakeTransaction(FakeClient client, FakeTree tree) : IZnode
         _ => ErrorCode.Ok,
     };
 
-    /// <returns>The index and error of the first failing operation, or -1 if all operations were applied.</returns>
+    /// <summary>Applies the operations. Returns the index and error of the first failure, or -1 on success.</summary>
     private (int Failed, ErrorCode Error) Write()
     {
         for (int i = 0; i < _operations.Count; i++)

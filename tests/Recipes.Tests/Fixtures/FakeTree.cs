@@ -13,7 +13,7 @@ internal sealed class FakeTree
     private long _zxid;
     private long _sessions = 0x1000;
 
-    /// <summary>Completes at the next change.</summary>
+    /// <summary>A task that completes at the next change to the tree.</summary>
     public Task Changed
     {
         get
@@ -65,7 +65,7 @@ internal sealed class FakeTree
     {
         lock (_gate)
         {
-            // As on a real server. An ephemeral znode of an ended session would never be deleted.
+            // Rejected as on a real server, because an ephemeral znode of an ended session would never be deleted.
             if (_ended.Contains(session))
                 throw new SessionLostException("The session has ended.", path);
 

@@ -5,7 +5,7 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>Servers and clients whose clocks stand still, so that no session or request times out on a busy machine.</summary>
+/// <summary>Creates servers and clients with frozen clocks, so that no session or request times out on a busy machine.</summary>
 internal static class FrozenTime
 {
     public static ValueTask<EmbeddedServer> StartServerAsync(EmbeddedServerOptions? options = null)
@@ -15,7 +15,9 @@ internal static class FrozenTime
         return EmbeddedServer.StartAsync(options, TestContext.Current.CancellationToken);
     }
 
-    /// <summary>Creates a client. Recipes measure its operation timeout on their own clock, which is the system's in most tests.</summary>
+    /// <summary>
+    /// Creates a client. Recipes measure its operation timeout on their own clock, which is the system clock in most tests.
+    /// </summary>
     public static CoordinationClient CreateClient(string connectionString, Action<CoordinationOptions>? configure = null, TimeProvider? clock = null) =>
         TestClient.Create(connectionString, (static options => options.OperationTimeout = Hang.Limit) + configure, clock);
 }

@@ -3,12 +3,12 @@ using Microsoft.Extensions.Logging.Testing;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>The collected log entries as text, each with its exception.</summary>
+/// <summary>Formats collected log entries as text, including their exceptions.</summary>
 internal static class LogExtensions
 {
     public static string Text(this FakeLogCollector log) => string.Join('\n', log.GetSnapshot().Select(Format));
 
-    /// <summary>The warnings and errors.</summary>
+    /// <summary>Returns the warnings and errors.</summary>
     public static string[] Problems(this FakeLogCollector log) =>
         [.. log.GetSnapshot().Where(static record => record.Level >= LogLevel.Warning).Select(Format)];
 

@@ -9,11 +9,11 @@ internal sealed class Positions : IProgress<int>
 {
     private readonly ConcurrentQueue<int> _all = new();
 
-    /// <summary>The positions other than 0, which may or may not be reported.</summary>
+    /// <summary>The reported queue positions. Position 0 is excluded, because it is not always reported.</summary>
     public IEnumerable<int> WhileWaiting => _all.Where(static position => position > 0);
 
     public void Report(int value) => _all.Enqueue(value);
 
     public Task UntilAsync(int position) =>
-        RecipeFixture.UntilAsync(() => _all.Contains(position), $"position {position}");
+        RecipeFixture.UntilAsync(() => _all.Contains(position), $"position {position} is reported");
 }

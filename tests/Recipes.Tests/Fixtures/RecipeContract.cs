@@ -8,7 +8,6 @@ public abstract class RecipeContract(RecipeFixture fixture) : IAsyncLifetime
     private protected ICoordinationClient _one = null!;
     private protected ICoordinationClient _two = null!;
 
-    /// <summary>The fixture that provides the server and its clients.</summary>
     protected RecipeFixture Fixture { get; } = fixture;
 
     public async ValueTask InitializeAsync()

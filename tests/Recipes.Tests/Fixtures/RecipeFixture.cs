@@ -21,7 +21,6 @@ public abstract class RecipeFixture : IAsyncDisposable
     /// <inheritdoc cref="UntilAsync(Func{Task{bool}}, string)"/>
     public static Task UntilAsync(Func<bool> condition, string what) => UntilAsync(() => Task.FromResult(condition()), what);
 
-    /// <summary>Waits until a token is cancelled.</summary>
     public static async Task UntilCancelledAsync(CancellationToken token)
     {
         var cancelled = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -43,7 +42,6 @@ public abstract class RecipeFixture : IAsyncDisposable
         }
     }
 
-    /// <summary>Waits until a znode has the given number of children.</summary>
     public static Task UntilChildrenAsync(ICoordinationClient client, string path, int count) =>
         UntilAsync(async () => (await ChildrenAsync(client, path)).Count == count, $"{path} has {count} children");
 }

@@ -35,7 +35,7 @@ internal sealed class SessionEnder
             }
             catch (IOException)
             {
-                // The server closed without responding, or the client took its session back. The next handshake shows which.
+                // Either the server closed the connection or the client reclaimed its session. The next handshake shows which happened.
             }
         }
     }

@@ -53,14 +53,14 @@ public abstract class GroupContract(RecipeFixture fixture) : RecipeContract(fixt
         await Fixture.EndSessionAsync(_one);
         await RecipeFixture.UntilAsync(
             async () => await _two.ExistsAsync(one.Path) is { } stat && stat.EphemeralOwner != session,
-            "the member is there with the new session");
+            "the new session owns the member's znode");
         await one.Status.FirstAsync(static s => s.State == PersistentNodeState.Present).Timeout(Hang.Limit).ToTask();
         await _two.SetAsync(one.Path, "rubbish"u8.ToArray());
         await UntilAsync(_two.CreateGroup(Path), "one=v1");
         long czxid = (await _two.ExistsAsync(one.Path))!.Value.Czxid;
         await _two.DeleteAsync(one.Path);
         await RecipeFixture.UntilAsync(
-            async () => await _two.ExistsAsync(one.Path) is { } stat && stat.Czxid != czxid, "the member is there again");
+            async () => await _two.ExistsAsync(one.Path) is { } stat && stat.Czxid != czxid, "the member is recreated");
     }
 
     [Theory]

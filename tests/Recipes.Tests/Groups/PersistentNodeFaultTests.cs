@@ -52,7 +52,7 @@ public sealed class PersistentNodeFaultTests : IAsyncDisposable
     [InlineData("get", false)]
     [InlineData("create", false)]
     [InlineData("create", true)]
-    public async Task Disposal_at_each_step_leaves_nothing(string at, bool afterwards)
+    public async Task Disposal_at_each_step_leaves_no_znode(string at, bool afterwards)
     {
         FakeClient client = _fixture.NewClient();
         var reached = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -91,11 +91,11 @@ public sealed class PersistentNodeFaultTests : IAsyncDisposable
         Assert.Null(_fixture.Tree.Find(Path));
     }
 
-    /// <summary>Imitates a host that stops during a short outage: it disposes the node first and then the client.</summary>
+    /// <summary>Imitates a host that stops during a short outage: it disposes the persistent node first and then the client.</summary>
     [Fact]
     public async Task A_non_ephemeral_node_disposed_without_a_session_is_still_deleted()
     {
-        // The dispose waits for one session timeout in real time.
+        // Disposal waits for one session timeout in real time.
         await using EmbeddedServer server = await FrozenTime.StartServerAsync(new() { MaxSessionTimeout = Hang.Limit });
         await using FaultProxy proxy = FaultProxy.Start(server.ConnectionString);
         var clock = new FakeTimeProvider();
@@ -183,7 +183,7 @@ public sealed class PersistentNodeFaultTests : IAsyncDisposable
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task A_removal_that_the_servers_temporarily_reject_blocks_the_next_handle_but_not_disposal(bool ephemeral)
+    public async Task A_temporarily_rejected_delete_delays_the_next_node_on_the_path_but_not_disposal(bool ephemeral)
     {
         FakeClient client = _fixture.NewClient();
 
@@ -227,7 +227,7 @@ public sealed class PersistentNodeFaultTests : IAsyncDisposable
         answered.SetResult();
         await first.Status.LastAsync().Timeout(Hang.Limit).ToTask();
         Task present = second.WaitUntilPresentAsync().AsTask();
-        await time.AdvanceUntilAsync(TimeSpan.FromSeconds(1), () => present.IsCompletedSuccessfully, "the second node is there");
+        await time.AdvanceUntilAsync(TimeSpan.FromSeconds(1), () => present.IsCompletedSuccessfully, "the second node exists");
 
         Assert.Equal(await created.Task, _fixture.Tree.Find(Path)?.Stat.Czxid);
     }

@@ -48,7 +48,7 @@ public sealed class TimeToLiveTests
 
         time.Advance(TimeSpan.FromSeconds(11));
 
-        await RecipeFixture.UntilAsync(async () => await client.ExistsAsync(Path) is null, "the server deletes it");
+        await RecipeFixture.UntilAsync(async () => await client.ExistsAsync(Path) is null, "the server deletes the znode");
     }
 
     [Fact]
@@ -64,14 +64,14 @@ public sealed class TimeToLiveTests
         {
             await time.AdvanceToTimerAsync(TimeSpan.FromMinutes(30));
             await RecipeFixture.UntilAsync(
-                () => Task.FromResult(fixture.Tree.Find(Path + "/touch")?.Stat.Version == signs), "it gives a sign of life");
+                () => Task.FromResult(fixture.Tree.Find(Path + "/touch")?.Stat.Version == signs), "the znode is refreshed");
         }
 
         Assert.Equal(0, fixture.Tree.Find(Path)!.Stat.Version);
     }
 
     [Fact]
-    public async Task Two_handles_for_one_znode_do_not_restore_their_data_over_each_other()
+    public async Task Two_handles_for_one_znode_do_not_keep_overwriting_each_other()
     {
         await using var fixture = new FakeFixture();
         await using IPersistentNode first = fixture.NewClient().KeepNode(Path, "first"u8.ToArray(), Options);
@@ -85,7 +85,7 @@ public sealed class TimeToLiveTests
         Znode znode = fixture.Tree.Find(Path)!;
         Assert.Equal((4, 0), (znode.Stat.Version, znode.Data.Length));
         fixture.Tree.Delete(Path);
-        await RecipeFixture.UntilAsync(() => fixture.Tree.Find(Path) is not null, "somebody makes it again");
+        await RecipeFixture.UntilAsync(() => fixture.Tree.Find(Path) is not null, "the znode is recreated");
     }
 
     [Fact]

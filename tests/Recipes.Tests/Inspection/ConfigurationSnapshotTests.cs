@@ -27,7 +27,7 @@ public sealed class ConfigurationSnapshotTests : ConfigurationFixture
     [InlineData("""{"Vat": 19, /* percent */ }""", null)]
     [InlineData("""{"Vat": 190}""", "too high")]
     [InlineData("""{"Vat": }""", "line 1")]
-    public void Error_comes_from_the_parser_or_the_validator(string json, string? error)
+    public void Snapshot_reports_parse_and_validation_errors(string json, string? error)
     {
         var source = new CoordinationConfigurationSource
         {
@@ -50,15 +50,15 @@ public sealed class ConfigurationSnapshotTests : ConfigurationFixture
         Assert.Equal(["Proxy=(null)", "Routes:/api=2", "Routes:home=1", "Routes=(null)"], Dump(application));
 
         await WriteAsync(ExtraKeys, "{");
-        await UntilAsync(() => Log.Text().Contains("not valid JSON", StringComparison.Ordinal), "the rejection");
+        await UntilAsync(() => Log.Text().Contains("not valid JSON", StringComparison.Ordinal), "the rejection is logged");
         Assert.Equal("2", application["Routes:/api"]);
 
         await WriteAsync(ExtraKeys, """{"Routes:/v2": "3"}""");
-        await UntilAsync(() => application["Routes:/v2"] == "3", "the update");
+        await UntilAsync(() => application["Routes:/v2"] == "3", "the update is loaded");
         Assert.Equal(["Routes:/v2=3", "Routes:home=1", "Routes=(null)"], Dump(application));
 
         await Writer.DeleteAsync(ExtraKeys);
-        await UntilAsync(() => application["Routes:/v2"] is null, "the removal");
+        await UntilAsync(() => application["Routes:/v2"] is null, "the key is removed");
         Assert.Equal(["Routes:home=1", "Routes=(null)"], Dump(application));
     }
 }

@@ -15,7 +15,7 @@ public sealed class RecipeInspectorTests() : RecipeContract(new EmbeddedFixture(
     [InlineData(ContenderNaming.Curator)]
     [InlineData(ContenderNaming.Kazoo)]
     [InlineData(ContenderNaming.Medallion)]
-    public async Task Scan_agrees_with_the_lock_itself(ContenderNaming naming)
+    public async Task Scan_reports_the_same_contenders_as_InspectAsync(ContenderNaming naming)
     {
         IDistributedReaderWriterLock first = _one.CreateReaderWriterLock("/a/b", new() { Naming = naming, Identity = "first" });
         IDistributedReaderWriterLock second = _two.CreateReaderWriterLock("/a/b", new() { Naming = naming, Identity = "second" });
@@ -35,7 +35,7 @@ public sealed class RecipeInspectorTests() : RecipeContract(new EmbeddedFixture(
     }
 
     [Fact]
-    public async Task Semaphore_is_one_lock_and_its_waiting_lease_does_not_hold()
+    public async Task Scan_reports_a_semaphore_as_one_lock_and_a_pending_lease_as_a_waiter()
     {
         IDistributedSemaphore semaphore = _one.CreateSemaphore("/pool", maxCount: 2);
         IDistributedSemaphoreLeases held = await semaphore.AcquireAsync(count: 2);
@@ -44,7 +44,7 @@ public sealed class RecipeInspectorTests() : RecipeContract(new EmbeddedFixture(
             async () => (await RecipeInspector.ScanAsync(_two, "/")).Locks is [{ Kind: RecipeKind.Semaphore, Path.Value: "/pool" } found]
                 && (await RecipeFixture.ChildrenAsync(_two, "/pool/leases")).Count == 3
                 && (found.Holders.Count(), found.Waiters.Count()) == (2, 2),
-            "two holders and two waiters");
+            "the scan finds two holders and two waiters");
 
         await held.DisposeAsync();
         IDistributedSemaphoreHandle[] next = await Task.WhenAll(waiting);
@@ -109,7 +109,7 @@ public sealed class RecipeInspectorTests() : RecipeContract(new EmbeddedFixture(
     [InlineData("__WRIT__0000000001 __READ__0000000001 __READ__0000000002", "HH-")]
     [InlineData("__READ__0000000001 __READ__0000000002 __WRIT__0000000003 __READ__0000000004", "HH--")]
     [InlineData("__lock__0000000001 lock-0000000002", "H-")]
-    public void Names_alone_give_the_order_and_the_holders(string names, string holds)
+    public void Queue_order_and_holders_are_derived_from_znode_names_alone(string names, string holds)
     {
         ZnodePath[] paths = [.. names.Split(' ').Select(static name => new ZnodePath($"/p/{Hex}{name}"))];
 

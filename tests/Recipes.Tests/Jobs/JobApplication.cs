@@ -10,7 +10,7 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>An attempt that lasts until the test completes it. It ignores its token, as a paused process does.</summary>
+/// <summary>A job attempt that runs until the test completes it. It ignores cancellation, as a paused process would.</summary>
 internal sealed record JobAttempt(ScheduledJobContext Context, ICoordinationClient Client, CancellationToken Token)
 {
     public TaskCompletionSource End { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -32,7 +32,7 @@ internal sealed class JobApplication : IAsyncDisposable
 
     public FakeLogCollector Log { get; } = new();
 
-    /// <summary>The number of attempts that have started and that the test has not taken.</summary>
+    /// <summary>The number of started attempts that the test has not yet dequeued.</summary>
     public int Waiting => _attempts.Reader.Count;
 
     public static async Task<ScheduledJobStatus> UntilAsync(ICoordinationClient client, Func<ScheduledJobStatus, bool> condition)
@@ -72,7 +72,7 @@ internal sealed class JobApplication : IAsyncDisposable
 
     public Task<JobAttempt> NextAsync() => _attempts.Reader.ReadAsync().AsTask().WaitAsync(Hang.Limit);
 
-    /// <summary>Lets the next attempt return, and waits until that is recorded.</summary>
+    /// <summary>Completes the next attempt, and waits until its result is recorded.</summary>
     public async Task<ScheduledJobContext> CompleteNextAsync()
     {
         JobAttempt attempt = await NextAsync();

@@ -5,7 +5,7 @@ namespace Coordination.Recipes.Tests;
 
 public sealed class JobScheduleTests
 {
-    // The rules of Berlin, without depending on the machine's time zone database.
+    // Defines Berlin's time zone here, so that the tests do not depend on the machine's time zone database.
     private static readonly TimeZoneInfo Berlin = TimeZoneInfo.CreateCustomTimeZone("Berlin", TimeSpan.FromHours(1), "Berlin", "CET", "CEST",
     [
         TimeZoneInfo.AdjustmentRule.CreateAdjustmentRule(
@@ -60,7 +60,7 @@ public sealed class JobScheduleTests
     [InlineData("report ", "@daily", "white space")]
     [InlineData("..", "@daily", "not a valid job name")]
     [InlineData("taken", "@daily", "already registered")]
-    public void A_mistake_is_rejected_at_registration(string name, string cron, string reason)
+    public void An_invalid_job_name_or_cron_expression_is_rejected_at_registration(string name, string cron, string reason)
     {
         ICoordinationBuilder builder = new ServiceCollection().AddCoordination("127.0.0.1:1").AddScheduledJob("taken", "@daily", Nothing);
 

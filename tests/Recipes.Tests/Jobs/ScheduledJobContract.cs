@@ -32,7 +32,7 @@ public abstract class ScheduledJobContract(RecipeFixture fixture) : RecipeContra
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task After_downtime_the_latest_missed_occurrence_runs_unless_it_is_skipped(bool skips)
+    public async Task After_downtime_the_latest_missed_occurrence_runs_unless_SkipMissedRuns_is_set(bool skips)
     {
         await using var app = new JobApplication();
         IHost first = await app.StartAsync(_one);
@@ -134,7 +134,7 @@ public abstract class ScheduledJobContract(RecipeFixture fixture) : RecipeContra
     }
 
     [Fact]
-    public async Task A_failure_is_recorded_briefly_and_not_repeated()
+    public async Task A_failed_run_is_recorded_with_a_truncated_error_and_is_not_retried()
     {
         await using var app = new JobApplication();
         IHost host = await app.StartAsync(_one);

@@ -15,7 +15,7 @@ public sealed class ScheduledJobFaultTests
     [Theory]
     [InlineData(24)]
     [InlineData(-24)]
-    public async Task The_servers_clock_decides_when_an_instances_clock_is_a_day_off(int hours)
+    public async Task Jobs_follow_the_servers_clock_if_an_instances_clock_is_a_day_off(int hours)
     {
         var serverClock = new FakeTimeProvider(Start.AddHours(2).AddMilliseconds(-1));
         await using EmbeddedServer server = await FrozenTime.StartServerAsync(new() { TimeProvider = serverClock });
@@ -25,7 +25,7 @@ public sealed class ScheduledJobFaultTests
         await app.StartAsync(client, configure: static options => options.TimeProvider = null, localClock: localClock);
         await app.UntilLoggedAsync("clock differs from the servers'");
 
-        // The servers' clock stands still, so the instance keeps believing that the job is due and takes the lock in vain.
+        // The job is due only on the instance's clock, so the instance repeatedly takes the lock without running the job.
         await RecipeFixture.UntilAsync(
             async () => await client.ExistsAsync("/scheduled-jobs/report/running") is { Cversion: >= 6 }, "the lock was taken three times");
         Assert.Empty((await UntilAsync(client, static _ => true)).Runs);
@@ -37,7 +37,7 @@ public sealed class ScheduledJobFaultTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_run_is_recorded_through_a_lost_reply_or_a_server_restart(bool restarts)
+    public async Task A_run_is_recorded_despite_a_lost_reply_or_a_server_restart(bool restarts)
     {
         await using EmbeddedServer server = await FrozenTime.StartServerAsync(new() { Port = LoopbackPort.Free() });
         await using EmbeddedLink link = server.OpenLink();
@@ -81,7 +81,8 @@ public sealed class ScheduledJobFaultTests
     [Theory]
     [InlineData(true, ScheduledJobOutcome.Succeeded)]
     [InlineData(false, ScheduledJobOutcome.Lost)]
-    public async Task A_run_whose_instance_stops_during_a_read_is_lost_only_if_it_was_not_recorded(bool isRecorded, ScheduledJobOutcome expected)
+    public async Task Job_status_shows_a_stopped_instances_run_as_lost_only_if_no_result_was_recorded(
+        bool isRecorded, ScheduledJobOutcome expected)
     {
         await using var fixture = new FakeFixture();
         FakeClient instance = fixture.NewClient();
@@ -143,7 +144,7 @@ public sealed class ScheduledJobFaultTests
     }
 
     [Fact]
-    public void A_start_whose_reply_was_lost_is_recognized()
+    public void A_run_is_not_started_twice_if_the_reply_to_its_start_is_lost()
     {
         var rules = new JobRules(JobSchedule.Parse("@hourly"), skipsMissedRuns: false, "a");
         JobRecord started = rules.Advance(rules.Create(Start), Start.AddHours(1), fencingToken: 7);

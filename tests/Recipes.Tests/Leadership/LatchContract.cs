@@ -79,7 +79,7 @@ public abstract class LatchContract(RecipeFixture fixture) : RecipeContract(fixt
     }
 
     [Fact]
-    public async Task Terms_continue_after_a_lost_session()
+    public async Task TermsAsync_yields_a_new_term_after_a_lost_session()
     {
         await using ILeaderLatch latch = _one.CreateLeaderLatch(Path);
         await using IAsyncEnumerator<LeaderTerm> terms = latch.TermsAsync().GetAsyncEnumerator();

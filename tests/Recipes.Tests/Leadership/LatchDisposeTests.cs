@@ -3,7 +3,7 @@ using Coordination.Testing;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>Races the disposal of a latch against its winning the election.</summary>
+/// <summary>Disposes a latch at the same time as it wins the election.</summary>
 public sealed class LatchDisposeTests : IAsyncDisposable
 {
     private const string Path = "/leaders/dispose";

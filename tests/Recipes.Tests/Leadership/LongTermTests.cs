@@ -3,7 +3,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>Terms longer than timers can measure.</summary>
+/// <summary>Tests leadership terms that exceed the maximum duration of a timer.</summary>
 public sealed class LongTermTests
 {
     private static readonly TimeSpan TooLong = TimeSpan.FromDays(50);

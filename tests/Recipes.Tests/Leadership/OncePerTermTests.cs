@@ -5,7 +5,7 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>An elected service with <see cref="ElectedServiceOptions.RunOncePerTerm"/>.</summary>
+/// <summary>Tests elected services with <see cref="ElectedServiceOptions.RunOncePerTerm"/>.</summary>
 public sealed class OncePerTermTests
 {
     [Theory]
@@ -45,7 +45,7 @@ public sealed class OncePerTermTests
 
     private static async Task<Migration> StartAsync(FakeClient client, int failures)
     {
-        // The clock stands still, so a grace period that was waited for would never end.
+        // The clock is frozen, so the test would hang if the service waited for the grace period.
         var time = new FakeTimeProvider();
         ElectedServiceOptions options = new() { RunOncePerTerm = true, RestartDelay = TimeSpan.Zero, GracePeriod = TimeSpan.FromMinutes(1) };
         var service = new Migration(failures);

@@ -38,7 +38,7 @@ public sealed class JobLeaseFaultTests : IAsyncDisposable
         Once(client, after: true, () =>
         {
             client.Before = (_, path, _) =>
-                outage-- > 0 ? throw new ConnectionUnavailableException("No server answers.", path) : Task.CompletedTask;
+                outage-- > 0 ? throw new ConnectionUnavailableException("No server responds.", path) : Task.CompletedTask;
             throw new OutcomeUnknownException("The reply was lost.");
         });
 
@@ -53,7 +53,7 @@ public sealed class JobLeaseFaultTests : IAsyncDisposable
         await using IJobRun? run = await client.CreateJobLease(Path).TryBeginAsync();
         Once(client, after: true, () =>
         {
-            client.Before = static (_, path, _) => throw new ConnectionUnavailableException("No server answers.", path);
+            client.Before = static (_, path, _) => throw new ConnectionUnavailableException("No server responds.", path);
             client.NoticeLoss();
             throw new OutcomeUnknownException("The reply was lost.");
         });

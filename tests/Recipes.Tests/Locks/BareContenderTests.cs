@@ -31,7 +31,7 @@ public sealed class BareContenderTests
     [Theory]
     [InlineData(ContenderNaming.Medallion)]
     [InlineData(ContenderNaming.Curator)]
-    public async Task A_lost_create_reply_is_recovered_after_a_request_to_release(ContenderNaming ofWhoAsks)
+    public async Task A_contender_finds_its_znode_after_a_lost_reply_even_if_release_was_requested(ContenderNaming ofWhoAsks)
     {
         await using var fixture = new FakeFixture();
         FakeClient client = fixture.NewClient();
@@ -58,7 +58,7 @@ public sealed class BareContenderTests
         await using var fixture = new FakeFixture();
         FakeClient client = fixture.NewClient();
 
-        // The holder watches its znode after a delay, which must not elapse before the fault is in place.
+        // The holder starts to watch its znode after a delay. The frozen clock lets the test inject the fault first.
         var time = new ObservedTimeProvider();
         var locks = new DistributedLockProvider(RecipeContext.Of(client) with { Time = time }, Options);
         await using IDistributedLockHandle held = await locks.CreateLockAt(Path).AcquireAsync();
@@ -85,23 +85,25 @@ public sealed class BareContenderTests
 
         Assert.Single(fixture.Tree.Children(Path));
 
-        // The session must not be handed over yet, because the next process would not delete this znode.
+        // The session must still be held. If it were detached now, the resuming process would not delete this znode.
         Assert.NotEqual(0, client.Holds);
         client.Before = null;
         await RecipeFixture.UntilChildrenAsync(client, Path, 0);
-        await RecipeFixture.UntilAsync(() => client.Holds == 0, "nothing needs the session any more");
+        await RecipeFixture.UntilAsync(() => client.Holds == 0, "all session holds are released");
     }
 
-    /// <summary>Waiters retry repeatedly during an outage. A search for each attempt would flood the servers when they return.</summary>
+    /// <summary>
+    /// Waiters retry often during an outage. Searching for each attempt's znode would flood the servers when they recover.
+    /// </summary>
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_create_that_was_not_sent_or_was_rejected_starts_no_search(bool isRefused)
+    public async Task An_unsent_or_rejected_create_does_not_trigger_a_search_for_its_znode(bool isRefused)
     {
         await using var fixture = new FakeFixture();
         FakeClient client = fixture.NewClient();
         client.Before = (step, path, token) => step == "create"
-            ? throw (isRefused ? FakeClient.NoRoom(path) : new ConnectionUnavailableException("No server answers.", path))
+            ? throw (isRefused ? FakeClient.NoRoom(path) : new ConnectionUnavailableException("No server responds.", path))
             : Task.Delay(Timeout.Infinite, token);
 
         await Assert.ThrowsAnyAsync<CoordinationException>(async () => await client.CreateLock(Path, Options).AcquireAsync());
@@ -111,7 +113,7 @@ public sealed class BareContenderTests
     }
 
     [Fact]
-    public async Task Cancellation_between_a_create_and_its_reply_leaves_nothing()
+    public async Task Cancellation_between_a_create_and_its_reply_leaves_no_znode()
     {
         await using var fixture = new FakeFixture();
         FakeClient client = fixture.NewClient();
@@ -127,6 +129,6 @@ public sealed class BareContenderTests
             async () => await client.CreateLock(Path, Options).AcquireAsync(cancellationToken: cancel.Token));
 
         await RecipeFixture.UntilChildrenAsync(client, Path, 0);
-        await RecipeFixture.UntilAsync(() => client.Holds == 0, "nothing needs the session any more");
+        await RecipeFixture.UntilAsync(() => client.Holds == 0, "all session holds are released");
     }
 }

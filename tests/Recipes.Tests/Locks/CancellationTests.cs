@@ -2,11 +2,11 @@ using Coordination.Testing;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>The linked sources of handles, and the overloads that take only a token.</summary>
+/// <summary>Tests <c>CreateLinkedTokenSource</c> on lock handles, and the overloads that take only a cancellation token.</summary>
 public sealed class CancellationTests() : RecipeContract(new FakeFixture())
 {
     [Fact]
-    public async Task A_linked_source_follows_its_own_caller_only()
+    public async Task Cancelling_a_callers_token_cancels_only_that_callers_linked_source()
     {
         using var caller = new CancellationTokenSource();
         await using IDistributedLockHandle handle = await _one.CreateLock("/a").AcquireAsync();
@@ -20,7 +20,7 @@ public sealed class CancellationTests() : RecipeContract(new FakeFixture())
     }
 
     [Fact]
-    public async Task A_deleted_znode_cancels_earlier_and_later_sources_but_not_disposed_ones()
+    public async Task Losing_a_lock_cancels_existing_and_new_linked_sources_but_not_disposed_ones()
     {
         await using IDistributedCompositeLockHandle both = await _one.CreateCompositeLock(["/a", "/b"]).AcquireAsync();
         using CancellationTokenSource earlier = both.CreateLinkedTokenSource();
@@ -37,7 +37,7 @@ public sealed class CancellationTests() : RecipeContract(new FakeFixture())
     }
 
     [Fact]
-    public async Task The_session_forgets_the_sources_of_a_released_lock()
+    public async Task Session_loss_does_not_cancel_the_linked_sources_of_a_released_lock()
     {
         IDistributedLockHandle handle = await _one.CreateLock("/a").AcquireAsync();
         using CancellationTokenSource work = handle.CreateLinkedTokenSource();
@@ -49,7 +49,7 @@ public sealed class CancellationTests() : RecipeContract(new FakeFixture())
     }
 
     [Fact]
-    public async Task Overloads_with_only_a_token_wait_until_it_is_canceled_unless_they_try()
+    public async Task Token_only_overloads_wait_until_cancelled_and_their_Try_variants_return_at_once()
     {
         using var cancel = new CancellationTokenSource();
         CancellationToken ct = cancel.Token;

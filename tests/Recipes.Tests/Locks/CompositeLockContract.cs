@@ -16,7 +16,7 @@ public abstract class CompositeLockContract(RecipeFixture fixture) : RecipeContr
 
         Assert.Equal(Paths, handle.Holds.Select(static hold => hold.HolderPath!.Value.Parent));
         Assert.Equal(3, handle.Holds.Select(static hold => hold.FencingToken).Distinct().Count());
-        Assert.True(handle.Holds[1].FencingToken < handle.Holds[0].FencingToken, "Whatever the order of the names, a is taken before b.");
+        Assert.True(handle.Holds[1].FencingToken < handle.Holds[0].FencingToken, "Lock a must be acquired before lock b.");
         Assert.True(await handle.ConfirmAsync());
         Assert.True(handle.SafeFor > TimeSpan.Zero);
         foreach (ZnodePath path in Paths)
@@ -52,7 +52,7 @@ public abstract class CompositeLockContract(RecipeFixture fixture) : RecipeContr
     }
 
     [Fact]
-    public async Task A_name_given_twice_is_one_lock()
+    public async Task A_duplicate_lock_name_is_acquired_only_once()
     {
         await using IDistributedCompositeLockHandle handle = await _one.CreateCompositeLock([Paths[0], Paths[0]]).AcquireAsync(Hang.Limit);
 

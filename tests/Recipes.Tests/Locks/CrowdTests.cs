@@ -37,13 +37,13 @@ public sealed class CrowdTests
         var random = new Random(99);
         for (int fault = 0; fault < Faults; fault++)
         {
-            // In the first half only connections break, so holders must never overlap. In the second half sessions also expire, which a
-            // holder notices too late.
+            // In the first half only connections break, so holders must never overlap. In the second half sessions also expire, so a holder
+            // can learn of its loss after the next holder has started.
             _sessionsEnd = fault >= Faults / 2;
             int holds = Volatile.Read(ref _holds);
             await Task.Delay(random.Next(50, 200), cancellation);
 
-            // Only every other fault waits for recovery, so the rest can hit a recovery in progress.
+            // The test waits for recovery after every second fault only, so that the other faults can interrupt a recovery.
             if (fault % 2 == 0)
                 await RecipeFixture.UntilAsync(() => Volatile.Read(ref _holds) >= holds + 2, "the lock is acquired again");
             if (_sessionsEnd && random.Next(2) == 0)
@@ -54,7 +54,7 @@ public sealed class CrowdTests
 
         await over.CancelAsync();
         await Task.WhenAll(crowd).WaitAsync(Hang.Limit, cancellation);
-        Assert.True(_holds > 10, $"only {_holds} holds");
+        Assert.True(_holds > 10, $"The lock was acquired only {_holds} times.");
 
         // The sessions are still open, so this shows that every contender deleted its own znode.
         await RecipeFixture.UntilChildrenAsync(clients[0], Path, 0);
@@ -85,7 +85,7 @@ public sealed class CrowdTests
         }
     }
 
-    /// <summary>The protected resource. Fencing tokens must increase, and no higher token may enter while a holder is inside.</summary>
+    /// <summary>Simulates the protected resource. It asserts that fencing tokens increase and that holders do not overlap.</summary>
     private async Task GuardedAsync(IDistributedLockHandle handle, int milliseconds)
     {
         bool strict;
@@ -95,13 +95,13 @@ public sealed class CrowdTests
             // Read under the lock. Otherwise sessions could start expiring and another holder could enter before this check.
             strict = !_sessionsEnd;
             _holds++;
-            Assert.True(token != _highest, "one hold was given twice");
-            Assert.True(!strict || token > _highest, $"0x{token:x} came in behind 0x{_highest:x}");
+            Assert.True(token != _highest, "Two holders have the same fencing token.");
+            Assert.True(!strict || token > _highest, $"Token 0x{token:x} entered after the higher token 0x{_highest:x}.");
             _highest = Math.Max(_highest, token);
         }
 
         await Task.Delay(milliseconds, CancellationToken.None);
         lock (_gate)
-            Assert.True(!strict || _sessionsEnd || token == _highest, $"0x{_highest:x} came in while 0x{token:x} was there");
+            Assert.True(!strict || _sessionsEnd || token == _highest, $"Token 0x{_highest:x} entered while 0x{token:x} held the lock.");
     }
 }

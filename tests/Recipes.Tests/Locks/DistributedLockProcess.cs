@@ -3,13 +3,10 @@ using Coordination.Client;
 namespace Coordination.Recipes.Tests;
 
 /// <summary>
-/// Imitates a contender of DistributedLock.ZooKeeper 1.0: an empty sequential znode with no unique prefix. Its parent is persistent and is
-/// deleted by a release that leaves it empty. It counts only siblings with a known prefix.
+/// Imitates a contender of DistributedLock.ZooKeeper 1.0: an empty sequential znode with no unique prefix. Its parent is persistent, and
+/// the last release deletes it. <c>kind</c> is the contender's name prefix, and <c>blockedBy</c> lists the prefixes of the earlier
+/// contenders that block it.
 /// </summary>
-/// <param name="client">The client that sends its requests.</param>
-/// <param name="path">The path of the lock.</param>
-/// <param name="kind">The prefix before the sequence number.</param>
-/// <param name="blockedBy">The prefixes of earlier contenders that block it.</param>
 internal sealed class DistributedLockProcess(ICoordinationClient client, string path, string kind = "lock-", params string[] blockedBy)
 {
     private readonly string[] _blockedBy = blockedBy.Length == 0 ? [kind] : blockedBy;

@@ -2,14 +2,14 @@ using Coordination.Testing;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>Events that race with the downgrade of a write lock.</summary>
+/// <summary>Tests events that race with the downgrade of a write lock.</summary>
 public sealed class DowngradeFaultTests
 {
     private const string Path = "/locks/downgrade";
 
     /// <summary>
-    /// The reader's and the writer's znodes both exist. A requester that listed only the writer's znode writes to that one, which the
-    /// holder no longer watches.
+    /// During a downgrade, both the reader's and the writer's znodes exist. Another client may write its release request to the writer's
+    /// znode, which the holder no longer watches.
     /// </summary>
     [Fact]
     public async Task A_request_to_release_written_to_the_old_writer_znode_reaches_the_reader()

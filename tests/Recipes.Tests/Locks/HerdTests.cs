@@ -37,7 +37,7 @@ public sealed class HerdTests(ITestOutputHelper output)
             Task[] all = [.. clients.Select((client, i) => AcquireAsync(client, i + 1))];
 
             // Each client has one watch: the holder on its own znode, and each waiter on its predecessor.
-            await Eventually.HoldsAsync(async () => await CountWatchesAsync(port) >= Contenders, () => "not everybody waits");
+            await Eventually.HoldsAsync(async () => await CountWatchesAsync(port) >= Contenders, () => "some waiters have no watch");
             _events.Clear();
             Assert.True(await news.WaitAsync(Hang.Limit, Cancellation));
             for (int left = Contenders - 1; left >= 0; left--)
@@ -45,7 +45,7 @@ public sealed class HerdTests(ITestOutputHelper output)
                 Assert.True(holds.TryDequeue(out (int Connection, IDistributedLockHandle Handle) hold));
                 string path = hold.Handle.HolderPath!.Value.Value;
                 await hold.Handle.DisposeAsync();
-                Assert.True(left == 0 || await news.WaitAsync(Hang.Limit, Cancellation), $"nobody holds, though {left} wait");
+                Assert.True(left == 0 || await news.WaitAsync(Hang.Limit, Cancellation), $"None of {left} waiters got the lock.");
 
                 // The releasing client may be notified about its own znode. The only other client to be notified is the new holder.
                 IEnumerable<int> told = _events.Where(one => one.Connection != hold.Connection).Select(static one => one.Connection);
@@ -55,7 +55,7 @@ public sealed class HerdTests(ITestOutputHelper output)
             }
 
             await Task.WhenAll(all);
-            output.WriteLine($"{Contenders} contenders, {Contenders} releases, {Contenders - 1} of them woke one waiter each, the last nobody.");
+            output.WriteLine($"Each of the first {Contenders - 1} of {Contenders} releases woke exactly one waiter.");
 
             async Task AcquireAsync(CoordinationClient client, int connection)
             {

@@ -3,7 +3,10 @@ using Coordination.Testing;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>Waiters that share a listing. The queues are long enough that their client reads single znodes instead of listing again.</summary>
+/// <summary>
+/// Tests waiters of one client that share a queue listing. The queues are so long that the client checks single znodes instead of listing
+/// again.
+/// </summary>
 public sealed class LocalQueueTests
 {
     private const string Path = "/locks/queue";

@@ -104,7 +104,7 @@ public abstract partial class LockContract(RecipeFixture fixture) : RecipeContra
         await Task.WhenAll(ContendAsync(_one), ContendAsync(_two), ContendAsync(_one), ContendAsync(_two)).WaitAsync(Hang.Limit * 2);
 
         Assert.Equal(200, tokens.Count);
-        Assert.True(tokens.Zip(tokens.Skip(1)).All(static pair => pair.First < pair.Second), "Every holder's token exceeds that of the holder before.");
+        Assert.True(tokens.Zip(tokens.Skip(1)).All(static pair => pair.First < pair.Second), "Fencing tokens must increase.");
         await RecipeFixture.UntilChildrenAsync(_one, Path, 0);
 
         async Task ContendAsync(ICoordinationClient client)
@@ -148,7 +148,8 @@ public abstract partial class LockContract(RecipeFixture fixture) : RecipeContra
 
         await Fixture.EndSessionAsync(_two);
         await RecipeFixture.UntilAsync(
-            async () => await RecipeFixture.ChildrenAsync(_one, Path) is { Count: 2 } names && !names.Contains(before), "a new contender stands in the queue");
+            async () => await RecipeFixture.ChildrenAsync(_one, Path) is { Count: 2 } names && !names.Contains(before),
+            "a new contender is queued");
         await handle.DisposeAsync();
 
         await using IDistributedLockHandle next = await waiting.WaitAsync(Hang.Limit);
@@ -186,7 +187,7 @@ public abstract partial class LockContract(RecipeFixture fixture) : RecipeContra
     }
 
     [Fact]
-    public async Task Foreign_children_neither_hold_nor_block()
+    public async Task Children_that_are_not_contenders_do_not_block_the_lock()
     {
         foreach (string name in (string[])["!x", "x", "-y", "lock-", "lock-12", "lock-00000000x1"])
             await _two.CreateAsync($"{Path}/{name}", default, new() { CreateParents = true });
@@ -198,7 +199,7 @@ public abstract partial class LockContract(RecipeFixture fixture) : RecipeContra
     }
 
     [Fact]
-    public async Task A_contender_of_another_client_counts_whatever_its_prefix()
+    public async Task A_contender_with_an_unknown_name_prefix_still_blocks_the_lock()
     {
         CreateOptions ephemeral = new() { Kind = CreateKind.EphemeralSequential, CreateParents = true };
         Znode foreign = await _two.CreateAsync($"{Path}/0123456789abcdef0123456789abcdeflock-", default, ephemeral);

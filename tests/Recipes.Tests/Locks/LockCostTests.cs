@@ -6,7 +6,7 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>The round trips of a free lock, and the traffic of many waiters.</summary>
+/// <summary>Measures the round trips for an uncontended lock, and the traffic that many waiters cause.</summary>
 public sealed class LockCostTests
 {
     private const string Path = "/locks/queue";
@@ -65,7 +65,7 @@ public sealed class LockCostTests
     }
 
     [Fact]
-    public async Task Waiters_that_alternate_with_another_clients_cause_linear_traffic()
+    public async Task Interleaved_waiters_of_two_clients_cause_linear_traffic()
     {
         await using RequestLog log = await RequestLog.StartAsync();
         var order = new ConcurrentQueue<int>();

@@ -39,7 +39,7 @@ public sealed class LockFaultTests : IAsyncDisposable
     [InlineData(2)]
     [InlineData(3)]
     [InlineData(4)]
-    public async Task Cancellation_at_each_step_leaves_nothing(int step)
+    public async Task Cancellation_at_each_step_leaves_no_znode(int step)
     {
         (FakeClient client, FakeClient holder, IDistributedLockHandle held) = await HeldAsync();
         using var cancel = new CancellationTokenSource();
@@ -55,7 +55,7 @@ public sealed class LockFaultTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Cancellation_between_a_create_and_its_reply_leaves_nothing()
+    public async Task Cancellation_between_a_create_and_its_reply_leaves_no_znode()
     {
         FakeClient client = _fixture.NewClient();
         using var cancel = new CancellationTokenSource();
@@ -195,7 +195,7 @@ public sealed class LockFaultTests : IAsyncDisposable
         (FakeClient client, FakeClient holder, IDistributedLockHandle held) = await HeldAsync();
         int failures = 0;
         client.Before = (step, path, _) => step == "wait" && failures++ < 2
-            ? throw new ConnectionUnavailableException("No server answers.", path)
+            ? throw new ConnectionUnavailableException("No server responds.", path)
             : Task.CompletedTask;
         Task<IDistributedLockHandle> waiting = client.CreateLock(Path).AcquireAsync().AsTask();
         await RecipeFixture.UntilChildrenAsync(holder, Path, 2);
@@ -208,7 +208,7 @@ public sealed class LockFaultTests : IAsyncDisposable
         Assert.Contains(handle.HolderPath!.Value.Name, before);
     }
 
-    /// <summary>The outage outlasts the session, and the servers return with a full disk.</summary>
+    /// <summary>The outage outlasts the session, and the servers come back with full disks.</summary>
     [Fact]
     public async Task A_waiter_whose_session_expired_in_an_outage_retries_until_it_rejoins_the_queue()
     {
@@ -218,7 +218,7 @@ public sealed class LockFaultTests : IAsyncDisposable
         int entries = 0;
         client.Before = (step, path, _) => step != "create" || ++entries > 2
             ? Task.CompletedTask
-            : throw (entries == 1 ? new ConnectionUnavailableException("No server answers.", path) : FakeClient.NoRoom(path));
+            : throw (entries == 1 ? new ConnectionUnavailableException("No server responds.", path) : FakeClient.NoRoom(path));
 
         client.ExpireSession();
         await held.DisposeAsync();
@@ -254,7 +254,7 @@ public sealed class LockFaultTests : IAsyncDisposable
                 GC.Collect();
                 return Task.FromResult(client.Lists.All(static list => !list.IsAlive));
             },
-            "the lists are garbage");
+            "the listings are garbage-collected");
         Assert.False(waiting.IsCompleted);
         await held.DisposeAsync();
         await (await waiting.WaitAsync(Hang.Limit)).DisposeAsync();
@@ -280,7 +280,7 @@ public sealed class LockFaultTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_suspension_loses_the_lock_under_the_standard_policy_but_not_by_default()
+    public async Task A_disconnect_loses_the_lock_with_HoldPolicy_Standard_but_not_by_default()
     {
         FakeClient client = _fixture.NewClient();
         await using IDistributedLockHandle patient = await client.CreateLock("/locks/patient").AcquireAsync();

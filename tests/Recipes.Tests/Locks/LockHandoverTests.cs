@@ -3,7 +3,7 @@ using Coordination.Testing;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>A Coordination server sends the queue with the event that wakes the next waiter.</summary>
+/// <summary>A Coordination server attaches the lock queue's listing to the watch event that wakes the next waiter.</summary>
 public sealed class LockHandoverTests
 {
     private const string Path = "/locks/queue";
@@ -82,7 +82,7 @@ public sealed class LockHandoverTests
         string own = (await log.Other.GetChildrenAsync(Path)).Names.Single(name => name != held.HolderPath!.Value.Name);
         await log.Other.DeleteAsync($"{Path}/{own}");
 
-        // The server sends the listing only if the session has a znode in it.
+        // The server attaches the listing to the event only if the session owns one of the children.
         await log.Client.CreateAsync($"{Path}/note", default, new() { Kind = Client.CreateKind.Ephemeral });
         await held.DisposeAsync();
 
@@ -91,7 +91,7 @@ public sealed class LockHandoverTests
         Assert.True(await next.ConfirmAsync());
     }
 
-    /// <summary>Starts an acquisition, and returns it when it is waiting.</summary>
+    /// <summary>Starts an acquisition, and returns its task once the waiter has set its watch.</summary>
     private static async Task<Task<IDistributedLockHandle>> WaitAsync(RequestLog log)
     {
         log.Watches.Clear();

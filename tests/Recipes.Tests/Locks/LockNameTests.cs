@@ -34,7 +34,7 @@ public sealed class LockNameTests
     }
 
     [Fact]
-    public void Numbers_are_ordered_across_the_overflow()
+    public void Sequence_numbers_stay_ordered_across_integer_overflow()
     {
         Assert.True(ContenderName.Distance(int.MaxValue, int.MinValue) < 0);
         Assert.True(ContenderName.Distance(int.MinValue, int.MaxValue) > 0);

@@ -56,7 +56,7 @@ public sealed class LockProviderTests
     }
 
     [Fact]
-    public async Task A_link_drops_the_reply_of_an_acquisition_under_an_existing_parent()
+    public async Task LoseNextReplyAsync_drops_the_reply_to_a_lock_acquisition_under_an_existing_parent()
     {
         await using EmbeddedServer server = await FrozenTime.StartServerAsync();
         await using EmbeddedLink link = server.OpenLink();
@@ -66,7 +66,7 @@ public sealed class LockProviderTests
         Task lost = link.LoseNextReplyAsync();
         await using IDistributedLockHandle handle = await client.CreateLockProvider().CreateLock("orders").AcquireAsync();
 
-        // A reply that was not dropped would leave the fault for this write.
+        // If the acquisition had not triggered the fault, this write would lose its reply and throw.
         await client.CreateAsync("/next");
         await lost.WaitAsync(Hang.Limit);
         Assert.Equal([handle.HolderPath!.Value.Name], await RecipeFixture.ChildrenAsync(client, "/locks/orders"));

@@ -62,7 +62,7 @@ public abstract class LockRunContract(RecipeFixture fixture) : RecipeContract(fi
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task A_lost_session_throws_whether_or_not_the_work_does(bool workThrows)
+    public async Task Session_loss_throws_LockLostException_even_if_the_work_ignores_cancellation(bool workThrows)
     {
         LockLostException lost = await Assert.ThrowsAsync<LockLostException>(() => Locks.RunAsync("job", async ct =>
         {
@@ -99,7 +99,7 @@ public sealed class LockRunInMemoryTests() : LockRunContract(new FakeFixture())
     }
 
     [Fact]
-    public async Task A_mocked_handle_needs_only_its_lost_token()
+    public async Task RunAsync_works_with_a_mock_handle_that_has_only_HandleLostToken()
     {
         using var lost = new CancellationTokenSource();
         IDistributedLockHandle handle = Substitute.For<IDistributedLockHandle>();
@@ -129,7 +129,7 @@ public sealed class LockRunInMemoryTests() : LockRunContract(new FakeFixture())
     }
 }
 
-/// <summary>The pattern for work that runs once at startup, as docs/recipes/locks.md shows it.</summary>
+/// <summary>Tests the run-once-at-startup pattern from the documentation of locks.</summary>
 public sealed class StartupWorkTests
 {
     [Fact]

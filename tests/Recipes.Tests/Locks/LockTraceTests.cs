@@ -13,7 +13,7 @@ public sealed class LockTraceTests : IAsyncDisposable
     public ValueTask DisposeAsync() => _fixture.DisposeAsync();
 
     [Fact]
-    public async Task The_span_of_a_waiter_links_to_that_of_the_holder()
+    public async Task A_waiters_span_links_to_the_holders_span()
     {
         string path = $"/locks/{Guid.NewGuid():N}";
         var spans = new ConcurrentQueue<Activity>();
@@ -58,7 +58,7 @@ public sealed class LockTraceTests : IAsyncDisposable
     [InlineData("host=web-1 application=orders", "host=web-1 application=orders", null)]
     [InlineData("eu/ application=orders", "eu/ application=orders", null)]
     [InlineData("412 application=orders", "412 application=orders", null)]
-    public void An_application_name_is_split_only_from_a_default_identity(string data, string identity, string? application)
+    public void An_application_name_is_parsed_only_from_an_identity_in_the_default_format(string data, string identity, string? application)
     {
         (string read, _) = ContenderIdentity.Read(data, out string? name);
 

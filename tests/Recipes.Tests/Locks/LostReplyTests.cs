@@ -10,8 +10,8 @@ public sealed class LostReplyTests
     private const string Path = "/locks/lost-reply";
 
     /// <summary>
-    /// The number of the lost response, and the naming. A Curator contender is recovered by its name, and a Medallion contender by a marker
-    /// in its data.
+    /// Each case is the index of the lost response and a naming scheme. A Curator contender is recovered by its name, and a Medallion
+    /// contender by a marker in its data.
     /// </summary>
     public static MatrixTheoryData<int, ContenderNaming> Cases => new([1, 2, 3, 4, 5, 6], [ContenderNaming.Curator, ContenderNaming.Medallion]);
 
@@ -64,6 +64,6 @@ public sealed class LostReplyTests
         Assert.Equal(1, client.PendingGuaranteedDeletes);
         proxy.Heal();
         await RecipeFixture.UntilChildrenAsync(observer, Path, 1);
-        await RecipeFixture.UntilAsync(() => client.PendingGuaranteedDeletes == 0, "the search is over");
+        await RecipeFixture.UntilAsync(() => client.PendingGuaranteedDeletes == 0, "the search has ended");
     }
 }

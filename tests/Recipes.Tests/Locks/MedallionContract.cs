@@ -112,7 +112,7 @@ public abstract class MedallionContract(RecipeFixture fixture) : RecipeContract(
     }
 
     [Fact]
-    public async Task A_holder_detects_without_confirming_that_its_znode_was_replaced()
+    public async Task A_holder_detects_a_replaced_znode_without_calling_ConfirmAsync()
     {
         await using IDistributedLockHandle held = await _one.CreateLock(Path, Options).AcquireAsync();
         string name = $"{Path}/{(await RecipeFixture.ChildrenAsync(_two, Path))[0]}";

@@ -16,7 +16,7 @@ public sealed class NestedNameTests() : RecipeContract(new EmbeddedFixture())
     [InlineData(ContenderNaming.Kazoo, "0123456789abcdef0123456789abcdef__lock__0000000000")]
     [InlineData(ContenderNaming.Medallion, "lock-0000000000")]
     [InlineData(ContenderNaming.Medallion, "lock-0000000001")]
-    public async Task Nested_lock_neither_blocks_nor_counts_nor_is_asked_to_release(ContenderNaming naming, string name)
+    public async Task Nested_lock_is_not_treated_as_a_contender_of_its_parent_lock(ContenderNaming naming, string name)
     {
         await using IDistributedLockHandle nested = await Locks(_two, naming).CreateLock($"file/{name}").AcquireAsync();
         IDistributedLock file = Locks(_one, naming).CreateLock("file");
@@ -32,7 +32,7 @@ public sealed class NestedNameTests() : RecipeContract(new EmbeddedFixture())
     }
 
     [Fact]
-    public async Task Waiter_waits_for_the_holder_behind_a_nested_lock()
+    public async Task Waiter_skips_a_nested_lock_and_waits_for_the_real_holder()
     {
         IDistributedLockHandle held = await Locks(_two).CreateLock("file").AcquireAsync();
         await using IDistributedLockHandle nested = await Locks(_two).CreateLock("file/block-0000000001").AcquireAsync();
@@ -78,7 +78,7 @@ public sealed class NestedNameTests() : RecipeContract(new EmbeddedFixture())
     }
 
     [Fact]
-    public async Task Only_the_contender_of_another_library_is_logged_and_only_once()
+    public async Task Another_librarys_contender_is_logged_once_and_a_nested_lock_is_not_logged()
     {
         await using IDistributedLockHandle nested = await Locks(_two).CreateLock("orders/7").AcquireAsync();
         await using IDistributedLockHandle kazoo = await Locks(_two, ContenderNaming.Kazoo).CreateLock("mixed").AcquireAsync();

@@ -51,7 +51,7 @@ public sealed class OutageTests : IAsyncDisposable
         client.Before = async (_, path, _) =>
         {
             if (!_over.Task.IsCompleted)
-                throw new ConnectionUnavailableException("No server answers.", path);
+                throw new ConnectionUnavailableException("No server responds.", path);
         };
         Task disposed = node.DisposeAsync().AsTask();
         Assert.False(disposed.IsCompleted);
@@ -72,7 +72,7 @@ public sealed class OutageTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Disposing_a_barrier_stay_blocks_until_the_session_is_lost()
+    public async Task Disposing_a_barrier_handle_during_an_outage_blocks_until_the_session_is_lost()
     {
         FakeClient client = _fixture.NewClient();
         IBarrierStay stay = await client.CreateDoubleBarrier("/barriers/outage", 1).EnterAsync();
@@ -99,11 +99,11 @@ public sealed class OutageTests : IAsyncDisposable
         await RecipeFixture.UntilChildrenAsync(client, "/locks/outage/locks", 0);
     }
 
-    /// <summary>Nothing shows that the leases are taken, so the result is an outage, not a timeout.</summary>
+    /// <summary>The client never saw that the leases were taken, so it must report an outage instead of a timeout.</summary>
     [Theory]
     [InlineData("create")]
     [InlineData("children")]
-    public async Task A_semaphore_reports_a_silent_server_and_leaves_nothing(string unanswered)
+    public async Task A_semaphore_reports_an_unresponsive_server_and_leaves_no_znode(string unanswered)
     {
         FakeClient client = _fixture.NewClient();
         client.Before = (step, _, token) => step == unanswered ? Task.Delay(Timeout.Infinite, token) : Task.CompletedTask;
@@ -116,7 +116,7 @@ public sealed class OutageTests : IAsyncDisposable
 
         await Assert.ThrowsAsync<ConnectionUnavailableException>(() => waiting.WaitAsync(Hang.Limit));
 
-        await RecipeFixture.UntilAsync(() => _fixture.Tree.Ephemerals().Count == 0 && client.Holds == 0, "nothing is left");
+        await RecipeFixture.UntilAsync(() => _fixture.Tree.Ephemerals().Count == 0 && client.Holds == 0, "no znode or hold remains");
     }
 
     [Fact]

@@ -78,7 +78,7 @@ public sealed class ParallelSemaphoreTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_waiter_that_loses_the_race_for_a_free_lease_keeps_its_position_and_no_lease()
+    public async Task A_waiter_that_loses_the_race_for_a_lease_deletes_its_lease_and_keeps_its_position()
     {
         FakeClient other = _fixture.NewClient();
         await other.CreateLock(Entry).AcquireAsync();

@@ -3,7 +3,7 @@ using Coordination.Protocol;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>The client deletes the empty lock parents that it created. The tests run its sweeps ahead of time.</summary>
+/// <summary>The client deletes the empty lock parents that it created. The tests trigger this cleanup early.</summary>
 public sealed class ParentCleanupTests
 {
     private const long Minute = 60_000;
@@ -13,7 +13,7 @@ public sealed class ParentCleanupTests
     [Theory]
     [InlineData("")]
     [InlineData("/shop/eu")]
-    public async Task Every_new_level_is_deleted_but_not_the_base_path_or_the_chroot(string chroot)
+    public async Task Cleanup_deletes_every_created_parent_except_the_base_path_and_the_chroot(string chroot)
     {
         await using RequestLog log = await RequestLog.StartAsync(chroot);
         var locks = new DistributedLockProvider(RecipeContext.Of(log.Client), new() { BasePath = "/app/locks" });
@@ -41,7 +41,7 @@ public sealed class ParentCleanupTests
     }
 
     [Fact]
-    public async Task Parents_that_are_in_use_changed_replaced_or_not_its_own_are_kept()
+    public async Task Cleanup_keeps_parents_that_are_in_use_modified_or_created_by_another_client()
     {
         await using RequestLog log = await RequestLog.StartAsync();
         await log.Other.CreateAsync("/locks/persistent", default, new() { PersistentParents = true });
@@ -108,7 +108,7 @@ public sealed class ParentCleanupTests
     }
 
     [Fact]
-    public void A_parent_that_another_client_has_used_must_stay_unchanged_for_longer()
+    public void Cleanup_waits_longer_before_deleting_a_parent_that_another_client_has_used()
     {
         const long Wait = TemporaryParents.SharedIdleTime;
         var parents = new TemporaryParents();

@@ -10,7 +10,7 @@ public sealed class QueueDecisionTests
     [InlineData(false, true, 0, 1, nameof(WaitOutcome.Gone))]
     [InlineData(true, false, 0, 1, nameof(WaitOutcome.Gone))]
     [InlineData(true, false, 1, 1, nameof(WaitOutcome.Gone))]
-    public void Contender_holds_only_with_its_znode_its_session_and_a_free_place(
+    public void Contender_acquires_only_if_its_session_owns_its_znode_and_a_slot_is_free(
         bool isPresent, bool isOwned, int ahead, int places, string expected) =>
         Assert.Equal(expected, ContenderQueue.Decide(new(isPresent, ahead, Nearest: null), places, isOwned).ToString());
 }

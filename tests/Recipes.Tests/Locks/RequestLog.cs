@@ -28,13 +28,13 @@ internal sealed class RequestLog : IAsyncDisposable
 
     public CoordinationClient Other { get; }
 
-    /// <summary>The requests of <see cref="Client"/>, without heartbeats and other transactions.</summary>
+    /// <summary>The requests that <see cref="Client"/> sent, excluding heartbeats and other transactions.</summary>
     public ConcurrentQueue<OpCode> Requests { get; } = new();
 
-    /// <summary>The server paths of its <c>exists</c> requests.</summary>
+    /// <summary>The server paths of the recorded <c>exists</c> requests.</summary>
     public ConcurrentQueue<string> StatReads { get; } = new();
 
-    /// <summary>The server paths of its <c>getData</c> requests that set a watch.</summary>
+    /// <summary>The server paths of the recorded <c>getData</c> requests that set a watch.</summary>
     public ConcurrentQueue<string> Watches { get; } = new();
 
     public long ResponseBytes => Interlocked.Read(ref _responseBytes);

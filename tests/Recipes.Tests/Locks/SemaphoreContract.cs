@@ -180,7 +180,7 @@ public abstract class SemaphoreContract(RecipeFixture fixture) : RecipeContract(
 
         await Task.WhenAll(Enumerable.Range(0, 8).Select(ContendAsync)).WaitAsync(Hang.Limit * 2);
 
-        Assert.True(together, "No two were ever inside together.");
+        Assert.True(together, "No two holders ever overlapped.");
         await RecipeFixture.UntilChildrenAsync(_one, $"{Path}/leases", 0);
         await RecipeFixture.UntilChildrenAsync(_one, $"{Path}/locks", 0);
 

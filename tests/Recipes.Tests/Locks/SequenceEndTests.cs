@@ -5,7 +5,8 @@ using Coordination.Testing;
 namespace Coordination.Recipes.Tests;
 
 /// <summary>
-/// A Coordination server refuses to reuse a sequence number. The lock translates its error code, which has other uses too.
+/// A Coordination server never reuses a sequence number. The lock translates the server's generic error code into
+/// <c>SequenceExhaustedException</c>.
 /// </summary>
 public sealed class SequenceEndTests
 {

@@ -68,7 +68,7 @@ public sealed class SeveralQueuesTests : IAsyncDisposable
     {
         var refused = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         client.Before = (step, path, _) => step == "create" && path.Parent.Value == queue && refused.TrySetResult()
-            ? throw new ConnectionUnavailableException("No server answers.", path)
+            ? throw new ConnectionUnavailableException("No server responds.", path)
             : Task.CompletedTask;
         return refused.Task;
     }

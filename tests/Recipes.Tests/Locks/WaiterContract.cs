@@ -5,7 +5,7 @@ using Coordination.Testing;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>A client that only waits writes no transactions, and gets its handle only in a session that a quorum has confirmed.</summary>
+/// <summary>A waiting client writes no transactions, and receives the lock only after a quorum has confirmed its session.</summary>
 public abstract class WaiterContract : IAsyncLifetime
 {
     private const string Path = "/lock";
@@ -48,7 +48,7 @@ public abstract class WaiterContract : IAsyncLifetime
     [InlineData("decorated")]
     [InlineData("read")]
     [InlineData("latch")]
-    public async Task A_long_wait_writes_nothing_until_the_handover_which_confirms_once(string kind)
+    public async Task A_long_wait_writes_nothing_and_confirms_the_session_once_at_the_handover(string kind)
     {
         await using ILeaderLatch leading = _holder.CreateLeaderLatch(Path);
         await using ILeaderLatch candidate = _waiter.CreateLeaderLatch(Path);
@@ -79,7 +79,7 @@ public abstract class WaiterContract : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_quick_handover_needs_no_confirmation_and_keeps_the_deadline_of_the_create()
+    public async Task A_quick_handover_skips_session_confirmation_and_keeps_the_existing_deadline()
     {
         await AdvanceAsync(Heartbeat * 2);
         (IDistributedLockHandle held, Task<IDistributedLockHandle> waiting) = await QueueAsync(heartbeats: 0);
@@ -149,7 +149,7 @@ public abstract class WaiterContract : IAsyncLifetime
         Assert.NotNull(await _waiter.DetachAsync());
     }
 
-    /// <summary>Returns the server's connection string.</summary>
+    /// <summary>Starts the server and returns its connection string.</summary>
     protected abstract Task<string> StartServerAsync();
 
     private async Task<(IDistributedLockHandle Held, Task<IDistributedLockHandle> Waiting)> QueueAsync(int heartbeats)
@@ -167,7 +167,7 @@ public abstract class WaiterContract : IAsyncLifetime
             await AdvanceAsync(Heartbeat);
     }
 
-    /// <summary>A due heartbeat is sent with the first read at the latest, so it has been answered when the second one returns.</summary>
+    /// <summary>Advances the clock, then reads twice to ensure that any due heartbeat has been sent and answered.</summary>
     private async Task AdvanceAsync(TimeSpan time)
     {
         _clock.Advance(time);

@@ -19,11 +19,7 @@ internal sealed class History : IAsyncDisposable
     private readonly List<IStreamChecker> _checkers;
     private readonly List<IAsyncDisposable> _followers = [];
 
-    /// <summary>Connects the observing client and subscribes every witness.</summary>
-    /// <param name="server">The server's connection string.</param>
-    /// <param name="writer">A client that is not affected by the faults.</param>
-    /// <param name="seed">The seed that selects the changes and faults.</param>
-    /// <param name="clock">The clock of the observing client.</param>
+    /// <summary>Connects the observing client and subscribes every stream checker. The faults do not affect the writer.</summary>
     public History(string server, CoordinationClient writer, int seed, TimeProvider clock)
     {
         _random = new(seed);
@@ -50,7 +46,7 @@ internal sealed class History : IAsyncDisposable
         ];
     }
 
-    /// <summary>Applies the given number of changes and faults, then waits until every witness has seen the final state.</summary>
+    /// <summary>Applies the given number of changes and faults, then waits until every stream checker has seen the final state.</summary>
     public async Task RunAsync(int steps)
     {
         for (int i = 0; i < steps; i++)
@@ -157,6 +153,6 @@ internal sealed class History : IAsyncDisposable
             tree[path] = (await _writer.TryGetAsync(path))!;
         await RecipeFixture.UntilAsync(
             () => Task.FromResult(_checkers.TrueForAll(checker => checker.Faults.Count > 0 || checker.HasSeen(tree))),
-            $"everybody is shown {string.Join(' ', _existing)}");
+            $"every stream shows {string.Join(' ', _existing)}");
     }
 }

@@ -6,14 +6,13 @@ namespace Coordination.Recipes.Tests;
 /// <summary>Records a stream of the tree's changes and checks the stream's invariants.</summary>
 internal interface IStreamChecker : IDisposable
 {
-    /// <summary>The violations that it has observed.</summary>
+    /// <summary>The invariant violations found so far.</summary>
     IReadOnlyList<string> Faults { get; }
 
     /// <summary>Returns whether the last value received matches the server's tree.</summary>
     bool HasSeen(IReadOnlyDictionary<ZnodePath, Znode> tree);
 }
 
-/// <summary>Records and checks one stream.</summary>
 internal abstract class StreamChecker<T> : IObserver<T>, IStreamChecker
 {
     private readonly Lock _gate = new();

@@ -3,17 +3,15 @@ using Coordination.Protocol;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>The observed state of a znode or of its children.</summary>
-/// <param name="Path">The znode's path.</param>
-/// <param name="Freshness">The freshness of the view.</param>
-/// <param name="Stat">Null if the znode does not exist.</param>
-/// <param name="Children">The children's names, or null if the view does not include them.</param>
+/// <summary>
+/// The observed state of a znode. The stat is null if the znode is missing, and the children are null if the view omits them.
+/// </summary>
 internal sealed record ObservedState(ZnodePath Path, Freshness Freshness, ZnodeStat? Stat, IReadOnlyList<string>? Children = null);
 
-/// <summary>Checks the views of a znode or its children. A recreated znode must first be reported as absent.</summary>
-/// <typeparam name="T">The type of the views.</typeparam>
-/// <param name="look">Extracts the observed state from a view.</param>
-/// <param name="changedAt">Returns the zxid of the last change that this kind of view reports.</param>
+/// <summary>
+/// Checks the views of a znode or its children. A recreated znode must first be reported as absent. <c>changedAt</c> returns the zxid of
+/// the last change that this kind of view reports.
+/// </summary>
 internal sealed class ViewChecker<T>(Func<T, ObservedState> look, Func<ZnodeStat, long> changedAt) : StreamChecker<T>
 {
     private ObservedState? _last;
@@ -25,9 +23,9 @@ internal sealed class ViewChecker<T>(Func<T, ObservedState> look, Func<ZnodeStat
         if (seen.Stat is { } now)
         {
             if (_last?.Stat is { } before && before.Czxid != now.Czxid)
-                Blame($"{seen.Path} of {before.Czxid:x} became that of {now.Czxid:x} without having been absent");
+                Blame($"{seen.Path} changed its czxid from {before.Czxid:x} to {now.Czxid:x} without being reported as absent");
             if (changedAt(now) < _newest)
-                Blame($"{seen.Path} went back from {_newest:x} to {changedAt(now):x}");
+                Blame($"{seen.Path} regressed from {_newest:x} to {changedAt(now):x}");
             _newest = changedAt(now);
         }
 
@@ -62,9 +60,9 @@ internal sealed class TreeChecker : StreamChecker<TreeChange>
 
         Znode? known = _known.GetValueOrDefault(value.Path);
         if (known?.Stat.Mzxid != value.Before?.Stat.Mzxid || known?.Stat.Czxid != value.Before?.Stat.Czxid)
-            Blame($"{value.Kind} {value.Path}: before it was {value.Before?.Stat.Mzxid:x}, but {known?.Stat.Mzxid:x} had been shown");
+            Blame($"{value.Kind} {value.Path}: Before has mzxid {value.Before?.Stat.Mzxid:x}, expected {known?.Stat.Mzxid:x}");
         if (value.Kind == TreeChangeKind.Updated && value.Before?.Stat.Czxid != value.After?.Stat.Czxid)
-            Blame($"{value.Path} was made anew, and that was shown as an update");
+            Blame($"{value.Path} was recreated but reported as updated");
         if (value.After is { } znode)
             _known[value.Path] = znode;
         else
@@ -87,7 +85,7 @@ internal sealed class CacheChecker(CacheScope scope) : StreamChecker<ZnodeCacheV
         foreach (Znode znode in value.Znodes.Values)
         {
             if (znode.Stat.Mzxid < _newest.GetValueOrDefault(znode.Path))
-                Blame($"{znode.Path} went back to {znode.Stat.Mzxid:x}");
+                Blame($"{znode.Path} regressed to {znode.Stat.Mzxid:x}");
             _newest[znode.Path] = znode.Stat.Mzxid;
         }
 
@@ -129,7 +127,7 @@ internal sealed class ValueChecker(ISharedValue<ReadOnlyMemory<byte>> value) : S
     protected override void See(Versioned<ReadOnlyMemory<byte>> value)
     {
         if (value.IsWritten && value.Revision < _newest)
-            Blame($"the value went back from {_newest:x} to {value.Revision:x}");
+            Blame($"the value regressed from {_newest:x} to {value.Revision:x}");
         _newest = Math.Max(_newest, value.Revision);
         _last = value;
     }

@@ -22,14 +22,15 @@ public abstract class PartitionerContract(RecipeFixture fixture) : RecipeContrac
         using var endOne = new CancellationTokenSource();
         using var endTwo = new CancellationTokenSource();
         Task one = RunAsync(_one, "one", endOne.Token);
-        await UntilAsync(static owners => owners.Count(static o => o == "one") == Partitions.Length, "one has them all");
+        await UntilAsync(static owners => owners.Count(static o => o == "one") == Partitions.Length, "one member owns all");
 
         Task two = RunAsync(_two, "two", endTwo.Token);
         await UntilAsync(
-            static owners => owners.Length == Partitions.Length && owners.Distinct(StringComparer.Ordinal).Count() == 2, "both have some");
+            static owners => owners.Length == Partitions.Length && owners.Distinct(StringComparer.Ordinal).Count() == 2,
+            "both own partitions");
         await endOne.CancelAsync();
         await one.WaitAsync(Hang.Limit);
-        await UntilAsync(static owners => owners.Count(static o => o == "two") == Partitions.Length, "two has them all");
+        await UntilAsync(static owners => owners.Count(static o => o == "two") == Partitions.Length, "the other owns all");
         await endTwo.CancelAsync();
         await two.WaitAsync(Hang.Limit);
 
@@ -45,7 +46,7 @@ public abstract class PartitionerContract(RecipeFixture fixture) : RecipeContrac
     {
         using var end = new CancellationTokenSource();
         Task one = RunAsync(_one, "one", end.Token);
-        await UntilAsync(static owners => owners.Length == Partitions.Length, "one has them all");
+        await UntilAsync(static owners => owners.Length == Partitions.Length, "one member owns all");
 
         await Fixture.EndSessionAsync(_one);
         await RecipeFixture.UntilAsync(
@@ -59,7 +60,7 @@ public abstract class PartitionerContract(RecipeFixture fixture) : RecipeContrac
 
                 return _owners.Count == Partitions.Length;
             },
-            "one has them all again");
+            "the member owns all partitions again");
         await end.CancelAsync();
         await one.WaitAsync(Hang.Limit);
         Assert.Empty(_overlaps);

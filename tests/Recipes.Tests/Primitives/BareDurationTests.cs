@@ -7,7 +7,9 @@ using Microsoft.Extensions.Options;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>A duration that is written as a bare number is rejected, and days that are written out are accepted.</summary>
+/// <summary>
+/// A duration written as a bare number, such as <c>5</c>, is rejected. Explicit days, such as <c>5.00:00:00</c>, are accepted.
+/// </summary>
 public sealed class BareDurationTests
 {
     [Theory]
@@ -17,7 +19,7 @@ public sealed class BareDurationTests
     public void Elected_service_rejects_a_bare_number_as_a_duration(string option) => AssertRule<ElectedServiceOptions>(option);
 
     [Fact]
-    public void Picker() => AssertRule<ServicePickerOptions>("DownTime");
+    public void Picker_rejects_a_bare_number_as_a_duration() => AssertRule<ServicePickerOptions>("DownTime");
 
     [Fact]
     public async Task Host_does_not_start_with_a_bare_number_as_a_duration()

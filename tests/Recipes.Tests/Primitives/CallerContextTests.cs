@@ -2,7 +2,7 @@ using Coordination.Testing;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>No continuation of the library needs the caller's synchronization context, even if that never runs anything.</summary>
+/// <summary>Recipes never depend on the caller's synchronization context, so they work even if that context is blocked.</summary>
 public sealed class CallerContextTests : IAsyncDisposable
 {
     private readonly FakeFixture _fixture = new();
@@ -10,7 +10,7 @@ public sealed class CallerContextTests : IAsyncDisposable
     public ValueTask DisposeAsync() => _fixture.DisposeAsync();
 
     [Fact]
-    public async Task A_blocked_context_does_not_stop_a_recipe()
+    public async Task A_blocked_synchronization_context_does_not_stop_a_recipe()
     {
         FakeClient client = _fixture.NewClient();
         IDistributedLock distributedLock = client.CreateLock("/locks/context");

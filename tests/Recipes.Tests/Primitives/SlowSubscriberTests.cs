@@ -43,7 +43,7 @@ public sealed class SlowSubscriberTests : IDisposable
         await using IPersistentNode node = client.KeepNode("/kept/slow");
         await using IServiceRegistration service = client.RegisterService(new() { Name = "orders", Id = "1", Port = 1 });
 
-        // A status that is published during a subscription would be delivered on this thread and block it.
+        // Waits for a stable status first. A status published during Subscribe would be delivered on this thread and block it.
         await node.WaitUntilPresentAsync().AsTask().WaitAsync(Hang.Limit);
         await service.Status.WaitForAsync(static status => status.State == RegistrationState.Registered, CancellationToken.None).WaitAsync(Hang.Limit);
         await UntilOwnedAsync();

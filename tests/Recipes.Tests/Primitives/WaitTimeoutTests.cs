@@ -76,7 +76,7 @@ public sealed class WaitTimeoutTests : IAsyncDisposable
 
     [Theory]
     [MemberData(nameof(Recipes))]
-    public async Task Server_that_falls_silent_is_reported_within_the_operation_timeout(string recipe)
+    public async Task Server_that_stops_responding_is_reported_within_the_operation_timeout(string recipe)
     {
         await BlockAsync(recipe);
         FakeClient client = _fixture.NewClient();
@@ -109,7 +109,7 @@ public sealed class WaitTimeoutTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Outage_during_a_long_wait_is_reported_at_the_timeout_and_cancellation_carries_it()
+    public async Task Outage_during_a_long_wait_is_reported_on_timeout_and_on_cancellation()
     {
         await using EmbeddedServer server = await FrozenTime.StartServerAsync();
         await using FaultProxy proxy = FaultProxy.Start(server.ConnectionString);
@@ -173,7 +173,7 @@ public sealed class WaitTimeoutTests : IAsyncDisposable
     {
         var blocked = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
 
-        // A semaphore observes the children of its leases znode before it is blocked.
+        // Ignores views of children, because a semaphore observes its leases before it is blocked.
         client.Shown = view => _ = view is ZnodeView && blocked.TrySetResult();
         client.Before = (step, _, _) =>
         {
@@ -186,7 +186,7 @@ public sealed class WaitTimeoutTests : IAsyncDisposable
 
     private async Task UnblockedAsync(string recipe) => await (await BlockAsync(recipe))();
 
-    /// <returns>A function that unblocks the recipe.</returns>
+    /// <summary>Blocks a recipe, and returns a function that unblocks it.</summary>
     private async Task<Func<Task>> BlockAsync(string recipe)
     {
         FakeClient other = _fixture.NewClient();
@@ -215,7 +215,7 @@ public sealed class WaitTimeoutTests : IAsyncDisposable
         return () => held.DisposeAsync().AsTask();
     }
 
-    /// <returns>False if the call timed out.</returns>
+    /// <summary>Calls the waiting method of a recipe. Returns false if the call timed out.</summary>
     private Task<bool> TryAsync(string recipe, ICoordinationClient client, TimeSpan timeout, TimeProvider? time = null)
     {
         var context = new RecipeContext(client, NullLogger.Instance, RecipeMetrics.Shared, time ?? _time);

@@ -67,7 +67,7 @@ public sealed class QueueFaultTests : IAsyncLifetime
         await _fixture.NewClient().CreateAsync($"{Locks}/{names[1]}", default, new() { Kind = CreateKind.Ephemeral, CreateParents = true });
         int locks = 0;
         _client.Before = (step, path, _) => step == "create" && locks++ == 0
-            ? throw new CoordinationException(refusal, "Not now.", path)
+            ? throw new CoordinationException(refusal, "Temporarily rejected.", path)
             : Task.CompletedTask;
 
         await using IAsyncEnumerator<IQueueItem> items = _queue.TakeAsync().GetAsyncEnumerator();
@@ -123,7 +123,7 @@ public sealed class QueueFaultTests : IAsyncLifetime
 
         Assert.Single(await RecipeFixture.ChildrenAsync(_client, Locks));
 
-        // The session must not be handed over yet, because the next process would not delete this lock.
+        // The session must still be held. If it were detached now, the resuming process would not delete this lock.
         Assert.NotEqual(0, _client.Holds);
         _client.Before = null;
         await RecipeFixture.UntilChildrenAsync(_client, Locks, 0);
@@ -197,7 +197,7 @@ public sealed class QueueFaultTests : IAsyncLifetime
     [InlineData(true)]
     public async Task Completion_with_an_unknown_outcome_throws_and_succeeds_when_retried(bool isFull)
     {
-        CoordinationException failure = isFull ? FakeClient.NoRoom(Path) : new ConnectionUnavailableException("No server answers.");
+        CoordinationException failure = isFull ? FakeClient.NoRoom(Path) : new ConnectionUnavailableException("No server responds.");
         await using IAsyncEnumerator<IQueueItem> items = _queue.TakeAsync().GetAsyncEnumerator();
         await items.NextItemAsync();
         LoseReplyOnce(_client, () => _client.Before = (step, _, _) => step == "multi" ? throw failure : Task.CompletedTask);
@@ -234,7 +234,7 @@ public sealed class QueueFaultTests : IAsyncLifetime
     }
 
     private Task NothingNeedsTheSessionAsync() =>
-        RecipeFixture.UntilAsync(() => _client.Holds == 0, "nothing needs the session any more");
+        RecipeFixture.UntilAsync(() => _client.Holds == 0, "all session holds are released");
 
     private static void LoseReplyOnce(FakeClient client, Action? then = null) => client.After = (name, _, _) =>
     {

@@ -3,7 +3,7 @@ using Coordination.Client;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>Names and bytes as Curator 5.9 and 5.4 wrote them.</summary>
+/// <summary>Item names and data must match those that Curator 5.9 and 5.4 write.</summary>
 public sealed class QueueLayoutTests
 {
     [Theory]
@@ -27,7 +27,7 @@ public sealed class QueueLayoutTests
         Assert.Equal(name, QueueItemName.Of(QueueKind.Delay, new(DueAt: DateTimeOffset.FromUnixTimeMilliseconds(milliseconds))));
 
     [Fact]
-    public void A_place_meant_for_another_kind_of_queue_is_rejected()
+    public void A_priority_or_id_that_does_not_match_the_queue_kind_is_rejected()
     {
         Assert.Throws<ArgumentException>(static () => QueueItemName.Of(QueueKind.Fifo, new(Priority: 1)));
         Assert.Throws<ArgumentException>(static () => QueueItemName.Of(QueueKind.Priority, default));
@@ -59,7 +59,7 @@ public sealed class QueueLayoutTests
     }
 
     [Fact]
-    public void The_item_envelope_matches_Curators()
+    public void The_item_envelope_matches_the_Curator_format()
     {
         Assert.Equal("000100010100000002616202", Convert.ToHexString(QueueEnvelope.Wrap("ab"u8)));
         Assert.Equal(["ab"], Unwrap("000100010100000002616202"));

@@ -65,15 +65,15 @@ public sealed class CounterFaultTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task An_outage_throws_before_the_write_is_sent_and_returns_Unknown_after()
+    public async Task An_outage_throws_if_the_write_was_not_sent_and_returns_Unknown_if_it_was()
     {
         FakeClient client = _fixture.NewClient();
         IDistributedCounter counter = client.CreateCounter(Path);
-        client.Before = static (_, path, _) => throw new ConnectionUnavailableException("No server answers.", path);
+        client.Before = static (_, path, _) => throw new ConnectionUnavailableException("No server responds.", path);
         await Assert.ThrowsAsync<ConnectionUnavailableException>(async () => await counter.AddAsync(1));
 
         bool sent = false;
-        client.Before = (_, path, _) => sent ? throw new ConnectionUnavailableException("No server answers.", path) : Task.CompletedTask;
+        client.Before = (_, path, _) => sent ? throw new ConnectionUnavailableException("No server responds.", path) : Task.CompletedTask;
         client.After = (_, path, _) =>
         {
             sent = true;

@@ -73,7 +73,7 @@ public abstract class SharedValueContract(RecipeFixture fixture) : RecipeContrac
 
         await last;
         await RecipeFixture.UntilAsync(
-            () => Task.FromResult(theirs.Current.Value == "three" && ours.Current.Value == "three"), "both know it");
+            () => Task.FromResult(theirs.Current.Value == "three" && ours.Current.Value == "three"), "both clients see the value");
         await _one.DeleteAsync(Path);
         await RecipeFixture.UntilAsync(() => theirs.Current is { Value: "seed", IsWritten: false }, "the seed is back");
     }
@@ -90,7 +90,7 @@ public abstract class SharedValueContract(RecipeFixture fixture) : RecipeContrac
         await _two.SetAsync(Path, "no count"u8.ToArray());
         await RecipeFixture.UntilAsync(
             async () => await Record.ExceptionAsync(async () => await count.GetAsync()) is UnreadableValueException,
-            "rubbish is told to who asks");
+            "GetAsync reports the unreadable value");
         await _two.SetAsync(Path, new byte[] { 0, 0, 0, 8 });
         await UntilAsync(values, 8);
 
@@ -111,7 +111,7 @@ public abstract class SharedValueContract(RecipeFixture fixture) : RecipeContrac
         await _two.SetAsync(Path, """{"Amount":5}"""u8.ToArray());
 
         await good;
-        await RecipeFixture.UntilAsync(() => stock.Current.Value.Amount == 5, "the good value is known");
+        await RecipeFixture.UntilAsync(() => stock.Current.Value.Amount == 5, "the valid value is read");
     }
 
     [Fact]
@@ -177,7 +177,6 @@ public abstract class SharedValueContract(RecipeFixture fixture) : RecipeContrac
 
 internal sealed record Price(string Currency, int Amount);
 
-/// <summary>A value whose constructor rejects negative numbers.</summary>
 internal sealed record Stock
 {
     public Stock(int amount)
