@@ -1,6 +1,6 @@
 namespace Coordination.Analyzers.Tests;
 
-/// <summary>COORD002.</summary>
+/// <summary>Tests COORD002, which reports blocking on a client or recipe task.</summary>
 public sealed class BlockingTests
 {
     [Theory]

@@ -1,6 +1,6 @@
 namespace Coordination.Analyzers.Tests;
 
-/// <summary>COORD001, COORD003 and COORD006.</summary>
+/// <summary>Tests the rules for lock handles: COORD001, COORD003 and COORD006.</summary>
 public sealed class HoldTests
 {
     [Theory]
@@ -76,7 +76,7 @@ public sealed class HoldTests
     [InlineData("CancellationTokenSource.CreateLinkedTokenSource(hold.HandleLostToken)")]
     [InlineData("CancellationTokenSource.CreateLinkedTokenSource(default, hold.HandleLostToken)")]
     [InlineData("CancellationTokenSource.CreateLinkedTokenSource(default, hold.HandleLostToken, hold.ReleaseRequestedToken)")]
-    public async Task A_source_that_is_linked_through_the_thread_pool_is_reported(string link) => Assert.Equal(
+    public async Task Linking_HandleLostToken_with_CancellationTokenSource_is_reported(string link) => Assert.Equal(
         ["COORD006 hold.HandleLostToken"],
         await Snippet.ReportsAsync($"await using var hold = await mutex.AcquireAsync(); using var work = {link};"));
 }

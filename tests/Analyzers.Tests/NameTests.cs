@@ -1,6 +1,6 @@
 namespace Coordination.Analyzers.Tests;
 
-/// <summary>COORD005.</summary>
+/// <summary>Tests COORD005, which reports an extra slash in the name of a lock or another recipe.</summary>
 public sealed class NameTests
 {
     private const string Providers = "var locks = client.CreateLockProvider(); IElectionProvider elections = null!; int id = 7; ";
@@ -23,7 +23,7 @@ public sealed class NameTests
         Assert.Equal([$"COORD005 {name}"], await Snippet.ReportsAsync(Providers + call.Replace("NAME", name, StringComparison.Ordinal)));
 
     [Fact]
-    public async Task Names_without_an_extra_slash_and_paths_are_not_reported() => Assert.Empty(await Snippet.ReportsAsync(Providers + """
+    public async Task Paths_and_well_formed_names_are_not_reported() => Assert.Empty(await Snippet.ReportsAsync(Providers + """
         locks.CreateLock("orders/7");
         locks.CreateLock($"{id}/orders/{id}/{id}");
         locks.CreateLock("orders/" + id);

@@ -1,6 +1,6 @@
 namespace Coordination.Analyzers.Tests;
 
-/// <summary>COORD004.</summary>
+/// <summary>Tests COORD004, which reports an ignored result of <c>Subscribe</c>.</summary>
 public sealed class SubscriptionTests
 {
     [Theory]
@@ -10,7 +10,7 @@ public sealed class SubscriptionTests
     [InlineData("latch.Changes.Subscribe(static _ => { });")]
     [InlineData("client?.SessionChanges.Subscribe(static _ => { });")]
     [InlineData("IZnodeCache cache = null!; cache.Subscribe(static _ => { });")]
-    public async Task A_subscription_that_cannot_be_disposed_is_reported(string body) =>
+    public async Task An_ignored_result_of_Subscribe_is_reported(string body) =>
         Assert.StartsWith("COORD004 ", Assert.Single(await Snippet.ReportsAsync(body)), StringComparison.Ordinal);
 
     [Theory]
@@ -19,5 +19,6 @@ public sealed class SubscriptionTests
     [InlineData("_ = client.Observe(\"/a\").Subscribe(static _ => { });")]
     [InlineData("client.Observe(\"/a\").Subscribe(static _ => { }, CancellationToken.None);")]
     [InlineData("Observable.Return(1).Subscribe(static _ => { });")]
-    public async Task A_deliberately_kept_subscription_is_not_reported(string body) => Assert.Empty(await Snippet.ReportsAsync(body));
+    public async Task A_stored_discarded_cancelable_or_unrelated_subscription_is_not_reported(string body) =>
+        Assert.Empty(await Snippet.ReportsAsync(body));
 }
