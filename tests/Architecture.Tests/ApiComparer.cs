@@ -7,7 +7,7 @@ internal static class ApiComparer
 {
     public static IEnumerable<string> Breaks(IEnumerable<string> released, IAssemblySymbol assembly)
     {
-        // With inherited members, because moving a member to a base class or removing an override breaks no caller.
+        // Include inherited members, because moving a member to a base class or removing an override breaks no caller.
         Dictionary<string, Entry> current = Parse(ApiListing.Of(assembly, withInherited: true)).ToDictionary(static entry => entry.Name);
         foreach (Entry before in Parse(released))
         {

@@ -32,7 +32,6 @@ internal static class ApiDump
         references: ServerCompilation.PlatformReferences(),
         options: new(OutputKind.DynamicallyLinkedLibrary, metadataImportOptions: MetadataImportOptions.Internal)));
 
-    /// <summary>Returns the compiled assembly with this name.</summary>
     public static IAssemblySymbol Load(string assemblyName) =>
         Probe.Value.SourceModule.ReferencedAssemblySymbols.Single(symbol => symbol.Name == assemblyName);
 

@@ -20,8 +20,6 @@ internal static class ApiListing
         genericsOptions: SymbolDisplayGenericsOptions.IncludeTypeParameters,
         miscellaneousOptions: SymbolDisplayMiscellaneousOptions.UseSpecialTypes);
 
-    /// <param name="assembly">The assembly, read from metadata.</param>
-    /// <param name="withInherited">Whether a class also lists the members of its base classes.</param>
     public static IEnumerable<string> Of(IAssemblySymbol assembly, bool withInherited = false)
     {
         foreach (INamedTypeSymbol type in ApiDump.Types(assembly.GlobalNamespace).OrderBy(Name, StringComparer.Ordinal))
@@ -105,7 +103,9 @@ internal static class ApiListing
             : methods.DistinctBy(Signature).Where(static method => method.IsAbstract);
     }
 
-    /// <summary>An explicit implementation names the interface, so the interface is part of the obligation.</summary>
+    /// <summary>
+    /// Names a method that derived types must implement. The name includes its interface, as an explicit implementation does.
+    /// </summary>
     private static string Obligation(IMethodSymbol method) =>
         method.ContainingType.TypeKind == TypeKind.Interface ? $"{Name(method.ContainingType)}.{Signature(method)}" : Signature(method);
 
@@ -158,8 +158,10 @@ internal static class ApiListing
         parameter.HasExplicitDefaultValue ? $"#{parameter.Ordinal} = {Literal(parameter.ExplicitDefaultValue)}" : null,
     ];
 
-    /// <param name="parameters">The type parameters.</param>
-    /// <param name="isOverridable">Whether constraints must also not be removed, because an override can rely on them.</param>
+    /// <summary>
+    /// Lists the facts of type parameters. If <paramref name="isOverridable"/> is true, constraints must not be removed either, because an
+    /// override can rely on them.
+    /// </summary>
     private static IEnumerable<string?> TypeParameterFacts(IEnumerable<ITypeParameterSymbol> parameters, bool isOverridable)
     {
         foreach (ITypeParameterSymbol parameter in parameters)

@@ -5,7 +5,6 @@ using Microsoft.CodeAnalysis.CSharp;
 
 namespace Coordination.Architecture.Tests;
 
-/// <summary>Rules for the public API of each package.</summary>
 public sealed class ApiTests
 {
     private const string UpdateVariable = "UPDATE_API";
@@ -37,11 +36,11 @@ public sealed class ApiTests
 
         string[] added = [.. actual.Split('\n').Except(approved.Split('\n')).Select(line => "+ " + line.Trim())];
         string[] removed = [.. approved.Split('\n').Except(actual.Split('\n')).Select(line => "- " + line.Trim())];
-        Assert.Fail($"{relative} differs from the code. If the change is meant, run the tests once with {UpdateVariable}=1 and commit the file.\n"
+        Assert.Fail($"{relative} differs from the code. If intended, run the tests once with {UpdateVariable}=1 and commit the file.\n"
             + string.Join('\n', removed.Concat(added)));
     }
 
-    /// <summary>An application imports the namespace for <c>ZnodePath</c>. It should not be offered the wire records and the codec too.</summary>
+    /// <summary>Applications import the namespace for <c>ZnodePath</c>, but do not need its wire records or its codec.</summary>
     [Fact]
     public void IntelliSense_shows_only_the_protocol_types_that_applications_use()
     {

@@ -32,7 +32,7 @@ public sealed partial class DocumentationTests
         select $"{target} {problem}");
 
     [Fact]
-    public void Messages_and_comments_name_only_current_pages() => Rule.HasNoViolations(
+    public void Messages_and_comments_refer_only_to_current_doc_pages() => Rule.HasNoViolations(
         from file in Repository.Sources("src", "tests", "bench", "samples").Concat(Repository.Files("*", "conf", "deploy", "eng"))
         from match in PagePath.Matches(Repository.Text(file))
         let problem = Problem("README.md", match.Value) ?? (IsForwardingPage(match.Groups["page"].Value) ? "has moved" : null)

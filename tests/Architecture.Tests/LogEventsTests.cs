@@ -12,7 +12,7 @@ public sealed class LogEventsTests
     private static readonly string[] Projects = ["Caching", "Client", "Dashboard", "DataProtection", "Recipes", "Server", "ServiceDiscovery"];
 
     [Fact]
-    public void The_page_matches_the_code()
+    public void The_log_event_reference_matches_the_code()
     {
         string page = Repository.Text(Page);
         string wanted = Projects.Aggregate(page, static (text, project) => SettingsDocument.Replace(text, project, Table(project)));

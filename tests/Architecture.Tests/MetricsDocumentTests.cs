@@ -24,7 +24,8 @@ public sealed class MetricsDocumentTests
         select row[0].Trim('`');
 
     /// <summary>
-    /// Some instruments are created through helper methods. So every call that starts with a name counts, unless it sets a tag.
+    /// Finds the instrument names in the sources. Helper methods create some instruments, so any call whose first argument is such a name
+    /// counts, unless the call sets a tag.
     /// </summary>
     private static IEnumerable<string> Created() =>
         from file in Repository.Sources("src")

@@ -7,7 +7,7 @@ public sealed class ReleaseTests
 {
     private const string NamesFile = "names.txt";
 
-    /// <summary>Every package. The analyzers run only in the compiler, so they have no API.</summary>
+    /// <summary>The assemblies of all packages. The analyzers are omitted, because they run only in the compiler and have no API.</summary>
     private static readonly string[] Assemblies =
     [
         .. Repository.Files("*.csproj", "src").Select(static project => $"Coordination.{Path.GetFileNameWithoutExtension(project)}")

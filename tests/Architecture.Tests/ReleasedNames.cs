@@ -28,7 +28,7 @@ internal static partial class ReleasedNames
         return names.Distinct().Order(StringComparer.Ordinal);
     }
 
-    /// <summary>A retired setting of this server is still accepted, and only logs that it has no effect.</summary>
+    /// <summary>Includes retired settings, because the server still accepts them and logs that they have no effect.</summary>
     private static IEnumerable<string> Settings() =>
         from key in ServerSettings.Supported.SelectMany(static setting => setting.Names).Concat(
             IgnoredSettings.Table.Select(static setting => setting.Pattern)
@@ -50,7 +50,7 @@ internal static partial class ReleasedNames
         where field.IsLiteral
         select $"{kind} {field.GetRawConstantValue()} {field.Name}";
 
-    /// <summary>The variables of the connection options are named after those options, so they need no entries.</summary>
+    /// <summary>Omits the environment variables of connection options, because their names derive from the option names.</summary>
     private static IEnumerable<string> ToolVariables() =>
         from text in Literals("src/Cli")
         where text.StartsWith("COORDINATION_", StringComparison.Ordinal) && text[^1] != '_' && !text.Contains(' ', StringComparison.Ordinal)
@@ -73,7 +73,7 @@ internal static partial class ReleasedNames
         Repository.Sources(folder).SelectMany(static file => Repository.Parse(file).DescendantNodes()).OfType<LiteralExpressionSyntax>()
             .Select(static literal => literal.Token.Value).OfType<string>();
 
-    /// <summary>A value that no template mentions has no effect, so it counts as removed.</summary>
+    /// <summary>Lists the Helm chart's values. A value that no template uses has no effect, so it counts as removed.</summary>
     private static IEnumerable<string> ChartValues()
     {
         YamlStream values = [];

@@ -15,7 +15,7 @@ internal static class ServerCompilation
         "global using System; global using System.Collections.Generic; global using System.IO; global using System.Linq;"
         + "global using System.Net.Http; global using System.Threading; global using System.Threading.Tasks;";
 
-    // The compiler caches what it has read per reference and what it has bound per model, so all tests share both.
+    // All tests share the references and semantic models, because the compiler caches metadata and bindings in them.
     private static readonly ConcurrentDictionary<string, Lazy<MetadataReference>> References = new(StringComparer.Ordinal);
     private static readonly Lazy<SemanticModel[]> Models = new(Create);
 

@@ -49,7 +49,9 @@ internal static class SettingsDocument
         + string.Join('\n', table.GroupBy(static setting => setting.Reason).Select(static group =>
             $"| {string.Join(", ", group.Select(static setting => $"`{setting.Pattern}`"))} | {group.Key} |"));
 
-    /// <summary>The default with a configuration file, followed by any that differ without a file or when embedded.</summary>
+    /// <summary>
+    /// Formats the default that applies with a configuration file, then any different default without a file or in an embedded server.
+    /// </summary>
     private static string DefaultOf(ServerSetting setting)
     {
         string withFile = setting.Show(CoordinationServerOptions.ForConfigurationFile());

@@ -9,7 +9,7 @@ namespace Coordination.Architecture.Tests;
 public sealed class SettingsTests
 {
     [Fact]
-    public void The_documented_tables_match_the_code()
+    public void The_configuration_reference_matches_the_code()
     {
         string document = Repository.Text(SettingsDocument.Path);
         string wanted = SettingsDocument.Tables()
