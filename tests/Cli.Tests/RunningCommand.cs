@@ -4,7 +4,9 @@ using Coordination.Testing;
 
 namespace Coordination.Cli.Tests;
 
-/// <summary>A command that runs in process, or in <see cref="ToolProgram.Published"/> if that is set and it needs no terminal.</summary>
+/// <summary>
+/// A running tool command. It runs in process, unless <see cref="ToolProgram.Published"/> is set and the command needs no terminal.
+/// </summary>
 internal sealed class RunningCommand : IAsyncDisposable
 {
     private readonly Capture _output = new();
@@ -30,10 +32,8 @@ internal sealed class RunningCommand : IAsyncDisposable
             : ToolProgram.RunAsync(arguments, terminal, _interrupt.Token);
     }
 
-    /// <summary>The standard output so far.</summary>
     public string Output => _output.Text;
 
-    /// <summary>The standard error so far.</summary>
     public string Error => _error.Text;
 
     /// <summary>Waits until standard output or standard error contains the text.</summary>
@@ -50,7 +50,6 @@ internal sealed class RunningCommand : IAsyncDisposable
         }
     }
 
-    /// <summary>Waits for the command to end.</summary>
     public async Task<CommandResult> WaitAsync() => new(await _run.WaitAsync(Hang.Limit), _output.Bytes, Error);
 
     /// <summary>Cancels the command as Ctrl+C does, and waits for it to end.</summary>

@@ -55,7 +55,6 @@ internal sealed class TestTool : IAsyncDisposable
         return this;
     }
 
-    /// <summary>Runs a command to its end.</summary>
     public Task<CommandResult> RunAsync(params string[] arguments) => Start(arguments).WaitAsync();
 
     /// <summary>Runs a command, asserts that it succeeds, and returns its result.</summary>
@@ -92,7 +91,7 @@ internal sealed record CommandResult(int ExitCode, byte[] Bytes, string Error)
 
     public JsonElement Json => JsonSerializer.Deserialize<JsonElement>(Bytes);
 
-    /// <summary>Asserts the exit code, and that standard error contains a text.</summary>
+    /// <summary>Asserts the exit code, and that standard error contains <paramref name="inError"/>.</summary>
     public CommandResult Expect(int exitCode, string inError = "")
     {
         Assert.True(ExitCode == exitCode, $"Expected exit code {exitCode}, but got {ExitCode}.\n{Error}\n{Output}");

@@ -2,7 +2,7 @@ using Coordination.Cli.Backups;
 
 namespace Coordination.Cli.Tests.Backups;
 
-/// <summary>The forms of <c>--to</c>, typed at 14:10 in a time zone that is one hour ahead of UTC in winter.</summary>
+/// <summary>Tests the formats of <c>--to</c>. The local time is 14:10, in a time zone that is UTC+1 in winter.</summary>
 public sealed class RestorePointTextTests
 {
     private static readonly DateTimeOffset Now = new(2026, 3, 1, 13, 10, 0, TimeSpan.Zero);

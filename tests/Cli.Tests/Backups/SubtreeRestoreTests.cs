@@ -5,7 +5,7 @@ using Coordination.Server;
 
 namespace Coordination.Cli.Tests.Backups;
 
-/// <summary><c>restore --subtree</c> from the data directory of the server that it writes to.</summary>
+/// <summary>Tests <c>restore --subtree</c>. The source is the data directory of the target server.</summary>
 public sealed class SubtreeRestoreTests
 {
     private static readonly Acl[] NoAdmin = [new(Permissions.All & ~Permissions.Admin, "world", "anyone")];
@@ -37,7 +37,7 @@ public sealed class SubtreeRestoreTests
         Assert.Equal([0, 255], (await tool.Client.TryGetAsync("/app/a b", Cancellation))!.Data.ToArray());
         Assert.Equal(NoAdmin, (await tool.Client.GetAclAsync("/app/a b", Cancellation)).Entries);
 
-        // Clients cannot see the kind of a znode.
+        // Read the data directory, because clients cannot see whether a znode is a container or has a TTL.
         Server.Tree.DataTree tree = Server.Runtime.Backup.RetainedHistory.Load(
             Server.Storage.PhysicalDisk.Instance, new() { DataDirectory = tool.Server.DataDirectory }, default, Cancellation).State.Tree;
         Assert.Equal(Server.Tree.ZnodeOwner.Container, tree.Find("/app/a b/box")!.Value.Stat.EphemeralOwner);
@@ -45,7 +45,7 @@ public sealed class SubtreeRestoreTests
     }
 
     [Fact]
-    public async Task Existing_znodes_change_only_with_overwrite_and_newer_ones_stay()
+    public async Task Restore_replaces_existing_znodes_only_with_overwrite_and_keeps_znodes_created_later()
     {
         await using TestTool tool = await TestTool.StartAsync();
         string point = await CreateAsync(tool, "/app", "/app/changed", "/app/gone");

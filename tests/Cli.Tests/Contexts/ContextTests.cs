@@ -58,7 +58,7 @@ public sealed class ContextTests
     }
 
     [Fact]
-    public async Task A_context_file_connects_with_TLS_and_SASL_from_files_beside_it()
+    public async Task A_context_file_resolves_its_TLS_and_SASL_files_relative_to_its_folder()
     {
         using var authority = new TestAuthority();
         await using TestTool tool = await TestTool.StartAsync(new()

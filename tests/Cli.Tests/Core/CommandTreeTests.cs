@@ -69,7 +69,7 @@ public sealed class CommandTreeTests
     [InlineData("create -s -e /a/job-", "--sequential")]
     [InlineData("get -s /a", "'stat'")]
     [InlineData("ls /a -s", "'stat'")]
-    public async Task Syntax_from_another_tool_fails_with_the_equivalent_command(string line, string advice)
+    public async Task Syntax_from_another_tool_fails_and_suggests_the_equivalent_command(string line, string advice)
     {
         await using TestTool tool = await TestTool.StartAsync();
 

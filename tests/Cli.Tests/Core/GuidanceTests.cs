@@ -3,7 +3,7 @@ using Coordination.Testing;
 
 namespace Coordination.Cli.Tests.Core;
 
-/// <summary>Suggestions, help, completion and advice about TLS.</summary>
+/// <summary>Tests the tool's suggestions, help, completion and TLS hints.</summary>
 public sealed class GuidanceTests
 {
     [Theory]
@@ -16,7 +16,7 @@ public sealed class GuidanceTests
     [InlineData("rm /a --recursve", "Unknown option --recursve. Did you mean '--recursive'?")]
     [InlineData("get /a -server zk1", "Did you mean '--server'?")]
     [InlineData("get /a --password=secret", "Unknown option --password. Did you mean '--password-file'?")]
-    public async Task A_typo_fails_with_the_nearest_name(string line, string advice)
+    public async Task A_typo_fails_and_suggests_the_closest_name(string line, string advice)
     {
         await using var tool = new TestTool();
 
@@ -27,7 +27,7 @@ public sealed class GuidanceTests
     [InlineData("frobnicate", "Unknown command 'frobnicate'. Run")]
     [InlineData("get /a /b", "too many arguments")]
     [InlineData("set /a -hello", "Put '--' before")]
-    public async Task A_word_that_is_near_no_name_gets_no_suggestion(string line, string message)
+    public async Task An_argument_that_resembles_no_known_name_gets_no_suggestion(string line, string message)
     {
         await using var tool = new TestTool();
 
@@ -66,7 +66,7 @@ public sealed class GuidanceTests
     }
 
     [Fact]
-    public async Task TLS_options_that_do_not_match_the_server_are_named()
+    public async Task A_TLS_mismatch_with_the_server_fails_with_advice_on_the_TLS_options()
     {
         using var authority = new TestAuthority();
         using X509Certificate2 certificate = authority.Issue("CN=localhost", TestAuthority.AddLocalNames);

@@ -6,7 +6,7 @@ public sealed class InputLimitTests
     [InlineData("import")]
     [InlineData("config import")]
     [InlineData("ls / --context")]
-    public async Task Deeply_nested_JSON_is_refused_for_its_depth(string line)
+    public async Task JSON_that_is_nested_too_deeply_is_rejected(string line)
     {
         await using TestTool tool = await TestTool.StartAsync();
         await File.WriteAllTextAsync(tool.Directory.Combine("deep.json"), new string('[', 100_000));
@@ -27,7 +27,7 @@ public sealed class InputLimitTests
     }
 
     [Fact]
-    public async Task A_long_section_name_is_not_copied_into_thousands_of_keys()
+    public async Task JSON_that_expands_to_many_very_long_keys_is_rejected()
     {
         await using TestTool tool = await TestTool.StartAsync();
         tool.WithInput($$"""{"{{new string('a', 50_000)}}":[{{string.Join(',', new int[1000])}}]}""");

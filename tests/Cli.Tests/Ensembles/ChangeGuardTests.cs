@@ -4,7 +4,7 @@ using Coordination.Protocol;
 
 namespace Coordination.Cli.Tests.Ensembles;
 
-/// <summary>Member changes through a tunnel to one server, as with <c>kubectl port-forward</c>.</summary>
+/// <summary>Tests the safety check of membership changes when only one server is reachable, as with <c>kubectl port-forward</c>.</summary>
 public sealed class ChangeGuardTests
 {
     private static readonly EnsembleServer Follower = new() { Address = "localhost:2181", Id = 1, Role = ServerRole.Follower };
@@ -14,11 +14,11 @@ public sealed class ChangeGuardTests
     [InlineData(4, 5)]
     [InlineData(5, 4)]
     [InlineData(4, 3)]
-    public async Task A_change_through_a_follower_is_allowed_with_a_warning(int before, int after) =>
+    public async Task A_membership_change_through_a_follower_is_allowed_with_a_warning(int before, int after) =>
         Assert.Contains("did not check", await CheckAsync(before, after, Follower), StringComparison.Ordinal);
 
     [Fact]
-    public async Task A_change_through_a_follower_still_keeps_three_voters()
+    public async Task Shrinking_to_two_voters_is_rejected_even_through_a_follower()
     {
         CliException refusal = await Assert.ThrowsAsync<CliException>(static () => CheckAsync(3, 2, Follower));
 
@@ -26,7 +26,7 @@ public sealed class ChangeGuardTests
     }
 
     [Fact]
-    public async Task A_change_through_the_leader_is_checked()
+    public async Task Adding_a_voter_through_the_leader_is_rejected_unless_the_new_voter_is_in_sync()
     {
         EnsembleServer leader =
             Follower with { Role = ServerRole.Leader, Diagnostics = new Dictionary<string, string> { ["in_sync"] = "1,2,3,4" } };

@@ -36,7 +36,7 @@ public sealed class DoctorTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task An_AdminServer_without_named_users_is_an_error(bool isNamed)
+    public async Task Doctor_reports_an_AdminServer_without_named_users_as_an_error(bool isNamed)
     {
         await using TestTool tool = await TestTool.StartAsync(
             new() { Configure = options => (options.Admin.Port, options.Admin.Users) = (0, isNamed ? ["super"] : []) });
@@ -48,7 +48,7 @@ public sealed class DoctorTests
     }
 
     [Fact]
-    public async Task A_serving_server_reports_a_logged_warning_for_five_minutes()
+    public async Task Doctor_shows_a_server_warning_for_five_minutes_after_it_was_logged()
     {
         FakeTimeProvider time = new(DateTimeOffset.UtcNow);
         await using TestTool tool = await TestTool.StartAsync(
@@ -64,7 +64,7 @@ public sealed class DoctorTests
     [Theory]
     [InlineData("zk1:2181", "settings Warning, settings Warning")]
     [InlineData("127.0.0.1:2181", "")]
-    public void Missing_secrets_are_unsafe_only_on_a_network(string address, string expected)
+    public void Missing_secrets_are_reported_as_unsafe_only_on_a_non_loopback_address(string address, string expected)
     {
         Dictionary<string, string> settings = new() { ["setting.sessionSecret"] = "no", ["setting.memberAuthentication"] = "no" };
 
@@ -80,7 +80,7 @@ public sealed class DoctorTests
     [InlineData("descriptors Warning", "open_file_descriptor_count=900 max_file_descriptor_count=1024")]
     [InlineData("", "open_file_descriptor_count=-1 max_file_descriptor_count=-1")]
     [InlineData("digest Error", "digest_mismatches_count=1")]
-    public void Metrics_past_a_threshold_are_findings(string expected, string metrics) =>
+    public void Doctor_reports_metrics_that_exceed_their_thresholds(string expected, string metrics) =>
         Assert.Equal(expected, Describe(ServerChecks.Run(Healthy with
         {
             Metrics = metrics.Split(' ').Select(static pair => pair.Split('='))
@@ -88,7 +88,7 @@ public sealed class DoctorTests
         })));
 
     [Fact]
-    public void Lag_versions_and_an_even_number_of_voters_are_warnings()
+    public void Doctor_warns_about_lag_mixed_versions_and_an_even_number_of_voters()
     {
         EnsembleServer behind = Healthy with { Address = "zk2:2181", Id = 2, Role = ServerRole.Follower, Lag = 50_000, Version = "1" };
         var status = new EnsembleStatus

@@ -22,7 +22,7 @@ public sealed class StatusTests
     }
 
     [Fact]
-    public async Task Members_and_transfer_report_a_standalone_server_and_invalid_arguments()
+    public async Task The_members_and_transfer_commands_fail_on_a_standalone_server_or_invalid_arguments()
     {
         await using TestTool tool = await TestTool.StartAsync();
 

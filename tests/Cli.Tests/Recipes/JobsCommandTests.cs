@@ -5,7 +5,7 @@ namespace Coordination.Cli.Tests.Recipes;
 
 public sealed class JobsCommandTests
 {
-    /// <summary>A record in format 1, which every later release must read.</summary>
+    /// <summary>A job record in format 1, which every later release must be able to read.</summary>
     internal const string Record = """
         {"version":1,"schedule":"0 2 * * *","timeZone":"Europe/Berlin","next":"2030-01-02T01:00:00+00:00","last":"2030-01-01T01:00:00+00:00",
         "paused":false,"triggered":false,"losses":0,"runs":[{"scheduledTime":"2030-01-01T01:00:00+00:00","attempt":1,
@@ -34,7 +34,7 @@ public sealed class JobsCommandTests
     }
 
     [Fact]
-    public async Task A_change_is_stored_and_a_wrong_name_changes_nothing()
+    public async Task Pause_trigger_and_resume_update_a_job_and_fail_for_an_unknown_job_name()
     {
         await using TestTool tool = await TestTool.StartAsync();
         await tool.Client.CreateOrSetAsync("/own/report/state", Record);

@@ -18,7 +18,7 @@ public sealed class RecipeCommandTests : IAsyncLifetime
     public ValueTask DisposeAsync() => _tool.DisposeAsync();
 
     [Fact]
-    public async Task Locks_lists_the_holder_and_a_waiting_lock_command_until_it_is_interrupted()
+    public async Task The_locks_command_lists_the_holder_and_a_waiter_until_the_waiter_is_interrupted()
     {
         const string Name = "jobs/100% 😀";
         await using IDistributedLockHandle held =
@@ -48,7 +48,7 @@ public sealed class RecipeCommandTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Lock_names_the_path_with_its_chroot()
+    public async Task The_lock_command_includes_the_chroot_in_the_path_that_it_prints()
     {
         await using IDistributedLockHandle held = await _tool.Client.CreateLock("/shop/locks/orders/100%25").AcquireAsync();
 
@@ -66,7 +66,7 @@ public sealed class RecipeCommandTests : IAsyncLifetime
     [InlineData(ExitCodes.Usage, "then '--'", "job", "echo", "hello")]
     [InlineData(ExitCodes.Usage, "then '--'", "--", "echo", "hello")]
     [InlineData(ExitCodes.Usage, "then '--'", "", "--", "echo")]
-    public async Task Lock_checks_the_command_before_it_takes_the_lock(int exitCode, string message, params string[] arguments)
+    public async Task The_lock_command_validates_its_arguments_before_locking(int exitCode, string message, params string[] arguments)
     {
         (await _tool.RunAsync(["lock", .. arguments])).Expect(exitCode, message);
 
@@ -104,7 +104,7 @@ public sealed class RecipeCommandTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Name_instead_of_a_path_gets_a_hint() =>
+    public async Task The_locks_command_suggests_the_full_path_when_given_a_lock_name() =>
         (await _tool.RunAsync("locks", "job")).Expect(ExitCodes.Success, "try /locks/job");
 
     private static Task UntilAsync(Func<Task<bool>> condition) =>

@@ -36,7 +36,7 @@ public sealed class ReleasedJsonTests : IAsyncDisposable
         await RunDataCommandsAsync();
         await RunEnsembleCommandsAsync();
 
-        // The output of 'lock' is that of the program that it runs.
+        // The 'lock' command is exempt, because it prints only the output of the program that it runs.
         string[] uncovered = [.. Commands(_tree.Root).OfType<CliCommand>().Except(_covered).Select(Help.FullName).Except(["coordination lock"])];
         Assert.True(uncovered.Length == 0, $"Run these commands in this test, so that the next release records them: {string.Join(", ", uncovered)}");
 
@@ -164,7 +164,7 @@ public sealed class ReleasedJsonTests : IAsyncDisposable
         {
             JsonElement document = JsonElement.ParseValue(ref reader);
 
-            // Each kind of line has its own fields.
+            // Record the fields separately for each value of "kind", because each kind has different fields.
             bool hasKind = document.ValueKind == JsonValueKind.Object && document.TryGetProperty("kind", out _);
             Add(hasKind ? $"{source} ({document.GetProperty("kind")}): $" : $"{source}: $", document);
         }

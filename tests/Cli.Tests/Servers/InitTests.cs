@@ -31,7 +31,7 @@ public sealed class InitTests
     }
 
     [Fact]
-    public async Task Members_on_named_hosts_get_their_own_certificates_and_the_hosts_paths()
+    public async Task Init_with_hosts_writes_a_certificate_per_member_and_paths_for_the_target_hosts()
     {
         await using var tool = new TestTool();
 

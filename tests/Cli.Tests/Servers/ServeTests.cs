@@ -56,7 +56,7 @@ public sealed class ServeTests
     }
 
     [Fact]
-    public async Task A_server_that_cannot_start_has_the_exit_code_of_the_server_program()
+    public async Task Serve_returns_the_server_programs_exit_code_when_startup_fails()
     {
         await using var tool = new TestTool();
         using var taken = new TcpListener(IPAddress.Loopback, 0);

@@ -156,7 +156,7 @@ public sealed class ConfigCommandTests : IAsyncLifetime
     [Theory]
     [InlineData("Same", "2")]
     [InlineData("Section:Added", "1")]
-    public async Task Import_fails_as_a_whole_if_a_key_changes_after_it_was_read(string key, string value)
+    public async Task Import_changes_nothing_if_a_key_is_modified_after_it_was_read(string key, string value)
     {
         await ImportAsync("""{"Same": 1, "Section": {"Key": 1}}""");
         await using var proxy = FaultProxy.Start(_tool.Server.ConnectionString);
@@ -182,7 +182,7 @@ public sealed class ConfigCommandTests : IAsyncLifetime
     [Theory]
     [InlineData("keys")]
     [InlineData("json")]
-    public async Task Concurrent_sets_lose_nothing(string layout)
+    public async Task Concurrent_set_commands_lose_no_update(string layout)
     {
         await Task.WhenAll(Enumerable.Range(0, 5).Select(i => ConfigAsync("set", $"{(i % 2 == 0 ? "a" : "A")}:k{i}", "v", "--layout", layout)));
 
@@ -267,7 +267,7 @@ public sealed class ConfigCommandTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Rm_leaves_no_empty_section_and_asks_before_it_removes_one()
+    public async Task Rm_deletes_emptied_sections_and_asks_before_deleting_a_whole_section()
     {
         await ImportAsync("""{"A": {"B": {"C": 1}}, "D": {"E": 1, "x/y": 2}, "F": 1}""");
 
@@ -279,7 +279,7 @@ public sealed class ConfigCommandTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task New_keys_get_the_ACL_of_their_section_also_under_a_new_chroot()
+    public async Task New_keys_inherit_the_ACL_of_their_section_even_under_a_new_chroot()
     {
         _tool.Variables["COORDINATION_SERVER"] += "/shop";
         await ConfigAsync("set", "A", "1", "--root", "/");

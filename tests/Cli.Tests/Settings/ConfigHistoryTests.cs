@@ -14,7 +14,7 @@ public sealed class ConfigHistoryTests : IAsyncLifetime
     public ValueTask DisposeAsync() => _tool.DisposeAsync();
 
     [Fact]
-    public Task Rollback_reproduces_each_revision_although_replies_are_lost() =>
+    public Task Rollback_restores_each_revision_even_if_replies_are_lost() =>
         new RandomEdits(_tool, "keys", seed: 1).RunAsync(_tool.Server.ConnectionString, edits: 4);
 
     [Fact]
@@ -102,7 +102,7 @@ public sealed class ConfigHistoryTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Without_running_instances_a_change_reports_that_and_a_wait_fails()
+    public async Task Without_running_instances_set_succeeds_with_a_notice_and_fails_with_the_wait_option()
     {
         (await ConfigAsync("set", "A", "1")).Expect(ExitCodes.Success, "No running instance reports for /config");
         (await RunAsync("set", "A", "2", "--wait", "10s")).Expect(ExitCodes.Timeout, "no instance has confirmed");
@@ -113,7 +113,7 @@ public sealed class ConfigHistoryTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Wait_counts_only_instances_that_read_the_written_context()
+    public async Task The_wait_option_counts_only_instances_that_read_the_changed_Spring_context()
     {
         await ReportAsync("orders", ConfigurationLayout.SpringCloud, "/orders");
         await ReportAsync("billing", ConfigurationLayout.SpringCloud, "/billing", "It is wrong.");
@@ -137,7 +137,7 @@ public sealed class ConfigHistoryTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Undo_advice_names_the_configuration_and_rollback_reports_how_many_changes_it_undoes()
+    public async Task Suggested_rollback_command_has_all_options_and_rollback_prints_the_number_of_undone_changes()
     {
         await ReportAsync("orders", ConfigurationLayout.SpringCloud, "/ann's $app,eu", "It is wrong.");
         string[] source = ["--application", "ann's $app", "--profile", "test,eu"];
@@ -150,7 +150,7 @@ public sealed class ConfigHistoryTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Second_history_is_reported_until_both_are_purged()
+    public async Task Duplicate_history_written_under_a_chroot_causes_a_warning_until_it_is_purged()
     {
         await ConfigAsync("set", "A", "hunter2", "--root", "/shop/config");
         await ConfigAsync("set", "A", "2", "--root", "/shop/config");
@@ -214,7 +214,7 @@ public sealed class ConfigHistoryTests : IAsyncLifetime
         result.Expect(ExitCodes.Success, "can still read its old value in /:config-history/%2Fconfig/0000000002");
     }
 
-    /// <summary>Stands in for an instance that has processed every change of one subtree.</summary>
+    /// <summary>Writes the status report of a simulated application instance that has processed every change of one subtree.</summary>
     private async Task ReportAsync(string application, ConfigurationLayout layout, string subtree, string? rejection = null)
     {
         Dictionary<string, long> zxids = new() { [subtree] = long.MaxValue };

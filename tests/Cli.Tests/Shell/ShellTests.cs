@@ -39,7 +39,7 @@ public sealed class ShellTests
     }
 
     [Fact]
-    public async Task The_prompt_completes_edits_and_remembers_lines()
+    public async Task The_prompt_supports_completion_line_editing_and_history()
     {
         await using TestTool tool = await TestTool.StartAsync();
         await tool.SucceedAsync("create", "-p", "/my app/größe", "42");

@@ -10,7 +10,7 @@ public sealed class UiTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task The_dashboard_is_on_loopback_needs_its_token_and_writes_only_with_the_flag(bool allowsWrites)
+    public async Task The_dashboard_listens_on_loopback_requires_a_token_and_is_read_only_by_default(bool allowsWrites)
     {
         await using TestTool tool = await TestTool.StartAsync();
         RunningCommand ui = tool.Start(["ui", "--port", "0", "--json", .. allowsWrites ? (string[])["--allow-writes"] : []]);
@@ -37,7 +37,7 @@ public sealed class UiTests
     }
 
     [Fact]
-    public async Task The_token_can_be_turned_off()
+    public async Task The_login_token_can_be_disabled()
     {
         await using TestTool tool = await TestTool.StartAsync();
         RunningCommand ui = tool.Start(["ui", "--port", "0", "--json", "--no-token"]);

@@ -33,7 +33,7 @@ public sealed class WriteTests
     }
 
     [Fact]
-    public async Task A_text_file_is_converted_only_on_request()
+    public async Task A_UTF16_file_is_converted_only_with_the_text_option()
     {
         await using TestTool tool = await TestTool.StartAsync();
         await File.WriteAllTextAsync(tool.Directory.Combine("v.txt"), "grüß", Encoding.Unicode);
@@ -88,7 +88,7 @@ public sealed class WriteTests
     }
 
     [Fact]
-    public async Task Under_a_chroot_zookeeper_is_an_ordinary_name()
+    public async Task The_name_zookeeper_is_not_reserved_under_a_chroot()
     {
         await using TestTool tool = await TestTool.StartAsync();
         await tool.SucceedAsync("create", "-p", "/app/zookeeper/x");
