@@ -109,13 +109,13 @@ public sealed class AccessTests
         Assert.Null(await site.Client.ExistsAsync("/new"));
         Assert.Equal(HttpStatusCode.OK, (await site.PostAsync("save", NewZnode, "Roles: reader writer")).Status);
 
-        // Viewers share the data, but not the permission.
+        // The dashboard shares cached data between viewers, but computes canWrite for each viewer.
         Assert.Contains("\"canWrite\":true", (await site.GetAsync("api/znode", "Roles: reader writer")).Body, StringComparison.Ordinal);
         Assert.Contains("\"canWrite\":false", (await site.GetAsync("api/znode", "Roles: reader")).Body, StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task Other_sites_can_neither_write_nor_read_the_data()
+    public async Task Cross_origin_requests_can_neither_read_nor_write_data()
     {
         await using Site site = await Site.WritableAsync();
 

@@ -9,7 +9,7 @@ namespace Coordination.Dashboard.Tests;
 public sealed class ConfigurationTests
 {
     [Fact]
-    public async Task Key_that_differs_only_in_case_is_not_added_and_an_ignored_znode_is_not_saved()
+    public async Task Saving_a_key_is_rejected_if_another_key_differs_from_it_only_in_case()
     {
         await using Site site = await Site.WritableAsync();
         Znode vat = await site.CreateAsync("/config/Prices/Vat", "19");
@@ -82,7 +82,7 @@ public sealed class ConfigurationTests
     [Theory]
     [InlineData("orders", 1)]
     [InlineData("ordres", 0)]
-    public async Task Save_counts_only_instances_that_read_the_context(string context, int applied)
+    public async Task Rollout_status_counts_only_instances_that_read_the_changed_Spring_context(string context, int applied)
     {
         await using Site site = await Site.WritableAsync();
         await site.CreateAsync(

@@ -84,7 +84,7 @@ public sealed class HostingTests
     }
 
     [Fact]
-    public async Task Nothing_runs_before_the_first_viewer_or_after_the_last()
+    public async Task The_dashboard_connects_for_the_first_viewer_and_removes_its_watch_when_idle()
     {
         await using Site site = await Site.StartAsync(static options => options.IdleTimeout = TimeSpan.FromMilliseconds(300));
         async Task<bool> HasAsync(string metric) =>
@@ -115,7 +115,7 @@ public sealed class HostingTests
     }
 
     [Fact]
-    public async Task A_view_ages_while_the_server_is_connected_but_silent()
+    public async Task The_reported_age_of_a_view_grows_while_the_server_does_not_respond()
     {
         await using EmbeddedServer server = await EmbeddedServer.StartAsync(new() { TimeProvider = new FakeTimeProvider() });
         EmbeddedLink link = server.OpenLink();

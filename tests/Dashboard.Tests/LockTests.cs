@@ -52,7 +52,7 @@ public sealed class LockTests
 
         Assert.Equal(HttpStatusCode.OK, (await site.PostAsync("release", new { path = holder["path"], created = holder["token"] })).Status);
 
-        // The holder has not read its token yet, so the request is still in its znode.
+        // The holder has not accessed ReleaseRequestedToken yet, so the release request is still in its znode.
         await site.ViewAsync("locks?path=/locks/stock", data =>
             data["list"]!["items"]![0] is { } asked && $"{asked["application"]} {asked["identity"]} {asked["isAsked"]}" == $"{described} true");
         await Assert.ThrowsAsync<TaskCanceledException>(() => Task.Delay(Hang.Limit, handle.ReleaseRequestedToken));
@@ -85,7 +85,7 @@ public sealed class LockTests
 
         Assert.Equal(HttpStatusCode.OK, await AskAsync(holder, holder.Stat.Czxid));
 
-        // Curator compares the whole data with its signal.
+        // Curator recognizes a revocation request only if the znode contains exactly this text.
         Assert.Equal("__REVOKE__", (await site.Client.TryGetAsync(holder.Path))!.ReadText());
         await site.Client.DeleteAsync(holder.Path);
         Assert.Equal(HttpStatusCode.Conflict, await AskAsync(holder, holder.Stat.Czxid));

@@ -30,7 +30,7 @@ public sealed class LoginTokenTests
     }
 
     [Fact]
-    public async Task A_policy_or_the_opt_out_replaces_the_token()
+    public async Task No_token_is_required_with_an_authorization_policy_or_after_opting_out()
     {
         await using Site site = await Site.StartAsync(
             static _ => { },

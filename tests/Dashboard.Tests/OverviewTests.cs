@@ -33,7 +33,7 @@ public sealed class OverviewTests
     }
 
     [Fact]
-    public async Task The_overview_says_what_it_could_not_check()
+    public async Task The_overview_lists_the_checks_that_could_not_run()
     {
         await using Site site = await Site.StartAsync();
         await site.CreateAsync("/scheduled-jobs", acl: [new(Permissions.All, "ip", "192.0.2.1")]);

@@ -31,7 +31,7 @@ public sealed class SharingTests
     }
 
     [Fact]
-    public async Task A_full_cache_cancels_its_oldest_item_unless_that_is_still_viewed()
+    public async Task A_full_cache_evicts_its_oldest_item_unless_the_item_was_used_recently()
     {
         var cache = new IdleCache<Task>(Work, capacity: 1);
         static Task Run(CancellationToken idle) => Task.Delay(Timeout.Infinite, idle);
@@ -45,7 +45,7 @@ public sealed class SharingTests
     }
 
     [Fact]
-    public void The_index_is_bounded_and_omits_partly_read_queues()
+    public void The_recipe_index_has_a_size_limit_and_omits_partly_read_lock_queues()
     {
         var index = new RecipeIndex<LockDescription>(static report => report.Locks, static (a, b) => a.Path.CompareTo(b.Path), maxBytes: 8000);
         void Add(string path) => index.Set(path, new Znode(path, default, default(ZnodeStat) with { EphemeralOwner = 1 }));

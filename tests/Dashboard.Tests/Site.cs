@@ -64,7 +64,7 @@ internal sealed class Site : IAsyncDisposable
         EmbeddedServer? server = connectionString is null
             ? await EmbeddedServer.StartAsync(new()
             {
-                // Tests stop the server. Meanwhile, the system could give an ephemeral port to another test.
+                // Port 0 is unsafe here: while a test has stopped the server, the OS could assign its port to another test.
                 Port = LoopbackPort.Free(),
                 TimeProvider = new FakeTimeProvider(DateTimeOffset.UtcNow),
                 Configure = static options => options.FourLetterWords = new HashSet<string> { "srvr", "mntr" },
@@ -96,7 +96,7 @@ internal sealed class Site : IAsyncDisposable
 
     public async Task<Znode> CreateAsync(string path, string text = "", CreateKind kind = CreateKind.Persistent, IReadOnlyList<Acl>? acl = null)
     {
-        // Parents would otherwise get the ACL that is meant for this znode.
+        // Create the parent separately, because CreateParents would apply this znode's ACL to it.
         if (acl is not null && await Client.ExistsAsync(new ZnodePath(path).Parent) is null)
             await CreateAsync(new ZnodePath(path).Parent.Value);
         return await Client.CreateAsync(path, Encoding.UTF8.GetBytes(text), new() { Kind = kind, Acl = acl, CreateParents = true, PersistentParents = true });
@@ -146,7 +146,7 @@ internal sealed class Site : IAsyncDisposable
             await _server.DisposeAsync();
     }
 
-    // Servers that the caller provides may run in real time, and then need heartbeats.
+    // A server that the test supplies may run in real time, so its client needs the system clock to send heartbeats.
     private static TimeProvider ClockFor(EmbeddedServer? server) => server is null ? TimeProvider.System : new ObservedTimeProvider();
 
     private static void UseLongTimeouts(CoordinationOptions options) =>

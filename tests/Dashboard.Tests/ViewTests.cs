@@ -29,7 +29,7 @@ public sealed class ViewTests
     }
 
     [Fact]
-    public async Task Each_layout_appears_on_its_page_wherever_it_is_in_the_tree()
+    public async Task Locks_and_elections_are_recognized_by_their_znode_layout_at_any_path()
     {
         await using Site site = await Site.StartAsync();
         await site.QueueKazooAsync("/app/locks", "python");
@@ -83,7 +83,7 @@ public sealed class ViewTests
     }
 
     [Fact]
-    public async Task Search_for_services_stops_at_its_limit_but_the_services_path_is_complete()
+    public async Task The_service_search_limit_does_not_apply_under_the_services_path()
     {
         await using Site site = await Site.StartAsync(static options => options.ServiceSearchLimit = 20);
         IZnodeTransaction fill = site.Client.BeginTransaction().Create("/services").Create("/services/orders");
@@ -132,7 +132,7 @@ public sealed class ViewTests
     }
 
     [Fact]
-    public async Task Unreadable_znodes_break_no_page()
+    public async Task Every_page_loads_despite_unreadable_znodes()
     {
         await using Site site = await Site.StartAsync();
         await site.CreateAsync("/config/private", "classified", acl: [Stranger]);
