@@ -5,7 +5,7 @@ using NSubstitute;
 
 namespace Coordination.Integrations.Tests;
 
-/// <summary>Creates clients that forward reads, and let a test write at an exact point of a read that takes several requests.</summary>
+/// <summary>Wraps a client so that a test can write between the requests of a multi-request read.</summary>
 internal static class InterruptedReads
 {
     /// <summary>Runs <paramref name="write"/> before the <c>GetManyAsync</c> call with the given number.</summary>

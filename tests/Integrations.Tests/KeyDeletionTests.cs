@@ -48,7 +48,7 @@ public sealed class KeyDeletionTests(ServerFixture fixture) : IClassFixture<Serv
     }
 
     [Fact]
-    public async Task Deletion_follows_the_managers_order_and_not_the_znode_names()
+    public async Task Elements_are_deleted_in_the_key_managers_order_and_not_by_znode_name()
     {
         await using ServiceProvider app = Start();
         ICoordinationClient client = app.GetRequiredService<ICoordinationClient>();
@@ -87,7 +87,7 @@ public sealed class KeyDeletionTests(ServerFixture fixture) : IClassFixture<Serv
         await using ServiceProvider admin = Start();
         NewRevokedKey(Manager(admin));
 
-        // As with ZooKeeper 3.5, the key is read before the deletion and its revocation after it.
+        // Simulate a non-atomic read, as on ZooKeeper 3.5: the key is read before the deletion, and its revocation after the deletion.
         ICoordinationClient torn = InterruptedReads.Wrap(admin.GetRequiredService<ICoordinationClient>(), znodes =>
         {
             Assert.True(Manager(admin).DeleteKeys(static _ => true));
@@ -132,7 +132,10 @@ public sealed class KeyDeletionTests(ServerFixture fixture) : IClassFixture<Serv
             static () => "the deleted key is still in use");
     }
 
-    /// <summary>The class has the members of <see cref="IDeletableKeyManager"/>, but ASP.NET Core 10 does not declare the interface.</summary>
+    /// <summary>
+    /// Casts to the class, which has the members of <see cref="IDeletableKeyManager"/> but does not declare that interface in ASP.NET Core
+    /// 10.
+    /// </summary>
     private static XmlKeyManager Manager(ServiceProvider app) => (XmlKeyManager)app.GetRequiredService<IKeyManager>();
 
     private static Guid NewKey(XmlKeyManager manager) => manager.CreateNewKey(DateTimeOffset.UtcNow, DateTimeOffset.UtcNow.AddDays(90)).KeyId;

@@ -63,7 +63,7 @@ public sealed class KeySharingTests(ServerFixture fixture) : IClassFixture<Serve
     }
 
     [Fact]
-    public async Task An_unknown_key_does_not_reload_unchanged_keys_and_an_outage_keeps_the_loaded_ones()
+    public async Task Looking_up_an_unknown_key_keeps_the_key_ring_if_it_is_unchanged_or_the_server_is_down()
     {
         await using FaultProxy proxy = FaultProxy.Start(fixture.Server.ConnectionString);
         ServiceProvider running = Start(proxy.ConnectionString);
@@ -86,7 +86,7 @@ public sealed class KeySharingTests(ServerFixture fixture) : IClassFixture<Serve
     }
 
     [Fact]
-    public void Different_elements_with_one_name_are_all_stored_once()
+    public void Distinct_elements_with_the_same_name_are_each_stored_once()
     {
         IXmlRepository repository = Start().GetRequiredService<IOptions<KeyManagementOptions>>().Value.XmlRepository!;
 

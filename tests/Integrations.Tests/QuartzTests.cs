@@ -19,7 +19,7 @@ public sealed class QuartzTests(ServerFixture fixture) : IClassFixture<ServerFix
         using IHost second = await StartAsync();
         Runs secondRuns = second.Services.GetRequiredService<Runs>();
         ILeaderLatch latch = second.Services.GetRequiredService<QuartzLeader>().Latch;
-        await Eventually.HoldsAsync(async () => (await latch.GetParticipantsAsync()).Count == 2, static () => "the second has not joined");
+        await Eventually.HoldsAsync(async () => (await latch.GetParticipantsAsync()).Count == 2, static () => "host 2 has not joined");
         await TicksAsync(firstRuns);
         Assert.Equal(0, secondRuns.Ticks);
 
@@ -29,7 +29,7 @@ public sealed class QuartzTests(ServerFixture fixture) : IClassFixture<ServerFix
         int atStandby = firstRuns.Ticks;
         await TicksAsync(secondRuns);
 
-        // One run can have been in flight.
+        // One run may still have been in flight when the scheduler went into standby.
         Assert.InRange(firstRuns.Ticks, atStandby, atStandby + 1);
 
         await second.StopAsync();

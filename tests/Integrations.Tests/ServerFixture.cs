@@ -12,7 +12,7 @@ public sealed class ServerFixture : IAsyncLifetime
 
     public static string NewChroot() => $"/{Guid.NewGuid():N}";
 
-    /// <summary>Options that also suit a client in real time.</summary>
+    /// <summary>Sets timeouts that are long enough for a client that uses the system clock.</summary>
     public static Action<CoordinationOptions> Options(string connectionString) => options =>
         (options.ConnectionString, options.SessionTimeout, options.OperationTimeout) = (connectionString, Hang.Limit, Hang.Limit);
 

@@ -47,7 +47,7 @@ public sealed class CacheInvalidationTests(ServerFixture fixture) : IClassFixtur
     }
 
     [Fact]
-    public async Task A_hit_needs_no_request_and_keys_keep_their_length_limit()
+    public async Task A_cache_hit_needs_no_server_and_HybridCache_key_validation_is_unchanged()
     {
         await using EmbeddedLink link = fixture.Server.OpenLink();
         await using CacheInstance instance = await StartAsync(link.ConnectionString + _chroot);
@@ -87,7 +87,7 @@ public sealed class CacheInvalidationTests(ServerFixture fixture) : IClassFixtur
     }
 
     [Fact]
-    public async Task A_set_value_replaces_other_copies_and_keeps_tags_that_readers_do_not_pass()
+    public async Task SetAsync_updates_other_instances_and_its_tags_apply_even_if_readers_omit_them()
     {
         var shared = new SharedCache();
         await using CacheInstance first = await StartAsync(Address, shared), second = await StartAsync(Address, shared);
@@ -195,7 +195,7 @@ public sealed class CacheInvalidationTests(ServerFixture fixture) : IClassFixtur
         await Eventually.HoldsAsync(
             () => client.ConnectionProblem?.Contains("older than", StringComparison.Ordinal) == true, () => $"{client.ConnectionProblem}");
 
-        // The clock moves only once, because a later step could end the new session.
+        // Advance the clock only once, because a second step could expire the new session.
         instance.ClientClock.Advance(new CoordinationOptions().SessionTimeout);
         await Eventually.HoldsAsync(() => client.Session.HistoryWasReset, static () => "the client has not reconnected.");
         await instance.WaitUntilCachingAsync();

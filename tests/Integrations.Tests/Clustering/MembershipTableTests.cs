@@ -17,7 +17,7 @@ using Orleans.Runtime;
 
 namespace Coordination.Integrations.Tests.Clustering;
 
-/// <summary>The contracts of <see cref="IMembershipTable"/> and <see cref="IGatewayListProvider"/>, without a silo.</summary>
+/// <summary>Tests the contracts of <see cref="IMembershipTable"/> and <see cref="IGatewayListProvider"/> without starting a silo.</summary>
 public sealed class MembershipTableTests(ServerFixture fixture) : IClassFixture<ServerFixture>, IAsyncLifetime
 {
     private static readonly DateTime Start = new(2026, 1, 2, 3, 4, 5, 670, DateTimeKind.Utc);
@@ -41,7 +41,7 @@ public sealed class MembershipTableTests(ServerFixture fixture) : IClassFixture<
     }
 
     [Fact]
-    public async Task The_znodes_and_their_json_are_those_of_the_zookeeper_provider()
+    public async Task The_znodes_and_their_JSON_match_the_Orleans_ZooKeeper_provider()
     {
         MembershipEntry entry = Entry(1);
         entry.SiloName = "sil\u00f6 <\"1\">";
@@ -136,7 +136,7 @@ public sealed class MembershipTableTests(ServerFixture fixture) : IClassFixture<
     }
 
     [Fact]
-    public async Task A_heartbeat_changes_no_etag_and_an_update_only_moves_it_forward()
+    public async Task A_heartbeat_changes_no_etag_and_a_row_update_never_decreases_IAmAliveTime()
     {
         await InsertAsync(Entry(1));
         MembershipTableData before = await _table.ReadAllAsync();
@@ -202,7 +202,7 @@ public sealed class MembershipTableTests(ServerFixture fixture) : IClassFixture<
     [InlineData(2)]
     public async Task A_write_during_a_read_still_yields_a_consistent_table(int beforeRequest)
     {
-        // Enough rows for two requests.
+        // Create so many rows that reading the table takes two requests.
         IZnodeTransaction rows = _client.BeginTransaction();
         foreach (string silo in Enumerable.Range(1, 130).Select(static i => Address(i).ToParsableString()))
             rows.Create($"/shop/{silo}", Encoding.UTF8.GetBytes(JsonConvert.SerializeObject(new { SiloAddress = new { SiloAddress = silo } })));

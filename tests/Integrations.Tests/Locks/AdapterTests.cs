@@ -9,7 +9,7 @@ using NSubstitute;
 
 namespace Coordination.Integrations.Tests.Locks;
 
-/// <summary>DistributedLock's contract, and what the adapter adds to it.</summary>
+/// <summary>Runs the DistributedLock contract tests against the adapter, and tests the adapter's own features.</summary>
 public sealed class AdapterTests : ProviderContract<CoordinationDistributedSynchronizationProvider>, IClassFixture<ServerFixture>, IAsyncDisposable
 {
     private readonly EmbeddedServer _server;
@@ -33,7 +33,7 @@ public sealed class AdapterTests : ProviderContract<CoordinationDistributedSynch
     private string ConnectionString => _server.ConnectionString + _chroot;
 
     [Fact]
-    public async Task Linked_sources_of_locks_and_leases_are_canceled_with_the_session()
+    public async Task Linked_token_sources_of_locks_and_leases_are_canceled_when_the_session_closes()
     {
         await using IDistributedSynchronizationHandle held = await First.CreateLock("linked").AcquireAsync();
         await using IDistributedSynchronizationHandle lease = await First.CreateSemaphore("linked-pool", 1).AcquireAsync();
@@ -48,7 +48,7 @@ public sealed class AdapterTests : ProviderContract<CoordinationDistributedSynch
     [Theory]
     [InlineData(null)]
     [InlineData("keyed")]
-    public async Task One_registration_replaces_the_providers_and_shares_names_with_the_recipes(string? key)
+    public async Task AddDistributedLockAdapter_registers_all_providers_and_uses_the_same_locks_as_the_recipes(string? key)
     {
         var services = new ServiceCollection();
         services.AddKeyedSingleton(key, Substitute.For<IDistributedLockProvider>());
@@ -90,9 +90,9 @@ public sealed class AdapterTests : ProviderContract<CoordinationDistributedSynch
     }
 
     [Fact]
-    public async Task A_name_never_collides_with_the_replacement_of_another()
+    public async Task A_hashed_lock_name_never_collides_with_another_name()
     {
-        // The SHA-256 of no bytes. A change to this path would stop two releases from excluding each other.
+        // The SHA-256 of the empty string. If this path changed, two releases would use different znodes for the same lock.
         const string hashOfEmpty = "~sha256-e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855";
         List<string> paths = [];
         foreach (string name in (string[])["", hashOfEmpty, "\uD800", "\uDC00", "\uFFFD"])
@@ -106,7 +106,7 @@ public sealed class AdapterTests : ProviderContract<CoordinationDistributedSynch
     }
 
     [Fact]
-    public async Task The_longest_and_deepest_ordinary_name_is_shared_with_the_recipes()
+    public async Task A_name_of_maximum_length_and_depth_maps_to_the_same_lock_as_in_the_recipes()
     {
         string name = string.Concat(Enumerable.Repeat("a/", 31)).PadRight(1024, '\uFFFD');
 
@@ -132,7 +132,9 @@ public sealed class AdapterTests : ProviderContract<CoordinationDistributedSynch
         await using IDistributedSynchronizationHandle next = await Second.AcquireLockAsync("a", TimeSpan.Zero);
     }
 
-    /// <summary>DistributedLock documents this too. It is not in the contract because its Redis provider takes half a minute.</summary>
+    /// <summary>
+    /// DistributedLock guarantees this too. The test is not among the shared contract tests, because it takes 30 s with Redis.
+    /// </summary>
     [Fact]
     public async Task A_handle_that_is_garbage_collected_releases_the_lock()
     {

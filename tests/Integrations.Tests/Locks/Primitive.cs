@@ -36,7 +36,7 @@ public sealed record Primitive(
         }
     }
 
-    /// <summary>The primitive that excludes one of the given kind.</summary>
+    /// <summary>Returns a primitive that cannot be acquired while a primitive of the given kind and name is held.</summary>
     public static Primitive Excluding(object provider, PrimitiveKind kind, string name) =>
         Of(provider, kind == PrimitiveKind.ReadLock ? PrimitiveKind.WriteLock : kind, name);
 }

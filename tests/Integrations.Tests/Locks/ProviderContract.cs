@@ -4,10 +4,9 @@ using Medallion.Threading;
 namespace Coordination.Integrations.Tests.Locks;
 
 /// <summary>
-/// What code written for DistributedLock can rely on. The slow suite runs these tests against DistributedLock.Redis too, so they assert
-/// that library's behavior.
+/// Tests the behavior that users of DistributedLock rely on. The slow suite also runs these tests against DistributedLock.Redis, to confirm
+/// that they match that library.
 /// </summary>
-/// <typeparam name="TProvider">The implementation.</typeparam>
 public abstract class ProviderContract<TProvider>
     where TProvider : class, IDistributedLockProvider, IDistributedReaderWriterLockProvider, IDistributedSemaphoreProvider
 {
@@ -78,7 +77,7 @@ public abstract class ProviderContract<TProvider>
 
     [Theory]
     [MemberData(nameof(Kinds))]
-    public async Task A_release_does_not_cancel_the_lost_token_but_makes_the_property_throw(PrimitiveKind kind)
+    public async Task After_a_release_HandleLostToken_is_not_canceled_and_its_getter_throws(PrimitiveKind kind)
     {
         IDistributedSynchronizationHandle handle = await Primitive.Of(First, kind, "a").AcquireAsync(null, Cancellation);
         CancellationToken lost = handle.HandleLostToken;
@@ -92,7 +91,7 @@ public abstract class ProviderContract<TProvider>
 
     [Theory]
     [MemberData(nameof(Kinds))]
-    public async Task Losing_ownership_cancels_the_lost_token(PrimitiveKind kind)
+    public async Task Losing_ownership_cancels_HandleLostToken(PrimitiveKind kind)
     {
         await using IDistributedSynchronizationHandle handle = await Primitive.Of(First, kind, "a").AcquireAsync(null, Cancellation);
         CancellationToken lost = handle.HandleLostToken;
@@ -181,7 +180,7 @@ public abstract class ProviderContract<TProvider>
     [InlineData(PrimitiveKind.Lock)]
     [InlineData(PrimitiveKind.WriteLock)]
     [InlineData(PrimitiveKind.Semaphore)]
-    public async Task Every_string_is_a_name_and_distinct_names_are_independent(PrimitiveKind kind)
+    public async Task Any_string_is_a_valid_name_and_distinct_names_do_not_conflict(PrimitiveKind kind)
     {
         string[] names =
         [

@@ -27,7 +27,7 @@ public sealed class LockedApplication : IAsyncLifetime
 
     public HttpClient Http { get; private set; } = null!;
 
-    /// <summary>A client of its own, under the application's chroot.</summary>
+    /// <summary>A second client with its own session, under the application's chroot.</summary>
     public CoordinationClient Other { get; private set; } = null!;
 
     public IServiceProvider Services => _app.Services;

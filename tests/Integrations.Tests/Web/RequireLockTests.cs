@@ -27,7 +27,7 @@ public sealed class RequireLockTests : IClassFixture<LockedApplication>
     [InlineData("orders/7", "/mvc/orders/07/move/8")]
     [InlineData("names/..", "/api/names?name=..")]
     [InlineData("typed/0f8fad5b-d9cb-469f-a165-70867728950e-1.5-Monday", "/api/typed/0F8FAD5BD9CB469FA16570867728950E/01.500/1")]
-    public async Task Every_spelling_of_the_arguments_conflicts_with_the_lock_of_that_name(string name, string url)
+    public async Task Equivalent_spellings_of_a_route_value_map_to_the_same_lock(string name, string url)
     {
         await using (await Lock(name).AcquireAsync())
             await AssertProblemAsync(HttpStatusCode.Conflict, name, _app.Http.GetAsync(url));

@@ -22,7 +22,7 @@ public sealed class WebSetupTests(ServerFixture fixture) : IClassFixture<ServerF
     [InlineData("orders/{}", "no parameter ''")]
     [InlineData("orders/{id.Value}", "no public property 'Value'")]
     [InlineData("orders/{at}", "of type DateTimeOffset")]
-    public async Task A_placeholder_that_cannot_be_bound_stops_the_start(string template, string reason)
+    public async Task A_placeholder_that_cannot_be_bound_fails_at_startup(string template, string reason)
     {
         await using WebApplication app = Build();
         app.MapGet("/{id}/{at}", static (int id, DateTimeOffset at) => id).RequireLock(template);
@@ -44,7 +44,7 @@ public sealed class WebSetupTests(ServerFixture fixture) : IClassFixture<ServerF
     }
 
     [Fact]
-    public async Task The_attribute_on_a_minimal_API_stops_the_start()
+    public async Task The_lock_attribute_on_a_minimal_API_fails_at_startup()
     {
         await using WebApplication app = Build();
         app.MapGet("/{id}", [RequireLock("orders/{id}")] static (int id) => id);
@@ -56,7 +56,7 @@ public sealed class WebSetupTests(ServerFixture fixture) : IClassFixture<ServerF
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task The_attribute_on_a_method_of_a_page_or_hub_stops_the_start(bool isHub)
+    public async Task The_lock_attribute_on_a_page_or_hub_method_fails_at_startup(bool isHub)
     {
         // The controller stands in for the page model or hub, because one of its methods has the attribute.
         TypeInfo handlers = typeof(OrdersController).GetTypeInfo();
@@ -69,7 +69,7 @@ public sealed class WebSetupTests(ServerFixture fixture) : IClassFixture<ServerF
     }
 
     [Fact]
-    public async Task RequireLock_on_the_routes_of_controllers_stops_the_start()
+    public async Task RequireLock_on_controller_routes_fails_at_startup()
     {
         WebApplicationBuilder builder = LockedApplication.NewBuilder();
         builder.AddCoordination(fixture.Server.ConnectionString).UseTestClock();
@@ -92,7 +92,7 @@ public sealed class WebSetupTests(ServerFixture fixture) : IClassFixture<ServerF
     }
 
     [Fact]
-    public async Task A_handle_outside_a_locked_request_names_the_missing_call()
+    public async Task Using_the_handle_outside_a_locked_request_throws_and_suggests_RequireLock()
     {
         await using WebApplication app = Build();
         await using AsyncServiceScope scope = app.Services.CreateAsyncScope();
@@ -119,7 +119,7 @@ public sealed class WebSetupTests(ServerFixture fixture) : IClassFixture<ServerF
     }
 
     [Fact]
-    public void The_name_of_a_connection_string_is_not_taken_for_a_host()
+    public void The_name_of_a_connection_string_is_not_treated_as_a_host_name()
     {
         WebApplicationBuilder builder = LockedApplication.NewBuilder();
         builder.Configuration.AddInMemoryCollection([new("ConnectionStrings:zk", fixture.Server.ConnectionString)]);
