@@ -2,7 +2,6 @@ using System.Text;
 
 namespace Coordination.Protocol.Tests;
 
-/// <summary>The initiator's side of DIGEST-MD5.</summary>
 public sealed class DigestInitiatorTests
 {
     private const string ClientNonce = "8/MO0d9T7vgGxtnyB1TjXbbGdiW+mJpcpy7Ss0a5";
@@ -24,7 +23,7 @@ public sealed class DigestInitiatorTests
             DigestProofs.Compute("chris", "elwood.innosoft.com", "secret", "OA6MG9tEQGm2hh", "OA6MHXh6VqTrRk", "imap/elwood.innosoft.com", null));
 
     [Fact]
-    public void Only_the_proof_of_the_same_password_is_accepted()
+    public void Verify_accepts_only_a_proof_computed_from_the_same_password()
     {
         DigestInitiator initiator = Initiator("peer");
         Assert.False(initiator.Verify(ProofOf("peer-secret-42")));

@@ -27,7 +27,9 @@ internal static class Generators
 
     public static readonly Gen<bool?> OptionalBoolean = Gen.Elements<bool?>(true, false, null);
 
-    /// <summary>Text with one to four bytes a character, and lone surrogates, which every writer must replace.</summary>
+    /// <summary>
+    /// Generates text with UTF-8 characters of one to four bytes, and with lone surrogates, which every writer must replace.
+    /// </summary>
     public static readonly Gen<string> Text = Gen.OneOf(
         Gen.Elements("", "/", "/a", "/zookeeper/config", "world", "anyone", "bücher", "\u20ac", "\U0001f600", "\ud800", "a\0b"),
         Gen.Choose(0, 40).SelectMany(length => Gen.Choose(0, 0xffff).ArrayOf(length)).Select(units => new string([.. units.Select(u => (char)u)])));

@@ -90,7 +90,7 @@ public sealed class GoldenTests
         OpCode.GetEphemerals => Recode<GetEphemeralsRequest>(record),
         OpCode.GetAllChildrenNumber => Recode<GetAllChildrenNumberRequest>(record),
         OpCode.Ping or OpCode.WhoAmI or OpCode.CloseSession => Recode<EmptyRecord>(record),
-        _ => throw new InvalidDataException($"{type} is no request"),
+        _ => throw new InvalidDataException($"{type} is not a request"),
     };
 
     private static byte[] RecodeReply(OpCode type, ReadOnlySpan<byte> record) => type switch

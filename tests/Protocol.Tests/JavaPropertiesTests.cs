@@ -1,6 +1,5 @@
 namespace Coordination.Protocol.Tests;
 
-/// <summary>The syntax of Java properties files.</summary>
 public sealed class JavaPropertiesTests
 {
     [Fact]

@@ -1,6 +1,5 @@
 namespace Coordination.Protocol.Tests;
 
-/// <summary>Edge cases of the jute reader and writer.</summary>
 public sealed class JuteTests
 {
     [Fact]
@@ -30,7 +29,7 @@ public sealed class JuteTests
         Assert.Equal("00000003e282ac", Written((ref JuteWriter writer) => writer.WriteString("\u20ac")));
 
     [Fact]
-    public void Java_sends_supplementary_characters_as_two_surrogates_and_they_read_as_replacement_characters()
+    public void Surrogate_pairs_as_Java_encodes_them_are_read_as_replacement_characters()
     {
         var reader = new JuteReader(Convert.FromHexString("00000006eda0bdedb880"));
         Assert.All(reader.ReadString()!, c => Assert.Equal('\ufffd', c));

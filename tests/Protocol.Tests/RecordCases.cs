@@ -4,7 +4,7 @@ using static Coordination.Protocol.Tests.Generators;
 
 namespace Coordination.Protocol.Tests;
 
-/// <summary>One record type with its generator, so that every rule can be stated once for all of them.</summary>
+/// <summary>Pairs a record type with its generator, so that each test can run for all record types.</summary>
 internal abstract class RecordCase
 {
     public abstract Type Type { get; }
@@ -56,7 +56,6 @@ internal static class Codec
     }
 }
 
-/// <summary>All records of the protocol.</summary>
 internal static class RecordCases
 {
     private static readonly Gen<string> Path = Text;

@@ -3,7 +3,6 @@ using FsCheck.Fluent;
 
 namespace Coordination.Protocol.Tests;
 
-/// <summary>Rules that hold for every record.</summary>
 public sealed class RecordTests
 {
     private const int MaxTests = 300;
@@ -37,7 +36,7 @@ public sealed class RecordTests
 
     [Theory]
     [MemberData(nameof(Records))]
-    public void A_record_cut_short_is_reported_as_truncated(string name)
+    public void An_incomplete_record_is_reported_as_truncated(string name)
     {
         RecordCase record = RecordCases.ByName[name];
         var cuts = from bytes in record.Encoded
@@ -49,8 +48,8 @@ public sealed class RecordTests
             {
                 byte[] again = record.Recode(cut.bytes.AsSpan(0, cut.length), out _, out _);
 
-                // A cut record is valid only if it lost optional trailing fields (one byte of the handshake, two numbers of a learner) or
-                // has no fields.
+                // A truncated record is valid only if it has no fields, or if only optional trailing fields are missing (the handshake's
+                // last byte, or two numbers in a learner's info).
                 return again.Length == cut.length;
             }
             catch (JuteFormatException exception)

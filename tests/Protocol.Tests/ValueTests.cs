@@ -3,7 +3,7 @@ using System.Text;
 
 namespace Coordination.Protocol.Tests;
 
-/// <summary>The small values: zxid, digest identity, frame buffer.</summary>
+/// <summary>Tests zxids, digest identities and the frame buffer.</summary>
 public sealed class ValueTests
 {
     [Fact]

@@ -1,6 +1,6 @@
 namespace Coordination.Protocol.Tests;
 
-/// <summary>The rules of Apache's PathUtils, one row each.</summary>
+/// <summary>Tests the path rules of Apache's PathUtils.</summary>
 public sealed class ZnodePathTests
 {
     [Theory]
@@ -17,7 +17,7 @@ public sealed class ZnodePathTests
     [InlineData("/\ud7ff")]
     [InlineData("/\uf900")]
     [InlineData("/\uffef")]
-    public void A_valid_path_is_kept_as_it_is(string path)
+    public void A_valid_path_is_accepted_unchanged(string path)
     {
         Assert.Null(ZnodePath.Violation(path));
         Assert.Equal(path, new ZnodePath(path).Value);
@@ -83,7 +83,7 @@ public sealed class ZnodePathTests
     }
 
     [Fact]
-    public void A_child_is_validated_with_its_parent()
+    public void Child_appends_to_the_path_and_validates_the_result()
     {
         Assert.Equal("/a/b/c", new ZnodePath("/a").Child("/b/c").Value);
         Assert.Throws<ArgumentException>(() => new ZnodePath("/a").Child(""));

@@ -2,7 +2,7 @@ using System.Buffers;
 
 namespace Coordination.Protocol.Tests.Quorum;
 
-/// <summary>Election connections of an Apache ensemble.</summary>
+/// <summary>Tests against election traffic that was recorded from an Apache ensemble.</summary>
 public sealed class ElectionGoldenTests
 {
     public static TheoryData<string> Recordings => Recording.Elections;

@@ -2,7 +2,7 @@ using System.Buffers;
 
 namespace Coordination.Protocol.Tests.Quorum;
 
-/// <summary>The heartbeat timeout follows Apache's format without changing it.</summary>
+/// <summary>The heartbeat timeout is appended after Apache's notification format, which stays unchanged.</summary>
 public sealed class ElectionHeartbeatTests
 {
     private static readonly ElectionNotification Plain = new(PeerState.Leading, 3, new Zxid(7), 2, 1, 2, "version=0");
@@ -23,7 +23,7 @@ public sealed class ElectionHeartbeatTests
     [InlineData("48425431")]
     [InlineData("48425431FFFFFFFF")]
     [InlineData("00000001000005DC")]
-    public void Other_trailing_bytes_announce_no_heartbeat(string trailer) =>
+    public void Unrecognized_trailing_bytes_are_not_read_as_a_heartbeat_timeout(string trailer) =>
         Assert.Equal(Plain, ElectionNotification.Read([.. Encode(Plain), .. Convert.FromHexString(trailer)]));
 
     private static byte[] Encode(ElectionNotification notification)

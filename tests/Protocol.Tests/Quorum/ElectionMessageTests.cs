@@ -5,7 +5,6 @@ using FsCheck.Fluent;
 
 namespace Coordination.Protocol.Tests.Quorum;
 
-/// <summary>Election messages in every format version, and malformed ones.</summary>
 public sealed class ElectionMessageTests
 {
     private const string Vote = "00000002" + "0000000000000003" + "0000000500000007" + "0000000000000009";

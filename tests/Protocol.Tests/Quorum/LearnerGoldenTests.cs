@@ -2,7 +2,7 @@ using System.Buffers;
 
 namespace Coordination.Protocol.Tests.Quorum;
 
-/// <summary>Learner links of an Apache ensemble, packet by packet.</summary>
+/// <summary>Tests against leader-learner traffic that was recorded from an Apache ensemble.</summary>
 public sealed class LearnerGoldenTests
 {
     private const int MaxData = QuorumPacket.DefaultMaxData;
@@ -56,7 +56,7 @@ public sealed class LearnerGoldenTests
     }
 
     [Fact]
-    public void A_learner_that_already_accepted_the_epoch_marks_its_acknowledgement()
+    public void AckEpoch_indicates_that_the_learner_had_already_accepted_the_epoch()
     {
         RecordedItem[] items = [.. Recording.Read("behind-learners")];
         Assert.Equal(EpochPromise.MadeBefore, Single(items, QuorumPacketType.AckEpoch).ReadData<EpochPromise>());
@@ -143,7 +143,7 @@ public sealed class LearnerGoldenTests
     }
 
     [Fact]
-    public void A_change_of_the_configuration_names_the_next_leader_to_followers_and_observers()
+    public void Reconfiguration_commits_carry_the_designated_leader_to_followers_and_observers()
     {
         RecordedItem[] items = [.. Recording.Read("reconfigure-learners")];
         long[] zxids = [.. items.Where(item => item.What == "CommitAndActivate").Select(item => item.Number).Distinct()];

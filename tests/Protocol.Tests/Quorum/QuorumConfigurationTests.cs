@@ -3,7 +3,6 @@ using FsCheck.Fluent;
 
 namespace Coordination.Protocol.Tests.Quorum;
 
-/// <summary>Parsing and formatting of quorum configurations.</summary>
 public sealed class QuorumConfigurationTests
 {
     /// <summary>The expected texts were produced by Apache's own parser and writer.</summary>

@@ -50,7 +50,7 @@ public sealed class QuorumPacketReaderTests
     }
 
     [Fact]
-    public void Contiguous_and_segmented_input_give_the_same_result()
+    public void Contiguous_and_segmented_input_yield_the_same_result()
     {
         Verify(Damaged(), bytes => Outcome(() => ReadWhole(bytes)) == Outcome(() => ReadPieces(bytes)));
     }
@@ -77,7 +77,7 @@ public sealed class QuorumPacketReaderTests
     }
 
     [Fact]
-    public void Identities_together_may_not_exceed_the_limit()
+    public void A_packet_whose_auth_IDs_exceed_the_size_limit_in_total_is_rejected()
     {
         AuthId[] ids = [new("digest", new string('a', 600)), new("digest", new string('b', 600))];
         byte[] bytes = Codec.Encode(new QuorumPacket(QuorumPacketType.Request, Zxid.Zero, null, ids));
@@ -98,7 +98,7 @@ public sealed class QuorumPacketReaderTests
     }
 
     [Fact]
-    public void Reading_a_view_allocates_nothing()
+    public void Reading_a_packet_view_allocates_nothing()
     {
         byte[] bytes = Codec.Encode(new QuorumPacket(QuorumPacketType.Proposal, new Zxid(7), new byte[1000], null));
         Assert.True(QuorumPacketReader.TryRead(bytes, Limit, out _));

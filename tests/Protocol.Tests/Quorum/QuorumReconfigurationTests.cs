@@ -1,13 +1,12 @@
 namespace Coordination.Protocol.Tests.Quorum;
 
-/// <summary>Requests that change a configuration.</summary>
 public sealed class QuorumReconfigurationTests
 {
     private static readonly QuorumConfiguration Three = QuorumConfiguration.Parse(
         "server.1=10.0.0.1:1:2;2181\nserver.2=10.0.0.2:1:2;2181\nserver.3=10.0.0.3:1:2;2181\nversion=5");
 
     [Fact]
-    public void Servers_leave_and_others_join_or_change()
+    public void An_incremental_reconfiguration_adds_changes_and_removes_servers()
     {
         QuorumConfiguration next = Apply(" server.4 = 10.0.0.4:1:2:observer;2181 , server.1=10.0.0.1:1:2:observer;2182", "2,, 9");
         Assert.Equal(

@@ -15,7 +15,7 @@ public sealed class SnapshotStreamScannerTests
     private static readonly byte[] Signature = [0, 0, 0, 10, .. "BenWasHere"u8];
 
     [Fact]
-    public void The_end_is_found_for_any_chunk_size()
+    public void The_end_of_a_snapshot_is_found_for_any_chunk_size()
     {
         Verify(from body in Bodies from piece in Gen.Choose(1, 50) select (body, piece), sample =>
         {
@@ -43,7 +43,7 @@ public sealed class SnapshotStreamScannerTests
         Assert.Equal(item.Bytes.Length - Signature.Length, body);
         Assert.Equal([0, 0, 0, 1, (byte)'/'], item.Bytes[(body - 5)..body]);
 
-        // The root, /zookeeper, its quota and config children, and one znode that the recording's client created.
+        // The snapshot contains the root, /zookeeper, its quota and config children, and one znode that the recorded client created.
         Assert.Equal(5, scanner.ZnodeCount);
         using var output = new FrameBuffer();
         var writer = new JuteWriter(output);
@@ -74,7 +74,7 @@ public sealed class SnapshotStreamScannerTests
     [InlineData("0000000000000000000000012f0000000b", JuteError.InvalidValue)]
     [InlineData("0000000000000000000000012f0000000a42656e57617348657266", JuteError.InvalidValue)]
     [InlineData("0000000000000001000000000000000100000001000000007fffffff", JuteError.Oversized)]
-    public void An_invalid_snapshot_is_rejected_at_the_first_byte_that_proves_it(string hex, JuteError expected)
+    public void An_invalid_snapshot_is_rejected_as_soon_as_the_error_is_detectable(string hex, JuteError expected)
     {
         byte[] bytes = Convert.FromHexString(hex);
         var scanner = new SnapshotStreamScanner();
