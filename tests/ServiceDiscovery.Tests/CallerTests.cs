@@ -52,7 +52,7 @@ public sealed class CallerTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Name_without_an_instance_is_a_host_name_until_one_registers_even_on_IPv6()
+    public async Task Service_name_falls_back_to_DNS_until_an_IPv6_instance_registers()
     {
         LoopbackPort.RequireIPv6();
         WebApplication caller = await _fixture.StartAsync(builder =>
@@ -128,7 +128,7 @@ public sealed class CallerTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Yarp_follows_changes_after_the_framework_has_disposed_idle_providers()
+    public async Task Yarp_still_receives_changes_after_the_framework_disposes_idle_providers()
     {
         ObservedTimeProvider time = new();
         DisposalCounter providers = new();
@@ -150,7 +150,7 @@ public sealed class CallerTests : IAsyncLifetime
 
         Backend a = await _fixture.StartBackendAsync("a");
         await AnsweredByAsync(() => OrErrorAsync(CallAsync()), "a");
-        await time.AdvanceUntilAsync(TimeSpan.FromSeconds(10), () => providers.Live == 0, "the framework disposes idle providers");
+        await time.AdvanceUntilAsync(TimeSpan.FromSeconds(10), () => providers.Live == 0, "idle providers were not disposed");
 
         await _fixture.StartBackendAsync("b");
         await AnsweredByAsync(CallAsync, "a", "b");

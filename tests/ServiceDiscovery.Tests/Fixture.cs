@@ -28,11 +28,11 @@ internal sealed class Fixture(EmbeddedServer server) : IAsyncDisposable
     /// <summary>Gets the host names that a caller would have looked up in DNS, with their ports.</summary>
     public ConcurrentQueue<string> DnsLookups { get; } = new();
 
-    // Tests stop and restart the server. Meanwhile, the system could give an ephemeral port to another test's server.
+    // Port 0 is unsafe here: while a test has stopped the server, the OS could assign its port to another test's server.
     public static async Task<Fixture> StartAsync() =>
         new(await EmbeddedServer.StartAsync(new() { Port = LoopbackPort.Free(), TimeProvider = new FakeTimeProvider() }, Cancellation));
 
-    /// <summary>What the ServiceDefaults project of Aspire's templates does for HTTP clients.</summary>
+    /// <summary>Configures HTTP clients as the ServiceDefaults project of Aspire's templates does.</summary>
     public static void AddServiceDefaults(IServiceCollection services)
     {
         services.AddServiceDiscovery();

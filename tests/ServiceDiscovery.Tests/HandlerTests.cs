@@ -48,7 +48,7 @@ public sealed class HandlerTests
     }
 
     [Fact]
-    public async Task First_of_the_applications_own_urls_is_the_main_port_as_in_release_0_1_0()
+    public async Task With_custom_Urls_the_first_URL_is_the_main_port_as_in_release_0_1_0()
     {
         await using Fixture fixture = await StartAsync();
         Backend backend = await fixture.StartBackendAsync("a", configure: static builder => builder.Services.ConfigureAll<ServiceRegistrationOptions>(
@@ -157,7 +157,9 @@ public sealed class HandlerTests
         Assert.Equal(new Uri("http://stock/page?number=2"), direct.RequestMessage!.RequestUri);
     }
 
-    /// <summary>The handler waits 5 s for the first instance, which a busy machine can exceed, so the clock stands still here.</summary>
+    /// <summary>
+    /// Uses a stopped clock, because the handler waits only 5 s for the first instance and a busy machine can take longer.
+    /// </summary>
     private static void AddDirectory(Fixture fixture, IServiceCollection services) =>
         fixture.AddClient(services.AddSingleton<TimeProvider>(new FakeTimeProvider())).AddServiceDirectory();
 }

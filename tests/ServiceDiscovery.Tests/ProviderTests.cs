@@ -16,7 +16,9 @@ using static Coordination.ServiceDiscovery.Tests.Fixture;
 
 namespace Coordination.ServiceDiscovery.Tests;
 
-/// <summary>What the framework's resolver returns with the provider. The registered addresses are never called.</summary>
+/// <summary>
+/// Tests the endpoints that the framework's resolver returns with the provider. The tests never connect to those endpoints.
+/// </summary>
 public sealed class ProviderTests : IAsyncLifetime
 {
     private static readonly ServiceInstance Plain = new() { Name = "stock", Id = "plain", Address = "plain.test", Port = 8080 };
@@ -69,7 +71,7 @@ public sealed class ProviderTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Services_section_is_used_until_an_instance_registers()
+    public async Task Services_configuration_section_is_used_until_an_instance_registers()
     {
         WebApplication caller = await StartCallerAsync(static builder => builder.Configuration["Services:stock:http:0"] = "http://set.test:1");
         Assert.Equal(["http://set.test:1/"], await AddressesAsync(caller, "https+http://stock"));
@@ -91,7 +93,7 @@ public sealed class ProviderTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Keyed_client_base_path_and_capitals_are_supported()
+    public async Task Resolution_works_with_a_keyed_client_a_custom_base_path_and_a_capitalized_service_name()
     {
         WebApplication caller = await _fixture.StartAsync(builder => builder.Services
             .AddKeyedCoordination("other", _fixture.ConfigureClient)
@@ -103,7 +105,7 @@ public sealed class ProviderTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Registration_cannot_take_over_an_ordinary_host()
+    public async Task A_registered_service_cannot_override_an_ordinary_host_name()
     {
         WebApplication caller = await StartCallerAsync();
         await _fixture.RegisterAsync(caller, Plain with { Name = "api.shop.test" }, Plain with { Name = "localhost" }, Plain);
@@ -140,7 +142,7 @@ public sealed class ProviderTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Last_list_is_used_during_an_outage_and_changes_are_followed_after_it()
+    public async Task Last_known_instances_are_used_during_an_outage_and_updates_resume_afterwards()
     {
         WebApplication caller = await StartCallerAsync();
         await _fixture.RegisterAsync(caller, Plain);
@@ -178,7 +180,7 @@ public sealed class ProviderTests : IAsyncLifetime
         Assert.Single(directory.ReceivedCalls());
         Assert.True(stock.HasObservers);
         await client.DeleteAsync("/services/stock");
-        await Eventually.HoldsAsync(() => !stock.HasObservers, static () => "the watch of a deleted service ends");
+        await Eventually.HoldsAsync(() => !stock.HasObservers, static () => "the deleted service is still watched");
     }
 
     [Fact]
@@ -210,11 +212,11 @@ public sealed class ProviderTests : IAsyncLifetime
 
         await time.AdvanceToTimerAsync(TimeSpan.FromSeconds(1));
 
-        await Eventually.HoldsAsync(() => watch.Read().Instances.Count == 1, static () => "the watch recovers");
+        await Eventually.HoldsAsync(() => watch.Read().Instances.Count == 1, static () => "the watch did not recover");
     }
 
     [Fact]
-    public void List_that_is_empty_right_after_an_outage_is_used_only_if_it_stays_empty()
+    public void Empty_instance_list_right_after_an_outage_takes_effect_only_after_a_delay()
     {
         FakeTimeProvider time = new();
         using BehaviorSubject<ServiceSnapshot> stock = new(new("stock", [Plain], 0, Freshness.Live));
@@ -231,7 +233,7 @@ public sealed class ProviderTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Polling_sees_a_change_only_after_the_callbacks()
+    public async Task HasChanged_becomes_true_only_after_the_change_callbacks_have_run()
     {
         ChangeSignal signal = new();
         TaskCompletionSource<bool> seenByCallback = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -240,7 +242,7 @@ public sealed class ProviderTests : IAsyncLifetime
         signal.Raise();
 
         Assert.False(await seenByCallback.Task.WaitAsync(Hang.Limit, Cancellation));
-        await Eventually.HoldsAsync(() => signal.HasChanged, static () => "the change is reported");
+        await Eventually.HoldsAsync(() => signal.HasChanged, static () => "HasChanged is still false");
     }
 
     [Theory]
