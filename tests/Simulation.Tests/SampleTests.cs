@@ -12,7 +12,7 @@ public sealed class SampleTests
         Assert.True(tally.Commits > tally.Runs);
     }
 
-    /// <param name="seed">A seed that once failed. It reproduces the same run only while the random draws stay the same.</param>
+    /// <summary>A seed reproduces its original run only as long as the simulator draws random numbers in the same order.</summary>
     [Theory]
     [InlineData(9303ul)] // The healed network delayed a packet beyond syncLimit.
     [InlineData(15143ul)] // Only the proposed voters could lead, and an old voter did not know them.
