@@ -16,10 +16,8 @@ public sealed class CountedServer : IAsyncDisposable
         _host = host;
     }
 
-    /// <summary>The server's connection string.</summary>
     public string ConnectionString => _host.Endpoint.ToString();
 
-    /// <summary>Starts a server on a free loopback port.</summary>
     public static async Task<CountedServer> StartAsync()
     {
         var directory = new TempDirectory();

@@ -52,7 +52,6 @@ public sealed class DividedNetwork : IAsyncDisposable
         }
     }
 
-    /// <summary>Returns a host's IPv4 address.</summary>
     public string AddressOf(long host) => string.Create(CultureInfo.InvariantCulture, $"{_prefix}.{host}");
 
     /// <summary>Returns the command prefix that runs a program on a host.</summary>

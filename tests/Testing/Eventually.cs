@@ -19,14 +19,14 @@ public static class Eventually
         deadline.CancelAfter(timeout);
         for (int interval = FirstInterval; ; interval = Math.Min(interval + FirstInterval, LongestInterval))
         {
-            // Read before the condition, so that a check delayed past the deadline is followed by one more check.
+            // Read the deadline before the condition, so that the condition is always checked once more after the deadline.
             bool isLast = deadline.IsCancellationRequested;
             if (await condition())
                 return;
             if (isLast)
             {
                 cancellationToken.ThrowIfCancellationRequested();
-                throw new TimeoutException($"Not within {timeout}: {describe()}");
+                throw new TimeoutException($"Timed out after {timeout}: {describe()}");
             }
 
             await Task.Delay(interval, cancellationToken);

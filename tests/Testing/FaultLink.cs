@@ -83,7 +83,7 @@ internal sealed class FaultLink(FaultProxy proxy, int number, Socket client)
         {
             await CarryAsync(from, to, direction, gate);
 
-            // A black hole also delays the end of the stream.
+            // A black hole withholds the end of the stream too, not only data.
             await gate.PassAsync(_cut.Token);
             to.Shutdown(SocketShutdown.Send);
         }

@@ -4,20 +4,16 @@ using System.Net.Sockets;
 
 namespace Coordination.Testing;
 
-/// <summary>Which way a frame travels.</summary>
 public enum FrameDirection
 {
-    /// <summary>From the client to the server: requests.</summary>
     ToServer,
 
-    /// <summary>From the server to the client: replies and notifications.</summary>
     ToClient,
 }
 
 /// <summary>The proxy's action for a frame.</summary>
 public enum FrameVerdict
 {
-    /// <summary>The frame is forwarded.</summary>
     Forward,
 
     /// <summary>The frame is dropped, and the connection stays open.</summary>
@@ -61,16 +57,12 @@ public sealed class FaultProxy : IAsyncDisposable
         _accepting = Task.Run(AcceptAsync);
     }
 
-    /// <summary>The port to connect to.</summary>
     public int Port { get; }
 
-    /// <summary>Host and port for clients.</summary>
     public string ConnectionString => $"127.0.0.1:{Port}";
 
-    /// <summary>Connections accepted so far.</summary>
     public int AcceptedConnections => Volatile.Read(ref _accepted);
 
-    /// <summary>Connections open now.</summary>
     public int OpenConnections => _links.Count;
 
     /// <summary>Decides what happens to each frame, on the thread that forwards it. Null forwards every frame.</summary>
@@ -95,7 +87,6 @@ public sealed class FaultProxy : IAsyncDisposable
 
     internal CancellationToken Stopping => _stopping.Token;
 
-    /// <summary>Starts a proxy for the server at the given host and port.</summary>
     public static FaultProxy Start(string connectionString)
     {
         var target = IPEndPoint.Parse(connectionString);

@@ -3,7 +3,6 @@ using System.Text;
 
 namespace Coordination.Testing;
 
-/// <summary>Sends four-letter commands to a server's client port.</summary>
 public static class FourLetterWord
 {
     /// <summary>Sends a command to a port of 127.0.0.1, and returns everything received until the server closes the connection.</summary>

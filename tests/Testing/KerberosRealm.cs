@@ -3,7 +3,6 @@ namespace Coordination.Testing;
 /// <summary>A private Kerberos realm: MIT's KDC on a loopback port, with its database in a temporary directory.</summary>
 public sealed class KerberosRealm : IAsyncDisposable
 {
-    /// <summary>The name of the realm.</summary>
     public const string Name = "TEST.LOCAL";
 
     private readonly TempDirectory _home = new("kdc-");
@@ -57,7 +56,7 @@ public sealed class KerberosRealm : IAsyncDisposable
         return keytab;
     }
 
-    /// <summary>Gives a principal a new random key, so that its keytab no longer works.</summary>
+    /// <summary>Assigns a new random key to a principal, so that its keytab no longer works.</summary>
     public Task ChangeKeyAsync(string principal, CancellationToken cancellationToken = default) =>
         RunAsync(Peers.KerberosAdminTool, ["cpw", "-randkey", principal], cancellationToken);
 

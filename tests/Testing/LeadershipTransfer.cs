@@ -10,7 +10,7 @@ public static class LeadershipTransfer
     public static async Task MakeLeaderAsync(
         this EmbeddedEnsemble ensemble, long successor, TimeSpan timeout, CancellationToken cancellationToken)
     {
-        string refusal = "somebody else leads";
+        string refusal = "another member is the leader";
         await Eventually.HoldsAsync(IsGivenAsync, timeout, () => refusal, cancellationToken);
 
         async Task<bool> IsGivenAsync()

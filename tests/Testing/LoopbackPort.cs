@@ -40,7 +40,6 @@ public static class LoopbackPort
         throw new InvalidOperationException($"None of the ports {Block.Start} to {Block.Start + BlockSize - 1} is free.");
     }
 
-    /// <summary>Returns several distinct free ports.</summary>
     public static int[] Free(int count) => [.. Enumerable.Range(0, count).Select(static _ => Free())];
 
     /// <summary>Skips the running test on a machine without the IPv6 loopback address, as in some containers.</summary>

@@ -30,22 +30,17 @@ public sealed class MemberProcess : IAsyncDisposable
             File.CreateSymbolicLink(Path.Combine(DataDirectory, "myid"), myId);
     }
 
-    /// <summary>The server ID.</summary>
     public long Id { get; }
 
     /// <summary>The server implementation. It can be changed while the member is stopped.</summary>
     public MemberKind Kind { get; set; }
 
-    /// <summary>The member's client port.</summary>
     public int ClientPort { get; }
 
-    /// <summary>The endpoint that clients connect to.</summary>
     public IPEndPoint Endpoint => new(IPAddress.Parse(Host), ClientPort);
 
-    /// <summary>The member's IP address.</summary>
     public string Host => _options.HostOf(Id);
 
-    /// <summary>Host and port for clients.</summary>
     public string ConnectionString => $"{Host}:{ClientPort}";
 
     /// <summary>The directory that contains <c>myid</c> and, under <c>version-2</c>, the snapshots and logs.</summary>
@@ -54,21 +49,17 @@ public sealed class MemberProcess : IAsyncDisposable
     /// <summary>The member's <c>dataLogDir</c>, which is <see cref="DataDirectory"/> unless the options separate them.</summary>
     public string LogDirectory => _options.SeparateLogDirectory ? _home.Combine("log") : DataDirectory;
 
-    /// <summary>The path of the member's <c>zoo.cfg</c>.</summary>
     public string ConfigurationFile => _home.Combine("zoo.cfg");
 
     /// <summary>Whether the member has been started, and not stopped or killed since.</summary>
     public bool IsRunning => _process is not null;
 
-    /// <summary>Whether the process is paused.</summary>
     public bool IsPaused { get; private set; }
 
     /// <summary>Completes when the member is running and not paused. Each stop or pause replaces it with a new task.</summary>
     public Task Running => Volatile.Read(ref _running).Task;
 
-    /// <summary>The running process.</summary>
-    /// <exception cref="InvalidOperationException">The server does not run.</exception>
-    public RunningProcess Process => _process ?? throw new InvalidOperationException($"Server {Id} does not run.");
+    public RunningProcess Process => _process ?? throw new InvalidOperationException($"Server {Id} is not running.");
 
     /// <summary>Starts an Apache member of an ensemble whose <c>server.N=…</c> lines the test supplies.</summary>
     public static MemberProcess StartApache(long id, int clientPort, IReadOnlyList<string> members, ProcessEnsembleOptions options)
@@ -211,7 +202,7 @@ public sealed class MemberProcess : IAsyncDisposable
 
     private static string Tail(string? text) => text is null ? "" : string.Join('\n', text.Split('\n').TakeLast(40));
 
-    // Keep a task that has not completed yet, because its waiters would otherwise never resume.
+    // Do not replace an incomplete task, because its waiters would never resume.
     private void ResetRunning()
     {
         if (_running.Task.IsCompleted)

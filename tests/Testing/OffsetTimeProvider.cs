@@ -1,6 +1,6 @@
 namespace Coordination.Testing;
 
-/// <summary>The clock of a machine whose time of day is wrong. Its timers run in real time.</summary>
+/// <summary>A clock whose time of day is off by a fixed offset. Its timers run in real time.</summary>
 public sealed class OffsetTimeProvider(TimeSpan offset) : TimeProvider
 {
     /// <inheritdoc/>

@@ -20,10 +20,8 @@ public enum Peer
     /// <summary>The C client's shell, <c>cli_mt</c>.</summary>
     CClient,
 
-    /// <summary>strace.</summary>
     Strace,
 
-    /// <summary>Debian's Chromium.</summary>
     Chromium,
 
     /// <summary>Network namespaces, which require iproute2 and root.</summary>
@@ -35,16 +33,12 @@ public enum Peer
     /// <summary>MIT's Kerberos KDC and its administration tools.</summary>
     Kerberos,
 
-    /// <summary>Prometheus and promtool.</summary>
     Prometheus,
 
-    /// <summary>The Redis server.</summary>
     Redis,
 
-    /// <summary>The nginx reverse proxy.</summary>
     Nginx,
 
-    /// <summary>The Z shell.</summary>
     Zsh,
 }
 
@@ -66,49 +60,35 @@ public static class Peers
     /// <summary>The <c>bridge</c> command, which configures the ports of a network bridge.</summary>
     public const string BridgeTool = "/usr/sbin/bridge";
 
-    /// <summary>The Java runtime.</summary>
     public static string Java => "/usr/bin/java";
 
     /// <summary>Debian's Python. Another Python on the path may lack kazoo.</summary>
     public static string Python => "/usr/bin/python3";
 
-    /// <summary>Apache's shell.</summary>
     public static string ZkCli => "/usr/share/zookeeper/bin/zkCli.sh";
 
-    /// <summary>The C client's shell.</summary>
     public static string CClient => "/usr/lib/zookeeper/bin/cli_mt";
 
-    /// <summary>strace.</summary>
     public static string Strace => "/usr/bin/strace";
 
-    /// <summary>Debian's Chromium.</summary>
     public static string Chromium => "/usr/bin/chromium";
 
-    /// <summary>The Wine loader.</summary>
     public static string Wine => "/usr/lib/wine/wine64";
 
-    /// <summary>The server process of a Wine prefix.</summary>
     public static string WineServer => "/usr/lib/wine/wineserver64";
 
-    /// <summary>The Prometheus server.</summary>
     public static string Prometheus => "/usr/bin/prometheus";
 
-    /// <summary>The tool that checks Prometheus rules and metrics.</summary>
     public static string Promtool => "/usr/bin/promtool";
 
-    /// <summary>The Redis server.</summary>
     public static string RedisServer => "/usr/bin/redis-server";
 
-    /// <summary>The nginx reverse proxy.</summary>
     public static string Nginx => "/usr/sbin/nginx";
 
-    /// <summary>MIT's KDC.</summary>
     public static string KerberosKdc => "/usr/sbin/krb5kdc";
 
-    /// <summary>The tool that creates a KDC's database.</summary>
     public static string KerberosDatabaseTool => "/usr/sbin/kdb5_util";
 
-    /// <summary>The tool that edits a KDC's database.</summary>
     public static string KerberosAdminTool => "/usr/sbin/kadmin.local";
 
     /// <summary>The class path of Apache's server and client, with a logger. The jar's manifest lists the other dependencies.</summary>

@@ -8,7 +8,6 @@ public enum MemberKind
     /// <summary>The current Coordination server.</summary>
     Current,
 
-    /// <summary>Apache ZooKeeper.</summary>
     Apache,
 
     /// <summary>The Coordination server of release 0.1.0.</summary>
@@ -18,7 +17,6 @@ public enum MemberKind
     LatestRelease,
 }
 
-/// <summary>The options of an ensemble of server processes.</summary>
 public sealed record ProcessEnsembleOptions
 {
     /// <summary>
@@ -45,7 +43,7 @@ public sealed record ProcessEnsembleOptions
     /// <summary>The network that the members run in, or null for loopback.</summary>
     public DividedNetwork? Network { get; init; }
 
-    /// <summary>Milliseconds per tick.</summary>
+    /// <summary>The <c>tickTime</c> in milliseconds.</summary>
     public int TickTime { get; init; } = 500;
 
     /// <summary>Settings for <c>zoo.cfg</c> that add to or override the defaults.</summary>
@@ -102,7 +100,6 @@ public sealed class ProcessEnsemble : IAsyncDisposable
     /// <summary>The <c>server.N=…</c> lines.</summary>
     public IReadOnlyList<string> Lines { get; }
 
-    /// <summary>The connection string with all members' client addresses.</summary>
     public string ConnectionString => string.Join(',', _members.Select(static member => member.ConnectionString));
 
     /// <summary>Creates the directories of the members and starts none of them.</summary>

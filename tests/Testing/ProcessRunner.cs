@@ -9,7 +9,6 @@ public sealed record ProcessResult(int ExitCode, string Output, string Error, bo
     public string Everything => $"exit code {ExitCode}{(TimedOut ? " (timed out)" : "")}\n--- output\n{Output}\n--- error\n{Error}";
 }
 
-/// <summary>The options for running a program.</summary>
 public sealed record ProcessOptions
 {
     /// <summary>Text for standard input, which is then closed. Null leaves it closed from the start.</summary>
@@ -21,14 +20,12 @@ public sealed record ProcessOptions
     /// <summary>Variables to set on top of the inherited ones; null removes one.</summary>
     public IReadOnlyDictionary<string, string?> Environment { get; init; } = new Dictionary<string, string?>();
 
-    /// <summary>Where the program runs.</summary>
     public string? WorkingDirectory { get; init; }
 
     /// <summary>The maximum number of characters kept of each output. The oldest text is dropped.</summary>
     public int MaxOutput { get; init; } = 256 * 1024;
 }
 
-/// <summary>Runs programs to completion.</summary>
 public static class ProcessRunner
 {
     /// <summary>Runs a program and waits until it exits. Cancellation kills it.</summary>

@@ -35,7 +35,7 @@ public sealed class RawClient : IDisposable
 
     private RawClient(Socket socket) => _socket = socket;
 
-    /// <summary>The session the last handshake opened.</summary>
+    /// <summary>The session that the last handshake opened.</summary>
     public ConnectResponse Session { get; private set; }
 
     /// <summary>The xid of the last request. Set it to continue the numbering when a session moves to another connection.</summary>
@@ -45,7 +45,6 @@ public sealed class RawClient : IDisposable
         set => _lastXid = value;
     }
 
-    /// <summary>The local endpoint of the connection.</summary>
     public IPEndPoint LocalEndPoint => (IPEndPoint)_socket.LocalEndPoint!;
 
     /// <summary>Connects the socket and sends nothing.</summary>
@@ -66,7 +65,6 @@ public sealed class RawClient : IDisposable
         _tls = tls;
     }
 
-    /// <summary>The certificate that the server presented.</summary>
     public X509Certificate2? ServerCertificate => _tls?.RemoteCertificate as X509Certificate2;
 
     /// <summary>Connects and opens or resumes a session. The client sends no heartbeats.</summary>
@@ -103,7 +101,7 @@ public sealed class RawClient : IDisposable
     public async Task<ConnectResponse> HandshakeAsync(ConnectRequest request)
     {
         await SendFrameAsync(request);
-        byte[] frame = await ReadFrameAsync() ?? throw new IOException("The server closed instead of answering the handshake.");
+        byte[] frame = await ReadFrameAsync() ?? throw new IOException("The connection closed during the handshake.");
         return Session = ReadRecord<ConnectResponse>(frame);
     }
 
@@ -114,7 +112,7 @@ public sealed class RawClient : IDisposable
         int xid = await SendAsync(operation, request);
         while (true)
         {
-            RawReply reply = await ReadReplyAsync() ?? throw new IOException($"The server closed instead of answering {operation}.");
+            RawReply reply = await ReadReplyAsync() ?? throw new IOException($"The connection closed before the {operation} reply.");
             if (reply.Header.Xid == xid)
                 return reply;
         }
@@ -249,10 +247,8 @@ public sealed class RawClient : IDisposable
 /// <summary>A reply or a watch notification. The body is empty if the header has an error.</summary>
 public sealed record RawReply(ReplyHeader Header, byte[] Body)
 {
-    /// <summary>Splits a frame into header and body.</summary>
     public static RawReply Parse(byte[] frame) => new(RawClient.ReadRecord<ReplyHeader>(frame), frame[ReplyHeader.Size..]);
 
-    /// <summary>Decodes the body.</summary>
     public TRecord As<TRecord>()
         where TRecord : IJuteRecord<TRecord> => RawClient.ReadRecord<TRecord>(Body);
 }

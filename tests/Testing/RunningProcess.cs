@@ -19,10 +19,8 @@ public sealed partial class RunningProcess : IAsyncDisposable
         _pumps = Task.WhenAll(PumpAsync(process.StandardOutput, _output), PumpAsync(process.StandardError, _error));
     }
 
-    /// <summary>The process id.</summary>
     public int Id => _process.Id;
 
-    /// <summary>Whether the process has exited.</summary>
     public bool HasExited => _process.HasExited;
 
     /// <summary>The exit code. If a signal killed the process, it is 128 plus the signal number.</summary>
@@ -56,7 +54,7 @@ public sealed partial class RunningProcess : IAsyncDisposable
         }
         catch (OperationCanceledException exception) when (!cancellationToken.IsCancellationRequested)
         {
-            throw new InvalidOperationException($"No such line within {timeout}.\n{Output}\n{Error}", exception);
+            throw new InvalidOperationException($"No matching line within {timeout}.\n{Output}\n{Error}", exception);
         }
     }
 
@@ -73,7 +71,7 @@ public sealed partial class RunningProcess : IAsyncDisposable
             Task<string?> first = await Task.WhenAny(output, error);
             Task<string?> second = first == output ? error : output;
             if (await first is null && await second is null)
-                throw new InvalidOperationException($"The program ended without '{text}'.\n{Output}\n{Error}");
+                throw new InvalidOperationException($"The program exited without printing '{text}'.\n{Output}\n{Error}");
         }
         catch (OperationCanceledException exception) when (!cancellationToken.IsCancellationRequested)
         {
@@ -101,7 +99,6 @@ public sealed partial class RunningProcess : IAsyncDisposable
         }
     }
 
-    /// <summary>Closes standard input.</summary>
     public void CloseInput()
     {
         try
@@ -110,7 +107,7 @@ public sealed partial class RunningProcess : IAsyncDisposable
         }
         catch (IOException)
         {
-            // See WriteInputAsync.
+            // The process has exited or has already closed its input.
         }
     }
 

@@ -2,7 +2,6 @@ using System.Net.Sockets;
 
 namespace Coordination.Testing;
 
-/// <summary>The options of a server process.</summary>
 public sealed record ServerProcessOptions
 {
     /// <summary>Milliseconds per tick. Sessions last at least one tick, and Apache rounds their expiry up to a whole tick.</summary>
@@ -43,14 +42,11 @@ public abstract class ServerProcess : IAsyncDisposable
     /// <summary>The client port; it stays the same over restarts.</summary>
     public int Port { get; private set; }
 
-    /// <summary>Host and port for clients.</summary>
     public string ConnectionString => $"127.0.0.1:{Port}";
 
     /// <summary>The directory that contains the snapshots and logs, under <c>version-2</c>.</summary>
     public string DataDirectory { get; }
 
-    /// <summary>The running process.</summary>
-    /// <exception cref="InvalidOperationException">The server is stopped.</exception>
     public RunningProcess Process => _process ?? throw new InvalidOperationException("The server is stopped.");
 
     /// <summary>Kills the process (SIGKILL) and waits until it exits.</summary>
@@ -77,7 +73,7 @@ public abstract class ServerProcess : IAsyncDisposable
         await KillAsync();
         _process = Launch();
         if (!await ServesAsync(_process, cancellationToken))
-            throw new InvalidOperationException($"The server did not start again:\n{_process.Output}\n{_process.Error}");
+            throw new InvalidOperationException($"The server did not restart:\n{_process.Output}\n{_process.Error}");
     }
 
     /// <summary>Sends a four-letter command such as <c>mntr</c>, and returns the response.</summary>

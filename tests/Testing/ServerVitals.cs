@@ -7,14 +7,12 @@ public static class ServerVitals
     public static Task<CoordinationProcess> StartAsync(int tickTime, CancellationToken cancellationToken) =>
         CoordinationProcess.StartAsync(new ServerProcessOptions { TickTime = tickTime }, cancellationToken);
 
-    /// <summary>The resident memory in bytes.</summary>
     public static long ResidentBytes(this CoordinationProcess server) =>
         long.Parse(File.ReadAllText($"/proc/{server.Process.Id}/statm").Split(' ')[1]) * Environment.SystemPageSize;
 
     /// <summary>The number of open file descriptors.</summary>
     public static int Descriptors(this CoordinationProcess server) => Directory.EnumerateFileSystemEntries($"/proc/{server.Process.Id}/fd").Count();
 
-    /// <summary>The number of threads.</summary>
     public static int Threads(this CoordinationProcess server) => Directory.EnumerateFileSystemEntries($"/proc/{server.Process.Id}/task").Count();
 
     /// <summary>Processor time used so far.</summary>

@@ -11,7 +11,6 @@ public sealed class StallGauge : IDisposable
     private volatile bool _isStopping;
     private long _longest;
 
-    /// <summary>Starts measuring.</summary>
     public StallGauge()
     {
         _thread = new Thread(Run) { IsBackground = true };

@@ -3,13 +3,10 @@ namespace Coordination.Testing;
 /// <summary>A temporary directory that is deleted on disposal.</summary>
 public sealed class TempDirectory : IDisposable
 {
-    /// <summary>Creates the directory.</summary>
     public TempDirectory(string prefix = "coordination-") => Path = Directory.CreateTempSubdirectory(prefix).FullName;
 
-    /// <summary>The directory's absolute path.</summary>
     public string Path { get; }
 
-    /// <summary>A path inside the directory.</summary>
     public string Combine(string name) => System.IO.Path.Combine(Path, name);
 
     /// <summary>Copies another directory's content into this one, except the lock file of a running server.</summary>

@@ -32,7 +32,7 @@ public static class TestClient
         return new(options, services);
     }
 
-    /// <summary>Gives a client that is registered in a service container the same clock as <see cref="Create"/> does.</summary>
+    /// <summary>Configures a client in a service container with the same clock that <see cref="Create"/> uses.</summary>
     public static ICoordinationBuilder UseTestClock(this ICoordinationBuilder builder, TimeProvider? clock = null)
     {
         builder.Services.Configure<CoordinationHooks>(CoordinationBuilder.NameOf(builder.ServiceKey), hooks => hooks.Time = TimeOf(clock, null));

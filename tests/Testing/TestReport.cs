@@ -8,12 +8,10 @@ namespace Coordination.Testing;
 /// </summary>
 public static class TestReport
 {
-    /// <summary>The variable that names the file.</summary>
     public const string Variable = "COORDINATION_PROOF_REPORT";
 
     private static readonly Lock Gate = new();
 
-    /// <summary>Reports one line of statistics.</summary>
     public static void Line(string text)
     {
         TestContext.Current.TestOutputHelper?.WriteLine(text);

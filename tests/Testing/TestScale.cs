@@ -8,7 +8,6 @@ namespace Coordination.Testing;
 /// </summary>
 public static class TestScale
 {
-    /// <summary>The variable that selects the scale.</summary>
     public const string Variable = "COORDINATION_PROOF";
 
     /// <summary>Returns the count for the current scale.</summary>
@@ -18,7 +17,7 @@ public static class TestScale
         null or "" or "quick" => quick,
         "middle" => middle,
         "full" => full,
-        var other => throw new InvalidOperationException($"{Variable}={other}: quick, middle or full is expected."),
+        var other => throw new InvalidOperationException($"{Variable} must be quick, middle or full, but is '{other}'."),
     };
 
     /// <summary>Returns the time limit of a randomized run. At the full scale there is no limit.</summary>
