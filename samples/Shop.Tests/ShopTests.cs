@@ -47,7 +47,7 @@ public sealed class ShopTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Valid_change_reaches_the_other_instance_and_a_typo_only_degrades_it()
+    public async Task Valid_setting_reaches_the_other_instance_and_an_invalid_one_only_degrades_its_health()
     {
         using HttpClient first = _first.CreateClient();
         using HttpClient second = _second.CreateClient();

@@ -15,7 +15,7 @@ builder.AddCoordination()
     .AddHealthCheck();
 builder.Services.AddHttpClient("shop", static http => http.BaseAddress = new("http://shop")).AddServiceDiscovery();
 
-// In development, the sample runs its own server unless one is configured. Instances with a server each would not share their locks.
+// In development, the sample runs its own server unless one is configured. Instances share locks only if they use the same server.
 string? servers = builder.Configuration.GetConnectionString("Coordination") ?? builder.Configuration["Coordination:ConnectionString"];
 if (servers is null && builder.Environment.IsDevelopment())
     builder.Services.AddEmbeddedCoordinationServer();
@@ -23,7 +23,7 @@ if (servers is null && builder.Environment.IsDevelopment())
 WebApplication app = builder.Build();
 app.MapHealthChecks("/health");
 
-// One request at a time, on any instance, processes the payment for an order. Another one waits for a second and then gets 409.
+// Across all instances, only one request at a time pays an order. A competing request waits up to a second and then gets 409.
 app.MapPost("/orders/{id:int}/pay", static (int id, IDistributedLockHandle handle) => $"Paid order {id} with fencing token {handle.FencingToken}.")
     .RequireLock("orders/{id}");
 
@@ -35,7 +35,7 @@ app.MapPut("/vat/{percent}", static async (string percent, ICoordinationClient c
     return Results.NoContent();
 });
 
-// Calls to http://shop go to the registered instances in turn.
+// Calls to http://shop are distributed round-robin over the registered instances.
 app.MapGet("/port", static (HttpContext context) => context.Connection.LocalPort);
 app.MapGet("/call", static (IHttpClientFactory clients, CancellationToken ct) => clients.CreateClient("shop").GetStringAsync("/port", ct));
 
