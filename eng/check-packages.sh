@@ -8,7 +8,7 @@ output=$(mktemp -d)
 server=
 trap '[ -z "$server" ] || kill "$server"; rm -rf "$output"' EXIT
 
-# The README's command, with another folder and without the time to precompile the tool.
+# Runs the README's pack command with another output folder, and skips precompiling the tool to save time.
 dotnet pack -p:ToolCode=Portable --output "$output" --verbosity quiet
 
 failures=0
@@ -33,7 +33,7 @@ folder = "tools/net10.0/any" if name == "Coordination.Cli" else "lib/net10.0"
 problems = [f"{file} is missing" for file in (f"{folder}/{name}.dll", f"{folder}/{name}.xml", "icon.png") if file not in files]
 readme = zipfile.ZipFile(package).read("README.md").decode("utf-8")
 if not readme.startswith(f"# {name}\n"):
-    problems.append("the README is not the package's own")
+    problems.append("the README does not start with the package's name")
 problems += [f"the README's link {link} works only in the repository" for link in re.findall(r"\]\((?!https://)([^)]*)\)", readme)]
 problems += [f"the manifest lacks {text}" for text in (
     f"<id>{name}</id>", '<license type="expression">Apache-2.0</license>', "<readme>README.md</readme>", "<description>") if text not in spec]
@@ -45,7 +45,7 @@ analyzers = [file for file in files if file.startswith("analyzers/")]
 if analyzers != (["analyzers/dotnet/cs/Coordination.Analyzers.dll"] if name == "Coordination.Recipes" else []):
     problems.append(f"the analyzers are {analyzers}")
 if 'id="Coordination.Analyzers"' in spec:
-    problems.append("the manifest asks for the analyzers as a package of their own")
+    problems.append("the manifest depends on the analyzers as a separate package")
 if f"{folder}/{name}.pdb" not in zipfile.ZipFile(symbols).namelist():
     problems.append("the symbols are missing")
 for problem in problems:
@@ -71,7 +71,7 @@ def lets_in(assembly, friend):
     return b"\x01\x00" + bytes([len(friend)]) + friend.encode() + b"\x00\x00" in assembly
 
 if not any(lets_in(assembly, name + ".Tests") for name, (_, assembly) in packages.items()):
-    sys.exit("no package lets its own tests in: this check no longer finds the attribute")
+    sys.exit("found no InternalsVisibleTo attribute for any package's tests, so this check is broken")
 problems = 0
 for name, (_, assembly) in packages.items():
     for friend, (spec, _) in packages.items():
@@ -79,9 +79,9 @@ for name, (_, assembly) in packages.items():
             continue
         asked = re.search(rf'<dependency id="{re.escape(name)}" version="([^"]*)"', spec)
         if asked and re.fullmatch(r"\[[^,\]]+\]", asked[1]):
-            print(f"package: {friend} uses internals of {name} and takes {asked[1]} alone")
+            print(f"package: {friend} uses internals of {name} and requires exactly {asked[1]}")
         else:
-            print(f"{friend} may use internals of {name} and asks for version {asked[1] if asked else 'none'}", file=sys.stderr)
+            print(f"{friend} may use internals of {name} but accepts version {asked[1] if asked else 'none'}", file=sys.stderr)
             problems += 1
 sys.exit(1 if problems else 0)
 PYTHON

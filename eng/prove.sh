@@ -122,7 +122,7 @@ for part in "$@"; do
     case $part in
         standalone | ensemble | clients) ;;
         *)
-            echo "$0: standalone, ensemble or clients is expected, not '$part'." >&2
+            echo "$0: unknown part '$part'. Use standalone, ensemble or clients." >&2
             exit 2
             ;;
     esac
@@ -145,7 +145,7 @@ for part in "$@"; do
     "$part"
 done
 
-echo "=== figures"
+echo "=== measurements"
 cat "$COORDINATION_PROOF_REPORT"
 echo "=== outcome of $*, $COORDINATION_PROOF, $(date -u +%F)"
 cat "$work/outcomes"

@@ -305,7 +305,7 @@ dynamicConfigFile={base}/zoo.cfg.dynamic
                 if self.mode(i) == "leader":
                     return i
             time.sleep(0.2)
-        return sys.exit("nobody leads")
+        return sys.exit("no server became the leader")
 
     def connect(self, i, **options):
         client = KazooClient(f"127.0.0.1:{self.client[i]}", timeout=60, **options)

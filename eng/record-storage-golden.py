@@ -23,7 +23,7 @@ def everything(client):
         except (NodeExistsError, BadVersionError):
             pass
         else:
-            raise AssertionError("the server should have refused")
+            raise AssertionError("the server should have rejected the request")
     succeeds = client.transaction()
     succeeds.check("/a", 1)
     succeeds.create("/m", b"multi")

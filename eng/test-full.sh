@@ -20,7 +20,7 @@ done
 source eng/test-steps.sh
 export COORDINATION_PROOF=${COORDINATION_PROOF:-middle}
 
-# install_tool CODE: packs and installs one build of the tool. Its own NuGet cache keeps out an earlier package of the same version.
+# install_tool CODE: packs and installs one build of the tool. A separate NuGet cache avoids a stale package of the same version.
 install_tool() {
     local folder=$PWD/artifacts/tool/$1
     rm -rf "$folder"

@@ -24,7 +24,7 @@ run_tests() {
     timeout --kill-after=30 40m dotnet test --report-xunit-trx --results-directory "$results" "$@"
 }
 
-# run_category CATEGORY ARGUMENT...: runs the slow tests of one category. It starts only the projects that have some.
+# run_category CATEGORY ARGUMENT...: runs the slow tests of one category. It skips projects without such tests.
 run_category() {
     local category=$1 project module modules=
     shift

@@ -28,8 +28,8 @@ def results(prefix):
 def main(apache_prefix, own_prefix, *demanded):
     apache, apache_again = results(apache_prefix)
     own, own_again = results(own_prefix)
-    print("%-24s %8s %8s %8s %8s   %s" % ("server", "tests", "passed", "failed", "skipped", "passed at the second attempt"))
-    for name, outcomes, again in (("Apache ZooKeeper", apache, apache_again), ("this server", own, own_again)):
+    print("%-24s %8s %8s %8s %8s   %s" % ("server", "tests", "passed", "failed", "skipped", "passed on retry"))
+    for name, outcomes, again in (("Apache ZooKeeper", apache, apache_again), ("Coordination", own, own_again)):
         count = collections.Counter(outcomes.values())
         print("%-24s %8d %8d %8d %8d   %d" % (name, len(outcomes), count["passed"], count["failed"], count["skipped"], len(again)))
 
@@ -38,21 +38,21 @@ def main(apache_prefix, own_prefix, *demanded):
         theirs, ours = apache.get(key, "absent"), own.get(key, "absent")
         if theirs == ours:
             if theirs == "failed":
-                print("fails with both: %s" % key)
+                print("fails on both servers: %s" % key)
             continue
         better = theirs == "failed" and ours == "passed"
         problems += not better
-        print("%s: Apache %s, ours %s: %s" % ("better" if better else "DIFFERENT", theirs, ours, key))
+        print("%s: Apache %s, Coordination %s: %s" % ("better" if better else "DIFFERENT", theirs, ours, key))
 
     for word in demanded:
         passed = sum(word in key and outcome == "passed" for key, outcome in own.items())
-        print("passed with ours, of %s: %d" % (word, passed))
+        print("tests matching %s that passed on Coordination: %d" % (word, passed))
         problems += not passed
 
     if not apache or not own:
         print("no results")
         return 1
-    print("differences to our disadvantage: %d" % problems)
+    print("problems on Coordination: %d" % problems)
     return 1 if problems else 0
 
 

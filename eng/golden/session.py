@@ -34,7 +34,7 @@ assert data_changed.wait(10) and children_changed.wait(10)
 
 try:
     client.get("/nowhere")
-    raise AssertionError("a znode is there that should not be")
+    raise AssertionError("/nowhere should not exist")
 except NoNodeError:
     pass
 

@@ -59,12 +59,13 @@ internal sealed class Fixtures(string output)
         await server.KillAsync();
         await client.DisposeAsync();
 
-        // With the first snapshot, a server could pass the test by replaying the whole log. With the backup's, it would replay none of it.
+        // Keep only the middle snapshot. With the first, a server could pass the test by replaying the whole log. With the backup's
+        // snapshot, the server would replay nothing.
         foreach (string snapshot in Directory.GetFiles(files, "snapshot.*").Except([kept]))
             File.Delete(snapshot);
     }
 
-    /// <summary>Three server processes, each with a zoo.cfg.</summary>
+    /// <summary>Records an ensemble of three server processes, each with a zoo.cfg.</summary>
     public async Task WriteEnsembleAsync()
     {
         string directory = Path.Combine(output, "ensemble");
@@ -93,7 +94,7 @@ internal sealed class Fixtures(string output)
         await HideDirectoryAsync(directory, "zoo.cfg*");
     }
 
-    /// <summary>Three members without a zoo.cfg, which keep their configuration in ensemble.dynamic.</summary>
+    /// <summary>Records three embedded members, which have no zoo.cfg and keep their configuration in ensemble.dynamic.</summary>
     public async Task WriteEmbeddedEnsembleAsync()
     {
         await using EmbeddedEnsemble ensemble = await EmbeddedEnsemble.StartAsync(2, new()
@@ -105,7 +106,7 @@ internal sealed class Fixtures(string output)
         await FillEnsembleAsync("embedded-ensemble", [.. ensemble.Members.Select(static member => member.ConnectionString)]);
     }
 
-    /// <summary>Three members in their second epoch. Member 3 has repaired itself once, and is marked for another repair.</summary>
+    /// <summary>Records three members in their second epoch. Member 3 has repaired itself once, and is marked for another repair.</summary>
     public async Task WriteRepairAsync()
     {
         string directory = Path.Combine(output, "repair");
@@ -230,7 +231,9 @@ internal sealed class Fixtures(string output)
 
     private string Expected(string file) => Path.Combine(output, "expected", file);
 
-    /// <summary>The client retries a read after a lost connection, but not a write.</summary>
+    /// <summary>
+    /// Waits for a connection by sending a read, because the client retries reads after a connection loss, but not writes.
+    /// </summary>
     private static async Task ReconnectAsync(CoordinationClient client) => await client.ExistsAsync(ZnodePath.Root);
 
     private static async Task WaitAsync(Func<bool> condition)
@@ -249,7 +252,7 @@ internal sealed class Fixtures(string output)
         return ports;
     }
 
-    /// <summary>Starts on 1 January 2025, so that a short TTL has expired on any machine that runs the tests.</summary>
+    /// <summary>A clock that starts on 1 January 2025, so that a short TTL has expired on any machine that runs the tests.</summary>
     private sealed class PastTime : TimeProvider
     {
         private readonly TimeSpan _offset = DateTimeOffset.UtcNow - new DateTimeOffset(2025, 1, 1, 0, 0, 0, TimeSpan.Zero);
