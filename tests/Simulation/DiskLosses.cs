@@ -6,8 +6,8 @@ namespace Coordination.Simulation;
 
 /// <summary>
 /// Faults that lose durable data: a server restarts with an empty disk or an older copy. No ensemble survives every such loss, so only one
-/// server is affected at a time, and only if the others do not need it. They must follow one leader, form a quorum, and have every
-/// committed entry, every entry of that server and every epoch that it has promised.
+/// server is affected at a time, and only if the other servers do not need its data. Those servers must follow one leader and form a
+/// quorum. They must also have every committed entry, and all entries and promised epochs of the affected server.
 /// </summary>
 internal sealed class DiskLosses(SimulatedCluster world)
 {
@@ -83,7 +83,7 @@ internal sealed class DiskLosses(SimulatedCluster world)
         return true;
     }
 
-    /// <summary>Whether the voters with healthy data are a quorum without some servers.</summary>
+    /// <summary>Whether the voters with healthy data form a quorum without the given servers.</summary>
     public bool AreReliableQuorum(HashSet<long> except)
     {
         Quorum quorum = world.Rules.Members.Present.Quorum;

@@ -51,7 +51,7 @@ internal sealed class Faults(SimulatedCluster world, RandomSource random)
 
         foreach (SimulatedServer server in world.Servers)
         {
-            // A member with foreign data may also keep that data and keep running.
+            // Usually wipe a member that has foreign data. Sometimes it keeps running with that data.
             if (server.Condition.IsForeign && !(mayLose && random.NextBool(500)))
                 Disks.Wipe(server);
             server.Disk.FailSyncAt = server.Disk.FailWriteAt = 0;

@@ -5,7 +5,7 @@ internal sealed record RareFeatures
 {
     public static readonly RareFeatures None = new();
 
-    // The value is chosen so that the first ten runs, which find most planted defects, have none of these features.
+    // This seed offset disables all of these features in the first ten runs, which find most planted defects.
     private const ulong Purpose = 0xDF4F;
 
     /// <summary>Whether clients put quotas on subtrees, and servers enforce them.</summary>
@@ -20,7 +20,7 @@ internal sealed record RareFeatures
     /// <summary>The size limit for a session's ephemeral paths in its close transaction.</summary>
     public int MaxEphemeralBytes { get; init; } = 0xfffff;
 
-    /// <summary>Whether a scenario changes trees without a transaction. Otherwise a wrong digest stops the run at once.</summary>
+    /// <summary>Whether the scenario corrupts trees on purpose. If it does not, a wrong digest fails the run immediately.</summary>
     public bool Diverges { get; init; }
 
     /// <summary>Draws the features from a separate random source, so that they do not affect the other draws.</summary>

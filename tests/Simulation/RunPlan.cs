@@ -101,10 +101,10 @@ internal sealed record RunPlan
     /// <summary>The episodes that the run plays before its random faults.</summary>
     public Episode[] Episodes { get; init; } = [];
 
-    /// <summary>Microseconds that a wait for progress allows for slow disks and links, in addition to the timeouts.</summary>
+    /// <summary>The extra time in microseconds that a wait for progress allows for slow disks and links.</summary>
     public long Slowness => (SyncLatency * 500L) + (LinkLatency * 500L) + 10_000_000;
 
-    /// <summary>Set if a test scripts the run.</summary>
+    /// <summary>The script's settings if a test drives the run; otherwise null.</summary>
     public RunScript? Script { get; init; }
 
     /// <summary>The only decisions to execute; null for all.</summary>
@@ -198,7 +198,7 @@ internal sealed record RunPlan
         }
         else
         {
-            // These runs hide no znodes, because the super user who reconfigures can read everything.
+            // These runs have no ACLs that deny reads, because the reconfiguring client is the superuser and bypasses them.
             plan.Workload.Weights[(int)OperationKind.ChangeMembers] = random.Of(1, 3, 10);
             plan.Workload.Weights[(int)OperationKind.ReadMembers] = 3;
             plan = plan with { Reconfigures = true, Spares = random.Below(3) };
@@ -217,7 +217,7 @@ internal sealed record RunPlan
             plan = plan with { Kinds = plan.Kinds with { Released = random.Below(2 << servers) } };
         plan = plan with { HasHeartbeats = random.NextBool(850) };
 
-        // The budget does not cover what the server writes itself: quota usage and the member list.
+        // The budget does not cover the server's own writes (quota usage and the member list), so those runs have no budget.
         if (random.NextBool(300) && !plan.Reconfigures && !plan.Features.HasQuotas)
             plan = plan with { Memory = BudgetOf(random.Of(24_000, 48_000, 160_000, 400_000)) };
         if (random.NextBool(300) && !plan.Reconfigures)

@@ -9,7 +9,7 @@ internal static class SecondProcess
     /// <summary>The option that selects this mode. The list of seeds follows it.</summary>
     public const string Option = "--again";
 
-    // The limit keeps the command line short enough. There are more seeds only if almost every run fails.
+    // This limit keeps the command line short. It is reached only if almost every run fails.
     private const int MaxSeeds = 2000;
 
     /// <summary>Reruns the sampled and the failed seeds in a second process.</summary>

@@ -17,7 +17,7 @@ internal sealed record WorkloadRates
     /// <summary>How many of 1,000 values may span several disk sectors.</summary>
     public required int LargeValues { get; init; }
 
-    /// <summary>How many of 1,000 clients never write. They wait for a quorum only to open a session or to sync.</summary>
+    /// <summary>How many of 1,000 clients never write. Such a client needs a quorum only to open a session or to sync.</summary>
     public required int Readers { get; init; }
 
     /// <summary>Equal weights for the given operations, and zero for all others.</summary>

@@ -60,7 +60,7 @@ internal sealed class ClientWatches(SimulatedCluster world, int number, long tra
 
     public int Count => _watches.Count;
 
-    /// <summary>Whether the current server has all watches.</summary>
+    /// <summary>Whether all of the client's watches are registered on its current server.</summary>
     public bool AreSet { get; private set; }
 
     public string PathAt(int index) => _watches[index].Path;
@@ -74,7 +74,7 @@ internal sealed class ClientWatches(SimulatedCluster world, int number, long tra
         if (!exists && request.Code != OpCode.Exists)
             return;
 
-        // A change that the ACL hid from the client may have consumed an earlier watch on this path.
+        // An earlier one-time watch on this path may have fired without an event, because the ACL denied the client read access.
         RemoveHiddenTriggers(zxid);
         WatchKind kind = request.Code == OpCode.GetChildren2 ? WatchKind.Children : exists ? WatchKind.Data : WatchKind.Absence;
         bool isSame(ClientWatch watch) => watch.Path == request.Path && watch.IsOnce && (watch.Kind == WatchKind.Children) == (kind == WatchKind.Children);

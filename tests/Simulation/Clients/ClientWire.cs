@@ -35,7 +35,7 @@ internal sealed class ClientWire(SimulatedClient client, SimulatedServer server,
     /// <summary>Whether the connection is half-open: it drops all traffic, and neither end is notified.</summary>
     public bool IsDead { get; set; }
 
-    /// <summary>Whether the server holds output until the client reads again.</summary>
+    /// <summary>Whether the client has stopped reading, so that the server must buffer its output.</summary>
     public bool IsStuck { get; set; }
 
     /// <summary>Whether the server's end is closed.</summary>

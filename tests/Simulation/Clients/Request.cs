@@ -56,7 +56,7 @@ internal sealed class Request
     /// <summary>The expected version; -1 for any.</summary>
     public int Version { get; init; } = -1;
 
-    /// <summary>The duration in milliseconds.</summary>
+    /// <summary>The znode's TTL in milliseconds.</summary>
     public long TimeToLive { get; init; }
 
     /// <summary>Whether a read sets a watch.</summary>
@@ -76,7 +76,7 @@ internal sealed class Request
     /// <summary>The highest zxid that any client had seen when this request was sent.</summary>
     public long After { get; init; }
 
-    /// <summary>The zxid that the response must include because of a preceding sync on this connection.</summary>
+    /// <summary>The minimum zxid of the response, because of a preceding sync on this connection.</summary>
     public long MustSee { get; set; }
 
     public bool IsWrite => Code is OpCode.Create or OpCode.Create2 or OpCode.CreateContainer or OpCode.CreateTtl or OpCode.SetData or OpCode.Delete

@@ -41,7 +41,7 @@ internal sealed class SimulatedClient
     // Whether the session may have moved to another server, or still may: an unanswered handshake can arrive late.
     private bool _mayBeElsewhere;
 
-    /// <summary>The replica that last held this session as a local session; null if the session was never local.</summary>
+    /// <summary>The replica on which this session was last a local session; null if it never was one.</summary>
     private object? _localTo;
 
     private readonly ClientWatches _watches;
@@ -355,9 +355,9 @@ internal sealed class SimulatedClient
     }
 
     /// <summary>
-    /// Checks a disconnect for a moved session. If the client has only reconnected to the same server, the disconnect is wrong and could
-    /// repeat forever. The check does not apply to observer masters, which give several routes to the leader, or to local sessions and
-    /// Apache leaders, which have their own rules.
+    /// Checks that a "session moved" disconnect is justified. If the client has only reconnected to the same server, the disconnect is
+    /// wrong and could repeat forever. The check skips observer masters, which provide several routes to the leader, and also local
+    /// sessions and Apache leaders, which have their own rules.
     /// </summary>
     public void CheckMovedDisconnect(ClientWire wire)
     {
@@ -390,8 +390,8 @@ internal sealed class SimulatedClient
     }
 
     /// <summary>
-    /// Whether the client has lost a local session by connecting to another server or to its restarted server. The session may have just
-    /// been upgraded, but another server need not know that unless the client has seen the upgrade's zxid.
+    /// Whether the client has lost its local session, because it has changed servers or its server has restarted. Even if the session was
+    /// just upgraded to a global one, another server need not know that until the client has seen the upgrade's zxid.
     /// </summary>
     private bool HasLeftItsServer(ModelSession known) =>
         _localTo is { } home && known.OpenedBy > _seen && !ReferenceEquals(_world.Server(_server).Replica, home);
@@ -800,8 +800,8 @@ internal sealed class SimulatedClient
     }
 
     /// <summary>
-    /// Changes the quota of a top-level subtree. The limits and usage znodes are created and deleted together, because usage without limits
-    /// is recounted only by servers that start from a snapshot.
+    /// Changes the quota of a top-level subtree. The limits and usage znodes are created and deleted together. Otherwise the trees could
+    /// differ, because only a server that starts from a snapshot recounts a usage znode that has no limits.
     /// </summary>
     private void ChangeQuota()
     {
@@ -884,7 +884,8 @@ internal sealed class SimulatedClient
         if (!_sent.TryDequeue(out Request? request) || request.Xid != header.Xid)
             throw new ViolationException("N3", $"client {Number} is answered number {header.Xid} where {request} comes next");
 
-        // A disk-full rejection is not progress, because writes must succeed once space is free. A full tree may stay full.
+        // A disk-full rejection is not progress, because writes must succeed once space is free. A rejection for the memory limit is
+        // progress, because the tree may stay full.
         if (header.Error != ErrorCode.NotReadOnly || (request.Zxid != 0 && _world.Plan.Memory is not null))
             Progress++;
         if (header.Zxid < request.MustSee || header.Zxid < _mustSee)

@@ -10,7 +10,7 @@ internal static class BitRot
 {
     private const int TailBytes = 150;
 
-    // The last byte of the time in a transaction's header, after the session, the request number and the zxid.
+    // The offset of the timestamp's last byte in a transaction header. The timestamp follows the session id, the xid and the zxid.
     private const int TimeByte = 8 + 4 + 8 + 7;
 
     /// <summary>Flips a bit in any snapshot or log, mostly in the newest log, and often in its last records.</summary>
@@ -31,7 +31,9 @@ internal static class BitRot
     public static void FlipFirstRecord(SimulatedServer server) =>
         Flip(server, Files(server, SimulatedServer.LogFiles)[^1], FileHeader.Length + LogRecord.PrefixLength, bit: 0);
 
-    /// <summary>Changes the time of the first transaction and recomputes its checksum, so that only the tree's digest shows it.</summary>
+    /// <summary>
+    /// Changes the first transaction's timestamp and recomputes its checksum, so that only the tree digest reveals the change.
+    /// </summary>
     public static void ChangeFirstRecord(SimulatedServer server)
     {
         string path = Files(server, SimulatedServer.LogFiles)[0];

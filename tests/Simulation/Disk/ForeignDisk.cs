@@ -7,7 +7,7 @@ namespace Coordination.Simulation.Disk;
 /// <summary>Produces the disk of a member of another ensemble, by simulating that ensemble.</summary>
 internal static class ForeignDisk
 {
-    // The epoch is limited, because simulating each one takes an election.
+    // Each epoch takes one simulated election, so their number is limited.
     private const int HighestEpoch = 40;
 
     /// <summary>

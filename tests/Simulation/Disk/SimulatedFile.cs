@@ -52,7 +52,7 @@ internal sealed class SimulatedFile
         _sizes.Add(length);
     }
 
-    /// <summary>Writes a range back to the disk without an fsync, so pending size changes stay pending and no error is reported.</summary>
+    /// <summary>Writes a range back to the disk without an fsync. Size changes stay pending, and no error is reported.</summary>
     public void MakeLikely(int offset, int length)
     {
         int end = Math.Min(offset + length, _content.Length);
@@ -76,7 +76,7 @@ internal sealed class SimulatedFile
             if (from >= to)
                 continue;
 
-            // Share a page that is complete or new: both copies are now equal, and it is rarely written again.
+            // Share a complete or new page between the durable and the visible content. Such a page is rarely written again.
             int page = sector / SectorsOfPage;
             if (_differsOnlyWhereDirty && (sector % SectorsOfPage == SectorsOfPage - 1 || _durable.IsBlank(page)))
                 _durable.Share(_content, page);

@@ -11,7 +11,7 @@ internal sealed class ClientConnections(SimulatedServer server, SimulatedCluster
     // A client that does not read is disconnected when its unsent output exceeds this many bytes.
     private const int MaxUnreadBytes = 1000;
 
-    // A client with no request in flight may send this much while the writers are slowed.
+    // The request size in bytes that a client with no request in flight may send even under backpressure.
     private const int SmallRequest = 256;
 
     private static readonly IPEndPoint ClientEndPoint = new(IPAddress.Loopback, 40_000);

@@ -43,7 +43,7 @@ internal sealed class DiskQueue(SimulatedServer server, SimulatedCluster world, 
     /// <summary>Whether the machine loses power during the next batch.</summary>
     public bool IsPowerLossScheduled { get; set; }
 
-    /// <summary>Whether the disk completes nothing, not even the jobs that it has begun.</summary>
+    /// <summary>Whether the disk is stalled: no job completes, not even one that has started.</summary>
     public bool IsHeld
     {
         get;
@@ -73,7 +73,7 @@ internal sealed class DiskQueue(SimulatedServer server, SimulatedCluster world, 
             BeginNext();
     }
 
-    /// <summary>Completes the oldest job of a held disk.</summary>
+    /// <summary>Completes the oldest job while the disk is stalled.</summary>
     public void CompleteOldest()
     {
         _running.Add(_waiting[0]);
@@ -148,7 +148,7 @@ internal sealed class DiskQueue(SimulatedServer server, SimulatedCluster world, 
         if (!IsPowerLossScheduled)
             return;
 
-        // The event has no server, because power also fails while the server is paused.
+        // The event is not tied to a server, because it must fire even while the server is paused.
         IsPowerLossScheduled = false;
         int incarnation = server.Incarnation;
         Action stop = () =>

@@ -277,8 +277,8 @@ internal sealed class Network
     /// <summary>Delivers the notifications that are due, unless a partition blocks them.</summary>
     public void Arrive(ElectionPair pair)
     {
-        // Deliver by arrival time, not one per event: the events of a server that was killed while paused fire long after those of its next
-        // process.
+        // Deliver all messages that are due, not one per event. If a server was killed while paused, the events of the old process fire
+        // long after those of the new one.
         while (pair.InFlight.TryPeek(out Notice next) && next.ArrivesAt <= _world.Now)
         {
             pair.InFlight.Dequeue();
@@ -299,7 +299,7 @@ internal sealed class Network
 
     private bool CanConnect(ElectionPair pair) => _world.Server(pair.To).IsUp && IsConnected(pair.From, pair.To) && !pair.IsBlocked;
 
-    /// <summary>Tells a server after a delay whether its election connection to another server is up.</summary>
+    /// <summary>Notifies a server, after a delay, whether its election connection to another server is up.</summary>
     private void NoticeLater(long observer, long target)
     {
         ElectionPair pair = _pairs[observer, target];

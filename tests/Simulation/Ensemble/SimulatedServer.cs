@@ -40,7 +40,7 @@ internal sealed class SimulatedServer : IMemberState
 
     public const string SnapshotFiles = Data + "/version-2";
 
-    /// <summary>How many sets of files the quarantine folder holds.</summary>
+    /// <summary>The maximum number of file sets in the quarantine folder.</summary>
     public const int QuarantineLimit = 3;
 
     private const int RecordDelay = 5000;
@@ -259,7 +259,7 @@ internal sealed class SimulatedServer : IMemberState
         CarryOut(replica);
         _isInTurn = false;
 
-        // A test that limits the responses also decides when they continue.
+        // If a test has set a response budget, the test also resumes the waiting responses.
         if (replica.HasWaitingAnswers && !_isAnswerDue && replica.AnswerShare is null)
         {
             _isAnswerDue = true;
@@ -861,8 +861,8 @@ internal sealed class SimulatedServer : IMemberState
     }
 
     /// <summary>
-    /// With a memory budget, bytes count as unsent until they arrive, as with a tiny socket buffer. Transfers do not count, because the real
-    /// host produces them only as fast as the socket takes them.
+    /// Reports a connection's unsent bytes. In a run with a memory budget, bytes count as unsent until they arrive, as with a tiny socket
+    /// buffer. Snapshot and log transfers do not count, because the real host produces them only as fast as the socket accepts them.
     /// </summary>
     private void ReportUnsent(PeerEnd sender)
     {
@@ -959,7 +959,7 @@ internal sealed class SimulatedServer : IMemberState
     /// <summary>Gives the stopped server an empty disk.</summary>
     public void LoseDisk() => Exchange("disk-lost", new DiskCopy(new SimulatedDisk(), new ShadowLog()), new DiskCondition { IsWiped = true });
 
-    /// <summary>Gives the stopped server an empty disk with which it may vote, as the file <c>initialize</c> does.</summary>
+    /// <summary>Gives the stopped server an empty disk and allows it to vote, as the <c>initialize</c> file does.</summary>
     public void Initialize() => Exchange("disk-lost", new DiskCopy(new SimulatedDisk(), new ShadowLog()), new DiskCondition());
 
     /// <summary>Restores the stopped server's disk from a copy.</summary>
@@ -994,7 +994,7 @@ internal sealed class SimulatedServer : IMemberState
 
     private void StartWithoutFiles(string reason, bool hasAcceptedLoss)
     {
-        // A discarded history no longer makes the member foreign. Its files must still reach the quarantine folder.
+        // The member has discarded its foreign history, so it is no longer foreign. Its old files must still be quarantined.
         if (hasAcceptedLoss && Condition.IsForeign)
             (Shadow, Condition) = (new ShadowLog(), new DiskCondition { IsSuspect = true });
         _world.Rules.StartedWithoutFiles(this, reason);
@@ -1029,7 +1029,7 @@ internal sealed class SimulatedServer : IMemberState
         }
         catch (DiskSyncException failed)
         {
-            // The real host continues here. The simulated disk fails only one fsync, so the log would never see the failure.
+            // The real host would continue, and its log would fail next. The simulated disk fails only one fsync, so stop the server here.
             DiskFailed(failed);
         }
         catch (DiskException)
@@ -1068,7 +1068,7 @@ internal sealed class SimulatedServer : IMemberState
         return Store!.StartOf(member, ConfigurationFiles.CommittedOf(options, proposed), proposed);
     }
 
-    // A joining server can start with its existing files, but half of the operators add it to the member list anyway.
+    // A joining server can start with its existing files. In half of the cases, the simulated operator writes a new member list anyway.
     private bool IsUsableMemberList(QuorumConfiguration known, QuorumConfiguration? next) =>
         known.Find(Sid) is not null || (ConfigurationFiles.FindOwn(known, next, Sid) is not null && _random.NextBool(500));
 
@@ -1106,7 +1106,7 @@ internal sealed class SimulatedServer : IMemberState
         return written;
     }
 
-    /// <summary>Called before the outboxes of a loop iteration are carried out.</summary>
+    /// <summary>Called before the output of a loop iteration is executed.</summary>
     public Action<Replica>? TurnCompleted { get; set; }
 
     /// <summary>Called for each quorum packet except pings.</summary>

@@ -20,7 +20,7 @@ internal sealed record Episode(string Name, Action<ScenarioContext, RandomSource
         NetworkEpisodes.BlockedPort,
         DiskEpisodes.Foreign,
 
-        // This episode runs last, because undetected damage can cost the member its vote at any later start.
+        // This episode runs last, because a member can detect the damage at any later start and then loses its vote.
         DiskEpisodes.Damaged,
     ];
 

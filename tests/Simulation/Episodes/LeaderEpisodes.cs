@@ -16,8 +16,8 @@ internal static class LeaderEpisodes
     };
 
     /// <summary>
-    /// Fails if an election prefers a log that ends later to the history of a later epoch. Each leader leaves entries that no other member
-    /// has, and only a minimal quorum is running to elect the next one.
+    /// Fails if an election prefers a higher last zxid to a later epoch. Each leader logs entries that no other member has, and only a
+    /// minimal quorum is running to elect the next leader.
     /// </summary>
     public static readonly Episode Stranded = new("Leaders are cut off as soon as they lead, and each logs entries alone", Strand)
     {
@@ -40,7 +40,9 @@ internal static class LeaderEpisodes
             client.Home = 0;
     }
 
-    /// <summary>The client runs on the leader's machine. It resumes after another client has seen a newer write.</summary>
+    /// <summary>
+    /// Suspends the leader together with a client on the same machine. Both resume after another client has seen a newer write.
+    /// </summary>
     private static void SuspendWith(ScenarioContext stage, SimulatedServer leader, SimulatedClient reader)
     {
         SimulatedCluster world = stage.World;

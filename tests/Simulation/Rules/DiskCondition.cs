@@ -1,6 +1,6 @@
 namespace Coordination.Simulation.Rules;
 
-/// <summary>The faults injected into a member's data, which determine how the invariant checks expect the member to behave.</summary>
+/// <summary>The faults injected into a member's data. The invariant checks derive the member's expected behavior from them.</summary>
 internal sealed class DiskCondition
 {
     /// <summary>The disk was replaced by an empty one, and the member runs with <c>db.autocreate=no</c>.</summary>

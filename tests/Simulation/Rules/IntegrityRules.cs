@@ -36,7 +36,7 @@ internal sealed class IntegrityRules(SimulatedCluster world)
         server.Shadow.SetAside();
     }
 
-    /// <summary>Checks a member that has started with its files. A start completes an installation that was interrupted.</summary>
+    /// <summary>Checks a member that has started from its files. The start completes any interrupted snapshot installation.</summary>
     public void StartedWithFiles(SimulatedServer server, bool hasAcceptedLoss)
     {
         if (server.Condition.IsSetAside && server.Shadow.Installing is null && !hasAcceptedLoss)
@@ -78,7 +78,7 @@ internal sealed class IntegrityRules(SimulatedCluster world)
         condition.IsSuspect |= outbox.Disk.Exists(static order => order.Kind == DiskCommandKind.Suspect);
     }
 
-    // A leader that was deposed a moment ago and a member of the next epoch report each other because of their epochs.
+    // Ignore epoch mismatches: a leader that was just deposed and a member of the next epoch report each other as foreign.
     private static bool IsRefusal(PeerTrace trace) => trace.Kind == PeerTraceKind.LeaderRefused
         || (trace.Kind == PeerTraceKind.ForeignMember && !trace.Detail.Contains("epoch", StringComparison.Ordinal));
 

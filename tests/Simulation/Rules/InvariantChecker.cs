@@ -112,8 +112,8 @@ internal sealed class InvariantChecker(SimulatedCluster world)
     public void EpochsSaved(SimulatedServer server) => CheckEpochs(server);
 
     /// <summary>
-    /// Checks a truncation. It may remove a committed entry only if a quorum still has it: a leader that does not know yet that its last
-    /// proposals are committed makes a member truncate them, and sends them again.
+    /// Checks a truncation, which may remove a committed entry only if a quorum still has that entry. This happens when a leader does not
+    /// know yet that its last proposals are committed: it makes a member truncate them, and then resends them.
     /// </summary>
     public void Truncated(SimulatedServer server, Zxid last)
     {
@@ -157,8 +157,8 @@ internal sealed class InvariantChecker(SimulatedCluster world)
     }
 
     /// <summary>
-    /// Checks a newly established leader, whose history is now committed. A reconfiguration in that history can make it transfer leadership
-    /// in the same iteration. It is then never observed as leader, and later quorums do not need the old members.
+    /// Checks a newly established leader, whose history is now committed. If that history contains a reconfiguration, the leader may
+    /// transfer leadership in the same iteration. The checks then never see it lead, but later quorums no longer need the old members.
     /// </summary>
     public void Established(SimulatedServer server)
     {

@@ -47,7 +47,7 @@ internal sealed class MemberHistory(SimulatedCluster world)
         if (ChangeAt(entry.Zxid) is { } next && !IsOnQuorum(next, entry, epoch))
             return false;
 
-        // An entry from before the last committed reconfiguration may be on a quorum of the current members instead.
+        // For an entry older than the last committed reconfiguration, a quorum of the current members is enough too.
         return IsOnQuorum(before, entry, epoch) || (before.Since < Present.Since && IsOnQuorum(Present, entry, epoch));
     }
 

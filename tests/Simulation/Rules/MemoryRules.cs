@@ -12,13 +12,13 @@ internal sealed class MemoryRules(SimulatedCluster world, MemoryBudget budget)
 {
     private const int IdentityBytes = 41;
 
-    // The model does not count the ACL that hides a znode. The leader counts a new ACL once for each write in flight that sets it.
+    // An allowance for ACLs. The model does not count their memory, but the leader counts a new ACL once per write in flight.
     private const int AclBytes = 2500;
 
-    // The tree before the first transaction, which already holds the member list.
+    // The size of the tree before the first transaction, including the member list.
     private long _emptyTreeBytes;
 
-    /// <summary>Which part of a request the leader has refused for lack of memory; -1 if none.</summary>
+    /// <summary>The index of the operation that the leader has refused for lack of memory; -1 if there is none.</summary>
     public static int RefusedPart(TransactionRecord record) =>
         (record is MultiTransaction multi ? multi.Records : [record]).ToList()
         .FindIndex(static part => part is ErrorTransaction { Code: ErrorCode.NotReadOnly });
@@ -45,7 +45,7 @@ internal sealed class MemoryRules(SimulatedCluster world, MemoryBudget budget)
         if (server.Replica.LastProcessed == Zxid.Zero)
             _emptyTreeBytes = Math.Max(_emptyTreeBytes, tree.MemoryBytes);
 
-        // The identity is written even if the tree is full.
+        // The leader writes the ensemble identity even if the tree is full.
         if (server.IsServing && tree.MemoryBytes - IdentityBytes > budget.TreeBytes)
             throw new ViolationException("M1", $"{server} has a tree of {tree.MemoryBytes} bytes, and its budget is {budget.TreeBytes}");
     }

@@ -91,8 +91,8 @@ internal sealed class Model(SimulatedCluster world)
             return;
         }
 
-        // An observer master under an Apache leader rejects a moved session's late writes with this error. A late handshake may have moved
-        // the session back, so the write can also come from the client's current server.
+        // Under an Apache leader, an observer master rejects late writes of a moved session with this error. The write can even come from
+        // the client's current server, because a late handshake may have moved the session back to an earlier one.
         if (transaction.Record is ErrorTransaction { Code: ErrorCode.BadArguments } && world.Plan.ObserverMasters && world.Plan.Kinds.Apache != 0)
         {
             Refuse(request, ErrorCode.BadArguments);
@@ -288,7 +288,7 @@ internal sealed class ModelSession(long openedBy, int timeout)
     /// <summary>The zxid that opened the session.</summary>
     public long OpenedBy { get; } = openedBy;
 
-    /// <summary>The duration in milliseconds.</summary>
+    /// <summary>The session timeout in milliseconds.</summary>
     public int Timeout { get; } = timeout;
 
     /// <summary>The zxid that closed the session; 0 while it is open.</summary>

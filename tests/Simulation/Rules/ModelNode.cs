@@ -43,7 +43,7 @@ internal sealed record ModelNode
     /// <summary>How many times the transaction that produced this state changed the znode.</summary>
     public int Times { get; init; } = 1;
 
-    /// <summary>Whether the ACL denies reads. A deleted znode keeps its last value.</summary>
+    /// <summary>Whether the ACL denies reads. A deleted znode keeps the value that it had before the deletion.</summary>
     public bool IsHidden { get; init; }
 
     /// <summary>Whether watchers are notified of <see cref="Change"/>.</summary>

@@ -55,7 +55,7 @@ internal sealed class ModelQuotas(ModelTree tree, Probes probes)
         }
     }
 
-    /// <summary>Prepares to apply a request, and notes which operation the leader rejected for a quota.</summary>
+    /// <summary>Prepares to apply a request, and records which operation the leader rejected for exceeding a quota.</summary>
     public void Begin(long zxid, TransactionRecord record)
     {
         _judgedAt.Remove(zxid, out _from);
@@ -64,8 +64,8 @@ internal sealed class ModelQuotas(ModelTree tree, Probes probes)
     }
 
     /// <summary>
-    /// Whether a write that adds znodes and bytes exceeds a quota. If that depends on which tree state the leader saw, the leader's
-    /// decision is accepted.
+    /// Whether a write that adds znodes and bytes exceeds a quota. If the result depends on which tree state the leader saw, the model
+    /// accepts the leader's decision.
     /// </summary>
     public bool Refuses(int part, string path, int count, int bytes)
     {

@@ -31,7 +31,9 @@ internal sealed class PacketRules(SimulatedCluster world)
         }
     }
 
-    /// <summary>The zxid that a server may report. A possibly lost history is untrusted, which differs from an empty one.</summary>
+    /// <summary>
+    /// The zxid that a server may report. A server that may have lost data must report <see cref="Vote.Untrusted"/> instead of zero.
+    /// </summary>
     private static Zxid ReportableZxid(SimulatedServer server) => server.HasLostData ? Vote.Untrusted : server.Shadow.Durable;
 
     /// <summary>Adds a received packet to the trace.</summary>

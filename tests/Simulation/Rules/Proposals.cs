@@ -58,8 +58,8 @@ internal sealed class Proposals
     }
 
     /// <summary>
-    /// An Apache server that must truncate its log needs a history that ends after its own. A leader whose epoch is durable may therefore
-    /// propose a no-op entry before it is established.
+    /// Whether an entry is a no-op for an Apache server. Such a server truncates its log only if the leader's history ends later than its
+    /// own. A leader whose epoch is durable may therefore propose a no-op before it is established.
     /// </summary>
     private static bool IsForApache(SimulatedServer server, Zxid zxid, int type)
     {

@@ -28,7 +28,9 @@ internal sealed class RecoveryMeter(SimulatedCluster world)
         _isBack = false;
     }
 
-    /// <summary>Records a commit. A proposal from before healing does not show recovery, because its leader may have stopped.</summary>
+    /// <summary>
+    /// Records a commit. Only a proposal made after healing shows recovery, because the leader of an earlier one may have stopped.
+    /// </summary>
     public void Committed(Zxid zxid) => _isBack |= zxid > _proposedBefore;
 
     public void EndOutage()

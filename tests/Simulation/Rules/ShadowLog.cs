@@ -151,7 +151,7 @@ internal sealed class ShadowLog
     /// <returns>A description of the violation, or null.</returns>
     public string? Resolve(Recovered found)
     {
-        // The snapshot may be older than the end of the log if the leader has not committed that end. It still replaces the log.
+        // The snapshot may be older than the last log entries, if the leader has not committed them. It still replaces the log.
         if (Installing is { } installed && found.Snapshot == installed && found.Entries.Count == 0
             && (installed < Durable || !(installed == Base || Knows(installed))))
         {

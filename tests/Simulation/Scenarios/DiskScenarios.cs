@@ -60,9 +60,7 @@ internal static class DiskScenarios
         CoverageProbes = ["snapshot-written", "files-purged"],
     };
 
-    /// <summary>
-    /// Fails if a member that has lost its disk elects a member that missed the lost entries, while the only member that has them is down.
-    /// </summary>
+    /// <summary>Fails if a member that lost its disk helps elect an outdated member while the only up-to-date member is down.</summary>
     public static readonly Scenario LostDisk = new("A member has lost its disk, and who has what was on it is down", static stage =>
     {
         stage.Begin();

@@ -116,7 +116,7 @@ internal static class EpochScenarios
         }
     });
 
-    /// <summary>Fails if a follower that connects early is repeatedly rejected just before the winner starts to lead.</summary>
+    /// <summary>Fails if the election winner repeatedly rejects a follower that connects just before the winner starts to lead.</summary>
     public static readonly Scenario FollowsAtOnce = new("One of two knows that nobody else will vote, and the other one waits for the third", static stage =>
     {
         stage.Begin();

@@ -3,7 +3,7 @@ using Coordination.Simulation.Ensemble;
 
 namespace Coordination.Simulation.Scenarios;
 
-/// <summary>The failover times that the documentation promises, in virtual time and with the default timeouts.</summary>
+/// <summary>Scenarios that check the documented failover times, in virtual time and with the default timeouts.</summary>
 internal static class FailoverScenarios
 {
     /// <summary>Fails if followers need <c>syncLimit</c> to notice that the leader is gone.</summary>
@@ -33,7 +33,10 @@ internal static class FailoverScenarios
         }
     });
 
-    /// <summary>The highest id leads. The client only reads, so all logs are equal and the next highest id wins the election.</summary>
+    /// <summary>
+    /// Creates a scenario with a failover time limit. The server with the highest id leads first. The client only reads, so all logs are
+    /// equal and the next highest id wins the election.
+    /// </summary>
     private static Scenario Timed(string fault, int voters, int seconds, Action<ScenarioContext> inject) =>
         new($"{fault}, and another member leads within {seconds} s", stage =>
         {

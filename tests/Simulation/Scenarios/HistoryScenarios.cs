@@ -117,7 +117,7 @@ internal static class HistoryScenarios
         CoverageProbes = ["sync-trunc", "sync-trunc-diff", "log-cut"],
     };
 
-    /// <summary>Fails if a leader's in-memory history has a gap, including the part that it received as a follower.</summary>
+    /// <summary>Fails if a leader's in-memory history has a gap, even in the entries that it received while it was a follower.</summary>
     public static readonly Scenario EveryPlaceInMemory = new("Members come back with histories of every length, and lead then", static stage =>
     {
         stage.Begin();
@@ -154,7 +154,7 @@ internal static class HistoryScenarios
         }
     })
     {
-        // With heartbeats, the learner would give up on the silent leader before it gives up on the snapshot.
+        // With heartbeats, the heartbeat timeout would fire before the snapshot timeout.
         Adapt = static plan => plan with { ForceSnapshot = true, HasHeartbeats = false, Workload = plan.Workload with { LargeValues = 1000 } },
         CoverageProbes = ["snapshot-stopped-coming"],
     };

@@ -7,7 +7,9 @@ namespace Coordination.Simulation.Scenarios;
 /// <summary>Scenarios in which members must distinguish two similar histories.</summary>
 internal static class IdentityScenarios
 {
-    /// <summary>Fails if an identity counts before it is committed, because the first leader is then refused as foreign.</summary>
+    /// <summary>
+    /// Fails if members use an ensemble identity before it is committed. They would then refuse the first leader as foreign.
+    /// </summary>
     public static readonly Scenario UncommittedIdentity = new("The first leader logs an identity alone, and the others choose another", static stage =>
     {
         SimulatedCluster world = stage.World;
@@ -34,8 +36,9 @@ internal static class IdentityScenarios
     };
 
     /// <summary>
-    /// Fails if two epochs with the same number are confused. Two runs with the same seed end the first epoch at the same transaction and
-    /// begin the second at different times. The second run commits less, so by its zxids alone its history looks like a prefix.
+    /// Fails if members confuse two epochs that have the same number. Two runs with the same seed end the first epoch at the same
+    /// transaction, and begin the second epoch at different times. The second run commits fewer entries, so its zxids look like a prefix of
+    /// the first run's.
     /// </summary>
     public static readonly Scenario ReusedEpoch = new("A restored majority uses an epoch number again", static stage =>
     {

@@ -8,7 +8,7 @@ namespace Coordination.Simulation.Scenarios;
 /// <summary>Scenarios in which data is foreign, lost, damaged or diverged.</summary>
 internal static class IntegrityScenarios
 {
-    /// <summary>Fails if a leader with a live quorum steps down for the higher epoch of a leftover volume.</summary>
+    /// <summary>Fails if a leader with a live quorum steps down because a member starts on an old volume with a higher epoch.</summary>
     public static readonly Scenario LeftoverVolume = new("A leftover volume does not disturb the leader", static stage =>
     {
         stage.Begin(2, 3);
@@ -65,7 +65,7 @@ internal static class IntegrityScenarios
         CoverageProbes = ["LeaderRefused"],
     };
 
-    /// <summary>Fails if an interrupted repair gives a member its vote back early, or loses the damaged files.</summary>
+    /// <summary>Fails if a member votes again before an interrupted repair is complete, or if it loses the damaged files.</summary>
     public static readonly Scenario RepairCutShort = new("Power fails at every operation of a repair", static stage =>
     {
         stage.Begin();

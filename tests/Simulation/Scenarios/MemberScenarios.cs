@@ -144,7 +144,7 @@ internal static class MemberScenarios
     };
 
     /// <summary>
-    /// Fails if an election needs a member that does not know that it has become a voter, and is in another election round.
+    /// Fails if an election stalls because a new voter is in another election round and does not know yet that it is a voter.
     /// </summary>
     public static readonly Scenario UnawareNewVoter = new("Whoever is to vote helps to elect before it knows", static stage =>
     {
@@ -238,7 +238,8 @@ internal static class MemberScenarios
     };
 
     /// <summary>
-    /// Fails if a leader commits its own removal by becoming established, and the next leader treats that reconfiguration as pending.
+    /// Fails if the next leader treats a committed reconfiguration as pending. The previous leader committed that reconfiguration, its own
+    /// removal, at the moment it was established.
     /// </summary>
     public static readonly Scenario EstablishedToLeave = new("Who completes a change hands over before anybody sees it lead", static stage =>
     {
@@ -279,8 +280,8 @@ internal static class MemberScenarios
     };
 
     /// <summary>
-    /// Fails if a rejoining server forgets in a crash which quorum must approve its return. It could then complete the reconfiguration with
-    /// a former member, while the only current voter continues alone.
+    /// Fails if a rejoining server crashes and forgets which quorum must approve its return. It could then complete the reconfiguration
+    /// with a former member, while the only current voter continues alone.
     /// </summary>
     public static readonly Scenario ReturnCutShort = new("Who is to be a member again loses its power, and a former one comes back", static stage =>
     {

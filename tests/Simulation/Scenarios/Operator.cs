@@ -29,7 +29,9 @@ internal sealed class Operator(ScenarioContext stage)
         stage.Server(sid).AcceptDataLoss();
     }
 
-    /// <summary>Stops all members, moves the data of the others away, and creates <c>initialize</c> on one of those.</summary>
+    /// <summary>
+    /// Stops all members, wipes all except the given one, and creates the <c>initialize</c> file on one of the wiped members.
+    /// </summary>
     public void KeepHistoryOf(long sid)
     {
         StopAll();

@@ -5,7 +5,9 @@ using Coordination.Simulation.Ensemble;
 
 namespace Coordination.Simulation.Scenarios;
 
-/// <summary>The procedures of docs/server/repair.md. The seed chooses the order in which the members start, and which of them restart.</summary>
+/// <summary>
+/// Scenarios for the procedures in docs/server/repair.md. The seed chooses the members' start order and which of them restart.
+/// </summary>
 internal static class ProcedureScenarios
 {
     /// <summary>Fails if the member with the discarded history leads, or if that history is mixed with the leader's.</summary>
@@ -141,7 +143,7 @@ internal static class ProcedureScenarios
         CoverageProbes = ["HistoryElsewhere"],
     };
 
-    /// <summary>Fails if an excluded member serves the data that caused its exclusion, even after an isolated restart.</summary>
+    /// <summary>Fails if an excluded member serves the data that caused its exclusion, even after it restarts while partitioned.</summary>
     public static readonly Scenario KeptOut = new("An operator leaves a member kept out, with read-only mode on", static stage =>
     {
         if (stage.World.Plan.Seed % 2 == 0)

@@ -97,7 +97,8 @@ internal static class SessionScenarios
     };
 
     /// <summary>
-    /// Fails if a session's revalidation overtakes its upgrade, which an Apache server has sent earlier and which waits for a sync.
+    /// Fails if a session's revalidation overtakes its upgrade. An Apache server has sent the upgrade first, but the upgrade is queued
+    /// after a sync.
     /// </summary>
     public static readonly Scenario BehindSyncs = new("Clients come back while what opens their sessions waits behind syncs", static stage =>
     {

@@ -4,10 +4,13 @@ using Coordination.Simulation.Standalone;
 
 namespace Coordination.Simulation.Scenarios;
 
-/// <summary>Scenarios for code that runs only in a standalone server. They use the run's clock and events, and its ensemble starts afterwards.</summary>
+/// <summary>
+/// Scenarios for code that runs only in a standalone server. They borrow the run's clock and event queue. The run's ensemble starts only
+/// afterwards.
+/// </summary>
 internal static class StandaloneScenarios
 {
-    /// <summary>Fails if the delay of a create reorders the log, outlasts its limit or loses a write.</summary>
+    /// <summary>Fails if delaying a create reorders the log, exceeds the delay limit or loses a write.</summary>
     public static readonly Scenario BusyLock = new("A standalone server delays the creates of a busy lock, and stops meanwhile", static stage =>
     {
         RandomSource random = new(stage.World.Plan.Seed);

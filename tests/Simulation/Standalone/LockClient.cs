@@ -8,12 +8,12 @@ namespace Coordination.Simulation.Standalone;
 /// <summary>A client of a <see cref="StandaloneServer"/> that takes one lock, releases it and queues again.</summary>
 internal sealed class LockClient
 {
-    /// <summary>How many clients contend at most.</summary>
+    /// <summary>The maximum number of clients that contend for the lock.</summary>
     public const int MaxCount = 4;
 
     private const string Parent = "/lock";
 
-    // In microseconds: the delay, the rounding of its timer and one fsync for each client.
+    // The longest wait for a reply, in microseconds: the commit delay, timer rounding, and one fsync for each client.
     private const int ReplyLimit = ((CommitDelay.MaxDelay + 1) * 1000) + (MaxCount * StandaloneServer.MaxSyncTime);
 
     private readonly StandaloneServer _server;
@@ -74,7 +74,7 @@ internal sealed class LockClient
             Hold();
     });
 
-    // Most holders release soon enough to share an fsync with the delayed create. Some outlast the delay.
+    // Most clients release the lock soon enough to share an fsync with the delayed create. Some hold it longer than the delay.
     private void Hold() => _server.Later(_random.NextBool(900) ? _random.Below(300) : _random.Below(20_000), () =>
         Send(OpCode.Delete, new DeleteRequest(Path, -1), () =>
         {

@@ -50,7 +50,7 @@ internal sealed class StandaloneServer : IDisposable
     /// <summary>The last transaction that the replica has proposed.</summary>
     public Zxid Proposed { get; private set; }
 
-    /// <summary>Whether a create is being held back.</summary>
+    /// <summary>Whether a create is being delayed.</summary>
     public bool IsDelaying => _delay.DueAt != long.MaxValue;
 
     /// <summary>Runs an action after some microseconds, unless the process has ended by then.</summary>
