@@ -22,7 +22,7 @@ internal sealed record CoverageThreshold(double Hours, long Commits, long Leader
                 ["commits", var least] => threshold with { Commits = long.Parse(least, CultureInfo.InvariantCulture) },
                 ["leaders", var least] => threshold with { Leaders = long.Parse(least, CultureInfo.InvariantCulture) },
                 ["marks", var least] => threshold with { RunsPerProbe = int.Parse(least, CultureInfo.InvariantCulture) },
-                _ => throw new FormatException($"'{part}' cannot be demanded, but hours=H, commits=C, leaders=L and marks=M can."),
+                _ => throw new FormatException($"'{part}' is not a valid threshold. Use hours=H, commits=C, leaders=L or marks=M."),
             };
         }
 

@@ -17,20 +17,20 @@ internal sealed class FinalChecks(SimulatedCluster world)
         int leaders = world.Rules.Leaders;
 
         long slowness = world.Plan.Slowness;
-        Until((tick * 60) + slowness, "L1", "a leader, and all others serve", () => IsWhole());
+        Until((tick * 60) + slowness, "L1", "a leader is elected and all members serve", () => IsWhole());
 
         // A follower detects a silent leader after syncLimit, and the leader notices one tick later. A follower that was synchronizing
         // needs initLimit, and an election may wait as long again for a member with a longer log. During a reconfiguration, each election
         // round of five seconds has different candidates.
         long limit = (tick * (world.Plan.SyncLimit + 1 + (2 * RunPlan.InitLimit))) + slowness + (world.Plan.Reconfigures ? 10_000_000 : 0);
         if (world.Rules.Recovery.Outage > limit)
-            throw new ViolationException("L1", $"the first commit came {world.Rules.Recovery.Outage / 1000} ms after the healing, and had {limit / 1000} ms");
+            throw new ViolationException("L1", $"the first commit came {world.Rules.Recovery.Outage / 1000} ms after healing; the limit is {limit / 1000} ms");
         foreach (SimulatedClient client in world.Clients)
             client.ExpectProgress();
         long patience = (tick * 60) + 10_000_000 + (world.Plan.LinkLatency * 1000L);
-        Until(patience, "L1", "every client is answered", () => Array.TrueForAll(world.Clients, static client => client.Progress > 1));
+        Until(patience, "L1", "every client gets replies", () => Array.TrueForAll(world.Clients, static client => client.Progress > 1));
         if (world.Rules.Leaders - leaders > 3 && world.Plan.CounterLimit > 1_000_000)
-            throw new ViolationException("L2", $"{world.Rules.Leaders - leaders} leaders were established after nothing went wrong any more");
+            throw new ViolationException("L2", $"{world.Rules.Leaders - leaders} leaders were established after all faults had healed");
     }
 
     /// <summary>Stops the clients, waits until the ensemble is idle, and compares every tree with the model.</summary>
@@ -61,7 +61,7 @@ internal sealed class FinalChecks(SimulatedCluster world)
         while (!condition())
         {
             if (world.Now > bound)
-                throw new ViolationException(rule, $"not reached in time: {what}\n  {world.Describe()}\n  {Clients()}");
+                throw new ViolationException(rule, $"timed out waiting until {what}\n  {world.Describe()}\n  {Clients()}");
             world.RunUntil(world.Now + (world.Plan.Tick * 100L));
         }
     }

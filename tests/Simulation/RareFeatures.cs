@@ -5,7 +5,7 @@ internal sealed record RareFeatures
 {
     public static readonly RareFeatures None = new();
 
-    // This seed offset disables all of these features in the first ten runs, which find most planted defects.
+    // This seed mask disables all of these features in the first ten runs, which find most planted defects.
     private const ulong Purpose = 0xDF4F;
 
     /// <summary>Whether clients put quotas on subtrees, and servers enforce them.</summary>

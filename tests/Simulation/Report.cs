@@ -18,6 +18,6 @@ internal static class Report
         output.WriteLine(world.Describe());
         output.WriteLine($"VIOLATION {result.Failure!.Message}");
         output.WriteLine(result.Failure.InnerException ?? result.Failure as Exception);
-        output.WriteLine($"seed {result.Seed}, step {world.Steps}, at {world.Now / 1000.0} ms; again with: dotnet run --project tests/Simulation -- --seed {result.Seed}");
+        output.WriteLine($"seed {result.Seed}, step {world.Steps}, at {world.Now / 1000.0} ms; to reproduce: dotnet run --project tests/Simulation -- --seed {result.Seed}");
     }
 }

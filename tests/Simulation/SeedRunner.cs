@@ -8,12 +8,12 @@ namespace Coordination.Simulation;
 internal static class SeedRunner
 {
     private const string Usage = """
-        usage: --seed N [--trace]      one run, with every step printed if wanted
-               --seed N --shrink       makes a run that fails as small as it can within a minute, and tells what is left of it
+        usage: --seed N [--trace]      one run, optionally printing every step
+               --seed N --shrink       minimizes a failing run for up to a minute, and prints the remaining decisions
                --seeds A..B            all runs from A to B
                --minutes M [--from A]  as many runs as fit, on all cores
-                 --demand DEMAND       fails if the runs came to less: hours=H,commits=C,leaders=L,marks=M, or some of it
-               --scenarios [WORDS]     all scenarios, or those with these words in their names, each with --seed N and the ones behind it
+                 --demand DEMAND       fails if coverage is below any of: hours=H,commits=C,leaders=L,marks=M
+               --scenarios [WORDS]     all scenarios, or those with these words in their names, with ten seeds starting at --seed N
                --link-states           all states of the links between three servers
         """;
 
@@ -88,11 +88,11 @@ internal static class SeedRunner
         string[] different = SecondProcess.FindDifferences(tally);
         foreach (string run in different)
             Console.WriteLine($"  DIFFERENT in another process: {run}");
-        Console.WriteLine($"{tally.Kept.Count} runs were made again in another process, {different.Length} came to something else there");
+        Console.WriteLine($"{tally.Kept.Count} runs were repeated in another process, {different.Length} had a different outcome");
         tally.Print(Console.Out);
         bool isEnough = threshold.IsMetBy(tally);
         if (!isEnough)
-            Console.WriteLine($"TOO LITTLE was simulated, this was wanted: {threshold}");
+            Console.WriteLine($"TOO LITTLE was simulated; required: {threshold}");
         foreach (string mark in tally.ProbesHitByFewerThan(threshold.RunsPerProbe))
             Console.WriteLine($"TOO FEW runs have hit {mark}");
         return tally.Failures.Count == 0 && different.Length == 0 && isEnough ? 0 : 1;

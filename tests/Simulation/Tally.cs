@@ -41,14 +41,14 @@ internal sealed class Tally
         get
         {
             if (_outages.Count == 0)
-                return "no run needed another leader when all had healed";
+                return "no run needed a new leader after healing";
             _outages.Sort();
             double usual = _outages[((99 * _outages.Count) - 1) / 100].Ticks;
             (double most, ulong seed) = _outages[^1];
             return string.Create(
                 CultureInfo.InvariantCulture,
-                $"{_outages.Count} runs needed another leader when all had healed: first commit within {usual:F1} ticks in 99 of 100, "
-                + $"{most:F1} at most (seed {seed}); a server looked for one {_searches.Count} times at most (seed {_searches.Seed})");
+                $"{_outages.Count} runs needed a new leader after healing: first commit within {usual:F1} ticks at the 99th percentile, "
+                + $"{most:F1} at most (seed {seed}); a server entered at most {_searches.Count} elections (seed {_searches.Seed})");
         }
     }
 

@@ -114,7 +114,7 @@ internal sealed class ClientWatches(SimulatedCluster world, int number, long tra
             WatchEventType.NodeDeleted => NodeChange.Deleted,
             WatchEventType.NodeDataChanged => NodeChange.DataChanged,
             WatchEventType.NodeChildrenChanged => NodeChange.ChildrenChanged,
-            _ => throw new ViolationException("W1", $"client {number} is told {told}"),
+            _ => throw new ViolationException("W1", $"client {number} received the unexpected event {told}"),
         };
         world.Trace.Add(world.Now, traceId, "is told", zxid, (long)change, path);
         if (zxid <= 0)
@@ -124,20 +124,20 @@ internal sealed class ClientWatches(SimulatedCluster world, int number, long tra
         }
 
         if (zxid < _lastEvent)
-            throw new ViolationException("W2", $"client {number} is told of {new Zxid(zxid)} after {new Zxid(_lastEvent)}");
+            throw new ViolationException("W2", $"client {number} got an event at {new Zxid(zxid)} after one at {new Zxid(_lastEvent)}");
         if (zxid < seen)
-            throw new ViolationException("W2", $"client {number} is told of {new Zxid(zxid)} after an answer of {new Zxid(seen)}");
+            throw new ViolationException("W2", $"client {number} received an event at {new Zxid(zxid)} after a reply at {new Zxid(seen)}");
         _lastEvent = zxid;
         ModelNode state = world.Model.Tree.History(path).At(zxid);
         if (state.Zxid != zxid || (state.Change & change) == NodeChange.None)
-            throw new ViolationException("W1", $"client {number} is told of {change} of {path} by {new Zxid(zxid)}, which did nothing like it");
+            throw new ViolationException("W1", $"client {number} received {change} of {path} at {new Zxid(zxid)}, which made no such change");
         if (state.Visibility == Visibility.Hidden)
-            throw new ViolationException("W4", $"client {number} is told of {change} of {path} by {new Zxid(zxid)}, and may not read it");
+            throw new ViolationException("W4", $"client {number} received {change} of {path} at {new Zxid(zxid)} without read permission");
         RemoveHiddenTriggers(zxid - 1);
         bool isKnown = !_notified.Add((zxid, path, change));
         bool wanted = Consume(path, change, zxid);
         if (!wanted || (isKnown && state.Times == 1))
-            throw new ViolationException("W1", $"client {number} is told of {change} of {path} by {new Zxid(zxid)} {(wanted ? "twice" : "and has no watch")}");
+            throw new ViolationException("W1", $"client {number} received {change} of {path} at {new Zxid(zxid)} {(wanted ? "twice" : "without a watch")}");
     }
 
     private bool Consume(string path, NodeChange change, long zxid)
@@ -155,7 +155,7 @@ internal sealed class ClientWatches(SimulatedCluster world, int number, long tra
             _watches.RemoveAt(i);
             long first = world.Model.Tree.History(path).FirstAfter(watch.Since, watch.Mask);
             if (first != zxid)
-                throw new ViolationException("W3", $"client {number}: the watch on {path} had to fire by {new Zxid(first)} and did by {new Zxid(zxid)}");
+                throw new ViolationException("W3", $"client {number}: the watch on {path} fired at {new Zxid(zxid)} instead of {new Zxid(first)}");
             world.Probes.Hit("watch-fired");
         }
 
@@ -166,11 +166,11 @@ internal sealed class ClientWatches(SimulatedCluster world, int number, long tra
     private void ReceiveMissed(string path, NodeChange change)
     {
         if (AreSet)
-            throw new ViolationException("W1", $"client {number} is told of something missed without having asked");
+            throw new ViolationException("W1", $"client {number} received a missed event while it was not restoring watches");
         world.Probes.Hit("missed-event-told");
         int at = _watches.FindIndex(watch => watch.Path == path && watch.IsOnce && Fits(watch.Kind, change));
         if (at < 0)
-            throw new ViolationException("W1", $"client {number} is told of {change} of {path}, and has no watch");
+            throw new ViolationException("W1", $"client {number} received {change} of {path} without a watch");
         _missed.Add((_watches[at], change));
         _watches.RemoveAt(at);
     }
@@ -198,9 +198,9 @@ internal sealed class ClientWatches(SimulatedCluster world, int number, long tra
         foreach ((ClientWatch watch, NodeChange change) in _missed)
         {
             if (Due(watch, header.Zxid) != change)
-                throw new ViolationException("W3", $"client {number} was told that it missed {change} of {watch.Path}, and it did not");
+                throw new ViolationException("W3", $"client {number} received a missed {change} of {watch.Path} that it had not missed");
             if (IsHidden(watch, header.Zxid))
-                throw new ViolationException("W4", $"client {number} was told that it missed {change} of {watch.Path}, and may not read it");
+                throw new ViolationException("W4", $"client {number} received a missed {change} of {watch.Path} without read permission");
         }
 
         _missed.Clear();
@@ -209,7 +209,7 @@ internal sealed class ClientWatches(SimulatedCluster world, int number, long tra
         foreach (ClientWatch watch in _watches)
         {
             if (watch.IsOnce && Due(watch, header.Zxid) is var due and not NodeChange.None)
-                throw new ViolationException("W3", $"client {number} was not told that it missed {due} of {watch.Path}");
+                throw new ViolationException("W3", $"client {number} did not receive the missed {due} of {watch.Path}");
             watch.Since = header.Zxid;
         }
 
@@ -243,7 +243,7 @@ internal sealed class ClientWatches(SimulatedCluster world, int number, long tra
             {
                 long first = world.Model.Tree.History(watch.Path).FirstAfter(watch.Since, watch.Mask);
                 if (first != 0 && first <= zxid)
-                    throw new ViolationException("W2", $"client {number} sees {new Zxid(zxid)} and was not told of {new Zxid(first)} on {watch.Path}");
+                    throw new ViolationException("W2", $"client {number} saw {new Zxid(zxid)} before the event at {new Zxid(first)} on {watch.Path}");
             }
             else if (watch.Since < zxid)
             {
@@ -274,7 +274,7 @@ internal sealed class ClientWatches(SimulatedCluster world, int number, long tra
         {
             if (watch.Covers(path) && (watch.Mask & change) != NodeChange.None && !_notified.Contains((at, path, change))
                 && world.Model.Tree.History(path).At(at).Visibility == Visibility.Open)
-                throw new ViolationException("W1", $"client {number} sees {new Zxid(zxid)} and was not told of {change} of {path} by {new Zxid(at)}");
+                throw new ViolationException("W1", $"client {number} saw {new Zxid(zxid)} before the event for {change} of {path} at {new Zxid(at)}");
         }
     }
 }

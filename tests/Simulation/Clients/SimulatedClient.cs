@@ -322,7 +322,7 @@ internal sealed class SimulatedClient
         if (response.SessionId == 0)
         {
             if (Session != 0 && known is { ClosedBy: 0 } && !_hasAskedToClose && !_world.Rules.Sessions.IsClosing(Session) && !HasLeftItsServer(known))
-                throw new ViolationException("N1", $"session 0x{Session:x} is refused, and nobody has closed it");
+                throw new ViolationException("N1", $"session 0x{Session:x} is refused, but was never closed");
             _world.Probes.Hit("session-refused");
             Forget();
             Disconnect(tells: false);
@@ -330,9 +330,9 @@ internal sealed class SimulatedClient
         }
 
         if (Session != 0 && response.SessionId != Session)
-            throw new ViolationException("N4", $"client {Number} came with session 0x{Session:x} and is given 0x{response.SessionId:x}");
+            throw new ViolationException("N4", $"client {Number} resumed session 0x{Session:x}, but received 0x{response.SessionId:x}");
         if (known is null && !_world.Plan.LocalSessions)
-            throw new ViolationException("N1", $"session 0x{response.SessionId:x} was given out before it was committed");
+            throw new ViolationException("N1", $"session 0x{response.SessionId:x} was granted before it was committed");
         if (known is null)
         {
             _world.Model.RegisterLocal(response.SessionId);
@@ -362,7 +362,7 @@ internal sealed class SimulatedClient
     public void CheckMovedDisconnect(ClientWire wire)
     {
         if (wire == _wire && !_mayBeElsewhere && _world.Plan is { ObserverMasters: false, LocalSessions: false, Kinds.Apache: 0 })
-            throw new ViolationException("L4", $"client {Number} is cut off by server {_server}, as if session 0x{Session:x} had gone on elsewhere");
+            throw new ViolationException("L4", $"client {Number} is disconnected by server {_server} as if session 0x{Session:x} had moved");
     }
 
     private void NoteReconnect(SimulatedServer server)
@@ -384,7 +384,7 @@ internal sealed class SimulatedClient
     private void CheckWrongPassword(in ConnectResponse response)
     {
         if (response.SessionId != 0)
-            throw new ViolationException("N4", $"session 0x{Session:x} of client {Number} is given to somebody who does not know its password");
+            throw new ViolationException("N4", $"session 0x{Session:x} of client {Number} was resumed with a wrong password");
         _world.Probes.Hit("wrong-password-refused");
         Disconnect(tells: false);
     }
@@ -416,9 +416,9 @@ internal sealed class SimulatedClient
         if (header.Xid == WellKnownXid.Ping)
             return;
         if (!_sent.TryDequeue(out Request? request) || request.Xid != header.Xid)
-            throw new ViolationException("N3", $"client {Number} is answered number {header.Xid} where {request} comes next");
+            throw new ViolationException("N3", $"client {Number} received xid {header.Xid}, but expected a reply to {request}");
         if (header.Zxid < _seen)
-            throw new ViolationException("N3", $"client {Number} is told {new Zxid(header.Zxid)} without a leader, after {new Zxid(_seen)}");
+            throw new ViolationException("N3", $"client {Number} received {new Zxid(header.Zxid)} in read-only mode, after {new Zxid(_seen)}");
         if (request.IsWrite)
         {
             Same(request, header.Error, ErrorCode.NotReadOnly);
@@ -795,7 +795,7 @@ internal sealed class SimulatedClient
         // The first leader assigns a version to the initial member list without a transaction.
         bool isSame = shown.HasSameMembers(expected) && (shown.Since == expected.Since || (expected.Since == Zxid.Zero && shown.Since.Counter == 0));
         if (!isSame)
-            throw new ViolationException("D2", $"{request} at {new Zxid(zxid)} is shown {shown}, and the members are {expected}");
+            throw new ViolationException("D2", $"{request} at {new Zxid(zxid)} returned {shown}, but the members are {expected}");
         _world.Probes.Hit("members-shown");
     }
 
@@ -851,7 +851,7 @@ internal sealed class SimulatedClient
         {
             // As in Apache ZooKeeper, an auth response carries no zxid.
             if (header.Error != ErrorCode.Ok)
-                throw new ViolationException("N3", $"client {Number} is no operator: {header.Error}");
+                throw new ViolationException("N3", $"client {Number} failed to authenticate: {header.Error}");
             return;
         }
 
@@ -862,7 +862,7 @@ internal sealed class SimulatedClient
         }
 
         if (header.Zxid < _seen)
-            throw new ViolationException("N3", $"client {Number} is told {new Zxid(header.Zxid)} after {new Zxid(_seen)}");
+            throw new ViolationException("N3", $"client {Number} received {new Zxid(header.Zxid)} after {new Zxid(_seen)}");
         _seen = header.Zxid;
         switch (header.Xid)
         {
@@ -882,14 +882,14 @@ internal sealed class SimulatedClient
     private void ReceiveAnswer(in ReplyHeader header, ref JuteReader reader)
     {
         if (!_sent.TryDequeue(out Request? request) || request.Xid != header.Xid)
-            throw new ViolationException("N3", $"client {Number} is answered number {header.Xid} where {request} comes next");
+            throw new ViolationException("N3", $"client {Number} received xid {header.Xid}, but expected a reply to {request}");
 
         // A disk-full rejection is not progress, because writes must succeed once space is free. A rejection for the memory limit is
         // progress, because the tree may stay full.
         if (header.Error != ErrorCode.NotReadOnly || (request.Zxid != 0 && _world.Plan.Memory is not null))
             Progress++;
         if (header.Zxid < request.MustSee || header.Zxid < _mustSee)
-            throw new ViolationException("rule 5", $"{request} is answered at {new Zxid(header.Zxid)}, behind a sync that had to see {new Zxid(_mustSee)}");
+            throw new ViolationException("rule 5", $"{request} returned at {new Zxid(header.Zxid)}, but an earlier sync requires {new Zxid(_mustSee)}");
         if (request.IsWrite)
             CheckWrite(request, header, ref reader);
         else
@@ -917,11 +917,11 @@ internal sealed class SimulatedClient
             // A closing session's requests are rejected without a transaction. Closing a local session needs no transaction either.
             if (header.Error is ErrorCode.SessionExpired || (request.Code == OpCode.CloseSession && _world.Model.Session(request.Session) is null))
                 return;
-            throw new ViolationException("D1", $"{request} is answered {header.Error} at {new Zxid(header.Zxid)}, and no transaction was committed");
+            throw new ViolationException("D1", $"{request} returned {header.Error} at {new Zxid(header.Zxid)} without a committed transaction");
         }
 
         if (header.Zxid != request.Zxid)
-            throw new ViolationException("D1", $"{request} became {new Zxid(request.Zxid)} and is answered as {new Zxid(header.Zxid)}");
+            throw new ViolationException("D1", $"{request} committed at {new Zxid(request.Zxid)}, but returned {new Zxid(header.Zxid)}");
         Outcome expected = request.Outcome;
         if (request.Parts is not null)
         {
@@ -930,7 +930,7 @@ internal sealed class SimulatedClient
         }
 
         if (header.Error != expected.Error)
-            throw new ViolationException("D1", $"{request} is answered {header.Error}, and came to {expected.Error}");
+            throw new ViolationException("D1", $"{request} returned {header.Error} instead of {expected.Error}");
         if (header.Error != ErrorCode.Ok)
             return;
 
@@ -980,7 +980,7 @@ internal sealed class SimulatedClient
         {
             case OpCode.Sync:
                 if (header.Zxid < request.After)
-                    throw new ViolationException("rule 5", $"a sync is answered at {new Zxid(header.Zxid)}, and {new Zxid(request.After)} was known before");
+                    throw new ViolationException("rule 5", $"a sync returned at {new Zxid(header.Zxid)}, but a client had seen {new Zxid(request.After)}");
                 _mustSee = request.After;
                 _world.Probes.Hit("sync-answered");
                 return;
@@ -1019,19 +1019,19 @@ internal sealed class SimulatedClient
             case OpCode.GetData:
                 byte[]? data = reader.ReadBuffer();
                 if (!data.AsSpan().SequenceEqual(node.Data))
-                    throw new ViolationException("D2", $"{request} at {new Zxid(header.Zxid)} reads data that is not that of the history");
+                    throw new ViolationException("D2", $"{request} at {new Zxid(header.Zxid)} returned different data than the model");
                 break;
             case OpCode.GetChildren2:
                 string[] children = [.. reader.ReadStrings()!];
                 Array.Sort(children, StringComparer.Ordinal);
                 if (!children.AsSpan().SequenceEqual(node.Children))
-                    throw new ViolationException("D2", $"{request} at {new Zxid(header.Zxid)}: {string.Join(' ', children)} for {string.Join(' ', node.Children)}");
+                    throw new ViolationException("D2", $"{request} at {new Zxid(header.Zxid)}: {string.Join(' ', children)} instead of {string.Join(' ', node.Children)}");
                 break;
             case OpCode.GetAcl:
                 // The admin permission also allows reading the ACL.
                 IReadOnlyList<Acl> expected = ModelNode.AclOf(node.IsHidden);
                 if (!reader.ReadAcls()!.SequenceEqual(expected))
-                    throw new ViolationException("D2", $"{request} at {new Zxid(header.Zxid)} is shown another access list than that of the history");
+                    throw new ViolationException("D2", $"{request} at {new Zxid(header.Zxid)} returned a different ACL than the model");
                 _world.Probes.Hit(node.IsHidden ? "hiding-list-shown" : "open-list-shown");
                 break;
         }
@@ -1055,7 +1055,7 @@ internal sealed class SimulatedClient
                 ? results[i].Data.AsSpan().SequenceEqual(node.Data) && results[i].Stat == node.WireStat
                 : results[i].Children!.Order(StringComparer.Ordinal).SequenceEqual(node.Children);
             if (!isSame)
-                throw new ViolationException("D2", $"{request}: part {i} at {new Zxid(header.Zxid)} is not what {request.Parts[i].Path} was");
+                throw new ViolationException("D2", $"{request}: read {i} of {request.Parts[i].Path} at {new Zxid(header.Zxid)} differs from the model");
         }
 
         _world.Probes.Hit("multi-read");
@@ -1065,12 +1065,12 @@ internal sealed class SimulatedClient
         where T : IEquatable<T>
     {
         if (!answered.Equals(expected))
-            throw new ViolationException("D2", $"{request} as {new Zxid(request.Zxid)} is answered {answered}, and the history says {expected}");
+            throw new ViolationException("D2", $"{request} at {new Zxid(request.Zxid)} returned {answered}, but the model expects {expected}");
     }
 
     public static void Same(Request request, ErrorCode answered, ErrorCode expected)
     {
         if (answered != expected)
-            throw new ViolationException("D1", $"{request} is answered {answered}, and the history says {expected}");
+            throw new ViolationException("D1", $"{request} returned {answered}, but the model expects {expected}");
     }
 }

@@ -4,7 +4,7 @@ using Coordination.Server.Storage;
 namespace Coordination.Simulation.Disk;
 
 /// <summary>Thrown when the simulated machine loses power during a disk call.</summary>
-internal sealed class SimulatedCrashException() : Exception("The simulated machine lost its power.");
+internal sealed class SimulatedCrashException() : Exception("The simulated machine lost power.");
 
 /// <summary>
 /// An in-memory disk that tracks what is durable. A crash keeps or drops each unsynced 512-byte sector and size change independently.

@@ -243,7 +243,7 @@ internal sealed class DiskQueue(SimulatedServer server, SimulatedCluster world, 
         for (int i = 0; i < entries.Entries.Count; i++)
             job.Received!.Replay(entries[i]);
         if (job.Received!.LastZxid != job.Order.Zxid)
-            throw new ViolationException("Z10", $"{server}: a snapshot and what came behind it end at {job.Received.LastZxid}, not at {job.Order.Zxid}");
+            throw new ViolationException("Z10", $"{server}: a snapshot and its following entries end at {job.Received.LastZxid}, not at {job.Order.Zxid}");
         server.Store!.Install(job.Received);
         world.Probes.Hit("snapshot-installed");
     }

@@ -50,7 +50,7 @@ internal sealed class EventQueue
     public SimulatedEvent Take(out long time)
     {
         if (!_queue.TryDequeue(out SimulatedEvent what, out (long Time, long Number) at))
-            throw new InvalidOperationException("Nothing will happen any more.");
+            throw new InvalidOperationException("The event queue is empty.");
         time = at.Time;
         return what;
     }

@@ -292,7 +292,7 @@ internal sealed class Network
     private static void Deliver(SimulatedServer to, long from, byte[] message)
     {
         if (!ElectionStream.TryRead(message, out ReadOnlySpan<byte> body, out _))
-            throw new ViolationException("host", "a notification is not whole");
+            throw new ViolationException("host", "a notification is incomplete");
         var notification = ElectionNotification.Read(body);
         to.RunIteration(replica => replica.Ensemble!.Receive(from, notification));
     }

@@ -85,8 +85,8 @@ internal sealed class PeerEnd
     public PeerEnd Other => Wire.Other(this);
 
     /// <inheritdoc/>
-    public override string ToString() => $"{Server.Sid}{(IsOver ? " over" : "")}: {Incoming.Count} on their way, {Received.Length} bytes not taken"
-        + $"{(Reception is null ? "" : Reception.HasAll ? ", has a snapshot" : ", takes a snapshot")}{(Transfer is null ? "" : ", transfers")}";
+    public override string ToString() => $"{Server.Sid}{(IsOver ? " over" : "")}: {Incoming.Count} in flight, {Received.Length} bytes unprocessed"
+        + $"{(Reception is null ? "" : Reception.HasAll ? ", has a snapshot" : ", receiving a snapshot")}{(Transfer is null ? "" : ", transfers")}";
 }
 
 /// <summary>Collects the bytes of an incoming snapshot, and then loads its tree.</summary>
@@ -118,7 +118,7 @@ internal sealed class SnapshotReception(Zxid zxid)
     /// <summary>Returns the loaded state. It can be taken only once.</summary>
     public RecoveredState TakeState()
     {
-        RecoveredState state = _state ?? throw new ViolationException("host", "a snapshot is to be installed that was not loaded");
+        RecoveredState state = _state ?? throw new ViolationException("host", "cannot install a snapshot that was not loaded");
         _state = null;
         return state;
     }

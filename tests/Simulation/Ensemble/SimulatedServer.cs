@@ -239,7 +239,7 @@ internal sealed class SimulatedServer : IMemberState
     public Replica Begin()
     {
         if (_isInTurn)
-            throw new ViolationException("host", "a turn begins inside another");
+            throw new ViolationException("host", "loop iterations are nested");
         _isInTurn = true;
         Record.TreeBefore = Replica!.LastProcessed.Value;
         Replica.BeginTurn(Time);
@@ -622,7 +622,7 @@ internal sealed class SimulatedServer : IMemberState
     private RecoveredState TakeReceived()
     {
         RecoveredState state = _received?.Reception?.TakeState()
-            ?? throw new ViolationException("host", "a snapshot is to be installed that was not received");
+            ?? throw new ViolationException("host", "cannot install a snapshot that was not received");
         _received = null;
         return state;
     }
@@ -691,7 +691,7 @@ internal sealed class SimulatedServer : IMemberState
                 End(end);
                 break;
             default:
-                throw new ViolationException("host", $"{this}: history that was found in the files cannot be read from them");
+                throw new ViolationException("host", $"{this}: cannot read the history that was located in the log files");
         }
 
         End();
@@ -1029,7 +1029,7 @@ internal sealed class SimulatedServer : IMemberState
         }
         catch (DiskSyncException failed)
         {
-            // The real host would continue, and its log would fail next. The simulated disk fails only one fsync, so stop the server here.
+            // The real host continues here. The simulator stops, because it injects only one fsync failure and the log would miss it.
             DiskFailed(failed);
         }
         catch (DiskException)

@@ -19,7 +19,7 @@ internal static class LeaderEpisodes
     /// Fails if an election prefers a higher last zxid to a later epoch. Each leader logs entries that no other member has, and only a
     /// minimal quorum is running to elect the next leader.
     /// </summary>
-    public static readonly Episode Stranded = new("Leaders are cut off as soon as they lead, and each logs entries alone", Strand)
+    public static readonly Episode Stranded = new("Leaders are partitioned at once, and each logs uncommitted entries", Strand)
     {
         CoverageProbes = ["entry-stranded", "later-epoch-with-shorter-log"],
     };

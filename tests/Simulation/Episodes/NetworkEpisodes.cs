@@ -7,7 +7,7 @@ namespace Coordination.Simulation.Episodes;
 internal static class NetworkEpisodes
 {
     /// <summary>Fails if a member that cannot lead wins every election, or if the others wait for a member that cannot vote.</summary>
-    public static readonly Episode BlockedPort = new("One port of the leader is blocked, and the other members go on", Block)
+    public static readonly Episode BlockedPort = new("One port of the leader is blocked, and the other members continue", Block)
     {
         Fits = static plan => plan.Kinds.AreAllCurrent && plan.HasHeartbeats,
         CoverageProbes = ["served-despite-blocked-quorum-port", "served-despite-blocked-election-port"],

@@ -81,7 +81,7 @@ internal sealed class CommittedSequence(SimulatedCluster world)
         {
             CommittedEntry entry = _entries[i];
             if (entry.Zxid.Epoch < epoch && !leader.Shadow.IsDurable(entry.Zxid, entry.Hash))
-                throw new ViolationException("Z6", $"{leader} leads epoch {epoch} and lacks {entry.Zxid}");
+                throw new ViolationException("Z6", $"{leader} leads epoch {epoch} without the committed entry {entry.Zxid}");
         }
     }
 
@@ -94,7 +94,7 @@ internal sealed class CommittedSequence(SimulatedCluster world)
     private void CheckBase(SimulatedServer server)
     {
         if (server.Shadow.Base > Last)
-            throw new ViolationException("Z7", $"{server} has a snapshot of {server.Shadow.Base}, and no more than {Last} is committed");
+            throw new ViolationException("Z7", $"{server} has a snapshot at {server.Shadow.Base}, but the last commit is {Last}");
     }
 
     private void Advance(SimulatedServer server, Zxid last)
@@ -113,14 +113,14 @@ internal sealed class CommittedSequence(SimulatedCluster world)
         }
 
         if ((applied == 0 ? Zxid.Zero : _entries[applied - 1].Zxid) != last)
-            throw new ViolationException("Z7", $"{server} serves {last}, which nobody else has served and its log does not hold");
+            throw new ViolationException("Z7", $"{server} serves {last}, which is not in its log and no other server has served");
         server.Record.Applied = applied;
     }
 
     private void Append(SimulatedServer server, ShadowEntry entry, int epoch)
     {
         if (!world.Rules.Members.IsCommittable(server, entry, epoch))
-            throw new ViolationException("Z5", $"{server} commits {entry.Zxid}, which is on no quorum of disks: {world.Describe()}");
+            throw new ViolationException("Z5", $"{server} commits {entry.Zxid}, which is not durable on a quorum: {world.Describe()}");
 
         byte[] bytes = world.Rules.Proposals.Take(entry.Zxid);
         Transaction transaction = TransactionCodec.Read(bytes);

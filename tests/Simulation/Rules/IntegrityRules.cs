@@ -15,7 +15,7 @@ internal sealed class IntegrityRules(SimulatedCluster world)
     public void IdentityChosen(Zxid zxid)
     {
         if (_identityChosenAt is { } earlier)
-            throw new ViolationException("I1", $"{zxid} chooses an identity, although {earlier} has chosen one");
+            throw new ViolationException("I1", $"{zxid} sets the ensemble identity, which {earlier} has already set");
         _identityChosenAt = zxid;
         world.Probes.Hit("identity-chosen");
     }
@@ -25,7 +25,7 @@ internal sealed class IntegrityRules(SimulatedCluster world)
     {
         DiskCondition condition = server.Condition;
         if (condition is { IsDamaged: false, IsSuspect: false })
-            throw new ViolationException("I3", $"server {server.Sid} has set healthy files aside: {reason}");
+            throw new ViolationException("I3", $"server {server.Sid} marked healthy files as unusable: {reason}");
 
         DataFile[] files = Describe(server, SimulatedServer.DataDirectories);
         if (!condition.IsSetAside)
@@ -64,12 +64,12 @@ internal sealed class IntegrityRules(SimulatedCluster world)
         DiskCondition condition = server.Condition;
         _hasHadForeignDisk |= condition.IsForeign;
         if (condition.IsForeign && (server.IsServing || outbox.Log.Entries.Count > 0 || outbox.Disk.Exists(ChangesHistory)))
-            throw new ViolationException("I2", $"{server} has committed data that the ensemble lacks, and does not stay out");
+            throw new ViolationException("I2", $"{server} has committed data that the ensemble lacks, but still joins");
         foreach (PeerTrace trace in outbox.Trace)
         {
             bool mayDiffer = trace.Kind == PeerTraceKind.Diverged ? condition.HasDiverged : world.Plan.Features.Diverges;
             if (trace.Kind is PeerTraceKind.Diverged or PeerTraceKind.DigestsDisagree && !mayDiffer)
-                throw new ViolationException("I3", $"{server} doubts a healthy tree: {trace.Detail}");
+                throw new ViolationException("I3", $"{server} reports a healthy tree as diverged: {trace.Detail}");
             if (!_hasHadForeignDisk && IsRefusal(trace))
                 throw new ViolationException("I3", $"{server} refuses the healthy server {trace.Sid}: {trace.Detail}");
             condition.IsSetAside |= trace.Kind == PeerTraceKind.Diverged;

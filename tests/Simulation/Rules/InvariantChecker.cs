@@ -44,14 +44,14 @@ internal sealed class InvariantChecker(SimulatedCluster world)
         }
 
         if (server.HasPendingLog)
-            throw new ViolationException("Z4", $"server {server.Sid} has started on a log that a loss of power may still cut");
+            throw new ViolationException("Z4", $"server {server.Sid} started on a log that a power loss could still truncate");
         ShadowEntry[] before = server.Shadow.Installing is null ? [] : [.. server.Shadow.Entries];
         if (server.Shadow.Resolve(found) is { } wrong)
-            throw new ViolationException("D1", $"server {server.Sid} has started with another history than it wrote: {wrong}");
+            throw new ViolationException("D1", $"server {server.Sid} recovered a different history than it wrote: {wrong}");
         if (state.LastZxid != server.Shadow.Last)
-            throw new ViolationException("D2", $"server {server.Sid} has a tree of {state.LastZxid} and a log up to {server.Shadow.Last}");
+            throw new ViolationException("D2", $"server {server.Sid} has a tree at {state.LastZxid}, but a log up to {server.Shadow.Last}");
         if (state.DigestMismatches > 0 && !world.Plan.Features.Diverges)
-            throw new ViolationException("Z11", $"server {server.Sid} has started with a tree whose digest is not that of its log");
+            throw new ViolationException("Z11", $"server {server.Sid} started with a tree whose digest does not match its log");
 
         CheckRemoved(server, [.. before.Where(entry => entry.Zxid > server.Shadow.Last)]);
         CheckEpochs(server);
@@ -83,7 +83,7 @@ internal sealed class InvariantChecker(SimulatedCluster world)
             Zxid zxid = outbox.Log.Entries[i].Zxid;
             ulong hash = ShadowLog.HashOf(outbox.Log[i]);
             if (!History.IsSuccessor(server.Shadow.Last, zxid))
-                throw new ViolationException("Z8", $"{server} logs {zxid} behind {server.Shadow.Last}");
+                throw new ViolationException("Z8", $"{server} logs {zxid} out of order after {server.Shadow.Last}");
             Proposals.Logged(server, zxid, hash, outbox.Log[i]);
             server.Shadow.Add(new ShadowEntry(zxid, hash));
         }
@@ -104,7 +104,7 @@ internal sealed class InvariantChecker(SimulatedCluster world)
     public void Persisted(SimulatedServer server, Zxid zxid)
     {
         if (server.Disk.HasFailedSync)
-            throw new ViolationException("Z4", $"{server} goes on, though a sync of its disk has failed");
+            throw new ViolationException("Z4", $"{server} keeps running after a failed fsync");
         server.Shadow.Persist(zxid);
     }
 
@@ -119,7 +119,7 @@ internal sealed class InvariantChecker(SimulatedCluster world)
     {
         ShadowLog shadow = server.Shadow;
         if (shadow.Base > last)
-            throw new ViolationException("Z10", $"{server} cuts behind {last}, below the snapshot that it has");
+            throw new ViolationException("Z10", $"{server} truncates its log to {last}, which is older than its snapshot");
         ShadowEntry[] removed = [.. shadow.Entries.Skip(shadow.CountUpTo(last))];
         shadow.Truncate(last);
         shadow.Cutting = null;
@@ -141,7 +141,7 @@ internal sealed class InvariantChecker(SimulatedCluster world)
         foreach (ShadowEntry entry in removed)
         {
             if (world.Committed.Contains(entry) && !Members.IsOnQuorum(Members.Present, entry, 0))
-                throw new ViolationException("Z10", $"{server} has lost {entry.Zxid}, which is committed and on no quorum of disks any more");
+                throw new ViolationException("Z10", $"{server} has lost {entry.Zxid}, which is committed and no longer durable on a quorum");
         }
     }
 
@@ -170,7 +170,7 @@ internal sealed class InvariantChecker(SimulatedCluster world)
         world.Trace.Add(world.Now, server.Sid, "established", epoch);
         Recovery.EndOutage();
         if (!_leaders.TryAdd(epoch, server.Sid))
-            throw new ViolationException("Z1", $"{server}: epoch {epoch} had leader {_leaders[epoch]}");
+            throw new ViolationException("Z1", $"{server}: epoch {epoch} already had leader {_leaders[epoch]}");
         if (server.DurableEpoch(EpochFiles.CurrentName) != epoch)
             throw new ViolationException("Z4", $"{server} leads epoch {epoch}, which is not durable on its own disk");
         world.Committed.Established(server, epoch);
@@ -184,7 +184,7 @@ internal sealed class InvariantChecker(SimulatedCluster world)
         if (accepted < record.AcceptedEpoch || current < record.CurrentEpoch || current > accepted)
         {
             throw new ViolationException(
-                "Z2", $"server {server.Sid} had epochs {record.AcceptedEpoch} and {record.CurrentEpoch}, its disk has {accepted} and {current}");
+                "Z2", $"server {server.Sid} had epochs {record.AcceptedEpoch} and {record.CurrentEpoch}, but its disk has {accepted} and {current}");
         }
 
         record.AcceptedEpoch = accepted;

@@ -47,6 +47,6 @@ internal sealed class MemoryRules(SimulatedCluster world, MemoryBudget budget)
 
         // The leader writes the ensemble identity even if the tree is full.
         if (server.IsServing && tree.MemoryBytes - IdentityBytes > budget.TreeBytes)
-            throw new ViolationException("M1", $"{server} has a tree of {tree.MemoryBytes} bytes, and its budget is {budget.TreeBytes}");
+            throw new ViolationException("M1", $"{server} has a tree of {tree.MemoryBytes} bytes, but its budget is {budget.TreeBytes}");
     }
 }

@@ -83,7 +83,7 @@ internal sealed class Model(SimulatedCluster world)
         Request request = Find(header);
         request.Zxid = header.Zxid.Value;
         if (request.Zxid <= request.After)
-            throw new ViolationException("D1", $"{request} became {header.Zxid}, though {new Zxid(request.After)} had been answered before it was sent");
+            throw new ViolationException("D1", $"{request} got zxid {header.Zxid}, but was sent after a client saw {new Zxid(request.After)}");
         if (transaction.Record is ErrorTransaction { Code: ErrorCode.SessionExpired or ErrorCode.SessionMoved or ErrorCode.NotReadOnly } refused
             && (refused.Code != ErrorCode.NotReadOnly || world.Faults.HaveFilledDisk))
         {
@@ -129,18 +129,18 @@ internal sealed class Model(SimulatedCluster world)
     private void KeepOrder(Request request)
     {
         if (_latest.TryGetValue(request.Session, out Request? newer) && newer.Xid > request.Xid)
-            throw new ViolationException("N4", $"{request} became {new Zxid(request.Zxid)}, behind {newer}, which became {new Zxid(newer.Zxid)}");
+            throw new ViolationException("N4", $"{request} committed at {new Zxid(request.Zxid)}, after the newer {newer} at {new Zxid(newer.Zxid)}");
         _latest[request.Session] = request;
     }
 
     private Request Find(in TransactionHeader header)
     {
         if (!_requests.TryGetValue((header.SessionId, header.Cxid), out Request? request))
-            throw new ViolationException("D1", $"{header.Zxid} of session 0x{header.SessionId:x} number {header.Cxid} is nobody's request");
+            throw new ViolationException("D1", $"{header.Zxid} of session 0x{header.SessionId:x} xid {header.Cxid} matches no request");
         if (request.Zxid != 0)
-            throw new ViolationException("N4", $"{request} was carried out by {new Zxid(request.Zxid)} and again by {header.Zxid}");
+            throw new ViolationException("N4", $"{request} was executed at {new Zxid(request.Zxid)} and again at {header.Zxid}");
         if (request.IsRefused)
-            throw new ViolationException("D1", $"{request} was refused for want of room, and became {header.Zxid}");
+            throw new ViolationException("D1", $"{request} was rejected for lack of space, but committed at {header.Zxid}");
         return request;
     }
 
@@ -167,7 +167,7 @@ internal sealed class Model(SimulatedCluster world)
 
         string[] owned = Tree.EphemeralsOf(header.SessionId);
         if (close.Paths is { } paths && !paths.Order(StringComparer.Ordinal).SequenceEqual(owned, StringComparer.Ordinal))
-            throw new ViolationException("N2", $"{header.Zxid} closes 0x{header.SessionId:x} and takes {string.Join(' ', paths)} of {string.Join(' ', owned)}");
+            throw new ViolationException("N2", $"{header.Zxid} closes 0x{header.SessionId:x} and deletes {string.Join(' ', paths)}, not {string.Join(' ', owned)}");
         foreach (string path in owned)
             Tree.Delete(header.Zxid.Value, path, -1);
         if (owned.Length > 0)
@@ -181,7 +181,7 @@ internal sealed class Model(SimulatedCluster world)
     private void Reap(in TransactionHeader header, string path)
     {
         if (!Tree.History(path).Present.MayExpire)
-            throw new ViolationException("D3", $"{header.Zxid} removes {path}, which is no container and has no time to live");
+            throw new ViolationException("D3", $"{header.Zxid} removes {path}, which is neither a container nor a TTL znode");
         Outcome outcome = Tree.Delete(header.Zxid.Value, path, -1);
         if (outcome.Error != ErrorCode.Ok)
             throw new ViolationException("D3", $"{header.Zxid} removes {path}: {outcome.Error}");
@@ -242,7 +242,7 @@ internal sealed class Model(SimulatedCluster world)
         if (made != ErrorCode.Ok)
             return new Outcome(ErrorCode.NewConfigNoQuorum);
         if (members.ChangeAt(zxid) is not { } changed || !changed.HasSameMembers(next) || changed.Since != zxid)
-            throw new ViolationException("D3", $"{zxid} makes the members {members.ChangeAt(zxid)}, and had to make them {next}");
+            throw new ViolationException("D3", $"{zxid} sets the members to {members.ChangeAt(zxid)} instead of {next}");
         return new Outcome(ErrorCode.Ok);
     }
 
@@ -250,7 +250,7 @@ internal sealed class Model(SimulatedCluster world)
     {
         bool wantsOwner = part.Type is OpCode.Create or OpCode.Create2 && part.Mode is CreateMode.Ephemeral or CreateMode.EphemeralSequential;
         if (wantsOwner && Session(session) is null)
-            throw new ViolationException("N2", $"{new Zxid(zxid)} makes session 0x{session:x} an owner, and it is known to one server only");
+            throw new ViolationException("N2", $"{new Zxid(zxid)} creates an ephemeral znode for the local session 0x{session:x}");
         return Make(session, zxid, time, part, index);
     }
 
@@ -276,9 +276,9 @@ internal sealed class Model(SimulatedCluster world)
             _ => ErrorCode.Ok,
         };
         if (made != request.Outcome.Error)
-            throw new ViolationException("D1", $"{request} became {made}, and had to become {request.Outcome.Error}");
+            throw new ViolationException("D1", $"{request} resulted in {made} instead of {request.Outcome.Error}");
         if (record is CreateTransaction create && create.Path != request.Outcome.Path)
-            throw new ViolationException("D3", $"{request} created {create.Path}, and had to create {request.Outcome.Path}");
+            throw new ViolationException("D3", $"{request} created {create.Path} instead of {request.Outcome.Path}");
     }
 }
 

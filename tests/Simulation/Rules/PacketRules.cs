@@ -27,7 +27,7 @@ internal sealed class PacketRules(SimulatedCluster world)
         if (vote.Zxid != ReportableZxid(server) || (vote.PeerEpoch != epoch && !showsFiles))
         {
             throw new ViolationException(
-                "Z2", $"{server} stands for election with {vote.Zxid} and epoch {vote.PeerEpoch}, its disk has {ReportableZxid(server)} and {epoch}");
+                "Z2", $"{server} votes with {vote.Zxid} and epoch {vote.PeerEpoch}, but its disk has {ReportableZxid(server)} and {epoch}");
         }
     }
 
@@ -50,7 +50,7 @@ internal sealed class PacketRules(SimulatedCluster world)
         while (!rest.IsEmpty)
         {
             if (!QuorumPacketReader.TryRead(rest, QuorumPacket.DefaultMaxData, out QuorumPacketView packet))
-                throw new ViolationException("wire", $"{server} sends something that is no packet");
+                throw new ViolationException("wire", $"{server} sends a malformed packet");
             Sent(server, end.Wire.Packets, packet);
             rest = rest[packet.Length..];
         }
@@ -141,7 +141,7 @@ internal sealed class PacketRules(SimulatedCluster world)
     private void SentPromise(SimulatedServer server, SentPackets sent, in QuorumPacketView packet)
     {
         if (packet.Zxid != ReportableZxid(server) && (packet.Zxid != Zxid.Zero || server.HasLostData))
-            throw new ViolationException("Z4", $"{server} says that it has {packet.Zxid}");
+            throw new ViolationException("Z4", $"{server} reports {packet.Zxid}, which does not match its disk");
         if (server.DurableEpoch(EpochFiles.AcceptedName) != sent.Epoch)
             throw new ViolationException("Z2", $"{server} promises epoch {sent.Epoch}, which is not durable");
         sent.LearnerLast = packet.Zxid;
@@ -150,7 +150,7 @@ internal sealed class PacketRules(SimulatedCluster world)
         if (promise == EpochPromise.MadeBefore)
             world.Probes.Hit("epoch-promised-before");
         else if (promise.CurrentEpoch != server.DurableEpoch(EpochFiles.CurrentName))
-            throw new ViolationException("Z2", $"{server} says that it has the history of epoch {promise.CurrentEpoch}");
+            throw new ViolationException("Z2", $"{server} reports current epoch {promise.CurrentEpoch}, which does not match its disk");
         else if (!_promises.Add((server.Sid, sent.Epoch)))
             throw new ViolationException("Z3", $"{server} promises epoch {sent.Epoch} twice");
     }
@@ -160,11 +160,11 @@ internal sealed class PacketRules(SimulatedCluster world)
         if (server.Condition.IsSetAside && server.Condition.IsDamaged)
             throw new ViolationException("I4", $"{server} acknowledges {zxid} before it has replaced its damaged files");
         if (server.Record.Promised > sent.Epoch)
-            throw new ViolationException("Z3", $"{server} acknowledges {zxid} of epoch {sent.Epoch} and has promised {server.Record.Promised}");
+            throw new ViolationException("Z3", $"{server} acknowledges {zxid} of epoch {sent.Epoch} after promising {server.Record.Promised}");
         if (zxid.Counter == 0)
         {
             if (zxid.Epoch != sent.Epoch || server.DurableEpoch(EpochFiles.CurrentName) != sent.Epoch)
-                throw new ViolationException("Z4", $"{server} acknowledges NEWLEADER of {sent.Epoch}, and that epoch is not durable");
+                throw new ViolationException("Z4", $"{server} acknowledges NEWLEADER before epoch {sent.Epoch} is durable");
             if (!server.Shadow.IsDurableUpTo(sent.History))
                 throw new ViolationException("Z4", $"{server} acknowledges a history up to {sent.History}, which is not durable");
             sent.IsHistoryAcknowledged = true;
@@ -180,7 +180,7 @@ internal sealed class PacketRules(SimulatedCluster world)
     private void SentCommit(SimulatedServer server, SentPackets sent, Zxid zxid)
     {
         if (!sent.Open.TryDequeue(out Zxid next) || next != zxid)
-            throw new ViolationException("Z8", $"{server}: COMMIT {zxid} in place of {next}");
+            throw new ViolationException("Z8", $"{server}: COMMIT {zxid} instead of {next}");
         if (sent.IsNewLeaderSent && zxid.Epoch == sent.Epoch)
             MustBeOnQuorum(server, sent, zxid);
     }
@@ -189,6 +189,6 @@ internal sealed class PacketRules(SimulatedCluster world)
     {
         int index = server.Shadow.CountUpTo(zxid) - 1;
         if (index >= 0 && !world.Rules.Members.IsCommittable(server, server.Shadow.Entries[index], sent.Epoch))
-            throw new ViolationException("Z5", $"{server}: {zxid} is committed and on no quorum of disks: {world.Describe()}");
+            throw new ViolationException("Z5", $"{server}: {zxid} is committed but not durable on a quorum: {world.Describe()}");
     }
 }

@@ -25,7 +25,7 @@ internal sealed class Proposals
         if (_known.TryGetValue(zxid.Value, out (ulong Hash, byte[]? Bytes) known))
         {
             if (known.Hash != hash)
-                throw new ViolationException("Z7", $"{server} logs another entry than others under {zxid}");
+                throw new ViolationException("Z7", $"{server} logs an entry at {zxid} that differs from other servers' entry");
             return;
         }
 
@@ -42,7 +42,7 @@ internal sealed class Proposals
             // Primary integrity: a leader delivers all entries of earlier epochs before its first proposal.
             Zxid before = server.Shadow.LastBefore(zxid.Epoch);
             if (server.Replica.LastProcessed < before)
-                throw new ViolationException("Z9", $"{server} proposes {zxid} and has not delivered {before}");
+                throw new ViolationException("Z9", $"{server} proposes {zxid} before it has delivered {before}");
             server.Record.ProposedEpoch = zxid.Epoch;
         }
 

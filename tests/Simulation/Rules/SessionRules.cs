@@ -43,7 +43,7 @@ internal sealed class SessionRules(SimulatedCluster world)
     {
         long silence = _silences[zxid.Value] / 1000 * (1000 + world.Plan.Drift) / 1000;
         if (silence + 1 < known.Timeout)
-            throw new ViolationException("N1", $"{zxid} expires session 0x{session:x} after {silence} ms, and its timeout is {known.Timeout} ms");
+            throw new ViolationException("N1", $"{zxid} expires session 0x{session:x} after {silence} ms, but its timeout is {known.Timeout} ms");
     }
 
     /// <summary>Checks a server's local sessions and connections against its table of global sessions.</summary>

@@ -166,14 +166,14 @@ internal sealed class ShadowLog
         foreach (ShadowEntry entry in found.Entries)
         {
             if (next >= _entries.Count || _entries[next] != entry)
-                return $"{entry.Zxid} stands where {(next < _entries.Count ? _entries[next].Zxid : "nothing")} was written; {this}";
+                return $"{entry.Zxid} was recovered where {(next < _entries.Count ? _entries[next].Zxid : "nothing")} was written; {this}";
             next++;
         }
 
         Zxid needed = Cutting is { } cut && cut < Durable ? cut : Durable;
         Zxid last = next > 0 ? _entries[next - 1].Zxid : Base;
         if (last < needed)
-            return $"the log ends at {last}, and {needed} was durable; {this}";
+            return $"the log ends at {last}, but {needed} was durable; {this}";
 
         _entries.RemoveRange(next, _entries.Count - next);
         DurableCount = next;

@@ -33,22 +33,22 @@ internal static class TreeComparison
             ModelNode expected = model.Tree.History(path).Present;
             Znode? found = tree.Find(path);
             if (expected.Exists != found is not null)
-                throw new ViolationException("D2", $"{server}: {path} {(expected.Exists ? "is missing" : "is still there")}");
+                throw new ViolationException("D2", $"{server}: {path} {(expected.Exists ? "is missing" : "should not exist")}");
             if (found is not { } znode)
                 continue;
 
             count++;
             if (znode.ToWireStat() != expected.WireStat)
-                throw new ViolationException("D2", $"{server}: {path} has {znode.ToWireStat()}, and the history says {expected.WireStat}");
+                throw new ViolationException("D2", $"{server}: {path} has {znode.ToWireStat()}, but the model expects {expected.WireStat}");
             if (!znode.Data.Span.SequenceEqual(expected.Data))
-                throw new ViolationException("D2", $"{server}: {path} has other data");
+                throw new ViolationException("D2", $"{server}: {path} has different data than the model");
             Acl[] list = tree.Acls.Get(znode.AclId);
             if (!list.SequenceEqual(ModelNode.AclOf(expected.IsHidden)))
-                throw new ViolationException("D2", $"{server}: {path} has the access list {string.Join(", ", list)}");
+                throw new ViolationException("D2", $"{server}: {path} has the wrong ACL {string.Join(", ", list)}");
         }
 
         if (count != tree.Count)
-            throw new ViolationException("D2", $"{server} has {tree.Count} znodes, and the history says {count}");
+            throw new ViolationException("D2", $"{server} has {tree.Count} znodes, but the model expects {count}");
     }
 
     private static void CompareSessions(SimulatedServer server, Model model)
@@ -56,7 +56,7 @@ internal static class TreeComparison
         string found = Describe(server.Replica!.State.Sessions.Ordered().Select(static session => (session.Id, session.TimeoutMilliseconds)));
         string expected = Describe(model.LivingSessions);
         if (found != expected)
-            throw new ViolationException("N2", $"{server} has the sessions {found}, and the history says {expected}");
+            throw new ViolationException("N2", $"{server} has the sessions {found}, but the model expects {expected}");
     }
 
     private static string Describe(IEnumerable<(long Id, int Timeout)> sessions) =>

@@ -16,7 +16,7 @@ internal static class DiskScenarios
         stage.Commit(10);
         for (long sid = 1; sid <= 3; sid++)
         {
-            stage.Until("its disk is at work", () => stage.Server(sid).IsDiskBusy);
+            stage.Until("the server's disk is busy", () => stage.Server(sid).IsDiskBusy);
             stage.LosePower(sid, 1);
             StartAtLast(stage, sid);
             stage.UntilAllServe();
@@ -61,7 +61,7 @@ internal static class DiskScenarios
     };
 
     /// <summary>Fails if a member that lost its disk helps elect an outdated member while the only up-to-date member is down.</summary>
-    public static readonly Scenario LostDisk = new("A member has lost its disk, and who has what was on it is down", static stage =>
+    public static readonly Scenario LostDisk = new("A member loses its disk while the only other copy is down", static stage =>
     {
         stage.Begin();
         for (long intact = 1; intact <= 3; intact++)
@@ -69,7 +69,7 @@ internal static class DiskScenarios
             long away = 1 + (intact % 3);
             long lost = 1 + (away % 3);
             stage.Kill(away);
-            stage.Until("the others go on", () => stage.Leader != 0);
+            stage.Until("the other members elect a leader", () => stage.Leader != 0);
             stage.Commit(40);
             stage.Kill(intact);
             stage.Kill(lost);
@@ -80,7 +80,7 @@ internal static class DiskScenarios
             stage.Start(away);
             stage.Pass(60);
             if (rules.Leaders > leaders)
-                throw new ViolationException("Z6", $"somebody leads without {intact}, which alone has everything: {stage.World.Describe()}");
+                throw new ViolationException("Z6", $"a leader was elected without {intact}, the only up-to-date member: {stage.World.Describe()}");
             stage.Start(intact);
             stage.UntilAllServe();
         }
@@ -90,16 +90,16 @@ internal static class DiskScenarios
     };
 
     /// <summary>Fails if a member counts toward a quorum for entries that it has lost, or does not rejoin.</summary>
-    public static readonly Scenario LostInTurn = new("Members come back with empty disks and older ones, one after the other", static stage =>
+    public static readonly Scenario LostInTurn = new("Members restart with empty or older disks, one at a time", static stage =>
     {
         stage.Begin();
         DiskLosses disks = stage.World.Faults.Disks;
         for (int i = 0; i < 12; i++)
         {
             SimulatedServer server = stage.Server(1 + (i % 3));
-            stage.Until("its disk is copied", () => disks.TryCopy(server));
+            stage.Until("the server's disk is copied", () => disks.TryCopy(server));
             stage.Commit(1 + (3 * i));
-            stage.Until("nobody needs its disk", () => i % 2 == 0 ? disks.TryLose(server) : disks.TrySetBack(server));
+            stage.Until("no other member needs the server's data", () => i % 2 == 0 ? disks.TryLose(server) : disks.TrySetBack(server));
             stage.Start(server.Sid);
             stage.Commit(1 + i);
             stage.UntilAllServe();
@@ -111,7 +111,7 @@ internal static class DiskScenarios
     };
 
     /// <summary>Fails if a leader's hanging disk blocks commits.</summary>
-    public static readonly Scenario HangingLeader = new("The disk of a leader hangs in its turn, and clients of the others write on", static stage =>
+    public static readonly Scenario HangingLeader = new("The leader's inline fsync hangs, and followers' clients keep writing", static stage =>
     {
         stage.Cast(0, 4, 1, OperationKind.Create, OperationKind.SetData);
         stage.Begin();
@@ -120,7 +120,7 @@ internal static class DiskScenarios
         leader.DelayDisk(stage.World.Plan.Tick * 4000L);
         stage.Commit(20);
         if (leader.HeldUpUntil <= stage.World.Now)
-            throw new ViolationException("scenario", "20 entries took as long as the disk of the leader");
+            throw new ViolationException("scenario", "20 commits waited for the leader's hanging disk");
     })
     {
         Adapt = static plan => plan with { SyncInPlace = true },
@@ -140,7 +140,7 @@ internal static class DiskScenarios
         for (int i = 0; i < 30; i++)
         {
             long sid = 1 + (i % 3);
-            stage.Until("its disk is at work", () => stage.Server(sid).IsDiskBusy);
+            stage.Until("the server's disk is busy", () => stage.Server(sid).IsDiskBusy);
 
             // Lose power after the write and before the fsync.
             stage.LosePower(sid, 0);

@@ -7,22 +7,22 @@ namespace Coordination.Simulation.Scenarios;
 internal static class EpochScenarios
 {
     /// <summary>Fails if a member never rejoins, or follows an epoch lower than the one that it has promised.</summary>
-    public static readonly Scenario PromisedMore = new("A member that has promised a higher epoch than all others comes back", static stage =>
+    public static readonly Scenario PromisedMore = new("A member rejoins with a higher accepted epoch than all others", static stage =>
     {
         stage.Begin(1, 3);
         stage.MakeLead(3);
         for (int i = 0; i < 3; i++)
         {
             stage.Cut(1, 3);
-            stage.Until("both look for a leader", () => IsLooking(stage.Server(1)) && IsLooking(stage.Server(3)));
+            stage.Until("servers 1 and 3 start an election", () => IsLooking(stage.Server(1)) && IsLooking(stage.Server(3)));
             int promised = stage.PromisedBy(3);
             stage.Heal();
-            stage.Until("3 has promised an epoch that 1 has not heard of", () => stage.PromisedBy(3) > Math.Max(promised, stage.PromisedBy(1)));
+            stage.Until("server 3 has accepted a higher epoch than server 1", () => stage.PromisedBy(3) > Math.Max(promised, stage.PromisedBy(1)));
         }
 
         stage.Isolate(3);
         stage.Start(2);
-        stage.Until("1 and 2 go on in an older epoch", () => stage.Leader is 1 or 2);
+        stage.Until("servers 1 and 2 continue in an older epoch", () => stage.Leader is 1 or 2);
         if (stage.PromisedBy(1) < stage.PromisedBy(3))
             stage.World.Probes.Hit("scenario-promised-more");
         stage.Commit(5);
@@ -32,14 +32,14 @@ internal static class EpochScenarios
     };
 
     /// <summary>Fails if a leader counts itself before its epoch is durable, or if the others wait too long for a crashed winner.</summary>
-    public static readonly Scenario WinnerCrashes = new("Whoever is elected loses its power before it leads", static stage =>
+    public static readonly Scenario WinnerCrashes = new("The election winner loses power before it is established", static stage =>
     {
         stage.Begin();
         for (int i = 0; i < 12; i++)
         {
             stage.Kill(stage.Leader);
             SimulatedServer? elected = null;
-            stage.Until("somebody is elected and saves something", () =>
+            stage.Until("an election winner writes to its disk", () =>
                 (elected = Array.Find(stage.World.Servers, IsOnItsWay)) is { IsDiskBusy: true } || stage.Leader != 0);
             if (elected is not null)
             {
@@ -61,7 +61,7 @@ internal static class EpochScenarios
     };
 
     /// <summary>Fails if an observer counts toward the quorum for an epoch, a history or a commit.</summary>
-    public static readonly Scenario OneVoterAndObservers = new("One voter and two observers are no ensemble", static stage =>
+    public static readonly Scenario OneVoterAndObservers = new("One voter and two observers do not form a quorum", static stage =>
     {
         stage.Begin();
         long left = stage.Leader;
@@ -71,12 +71,12 @@ internal static class EpochScenarios
                 stage.Kill(sid);
         }
 
-        stage.Until("the leader gives up", () => stage.Leader == 0);
+        stage.Until("the leader steps down", () => stage.Leader == 0);
         int leaders = stage.World.Rules.Leaders;
         long commits = stage.World.Commits;
         stage.Pass(100);
         if (stage.World.Rules.Leaders > leaders || stage.World.Commits > commits)
-            throw new ViolationException("Z5", $"{left} goes on with observers only: {stage.World.Describe()}");
+            throw new ViolationException("Z5", $"{left} continues with observers only: {stage.World.Describe()}");
     })
     {
         Adapt = static plan => plan with { Observers = 2 },
@@ -95,7 +95,7 @@ internal static class EpochScenarios
         stage.Start(2);
         stage.Pass(100);
         if (stage.World.Rules.Leaders > leaders)
-            throw new ViolationException("Z5", $"2 is established with observers only: {stage.World.Describe()}");
+            throw new ViolationException("Z5", $"server 2 is established with observers only: {stage.World.Describe()}");
         stage.Pass(15);
     })
     {
@@ -103,7 +103,7 @@ internal static class EpochScenarios
     };
 
     /// <summary>Fails if a partial partition causes endless elections.</summary>
-    public static readonly Scenario PartialPartition = new("Two servers do not reach each other, and both reach the third", static stage =>
+    public static readonly Scenario PartialPartition = new("Two servers are partitioned, but both reach the third", static stage =>
     {
         stage.Begin();
         for (long leader = 1; leader <= 3; leader++)
@@ -117,7 +117,7 @@ internal static class EpochScenarios
     });
 
     /// <summary>Fails if the election winner repeatedly rejects a follower that connects just before the winner starts to lead.</summary>
-    public static readonly Scenario FollowsAtOnce = new("One of two knows that nobody else will vote, and the other one waits for the third", static stage =>
+    public static readonly Scenario FollowsAtOnce = new("One voter ends its election while the other waits for the third", static stage =>
     {
         stage.Begin();
         stage.MakeLead(3);
@@ -126,7 +126,7 @@ internal static class EpochScenarios
         stage.LosePower(2);
         stage.Kill(3);
         stage.Start(2);
-        stage.Until("1 and 2 have a leader", () => stage.Leader is 1 or 2, ticks: 12);
+        stage.Until("servers 1 and 2 have a leader", () => stage.Leader is 1 or 2, ticks: 12);
         stage.Commit(5);
     })
     {
@@ -136,7 +136,7 @@ internal static class EpochScenarios
     /// <summary>
     /// Fails if a leader stops proposing after a failed leadership transfer, or if the members wait for the dead successor.
     /// </summary>
-    public static readonly Scenario SuccessorDies = new("Whoever is to take over dies at every step of the hand-over", static stage =>
+    public static readonly Scenario SuccessorDies = new("The successor crashes at each step of a leadership transfer", static stage =>
     {
         stage.Begin();
         for (int steps = 0; steps < 24; steps += 3)

@@ -7,28 +7,28 @@ namespace Coordination.Simulation.Scenarios;
 internal static class HistoryScenarios
 {
     /// <summary>Synchronizes from the leader's in-memory history.</summary>
-    public static readonly Scenario SyncFromMemory = new("A member loses its power while it is brought up to date", LosePowerWhileSynchronising)
+    public static readonly Scenario SyncFromMemory = new("A member loses power while it synchronizes from memory", LosePowerWhileSynchronising)
     {
         CoverageProbes = ["sync-diff", "scenario-lost-while-synchronising"],
     };
 
     /// <summary>Synchronizes from the leader's log files.</summary>
     public static readonly Scenario SyncFromFiles = new(
-        "A member loses its power while it is brought up to date from files", LosePowerWhileSynchronising)
+        "A member loses power while it synchronizes from log files", LosePowerWhileSynchronising)
     {
         Adapt = static plan => plan with { HistoryBytes = 1, SnapshotSizeFactor = 1000 },
         CoverageProbes = ["SendHistory", "scenario-lost-while-synchronising"],
     };
 
     /// <summary>Synchronizes from a snapshot.</summary>
-    public static readonly Scenario SyncFromSnapshot = new("A member loses its power while it is given a snapshot", LosePowerWhileSynchronising)
+    public static readonly Scenario SyncFromSnapshot = new("A member loses power while it receives a snapshot", LosePowerWhileSynchronising)
     {
         Adapt = static plan => plan with { ForceSnapshot = true },
         CoverageProbes = ["sync-snap", "scenario-lost-while-synchronising"],
     };
 
     /// <summary>Fails if recovery after the crash finds neither the old log nor the snapshot, or mixes both.</summary>
-    public static readonly Scenario GivenLess = new("A member loses its power while a snapshot replaces a log that is longer", static stage =>
+    public static readonly Scenario GivenLess = new("A member loses power while a snapshot replaces its longer log", static stage =>
     {
         stage.Begin();
         stage.MakeLead(3);
@@ -38,7 +38,7 @@ internal static class HistoryScenarios
             SimulatedServer server = stage.Server(2);
             stage.Server(1).DelayDisk(stage.World.Plan.Tick * 15_000L);
             stage.Server(3).DelayDisk(stage.World.Plan.Tick * 15_000L);
-            stage.Until("it alone has logged more", () => server.Shadow.Durable > stage.World.Committed.Last);
+            stage.Until("the server has logged uncommitted entries", () => server.Shadow.Durable > stage.World.Committed.Last);
             stage.Kill(2);
             stage.Start(2);
             stage.Until("a snapshot is installed", () => server.Shadow.Installing is not null || server.IsServing);
@@ -58,7 +58,7 @@ internal static class HistoryScenarios
     /// Fails if an Apache server keeps entries that it must truncate. The leader prevents that by proposing a no-op entry before it is
     /// established.
     /// </summary>
-    public static readonly Scenario CutForApache = new("One of Apache's servers has to cut its log before anybody leads", static stage =>
+    public static readonly Scenario CutForApache = new("An Apache server must truncate before a leader is established", static stage =>
     {
         stage.Cast(0, 4, 3, OperationKind.Create, OperationKind.SetData);
         stage.Begin();
@@ -67,7 +67,7 @@ internal static class HistoryScenarios
             stage.MakeLead(3);
             stage.Commit(3);
             stage.Isolate(3);
-            stage.Until("the others elect", () => stage.Server(1).IsLeading || stage.Server(2).IsLeading);
+            stage.Until("the other members elect a leader", () => stage.Server(1).IsLeading || stage.Server(2).IsLeading);
             for (long sid = 1; sid <= 3; sid++)
                 stage.Kill(sid);
             stage.Heal();
@@ -82,7 +82,7 @@ internal static class HistoryScenarios
     };
 
     /// <summary>Fails if a truncation leaves a newer snapshot, or if truncated entries reappear.</summary>
-    public static readonly Scenario NeverCommitted = new("What a lonely leader proposed is cut, with the snapshot that has it", static stage =>
+    public static readonly Scenario NeverCommitted = new("An isolated leader's uncommitted entries and snapshot are truncated", static stage =>
     {
         stage.Begin();
         for (int i = 0; i < 8; i++)
@@ -92,20 +92,20 @@ internal static class HistoryScenarios
             SimulatedServer server = stage.Server(lonely);
             stage.Isolate(lonely);
             long committed = stage.World.Committed.Last.Value;
-            stage.Until("it has proposed in vain", () => server.Shadow.Durable.Value > committed + 2 || !server.IsServing);
-            stage.Until("it gives up", () => !server.IsServing);
+            stage.Until("the isolated leader has logged proposals", () => server.Shadow.Durable.Value > committed + 2 || !server.IsServing);
+            stage.Until("the isolated leader steps down", () => !server.IsServing);
 
             // After a restart, the server's tree includes the uncommitted entries, and so does the snapshot.
             stage.Kill(lonely);
             stage.Start(lonely);
             server.BeginSnapshot();
             stage.Pass(1);
-            stage.Until("the others go on", () => stage.Leader != 0);
+            stage.Until("the other members elect a leader", () => stage.Leader != 0);
             stage.Commit(1 + i);
             stage.Heal();
             if (i % 2 == 1)
             {
-                stage.Until("its disk is at work", () => server.IsDiskBusy || server.IsServing);
+                stage.Until("the server's disk is busy", () => server.IsDiskBusy || server.IsServing);
                 stage.LosePower(lonely, i);
                 stage.Start(lonely);
             }
@@ -118,14 +118,14 @@ internal static class HistoryScenarios
     };
 
     /// <summary>Fails if a leader's in-memory history has a gap, even in the entries that it received while it was a follower.</summary>
-    public static readonly Scenario EveryPlaceInMemory = new("Members come back with histories of every length, and lead then", static stage =>
+    public static readonly Scenario EveryPlaceInMemory = new("Members rejoin with histories of every length and then lead", static stage =>
     {
         stage.Begin();
         for (int i = 0; i < 12; i++)
         {
             long away = 1 + (i % 3);
             stage.Kill(away);
-            stage.Until("the others go on", () => stage.Leader != 0);
+            stage.Until("the other members elect a leader", () => stage.Leader != 0);
             stage.Commit(1 + (i * i / 2));
             stage.Start(away);
             stage.MakeLead(away);
@@ -137,7 +137,7 @@ internal static class HistoryScenarios
     };
 
     /// <summary>Fails if a member waits forever for the rest of a snapshot.</summary>
-    public static readonly Scenario HalfASnapshot = new("A snapshot stops coming in the middle", static stage =>
+    public static readonly Scenario HalfASnapshot = new("A snapshot transfer stalls halfway", static stage =>
     {
         stage.Begin();
         stage.Commit(200);
@@ -146,7 +146,7 @@ internal static class HistoryScenarios
             stage.MakeLead(3);
             stage.Kill(1);
             stage.Start(1);
-            stage.Until("a part of a snapshot is there", () => stage.Server(1).IsTakingSnapshot || stage.Server(1).IsServing);
+            stage.Until("part of a snapshot has arrived", () => stage.Server(1).IsTakingSnapshot || stage.Server(1).IsServing);
             stage.World.Network.Cut(3, 1);
             stage.Pass(25);
             stage.Heal();
@@ -168,10 +168,10 @@ internal static class HistoryScenarios
             long away = 1 + (i % 3);
             SimulatedServer server = stage.Server(away);
             stage.Kill(away);
-            stage.Until("the others go on", () => stage.Leader != 0);
+            stage.Until("the other members elect a leader", () => stage.Leader != 0);
             stage.Commit(4);
             stage.Start(away);
-            stage.Until("it has something of the leader's history", () => server.Shadow.Last.Value > server.Shadow.Durable.Value
+            stage.Until("the member has received part of the leader's history", () => server.Shadow.Last.Value > server.Shadow.Durable.Value
                 || server.Shadow.Installing is not null || server.IsServing);
             if (server.IsDiskBusy && !server.IsServing)
                 stage.World.Probes.Hit("scenario-lost-while-synchronising");

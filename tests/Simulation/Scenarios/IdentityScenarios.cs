@@ -10,7 +10,7 @@ internal static class IdentityScenarios
     /// <summary>
     /// Fails if members use an ensemble identity before it is committed. They would then refuse the first leader as foreign.
     /// </summary>
-    public static readonly Scenario UncommittedIdentity = new("The first leader logs an identity alone, and the others choose another", static stage =>
+    public static readonly Scenario UncommittedIdentity = new("The first leader's ensemble identity is never committed", static stage =>
     {
         SimulatedCluster world = stage.World;
         foreach (SimulatedServer server in world.Servers)
@@ -61,7 +61,7 @@ internal static class IdentityScenarios
         twin.Pass(1);
         DiskCopy disk = twin.CopyDisk(1);
         Zxid last = disk.Shadow.Last;
-        stage.Until("the ensemble has passed the twin", () => stage.World.Committed.Last > last);
+        stage.Until("the ensemble is ahead of the second run", () => stage.World.Committed.Last > last);
         if (stage.World.Committed.Last.Epoch == last.Epoch)
             stage.World.Probes.Hit("scenario-epoch-reused");
 

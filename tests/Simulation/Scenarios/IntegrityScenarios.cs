@@ -19,7 +19,7 @@ internal static class IntegrityScenarios
         stage.Pass(40);
         stage.Commit(5);
         if (stage.World.Rules.Leaders != leaders)
-            throw new ViolationException("I2", $"the stranger has caused an election: {stage.World.Describe()}");
+            throw new ViolationException("I2", $"the foreign member has caused an election: {stage.World.Describe()}");
     })
     {
         CoverageProbes = ["ForeignMember"],
@@ -75,7 +75,7 @@ internal static class IntegrityScenarios
             StopAndDamage(stage, 1);
             server.EmptyQuarantine();
             stage.Start(1);
-            stage.Until("it installs a snapshot", () => server.Shadow.Installing is not null);
+            stage.Until("the member installs a snapshot", () => server.Shadow.Installing is not null);
             stage.LosePower(1, operations);
             stage.Start(1);
             stage.UntilAllServe();
@@ -86,7 +86,7 @@ internal static class IntegrityScenarios
     };
 
     /// <summary>Fails if a member deletes files from its full quarantine folder.</summary>
-    public static readonly Scenario FullQuarantine = new("A member stays out while its quarantine folder is full", static stage =>
+    public static readonly Scenario FullQuarantine = new("A member does not rejoin while its quarantine folder is full", static stage =>
     {
         stage.Begin();
         for (int i = 0; i <= SimulatedServer.QuarantineLimit; i++)
@@ -114,7 +114,7 @@ internal static class IntegrityScenarios
         StopAndDamage(stage, 1);
         StopAndDamage(stage, 2);
         int leaders = stage.World.Rules.Leaders;
-        stage.Until("the leader gives up", () => stage.Leader == 0);
+        stage.Until("the leader steps down", () => stage.Leader == 0);
         stage.Start(1);
         stage.Start(2);
         if (stage.TryUntil(() => stage.World.Rules.Leaders > leaders, ticks: 60))

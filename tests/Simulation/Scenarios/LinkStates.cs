@@ -40,6 +40,6 @@ internal static class LinkStates
     private static bool HasMajority(int cuts) => (cuts & 0b11) == 0 || (cuts & 0b1100) == 0 || (cuts & 0b11_0000) == 0;
 
     private static string Describe(int cuts) => cuts == 0
-        ? "nothing is cut"
-        : "cut is " + string.Join(", ", Directions.Where((_, i) => (cuts >> i & 1) != 0).Select(static way => $"{way.From} to {way.To}"));
+        ? "no link is cut"
+        : "cut: " + string.Join(", ", Directions.Where((_, i) => (cuts >> i & 1) != 0).Select(static way => $"{way.From} to {way.To}"));
 }

@@ -10,14 +10,14 @@ namespace Coordination.Simulation.Scenarios;
 internal static class MemberScenarios
 {
     /// <summary>Fails if a removed leader keeps leading, or if no other member takes over.</summary>
-    public static readonly Scenario LeaderLeaves = new("The leader leaves, and comes back", static stage =>
+    public static readonly Scenario LeaderLeaves = new("The leader is removed and added again", static stage =>
     {
         stage.Begin();
         for (int i = 0; i < 6; i++)
         {
             long left = stage.Leader;
             stage.ChangeMembers(leaving: left);
-            stage.Until("another one leads", () => stage.Leader != 0 && stage.Leader != left);
+            stage.Until("another member leads", () => stage.Leader != 0 && stage.Leader != left);
             stage.Commit(5);
             stage.ChangeMembers(joining: left);
             stage.UntilAllServe();
@@ -29,21 +29,21 @@ internal static class MemberScenarios
     };
 
     /// <summary>Fails if a member that was removed while it was down causes an election or leads alone.</summary>
-    public static readonly Scenario RemovedWhileAway = new("Whoever was removed while it was away disturbs nobody", static stage =>
+    public static readonly Scenario RemovedWhileAway = new("A member that was removed while down causes no election", static stage =>
     {
         stage.Begin();
         for (int i = 0; i < 6; i++)
         {
             long away = 1 + (i % 3);
             stage.Kill(away);
-            stage.Until("the others go on", () => stage.Leader != 0);
+            stage.Until("the other members elect a leader", () => stage.Leader != 0);
             stage.ChangeMembers(leaving: away);
             int leaders = stage.World.Rules.Leaders;
             stage.Start(away);
             stage.Pass(60);
             stage.Commit(5);
             if (stage.World.Rules.Leaders != leaders)
-                throw new ViolationException("L3", $"{away} was removed, and since it is back others have to elect: {stage.World.Describe()}");
+                throw new ViolationException("L3", $"{away} was removed, but its restart caused an election: {stage.World.Describe()}");
             stage.ChangeMembers(joining: away);
             stage.UntilAllServe();
         }
@@ -54,7 +54,7 @@ internal static class MemberScenarios
     };
 
     /// <summary>Fails if the former members form a second ensemble.</summary>
-    public static readonly Scenario AllReplaced = new("All members are replaced, and the old ones come back", static stage =>
+    public static readonly Scenario AllReplaced = new("All members are replaced, and the old ones restart", static stage =>
     {
         stage.Begin();
         for (long sid = 1; sid <= 3; sid++)
@@ -83,7 +83,7 @@ internal static class MemberScenarios
             stage.Start(sid);
         stage.Pass(60);
         if (stage.Leader <= 3)
-            throw new ViolationException("Z1", $"former members have a leader of their own: {stage.World.Describe()}");
+            throw new ViolationException("Z1", $"former members have elected their own leader: {stage.World.Describe()}");
         stage.Commit(5);
         stage.Heal();
         stage.Pass(20);
@@ -94,7 +94,7 @@ internal static class MemberScenarios
     };
 
     /// <summary>Fails if a reconfiguration that reached only some disks is forgotten or partly applied (ZOOKEEPER-1324).</summary>
-    public static readonly Scenario ChangeCutShort = new("The leader loses its power while members change", static stage =>
+    public static readonly Scenario ChangeCutShort = new("The leader loses power during a reconfiguration", static stage =>
     {
         stage.Cast(1, 3, 0, OperationKind.Create, OperationKind.SetData);
         stage.Begin();
@@ -108,7 +108,7 @@ internal static class MemberScenarios
 
             // The leader rejects a reconfiguration that would have no quorum.
             long patience = stage.World.Now + (stage.World.Plan.Tick * 20_000L);
-            stage.Until("a change is proposed", () => leader.Replica is { Ensemble.Membership.Proposed: not null } || stage.World.Now > patience);
+            stage.Until("a reconfiguration is proposed", () => leader.Replica is { Ensemble.Membership.Proposed: not null } || stage.World.Now > patience);
             if (leader.Replica is { Ensemble.Membership.Proposed: not null })
                 stage.World.Probes.Hit("scenario-change-cut-short");
             stage.LosePower(leader.Sid, i % 8);
@@ -125,13 +125,13 @@ internal static class MemberScenarios
     };
 
     /// <summary>Fails if a reconfiguration waits forever for a member that does not know yet that it has become an observer.</summary>
-    public static readonly Scenario CountedOnAnObserver = new("A voter that has become an observer is not counted on", static stage =>
+    public static readonly Scenario CountedOnAnObserver = new("A reconfiguration does not wait for a demoted voter", static stage =>
     {
         stage.Begin();
         stage.MakeLead(1);
         stage.Server(3).Pause(stage.World.Now + (stage.World.Plan.Tick * 3000L));
         stage.AskForMembers([(3, QuorumRole.Observer)], []);
-        stage.Until("3 is an observer", () => stage.World.Rules.Members.Present.RoleOf(3) == QuorumRole.Observer);
+        stage.Until("server 3 is an observer", () => stage.World.Rules.Members.Present.RoleOf(3) == QuorumRole.Observer);
         stage.AskForMembers([(3, QuorumRole.Participant)], [2]);
         stage.Pass(10);
         stage.AskForNothing();
@@ -146,7 +146,7 @@ internal static class MemberScenarios
     /// <summary>
     /// Fails if an election stalls because a new voter is in another election round and does not know yet that it is a voter.
     /// </summary>
-    public static readonly Scenario UnawareNewVoter = new("Whoever is to vote helps to elect before it knows", static stage =>
+    public static readonly Scenario UnawareNewVoter = new("An election needs a new voter that does not know its role yet", static stage =>
     {
         stage.Begin();
         stage.MakeLead(1);
@@ -156,7 +156,7 @@ internal static class MemberScenarios
         stage.World.Network.Cut(1, 2);
         stage.AskForMembers([(2, QuorumRole.Participant)], []);
         SimulatedServer leader = stage.Server(1);
-        stage.Until("the change is on the leader's disk", () =>
+        stage.Until("the leader has logged the reconfiguration", () =>
             leader.Replica!.Ensemble!.Membership.Proposed is { Version: var version } && leader.Shadow.Durable.Value >= version);
         stage.Kill(1);
         stage.Kill(2);
@@ -176,7 +176,7 @@ internal static class MemberScenarios
     /// <summary>
     /// Fails if only old voters may lead. The new voters have longer logs than the last old voter, so they never follow it.
     /// </summary>
-    public static readonly Scenario NewVotersHaveMore = new("All who are to vote have more than the last old voter", static stage =>
+    public static readonly Scenario NewVotersHaveMore = new("The new voters have longer logs than the last old voter", static stage =>
     {
         stage.Cast(1, 11, 1, OperationKind.SetData, OperationKind.Create);
         stage.Begin();
@@ -185,13 +185,13 @@ internal static class MemberScenarios
         stage.ChangeMembers(leaving: 3);
         stage.UntilAllServe();
         stage.AskForMembers([(2, QuorumRole.Participant), (3, QuorumRole.Participant)], []);
-        stage.Until("the change is proposed", () => stage.Server(1).Replica!.Ensemble!.Membership.Proposed is not null);
+        stage.Until("the reconfiguration is proposed", () => stage.Server(1).Replica!.Ensemble!.Membership.Proposed is not null);
         stage.World.Network.Cut(2, 1);
         stage.World.Network.Cut(3, 1);
         ShadowLog mine = stage.Server(1).Shadow;
-        stage.Until("the leader has it on its disk", () => mine.Durable.Value >= stage.Server(1).Replica!.Ensemble!.Membership.LastSeen.Version);
+        stage.Until("the leader has logged the reconfiguration", () => mine.Durable.Value >= stage.Server(1).Replica!.Ensemble!.Membership.LastSeen.Version);
         stage.Server(1).DelayDisk(stage.World.Plan.Tick * 5000L);
-        stage.Until("both others have more", () => stage.Server(2).Shadow.Durable > mine.Durable && stage.Server(3).Shadow.Durable > mine.Durable);
+        stage.Until("both new voters have longer logs", () => stage.Server(2).Shadow.Durable > mine.Durable && stage.Server(3).Shadow.Durable > mine.Durable);
         stage.LosePower(1, 0, survival: 0);
         stage.AskForNothing();
         stage.Heal();
@@ -206,7 +206,7 @@ internal static class MemberScenarios
     };
 
     /// <summary>Fails if electing a new voter needs an old voter that has missed the reconfiguration.</summary>
-    public static readonly Scenario UnawareOldVoter = new("Who are to vote have more than one old voter, and the other one has missed the change", static stage =>
+    public static readonly Scenario UnawareOldVoter = new("New voters are ahead of one old voter, and the other missed the reconfiguration", static stage =>
     {
         stage.Cast(1, 11, 1, OperationKind.SetData, OperationKind.Create);
         stage.Begin(1, 2, 3, 4);
@@ -215,11 +215,11 @@ internal static class MemberScenarios
         stage.UntilAllServe();
         stage.AskForMembers([(2, QuorumRole.Participant), (4, QuorumRole.Participant)], []);
         Membership leaders = stage.Server(1).Replica!.Ensemble!.Membership;
-        stage.Until("the change is proposed", () => leaders.Proposed is not null);
+        stage.Until("the reconfiguration is proposed", () => leaders.Proposed is not null);
         stage.Cut(1, 3);
         stage.Kill(3);
         ShadowLog mine = stage.Server(1).Shadow;
-        stage.Until("the leader has it on its disk", () => mine.Durable.Value >= leaders.LastSeen.Version);
+        stage.Until("the leader has logged the reconfiguration", () => mine.Durable.Value >= leaders.LastSeen.Version);
         stage.Server(1).DelayDisk(stage.World.Plan.Tick * 5000L);
         stage.Pass(1);
         if (stage.Server(2).Shadow.Durable > mine.Durable && stage.Server(4).Shadow.Durable > mine.Durable)
@@ -241,7 +241,7 @@ internal static class MemberScenarios
     /// Fails if the next leader treats a committed reconfiguration as pending. The previous leader committed that reconfiguration, its own
     /// removal, at the moment it was established.
     /// </summary>
-    public static readonly Scenario EstablishedToLeave = new("Who completes a change hands over before anybody sees it lead", static stage =>
+    public static readonly Scenario EstablishedToLeave = new("A new leader commits its own removal and transfers leadership at once", static stage =>
     {
         stage.Begin();
         for (int i = 0; i < 4; i++)
@@ -254,7 +254,7 @@ internal static class MemberScenarios
             stage.AskForMembers([], [4]);
             SimulatedServer leaving = stage.Server(4);
             MemberHistory members = stage.World.Rules.Members;
-            stage.Until("who is to leave has the change", () => members.ChangeAt(leaving.Shadow.Durable) is { } change && change.RoleOf(4) is null);
+            stage.Until("the leaving member has logged the reconfiguration", () => members.ChangeAt(leaving.Shadow.Durable) is { } change && change.RoleOf(4) is null);
             stage.Kill(1);
             stage.Kill(4);
             stage.LosePower(2, 0, survival: 0);
@@ -264,7 +264,7 @@ internal static class MemberScenarios
                 stage.Start(sid);
 
             // Server 4 announces the new membership in the same iteration. Pause it so that it cannot help the next leader.
-            stage.Until("the change is completed", () => leaving.Replica!.Ensemble!.Membership.Committed.Find(4) is null);
+            stage.Until("the reconfiguration is committed", () => leaving.Replica!.Ensemble!.Membership.Committed.Find(4) is null);
             if (leaving.Replica!.Status.Leader != 4)
                 stage.World.Probes.Hit("scenario-established-to-leave");
             leaving.Pause(stage.World.Now + (stage.World.Plan.Tick * 5000L));
@@ -283,7 +283,7 @@ internal static class MemberScenarios
     /// Fails if a rejoining server crashes and forgets which quorum must approve its return. It could then complete the reconfiguration
     /// with a former member, while the only current voter continues alone.
     /// </summary>
-    public static readonly Scenario ReturnCutShort = new("Who is to be a member again loses its power, and a former one comes back", static stage =>
+    public static readonly Scenario ReturnCutShort = new("A rejoining server loses power, and a former member restarts", static stage =>
     {
         stage.Cast(0, 4, 0, OperationKind.Create, OperationKind.SetData);
         stage.Begin();
@@ -298,7 +298,7 @@ internal static class MemberScenarios
         ShadowLog returning = stage.Server(2).Shadow;
         leader.DelayDisk(stage.World.Plan.Tick * 5000L);
         stage.AskForMembers([(1, QuorumRole.Participant), (2, QuorumRole.Participant)], []);
-        stage.Until("the change is on its disk", () =>
+        stage.Until("the rejoining server has logged the reconfiguration", () =>
             leader.Replica!.Ensemble!.Membership.Proposed is { Version: var version } && returning.IsDurableUpTo(new Zxid(version)));
         stage.LosePower(3, 0, survival: 0);
         stage.LosePower(2);
@@ -307,7 +307,7 @@ internal static class MemberScenarios
         stage.Start(2);
         stage.Pass(60);
         if (stage.Leader != 0)
-            throw new ViolationException("Z1", $"former members have a leader of their own: {stage.World.Describe()}");
+            throw new ViolationException("Z1", $"former members have elected their own leader: {stage.World.Describe()}");
         stage.Start(3);
         stage.UntilAllServe();
         stage.Commit(3);
@@ -321,14 +321,14 @@ internal static class MemberScenarios
     /// Fails if a server that has missed one reconfiguration uses the outdated members as the quorum for the next one. It could complete
     /// that reconfiguration with them, while the current members continue separately.
     /// </summary>
-    public static readonly Scenario MissedAChange = new("One change is agreed and the next proposed while a member is brought up to date", MissAChange)
+    public static readonly Scenario MissedAChange = new("One reconfiguration commits and another starts while a member synchronizes", MissAChange)
     {
         Adapt = static plan => Changing(plan) with { Spares = 2 },
         CoverageProbes = ["scenario-missed-a-change"],
     };
 
     /// <summary>Like <see cref="MissedAChange"/>, but the first reconfiguration arrives in a snapshot.</summary>
-    public static readonly Scenario MissedAChangeInASnapshot = new("One change is agreed and the next proposed while a member waits for a snapshot", MissAChange)
+    public static readonly Scenario MissedAChangeInASnapshot = new("One reconfiguration commits and another starts while a member awaits a snapshot", MissAChange)
     {
         Adapt = static plan => Changing(plan) with { Spares = 2, ForceSnapshot = true },
         CoverageProbes = ["scenario-missed-a-change"],
@@ -342,27 +342,27 @@ internal static class MemberScenarios
         stage.Kill(3);
         stage.Start(3);
         SimulatedServer late = stage.Server(3);
-        stage.Until("it has found its leader", () => late.Replica!.Status.State == PeerState.Following);
+        stage.Until("the late member has found its leader", () => late.Replica!.Status.State == PeerState.Following);
         long pause = stage.World.Plan.Tick * 6000L;
         late.Pause(stage.World.Now + pause);
 
         Membership leaders = stage.Server(2).Replica!.Ensemble!.Membership;
         stage.AskForMembers([(4, QuorumRole.Participant)], []);
-        stage.Until("the first change is agreed", () => leaders.Committed.IsParticipant(4));
+        stage.Until("the first reconfiguration is committed", () => leaders.Committed.IsParticipant(4));
         long first = leaders.Committed.Version;
         stage.AskForMembers([(5, QuorumRole.Participant)], []);
-        stage.Until("the second one is proposed", () => leaders.LastSeen.IsParticipant(5));
+        stage.Until("the second reconfiguration is proposed", () => leaders.LastSeen.IsParticipant(5));
         stage.AskForNothing();
         stage.Server(1).DelayDisk(pause);
         stage.Server(4).DelayDisk(pause);
 
         Membership known = late.Replica!.Ensemble!.Membership;
-        stage.Until("it hears of the second one", () => known.LastSeen.IsParticipant(5));
+        stage.Until("the late member receives the second reconfiguration", () => known.LastSeen.IsParticipant(5));
         if (stage.World.Rules.Members.Present.RoleOf(5) is not null)
             return;
         stage.World.Probes.Hit("scenario-missed-a-change");
         if (known.Committed.Version != first)
-            throw new ViolationException("Z5", $"3 leaves the second change to the members from before the first: {stage.World.Describe()}");
+            throw new ViolationException("Z5", $"server 3 uses an outdated quorum for the second reconfiguration: {stage.World.Describe()}");
     }
 
     private static RunPlan Changing(RunPlan plan) => plan with { Reconfigures = true };

@@ -8,7 +8,7 @@ namespace Coordination.Simulation.Scenarios;
 internal static class MemoryScenarios
 {
     /// <summary>Fails if pipelined writes or a new leader overshoot the budget, or if a write that frees memory is refused.</summary>
-    public static readonly Scenario FullTree = new("The tree fills its memory budget under one leader after another", static stage =>
+    public static readonly Scenario FullTree = new("The tree fills its memory budget under several leaders", static stage =>
     {
         stage.Cast(0, 4, 0, OperationKind.Create, OperationKind.CreateSequential, OperationKind.CreateEphemeral, OperationKind.SetData, OperationKind.Multi, OperationKind.Delete);
         stage.Begin();
@@ -45,7 +45,7 @@ internal static class MemoryScenarios
 
         links[1].Other.Server.Pause(world.Now + 1_000_000);
         if (stage.TryUntil(() => links[1].IsOver || IsOverLimit(), ticks: 1))
-            throw new ViolationException("M3", $"the leader did not slow its writers for the follower that it needs: {links[1]}");
+            throw new ViolationException("M3", $"the leader applied no backpressure for a follower that it needs: {links[1]}");
     })
     {
         Adapt = static plan => plan with

@@ -18,7 +18,7 @@ internal static class ProcedureScenarios
         user.AcceptDataLoss(1);
         user.StartAll();
         if (stage.Server(1).Condition.IsForeign)
-            throw new ViolationException("I2", $"{stage.Server(1)} has not given up its history");
+            throw new ViolationException("I2", $"{stage.Server(1)} has not discarded its history");
     })
     {
         CoverageProbes = ["LeaderRefused", "member-repaired"],
@@ -144,7 +144,7 @@ internal static class ProcedureScenarios
     };
 
     /// <summary>Fails if an excluded member serves the data that caused its exclusion, even after it restarts while partitioned.</summary>
-    public static readonly Scenario KeptOut = new("An operator leaves a member kept out, with read-only mode on", static stage =>
+    public static readonly Scenario KeptOut = new("An operator leaves an excluded member running with read-only mode on", static stage =>
     {
         if (stage.World.Plan.Seed % 2 == 0)
         {
@@ -166,7 +166,7 @@ internal static class ProcedureScenarios
         void RequireNoReads(int ticks)
         {
             if (stage.TryUntil(() => stage.Server(1).Replica!.IsReadOnly, ticks))
-                throw new ViolationException("I2", $"{stage.Server(1)} is kept out, and serves read-only clients");
+                throw new ViolationException("I2", $"{stage.Server(1)} is excluded, but serves read-only clients");
         }
     })
     {
@@ -204,7 +204,7 @@ internal static class ProcedureScenarios
         stage.Commit(5);
         stage.Server(1).UseForeignDisk(twin.CopyDisk(1));
         stage.Start(1);
-        stage.Until("it refuses the leader", () => stage.World.Probes.Hits.ContainsKey("LeaderRefused"));
+        stage.Until("the member refuses the leader", () => stage.World.Probes.Hits.ContainsKey("LeaderRefused"));
         stage.Pass(1);
     }
 }

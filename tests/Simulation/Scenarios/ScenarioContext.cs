@@ -43,7 +43,7 @@ internal sealed class ScenarioContext(SimulatedCluster world)
     public void Until(string what, Func<bool> isSo, int ticks = 150)
     {
         if (!TryUntil(isSo, ticks))
-            throw new ViolationException("scenario", $"does not come: {what}\n  {World.Describe()}");
+            throw new ViolationException("scenario", $"timed out waiting until {what}\n  {World.Describe()}");
     }
 
     /// <summary>Runs step by step until a condition holds or the ticks have passed.</summary>
@@ -65,7 +65,7 @@ internal sealed class ScenarioContext(SimulatedCluster world)
     public void Require(string what, Func<bool> isSo)
     {
         if (!TryUntil(isSo, 60 + (int)(World.Plan.Slowness / Tick)))
-            throw new ViolationException("L5", $"not reached in time: {what}\n  {World.Describe()}");
+            throw new ViolationException("L5", $"timed out waiting until {what}\n  {World.Describe()}");
     }
 
     /// <summary>Requires that every running server serves under one leader.</summary>
@@ -92,7 +92,7 @@ internal sealed class ScenarioContext(SimulatedCluster world)
     }
 
     /// <summary>Waits until every running server serves under one leader.</summary>
-    public void UntilAllServe() => Until("all that are up serve", AllServe);
+    public void UntilAllServe() => Until("every running member serves", AllServe);
 
     /// <summary>Waits until this many more entries are committed.</summary>
     public void Commit(int count)
@@ -126,7 +126,7 @@ internal sealed class ScenarioContext(SimulatedCluster world)
     /// <summary>Copies a server's disk as soon as it is idle.</summary>
     public DiskCopy CopyDisk(long sid)
     {
-        Until("its disk is idle", () => !Server(sid).IsDiskBusy);
+        Until("the server's disk is idle", () => !Server(sid).IsDiskBusy);
         return Server(sid).CopyDisk();
     }
 

@@ -9,7 +9,7 @@ namespace Coordination.Simulation.Scenarios;
 internal static class ServiceScenarios
 {
     /// <summary>Fails if a deposed leader answers a sync without confirming its quorum.</summary>
-    public static readonly Scenario DeposedLeader = new("A leader that is cut off answers no sync", static stage =>
+    public static readonly Scenario DeposedLeader = new("A partitioned leader answers no sync", static stage =>
     {
         stage.Cast(0, 3, 3, OperationKind.Sync, OperationKind.GetData);
         stage.Cast(3, 3, 1, OperationKind.Create, OperationKind.SetData);
@@ -19,7 +19,7 @@ internal static class ServiceScenarios
             stage.MakeLead(3);
             stage.Commit(5);
             stage.Isolate(3);
-            stage.Until("the others go on", () => stage.Server(1).IsLeading || stage.Server(2).IsLeading);
+            stage.Until("the other members elect a leader", () => stage.Server(1).IsLeading || stage.Server(2).IsLeading);
             if (stage.Server(3).IsLeading)
                 stage.World.Probes.Hit("scenario-two-lead");
             stage.Commit(5);
@@ -33,7 +33,7 @@ internal static class ServiceScenarios
     };
 
     /// <summary>Fails if a deposed leader reports a session as expired that the new leader has opened.</summary>
-    public static readonly Scenario YoungSession = new("A leader that is cut off ends no session that others have opened", static stage =>
+    public static readonly Scenario YoungSession = new("A partitioned leader expires no session that its successor opened", static stage =>
     {
         // Server 5 is down, so the clients that connect only to it have no session yet.
         stage.Cast(0, 8, 5, OperationKind.GetData);
@@ -41,14 +41,14 @@ internal static class ServiceScenarios
         stage.Begin(1, 2, 3, 4);
         stage.MakeLead(3);
         stage.Isolate(3);
-        stage.Until("the others go on", () => Array.Exists(stage.World.Servers, static server => server.Sid != 3 && server.IsLeading));
+        stage.Until("another member leads", () => Array.Exists(stage.World.Servers, static server => server.Sid != 3 && server.IsLeading));
         foreach (SimulatedClient client in stage.World.Clients.AsSpan(0, 8))
             client.Home = Array.Find(stage.World.Servers, static server => server.Sid != 3 && server.IsLeading)!.Sid;
         if (stage.Server(3).IsLeading)
             stage.World.Probes.Hit("scenario-two-lead");
         foreach (SimulatedClient client in stage.World.Clients.AsSpan(0, 8))
         {
-            stage.Until("it has a session", () => client.Session != 0);
+            stage.Until("the client has a session", () => client.Session != 0);
             client.Home = 3;
             client.LoseConnection();
         }
@@ -61,12 +61,12 @@ internal static class ServiceScenarios
     };
 
     /// <summary>Fails if the leader expires the sessions of clients that only read from other servers.</summary>
-    public static readonly Scenario ReadersStay = new("Readers at followers keep their sessions over hand-overs", static stage =>
+    public static readonly Scenario ReadersStay = new("Readers on followers keep sessions across leadership transfers", static stage =>
     {
         for (int sid = 1; sid <= 3; sid++)
             stage.Cast((sid - 1) * 3, 3, sid, OperationKind.Exists, OperationKind.GetData, OperationKind.GetChildren);
         stage.Begin();
-        stage.Until("all have sessions", () => Array.TrueForAll(stage.World.Clients, static client => client.Session != 0));
+        stage.Until("all clients have sessions", () => Array.TrueForAll(stage.World.Clients, static client => client.Session != 0));
 
         // Sessions with shorter timeouts may expire if a leadership transfer falls back to an election.
         int least = stage.World.Plan.Tick * 8;
@@ -81,7 +81,7 @@ internal static class ServiceScenarios
             foreach (long id in sessions)
             {
                 if (model.Session(id) is { ClosedBy: not 0 } ended)
-                    throw new ViolationException("N1", $"{new Zxid(ended.ClosedBy)} has ended session 0x{id:x}, whose client has read all the time");
+                    throw new ViolationException("N1", $"{new Zxid(ended.ClosedBy)} closed session 0x{id:x}, although its client kept reading");
             }
         }
     })
@@ -90,7 +90,7 @@ internal static class ServiceScenarios
     };
 
     /// <summary>Fails if a client reads stale data from a server that was paused, or receives watch events out of order.</summary>
-    public static readonly Scenario PausedServer = new("Clients move between servers that stand still in turn", static stage =>
+    public static readonly Scenario PausedServer = new("Clients move between servers that pause one at a time", static stage =>
     {
         stage.Cast(0, 4, 0, OperationKind.GetData, OperationKind.GetChildren, OperationKind.Exists, OperationKind.WatchPersistently, OperationKind.WatchRecursively, OperationKind.Sync, OperationKind.Move);
         stage.Cast(4, 2, 0, OperationKind.Create, OperationKind.SetData, OperationKind.Delete);
@@ -127,7 +127,7 @@ internal static class ServiceScenarios
     };
 
     /// <summary>Fails if a watch event is lost during a partition or a move to another server.</summary>
-    public static readonly Scenario WatchedOverCuts = new("Watches are kept over cuts of every server", static stage =>
+    public static readonly Scenario WatchedOverCuts = new("Watches survive a partition of each server", static stage =>
     {
         stage.Cast(0, 4, 0, OperationKind.GetData, OperationKind.GetChildren, OperationKind.Exists, OperationKind.WatchPersistently, OperationKind.WatchRecursively);
         stage.Cast(4, 2, 0, OperationKind.Create, OperationKind.SetData, OperationKind.Delete, OperationKind.CreateEphemeral, OperationKind.CloseSession);
@@ -150,7 +150,7 @@ internal static class ServiceScenarios
     /// <summary>
     /// Fails if a new leader applies a late request from a client's previous server, because it does not know that the session has moved.
     /// </summary>
-    public static readonly Scenario MovedAway = new("What clients have left behind arrives under the next leader", static stage =>
+    public static readonly Scenario MovedAway = new("Late requests on old connections reach the next leader", static stage =>
     {
         stage.Cast(0, 8, 0, OperationKind.SetData, OperationKind.Create);
         stage.Begin();
@@ -164,7 +164,7 @@ internal static class ServiceScenarios
             stage.UntilAllServe();
             long former = stage.Leader;
             stage.Server(former).RunIteration(static replica => replica.Ensemble!.HandOverTo(null));
-            stage.Until("another one leads", () => stage.Leader != 0 && stage.Leader != former);
+            stage.Until("another member leads", () => stage.Leader != 0 && stage.Leader != former);
             stage.Heal();
             stage.Pass(3);
         }
@@ -175,7 +175,7 @@ internal static class ServiceScenarios
     };
 
     /// <summary>Fails if a write is applied after its session has closed.</summary>
-    public static readonly Scenario LateWrites = new("Sessions that were local end while their writes wait at a server", static stage =>
+    public static readonly Scenario LateWrites = new("Formerly local sessions end while their writes are queued", static stage =>
     {
         stage.Cast(0, 8, 1, OperationKind.CreateEphemeral, OperationKind.SetData);
         stage.Begin();
@@ -192,7 +192,7 @@ internal static class ServiceScenarios
     };
 
     /// <summary>Fails if a request is proposed after its session's upgrade has used the last zxid of the epoch.</summary>
-    public static readonly Scenario LastNumber = new("Local sessions become everybody's at the end of epochs", static stage =>
+    public static readonly Scenario LastNumber = new("Local sessions are upgraded at the last zxid of an epoch", static stage =>
     {
         stage.Cast(0, 8, 0, OperationKind.CreateEphemeral, OperationKind.CloseSession, OperationKind.SetData);
         stage.Begin();
@@ -204,14 +204,14 @@ internal static class ServiceScenarios
     };
 
     /// <summary>Fails if a server continues after a failed fsync.</summary>
-    public static readonly Scenario FailedSyncs = new("Syncs fail at the leader and at others", static stage =>
+    public static readonly Scenario FailedSyncs = new("An fsync fails on the leader and on other members", static stage =>
     {
         stage.Begin();
         for (int i = 0; i < 9; i++)
         {
             long sid = i % 2 == 0 ? stage.Leader : 1 + (i % 3);
             stage.World.Faults.FailSync(stage.Server(sid));
-            stage.Until("the server ends", () => !stage.Server(sid).IsUp);
+            stage.Until("the server stops", () => !stage.Server(sid).IsUp);
             stage.Start(sid);
             stage.UntilAllServe();
         }
@@ -221,7 +221,7 @@ internal static class ServiceScenarios
     };
 
     /// <summary>Fails if quota usage counts uncommitted writes or differs between servers.</summary>
-    public static readonly Scenario Quotas = new("Quotas come and go under load, and members start from snapshots", static stage =>
+    public static readonly Scenario Quotas = new("Quotas change under load, and members start from snapshots", static stage =>
     {
         stage.Cast(0, 4, 0, OperationKind.ChangeQuota, OperationKind.Create, OperationKind.CreateEphemeral, OperationKind.SetData, OperationKind.Delete, OperationKind.Multi, OperationKind.CloseSession);
         stage.Begin();
@@ -244,7 +244,7 @@ internal static class ServiceScenarios
     /// Fails if the final checks require progress from servers that are still paused. The seed chooses whether the leader, all servers or
     /// all disks pause.
     /// </summary>
-    public static readonly Scenario PausedDuringFinalChecks = new("Everything heals while servers or disks stand still for long", static stage =>
+    public static readonly Scenario PausedDuringFinalChecks = new("Faults heal during a long pause of servers or disks", static stage =>
     {
         stage.Begin();
         stage.Commit(5);

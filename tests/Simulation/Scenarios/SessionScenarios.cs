@@ -10,7 +10,7 @@ internal static class SessionScenarios
     /// Fails if a session can own more ephemerals than its close transaction can list. No follower could read that entry, so the leader
     /// would lose all its followers (ZOOKEEPER-4306).
     /// </summary>
-    public static readonly Scenario FullSessions = new("Sessions own as much as their ends can list, and end", static stage =>
+    public static readonly Scenario FullSessions = new("Sessions close with the maximum size of ephemerals", static stage =>
     {
         stage.Begin();
         for (int i = 0; i < 6; i++)
@@ -33,7 +33,7 @@ internal static class SessionScenarios
     /// <summary>
     /// Fails if a slow watcher loses events with its connection, or receives them after a response that shows the change.
     /// </summary>
-    public static readonly Scenario SlowWatchers = new("Watchers read nothing for a while, and some are cut off for it", static stage =>
+    public static readonly Scenario SlowWatchers = new("Watchers stop reading, and some are disconnected", static stage =>
     {
         stage.Cast(0, 2, 0, OperationKind.GetData, OperationKind.GetChildren, OperationKind.Exists);
         stage.Cast(2, 2, 0, OperationKind.GetData, OperationKind.WatchPersistently, OperationKind.WatchRecursively);
@@ -58,7 +58,7 @@ internal static class SessionScenarios
     };
 
     /// <summary>Fails if a session id without its password is enough to take over or close the session.</summary>
-    public static readonly Scenario Strangers = new("Strangers come with sessions whose passwords they do not know", static stage =>
+    public static readonly Scenario Strangers = new("Clients try to resume sessions with wrong passwords", static stage =>
     {
         stage.Begin();
         for (int i = 0; i < 20; i++)
@@ -74,12 +74,12 @@ internal static class SessionScenarios
     };
 
     /// <summary>Fails if a server treats a session as moved because its client has reconnected to the same server several times.</summary>
-    public static readonly Scenario RepeatedReconnects = new("Clients come back to one server again and again while all disks hang", static stage =>
+    public static readonly Scenario RepeatedReconnects = new("Clients keep reconnecting to one server while all disks hang", static stage =>
     {
         stage.Cast(0, 4, 1, OperationKind.SetData, OperationKind.GetData);
         stage.Cast(4, 4, 2, OperationKind.SetData, OperationKind.GetData);
         stage.Begin();
-        stage.Until("all have sessions", () => Array.TrueForAll(stage.World.Clients, static client => client.Session != 0));
+        stage.Until("all clients have sessions", () => Array.TrueForAll(stage.World.Clients, static client => client.Session != 0));
         for (int i = 0; i < 8; i++)
         {
             // The delay is longer than a client waits for a handshake response, so that its next handshake is logged in a later batch.
@@ -100,7 +100,7 @@ internal static class SessionScenarios
     /// Fails if a session's revalidation overtakes its upgrade. An Apache server has sent the upgrade first, but the upgrade is queued
     /// after a sync.
     /// </summary>
-    public static readonly Scenario BehindSyncs = new("Clients come back while what opens their sessions waits behind syncs", static stage =>
+    public static readonly Scenario BehindSyncs = new("Clients reconnect while their session upgrades wait for syncs", static stage =>
     {
         stage.Cast(0, 12, 1, OperationKind.CreateEphemeral, OperationKind.Sync, OperationKind.Sync, OperationKind.CloseSession);
         stage.Begin();

@@ -11,7 +11,7 @@ namespace Coordination.Simulation.Scenarios;
 internal static class StandaloneScenarios
 {
     /// <summary>Fails if delaying a create reorders the log, exceeds the delay limit or loses a write.</summary>
-    public static readonly Scenario BusyLock = new("A standalone server delays the creates of a busy lock, and stops meanwhile", static stage =>
+    public static readonly Scenario BusyLock = new("A standalone server delays the creates of a busy lock, and stops during a delay", static stage =>
     {
         RandomSource random = new(stage.World.Plan.Seed);
         SimulatedDisk disk = new();
@@ -22,7 +22,7 @@ internal static class StandaloneScenarios
             using (StandaloneServer server = new(stage.World, disk, random.Fork()))
             {
                 if (server.Durable < required)
-                    throw new ViolationException("Z6", $"the server recovered {server.Durable}, and had written {required}");
+                    throw new ViolationException("Z6", $"the server recovered {server.Durable}, but had written {required}");
 
                 Queue<LockClient> queue = [];
                 LockClient[] clients =

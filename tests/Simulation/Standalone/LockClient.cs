@@ -55,9 +55,9 @@ internal sealed class LockClient
             ReplyHeader header = ReplyHeader.Read(ref reader);
             Seen = new Zxid(header.Zxid);
             if (header.Xid != _xid || (header.Error != ErrorCode.Ok && _xid > 1))
-                throw new ViolationException("D1", $"request {_xid} of client {_link.Id} is answered with {header}");
+                throw new ViolationException("D1", $"request {_xid} of client {_link.Id} got the unexpected reply {header}");
             if (Seen > _server.Durable)
-                throw new ViolationException("Z5", $"a reply shows {Seen}, and the log is durable up to {_server.Durable}");
+                throw new ViolationException("Z5", $"a reply shows {Seen}, but the log is durable only up to {_server.Durable}");
         }
 
         _link.Output.Clear();
