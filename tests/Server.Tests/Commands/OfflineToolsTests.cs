@@ -56,7 +56,7 @@ public sealed class OfflineToolsTests : IDisposable
     }
 
     [Fact]
-    public async Task A_dump_of_a_damaged_log_shows_what_precedes_the_damage()
+    public async Task Dump_of_a_damaged_log_shows_the_transactions_before_the_damage()
     {
         Result result = await RunAsync("plain", "dump", Damaged, file: "version-2/log.1");
         Assert.Equal(ExitCode.DataRefused, result.Code);

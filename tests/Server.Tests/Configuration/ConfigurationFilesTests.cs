@@ -17,7 +17,7 @@ public sealed class ConfigurationFilesTests
     /// An application's member list may be outdated and have a smaller quorum. The list in a <c>zoo.cfg</c> is authoritative, as in Apache.
     /// </summary>
     [Fact]
-    public void Quorum_of_the_stored_configuration_is_also_required_unless_zoo_cfg_or_a_reset_overrides_it()
+    public void Stored_member_list_must_also_have_a_quorum_unless_it_is_overridden()
     {
         RecoveredState state = Showing(Five, First + 7);
         EnsembleOptions options = Started(Three, 0);
@@ -44,7 +44,7 @@ public sealed class ConfigurationFilesTests
     [Theory]
     [InlineData(null)]
     [InlineData("zoo.cfg")]
-    public void Server_missing_from_the_stored_configuration_needs_the_quorum_of_that_configuration(string? file)
+    public void Stored_configuration_must_have_a_quorum_even_if_it_does_not_list_this_server(string? file)
     {
         EnsembleOptions options = Started(Three, 0);
         options.ConfigurationFile = file;

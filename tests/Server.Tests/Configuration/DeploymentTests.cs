@@ -108,7 +108,7 @@ public sealed class DeploymentTests : IDisposable
         Assert.Contains(expected, _files.ErrorOf($"{Single}{lines}\n"), StringComparison.Ordinal);
 
     [Fact]
-    public void One_start_reports_all_problems()
+    public void Failed_start_reports_all_configuration_problems_at_once()
     {
         string message = _files.ErrorOf(
             $"dataDir={{home}}/data\ntickTime=soon\nclientPort=70000\nauthProvider.9=x.Y\nsecureClientPort=2281\n{ConfigurationFixture.Members}",

@@ -66,7 +66,7 @@ public sealed class EditedFileTests : IDisposable
     [Theory]
     [InlineData("x # fast", "x # fast", "a comment")]
     [InlineData("caf\u00e9", "caf\u00c3\u00a9", "ISO 8859-1")]
-    public void Directory_is_used_if_Apache_misread_the_path_and_stored_data_there(string written, string misread, string cause)
+    public void Misparsed_data_path_is_kept_with_a_warning_if_Apache_already_stored_data_there(string written, string misread, string cause)
     {
         _files.Write($"{misread}/version-2/snapshot.0", "");
         ServerConfiguration configuration = _files.Read($"dataDir={{home}}/{written}\n");
@@ -75,7 +75,7 @@ public sealed class EditedFileTests : IDisposable
     }
 
     [Fact]
-    public void Warning_does_not_advise_moving_the_data_if_the_intended_directory_holds_data_too()
+    public void Misparsed_path_warning_does_not_advise_a_move_if_both_directories_hold_data()
     {
         _files.Write("x # fast/version-2/snapshot.0", "");
         _files.Write("x/version-2/snapshot.9", "");
@@ -121,7 +121,7 @@ public sealed class EditedFileTests : IDisposable
         Assert.Contains("larger than the limit", _files.ErrorOf("dataDir=/d\n#" + new string('x', 1 << 20)), StringComparison.Ordinal);
 
     [Fact]
-    public void Jaas_option_can_refer_to_a_flag()
+    public void Jaas_option_can_refer_to_a_JVM_system_property()
     {
         _files.Write("jaas", "Server { org.apache.zookeeper.server.auth.DigestLoginModule required user_app='${app.password}'; };");
         ServerConfiguration configuration = _files.Read("dataDir=/d\n", "JVMFLAGS=-Djava.security.auth.login.config={home}/jaas -Dapp.password=one");

@@ -86,7 +86,7 @@ public sealed class EnsembleConfigurationTests : IDisposable
     }
 
     [Fact]
-    public void Server_being_added_starts_although_the_committed_list_lacks_it()
+    public void Joining_server_starts_although_it_is_not_in_the_committed_member_list()
     {
         string committed = _directory.Combine("zoo.cfg.dynamic.100000005");
         File.WriteAllText(committed, "server.1=a:2888:3888\nserver.3=c:2888:3888\n");
@@ -103,7 +103,7 @@ public sealed class EnsembleConfigurationTests : IDisposable
     }
 
     [Fact]
-    public void Dynamic_file_must_exist_and_excludes_members_in_zoo_cfg()
+    public void Dynamic_file_must_exist_and_cannot_be_combined_with_members_in_zoo_cfg()
     {
         Refuses($"{Limits}{Three}dynamicConfigFile=/d\n", "server.1 must be in the file that dynamicConfigFile names");
         Refuses(Limits + "dynamicConfigFile=/nowhere/at/all\n", "cannot read '/nowhere/at/all'");

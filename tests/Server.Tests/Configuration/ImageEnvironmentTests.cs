@@ -13,7 +13,7 @@ public sealed class ImageEnvironmentTests : IDisposable
     public void Dispose() => _files.Dispose();
 
     [Fact]
-    public void Variables_configure_a_server_without_a_file_and_default_to_the_images_values()
+    public void ZOO_variables_configure_a_server_with_the_defaults_of_the_Docker_image()
     {
         ServerConfiguration configuration = Read(
             "ZOO_MAX_CLIENT_CNXNS=7", "ZOO_4LW_COMMANDS_WHITELIST=ruok, mntr", "ZOO_SYNC_LIMIT=", "ZOO_CFG_EXTRA=snapCount=500 maxCnxns=9");
@@ -60,7 +60,7 @@ public sealed class ImageEnvironmentTests : IDisposable
         _files.AssertValues(Read("ZOO_TICK_TIME=500", "ZOO_INIT_LIMIT=8", "JVMFLAGS=-Dzookeeper.tickTime=600"), "tickTime=600|initLimit=8");
 
     [Fact]
-    public void Variables_of_Apaches_scripts_do_not_open_the_server_to_the_network() =>
+    public void Environment_variables_of_Apache_scripts_do_not_expose_the_server_to_the_network() =>
         _files.AssertValues(_files.Read(null, "ZOO_LOG_DIR=/logs", "ZOO_PORT=tcp://10.0.0.1:2181"), "clientPortAddress=127.0.0.1");
 
     [Fact]

@@ -76,7 +76,7 @@ public sealed class JaasConfigurationTests
     }
 
     [Fact]
-    public void Any_section_is_available_with_its_module_and_options()
+    public void Every_JAAS_section_is_parsed_with_its_login_module_and_options()
     {
         JaasConfiguration jaas = JaasConfiguration.Parse($"QuorumLearner {{\n {Module} required username=\"peer\"; }};", "jaas.conf");
         JaasLoginModule module = Assert.Single(jaas.Section("QuorumLearner"));

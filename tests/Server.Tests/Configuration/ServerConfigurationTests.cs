@@ -12,7 +12,7 @@ public sealed class ServerConfigurationTests : IDisposable
     public void Dispose() => _directory.Dispose();
 
     [Fact]
-    public void Server_without_a_file_listens_on_loopback_and_uses_the_default_data_directory()
+    public void Server_without_zoo_cfg_listens_on_loopback_and_uses_the_default_data_directory()
     {
         CoordinationServerOptions options = ServerConfiguration.Read(null, [], new Hashtable()).Options;
         Assert.Equal(IPAddress.Loopback, options.ListenAddress);
@@ -23,7 +23,7 @@ public sealed class ServerConfigurationTests : IDisposable
     }
 
     [Fact]
-    public void Ensemble_secret_is_generated_only_without_a_file_and_without_a_configured_secret()
+    public void Ensemble_secret_is_generated_only_if_there_is_no_zoo_cfg_and_no_configured_secret()
     {
         Assert.Equal((Path.Combine("/e", "ensemble.secret"), true), SecretOf(ServerConfiguration.Read(null, ["-DdataDir=/e"], new Hashtable())));
         Assert.Equal(("/s", false), SecretOf(ServerConfiguration.Read(null, ["-Dcoordination.ensembleSecretFile=/s"], new Hashtable())));
@@ -34,7 +34,7 @@ public sealed class ServerConfigurationTests : IDisposable
     }
 
     [Fact]
-    public void Apache_defaults_apply_with_a_file()
+    public void Apache_defaults_apply_if_there_is_a_configuration_file()
     {
         CoordinationServerOptions options = Read("dataDir=/d\n").Options;
         Assert.Equal(IPAddress.IPv6Any, options.ListenAddress);
@@ -200,7 +200,7 @@ public sealed class ServerConfigurationTests : IDisposable
     }
 
     [Fact]
-    public void Data_directory_is_required_with_a_file_and_can_come_from_any_source()
+    public void Data_directory_must_be_set_somewhere_if_there_is_a_configuration_file()
     {
         Assert.Equal("/d", Read("zookeeper.dataDir=/d\n").Options.DataDirectory);
         Assert.Equal("/e", Read("tickTime=100\n", ["-DdataDir=/e"]).Options.DataDirectory);

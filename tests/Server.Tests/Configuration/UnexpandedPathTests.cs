@@ -25,7 +25,7 @@ public sealed class UnexpandedPathTests : IDisposable
         problem => problem.Contains($"{line.Split('=')[0]} contains '{variable}', which the server does not expand", StringComparison.Ordinal));
 
     [Fact]
-    public void Variable_is_refused_in_the_environment_and_in_code_too()
+    public void Unexpanded_variable_is_also_refused_in_a_path_set_by_the_environment_or_in_code()
     {
         Assert.Contains("does not expand", _files.ErrorOf(null, "ZOO_DATA_DIR=$DATA/zk"), StringComparison.Ordinal);
         CoordinationServerOptions options = new() { DataDirectory = "~/zk" };

@@ -58,7 +58,7 @@ public sealed class ApacheSizeLimitTests
     }
 
     [Fact]
-    public void Size_limit_that_Apache_also_honors_applies_with_an_Apache_follower()
+    public void Large_write_is_accepted_with_an_Apache_follower_if_Apache_honors_the_same_size_limit()
     {
         CoreScript script = Lead(limitsSize: false);
         script.AcceptLearner(isOwn: false, sid: 1, accepted: 0);

@@ -55,7 +55,7 @@ public sealed class ZabPaperTests
     }
 
     [Fact]
-    public void L_1_2_leader_sends_its_history_only_after_ACKEPOCH_from_a_quorum_that_is_not_ahead()
+    public void L_1_2_leader_waits_for_ACKEPOCH_from_a_quorum_and_rejects_a_follower_that_is_ahead()
     {
         CoreScript leader = Leader(voters: 5, Z(3, 1), epoch: 3);
         ScriptLink[] links = [leader.AcceptLearner(isOwn: true, 1, accepted: 3), leader.AcceptLearner(isOwn: true, 2, accepted: 3), leader.AcceptLearner(isOwn: true, 3, accepted: 3)];
@@ -179,7 +179,7 @@ public sealed class ZabPaperTests
     }
 
     [Fact]
-    public void F_3_1_and_2_a_follower_appends_proposals_in_order_and_acknowledges_what_is_durable()
+    public void F_3_1_and_2_follower_appends_proposals_in_order_and_acknowledges_them_once_durable()
     {
         (CoreScript script, ScriptLink link) = Follower();
         link.Receive($"LeaderInfo {Z(1, 0)} 00010000", "Diff 0x0", $"NewLeader {Z(1, 0)}", "UpToDate -1");

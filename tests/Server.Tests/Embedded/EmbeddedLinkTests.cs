@@ -36,7 +36,7 @@ public sealed class EmbeddedLinkTests
     }
 
     [Fact]
-    public async Task Multi_can_lose_its_reply()
+    public async Task Multi_is_applied_even_though_its_reply_is_lost()
     {
         await using EmbeddedServer server = await EmbeddedServer.StartAsync(new() { TimeProvider = new FakeTimeProvider() }, Stop);
         await using EmbeddedLink link = server.OpenLink();
@@ -102,7 +102,7 @@ public sealed class EmbeddedLinkTests
     }
 
     [Fact]
-    public async Task Refusing_link_fails_connects_with_ConnectionRefused_until_it_is_restored()
+    public async Task Connecting_through_a_refusing_link_fails_until_the_link_is_restored()
     {
         await using EmbeddedServer server = await EmbeddedServer.StartAsync(new() { TimeProvider = new FakeTimeProvider() }, Stop);
         await using EmbeddedLink link = server.OpenLink();

@@ -156,7 +156,7 @@ public sealed class AccessControlTests
     }
 
     [Fact]
-    public void Super_identity_passes_every_check()
+    public void Super_identity_bypasses_ACLs()
     {
         Acl[] nobody = [new(Permissions.None, "world", "anyone")];
         Identities somebody = new(AccessRules.Default, IPAddress.Loopback);

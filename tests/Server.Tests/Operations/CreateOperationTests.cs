@@ -89,7 +89,7 @@ public sealed class CreateOperationTests
     [InlineData(OpCode.CreateContainer, 1, "/c", true)]
     [InlineData(OpCode.CreateContainer, 2, "/c0000000001", true)]
     [InlineData(OpCode.Create2, 4, "/c", false)]
-    public void Opcode_and_not_the_mode_flag_creates_a_container(OpCode code, int mode, string path, bool container)
+    public void Opcode_decides_whether_a_container_is_created_regardless_of_the_mode_flag(OpCode code, int mode, string path, bool container)
     {
         _client.CreateOrFail("/other");
         Reply reply = _client.Call(code, new CreateRequest("/c", [], Acl.Open, (CreateMode)mode));
@@ -101,7 +101,7 @@ public sealed class CreateOperationTests
     }
 
     [Fact]
-    public void Sequential_names_count_the_children_ever_created()
+    public void Sequence_number_is_the_count_of_children_ever_created()
     {
         _client.CreateOrFail("/s");
         Assert.Equal("/s/n0000000000", _client.CreateOrFail("/s/n", CreateMode.PersistentSequential));

@@ -13,7 +13,7 @@ public sealed class IdentityTests
     private static readonly Acl[] Closed = [new(Permissions.None, "world", "anyone")];
 
     [Fact]
-    public void Super_digest_passes_every_check_and_adds_an_unnamed_super_identity()
+    public void Super_digest_bypasses_ACLs_and_adds_a_super_identity_with_an_empty_id()
     {
         ReplicaDriver driver = With(new AccessRules { SuperDigest = "super:0bX78nEegDzJM3ju0iLBEJdWzjg=" });
         driver.Connect().Create("/closed", acl: Closed).Read<CreateResponse>();
@@ -94,7 +94,7 @@ public sealed class IdentityTests
     }
 
     [Fact]
-    public void The_super_users_certificate_passes_every_check()
+    public void Superuser_certificate_bypasses_ACLs()
     {
         ReplicaDriver driver = With(new AccessRules { HasX509 = true, SuperSubject = Subject });
         driver.Connect().Create("/closed", acl: Closed).Read<CreateResponse>();

@@ -43,7 +43,7 @@ public sealed class CommitRaceTests
     }
 
     [Fact]
-    public void Second_of_two_connections_that_resume_a_session_gets_it()
+    public void Later_connection_wins_if_two_connections_resume_the_same_session()
     {
         TestClient client = _driver.Connect();
         _driver.AutoPersist = false;

@@ -94,7 +94,7 @@ public sealed class LongTransactionTests
     }
 
     [Fact]
-    public void Multi_that_fails_late_fits_in_one_transaction_with_all_its_errors()
+    public void Large_multi_that_fails_near_its_end_fits_in_one_transaction_with_all_its_errors()
     {
         TestClient client = LongNamed(60_000);
         for (int count = 31; count < 35; count++)
@@ -110,7 +110,7 @@ public sealed class LongTransactionTests
     }
 
     [Fact]
-    public void Create_is_refused_only_close_to_the_transaction_limit()
+    public void Create_is_refused_only_if_its_size_is_close_to_the_transaction_limit()
     {
         const int Longest = 4096;
         ReplicaDriver driver = new(_driver.Options with { MaxBufferBytes = Longest });

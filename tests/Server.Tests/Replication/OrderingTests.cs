@@ -71,7 +71,7 @@ public sealed class OrderingTests
     }
 
     [Fact]
-    public void Each_read_sees_exactly_the_writes_before_it()
+    public void Pipelined_read_sees_earlier_writes_and_no_later_ones()
     {
         _client.Send(OpCode.SetData, new SetDataRequest("/a", [1], -1));
         _client.Send(OpCode.GetData, new GetDataRequest("/a", false));

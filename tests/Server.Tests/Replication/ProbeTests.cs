@@ -44,7 +44,7 @@ public sealed class ProbeTests
     }
 
     [Fact]
-    public void Renegotiating_a_longer_timeout_does_not_lower_the_probe_rate()
+    public void Renegotiating_a_longer_timeout_does_not_lower_the_allowed_quorum_probe_rate()
     {
         TestClient client = _driver.Connect(timeout: 4_000);
         TestClient again = _driver.Accept();

@@ -83,7 +83,7 @@ public sealed class QueuedReadTests : IAnswerShare
     }
 
     [Fact]
-    public void Counting_a_large_subtree_ends_the_iteration()
+    public void Counting_a_large_subtree_uses_up_the_budget_of_the_loop_iteration()
     {
         _driver.AutoPersist = true;
         for (int i = 0; i < 11; i++)

@@ -24,7 +24,7 @@ public sealed class TreeReserveTests
     private long TreeBytes => _server.Replica.State.Tree.MemoryBytes;
 
     [Fact]
-    public void Only_small_ephemeral_znodes_and_containers_use_the_reserve()
+    public void Only_small_ephemeral_znodes_and_containers_may_use_the_memory_reserve()
     {
         Assert.Equal(ErrorCode.NotReadOnly, _client.Create("/large", new byte[4096], CreateMode.Ephemeral).Error);
         Assert.Equal(ErrorCode.Ok, CreateContainer(_client, "/locks"));
@@ -40,7 +40,7 @@ public sealed class TreeReserveTests
 
     /// <summary>A client that keeps creating znodes with their parents leaves containers that never get a child.</summary>
     [Fact]
-    public void Session_that_uses_up_its_share_leaves_the_rest_of_the_reserve_for_others()
+    public void One_session_cannot_use_more_than_its_share_of_the_memory_reserve()
     {
         Assert.InRange(TakeShare(_client, "/a"), 10, 40);
         Assert.InRange(TreeBytes - Limit, 1, Reserve / 16);
@@ -49,7 +49,7 @@ public sealed class TreeReserveTests
     }
 
     [Fact]
-    public void Deleted_znodes_and_failed_multis_do_not_use_the_sessions_share()
+    public void Deleted_znodes_and_failed_multis_do_not_count_toward_a_sessions_share_of_the_reserve()
     {
         TestClient other = _server.Connect();
         MultiOperation create = new(OpCode.Create, "/lock", new byte[1000], Acl.Open, CreateMode.Ephemeral);

@@ -42,7 +42,7 @@ public sealed class MemoryTrimmerTests
     }
 
     [Fact]
-    public void Connections_closed_after_an_unrelated_collection_still_trigger_one()
+    public void Closing_connections_triggers_a_garbage_collection_even_after_an_unrelated_one()
     {
         long ended = 0;
         MemoryTrimmer memory = new(() => ended, TimeProvider.System);

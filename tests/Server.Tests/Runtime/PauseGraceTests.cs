@@ -10,7 +10,7 @@ public sealed class PauseGraceTests
     private readonly PauseGrace _grace = new();
 
     [Fact]
-    public void Punctual_tick_runs_and_a_late_tick_is_deferred_once()
+    public void Tick_runs_if_it_is_on_time_and_is_deferred_once_if_it_is_late()
     {
         Assert.Equal(1_000, _grace.Plan(1_000));
         Assert.False(_grace.MayTick(999, 1_000));

@@ -180,7 +180,7 @@ public sealed class HandshakeTests
     }
 
     [Fact]
-    public void Session_of_a_client_that_disconnects_before_the_response_expires()
+    public void Session_expires_if_its_client_disconnects_before_the_handshake_response()
     {
         _driver.AutoPersist = false;
         TestClient client = _driver.Accept();

@@ -66,7 +66,7 @@ public sealed class SessionPartsTests
     }
 
     [Fact]
-    public void Ended_session_is_forgotten_on_time_even_if_no_other_session_ends()
+    public void Record_of_an_ended_session_expires_on_time_even_if_no_other_session_ends()
     {
         var ended = new EndedSessions(1000);
         ended.Add(1, 0);

@@ -14,7 +14,7 @@ public sealed class SessionPasswordTests
     private static readonly byte[] Secret = [.. "a secret of an ensemble"u8];
 
     [Fact]
-    public void A_keyed_password_depends_on_secret_and_session()
+    public void Keyed_password_depends_on_the_secret_and_the_session_id()
     {
         SessionPasswords keyed = new(Secret, Since);
         byte[] password = keyed.For(Since);
@@ -29,7 +29,7 @@ public sealed class SessionPasswordTests
     }
 
     [Fact]
-    public void Session_older_than_the_secret_accepts_either_password()
+    public void Session_older_than_the_secret_accepts_the_Apache_or_the_keyed_password()
     {
         SessionPasswords keyed = new(Secret, Since);
         Assert.True(keyed.Matches(Since - 1, SessionPassword.For(Since - 1)));
@@ -84,7 +84,7 @@ public sealed class SessionPasswordTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void Server_that_always_had_the_secret_accepts_Apache_passwords_only_for_Apache_session_ids(bool isMember)
+    public void Server_that_always_had_a_secret_accepts_Apache_passwords_only_for_Apache_sessions(bool isMember)
     {
         SessionPasswords keyed = new(Secret, SessionIds.First(3, SessionPasswords.AlwaysKeyedMilliseconds)) { AreShared = isMember };
         long own = SessionIds.First(1, new DateTimeOffset(2026, 1, 1, 0, 0, 0, TimeSpan.Zero).ToUnixTimeMilliseconds());
@@ -122,7 +122,7 @@ public sealed class SessionPasswordTests
     }
 
     [Fact]
-    public void Random_passwords_never_match()
+    public void Randomly_guessed_passwords_are_rejected()
     {
         SessionPasswords keyed = new(Secret, Since);
         Random random = new(20261120);

@@ -12,7 +12,7 @@ public sealed class CompactTextTests
     ];
 
     [Fact]
-    public void Text_equals_only_its_own_UTF8_bytes()
+    public void String_equals_only_its_own_UTF8_encoding()
     {
         foreach (string left in Texts)
         {

@@ -76,7 +76,7 @@ public sealed class DiskCommandTests
     }
 
     [Fact]
-    public void Random_runs_with_crashes_lose_nothing_that_was_confirmed()
+    public void Random_runs_with_crashes_lose_no_confirmed_write()
     {
         int seeds = TestScale.Of(50, 600, 5000);
         int crashes = 0;

@@ -39,7 +39,7 @@ public sealed class DynamicConfigurationFilesTests
     }
 
     [Fact]
-    public void Committed_configuration_has_its_version_in_the_file_name_and_a_proposed_one_in_the_content()
+    public void Version_is_in_the_file_name_once_committed_and_in_the_content_while_proposed()
     {
         SimulatedDisk disk = Disk();
         DynamicConfigurationFiles files = new(disk, Static);
@@ -58,7 +58,7 @@ public sealed class DynamicConfigurationFilesTests
     }
 
     [Fact]
-    public void Configuration_replaced_by_a_proposal_is_found_regardless_of_the_static_file()
+    public void ReadReplacedBy_returns_the_configuration_before_a_proposal_regardless_of_zoo_cfg()
     {
         SimulatedDisk disk = Disk();
         DynamicConfigurationFiles files = new(disk, Static);

@@ -75,7 +75,7 @@ public sealed class EpochFilesTests
     }
 
     [Fact]
-    public void Crash_at_any_point_leaves_the_saved_epochs_or_those_being_saved()
+    public void Crash_at_any_point_leaves_either_the_old_or_the_new_epochs()
     {
         SimulatedDisk whole = new();
         new Workload(whole).Run();
@@ -100,7 +100,7 @@ public sealed class EpochFilesTests
 
     /// <summary>The format has no checksum, but a flipped bit must never produce epochs that are out of order.</summary>
     [Fact]
-    public void Flipped_bit_is_refused_or_leaves_the_epochs_in_order()
+    public void Flipped_bit_in_an_epoch_file_is_either_detected_or_leaves_the_epochs_in_order()
     {
         var last = Zxid.Create(12, 3);
         int refused = 0;

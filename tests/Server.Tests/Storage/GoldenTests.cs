@@ -70,7 +70,7 @@ public sealed class GoldenTests
     }
 
     [Fact]
-    public void Missing_end_marker_drops_the_last_record_and_is_refused_in_an_earlier_record()
+    public void Record_without_an_end_marker_is_dropped_if_it_is_the_last_and_refused_otherwise()
     {
         SimulatedDisk golden = Golden.Load("plain");
         byte[] log = golden.Get(Golden.File(Log));
@@ -142,7 +142,7 @@ public sealed class GoldenTests
     }
 
     [Fact]
-    public void A_changed_byte_in_the_newest_snapshot_falls_back_to_the_one_before()
+    public void Recovery_uses_the_previous_snapshot_if_a_byte_of_the_newest_one_is_changed()
     {
         SimulatedDisk golden = Golden.Load("restarted");
         Outcome older = Older(golden);
@@ -161,7 +161,7 @@ public sealed class GoldenTests
     }
 
     [Fact]
-    public void Truncated_snapshot_falls_back_to_the_previous_one()
+    public void Recovery_uses_the_previous_snapshot_if_the_newest_one_is_truncated()
     {
         SimulatedDisk golden = Golden.Load("restarted");
         Outcome older = Older(golden);

@@ -20,7 +20,7 @@ public sealed class HistoryCostTests
     private static StorageOptions Options => new() { DataDirectory = "/data", PreAllocSizeKiB = 0, Random = new Random(1) };
 
     [Fact]
-    public void The_end_of_a_long_log_is_read_without_its_beginning()
+    public void Reading_the_tail_of_a_long_log_does_not_scan_its_beginning()
     {
         using StorageEngine engine = OpenWithLog();
         _disk.BytesRead = 0;

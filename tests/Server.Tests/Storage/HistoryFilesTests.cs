@@ -112,7 +112,7 @@ public sealed class HistoryFilesTests
 
     /// <summary>A later epoch may start right after the purged logs, so the remaining files do not reveal the gap.</summary>
     [Fact]
-    public void History_is_neither_located_nor_read_across_a_purged_gap()
+    public void History_cannot_be_located_or_read_across_purged_logs()
     {
         using StorageEngine engine = StorageEngine.Open(Logged([], rollEvery: 100), Options with { SnapRetainCount = 1 });
         engine.AppendAndFlush(Batch(Epoch(1, 5)));
@@ -180,7 +180,7 @@ public sealed class HistoryFilesTests
     [InlineData(500, 199, 6)]
     [InlineData(5000, 1000, 0)]
     [InlineData(5000, 0, 7)]
-    public void Logs_are_kept_for_lagging_members_while_cheaper_than_a_snapshot_and_space_allows(long cheap, long room, int kept)
+    public void Logs_for_lagging_members_are_kept_if_they_cost_less_than_a_snapshot_and_fit_on_disk(long cheap, long room, int kept)
     {
         (Zxid First, long Length)[] logs = [.. Enumerable.Range(0, 10).Select(static i => (new Zxid((10 * i) + 1), 100L))];
         Assert.Equal(kept, Retention.KeepForLagging(logs, firstKept: 7, cheap, room));

@@ -55,7 +55,7 @@ public sealed class InheritedFilesTests
     [InlineData("real/a", "link/b", false)]
     [InlineData("real", "loop", false)]
     [InlineData("real/same", "later/same", false)]
-    public void Log_directory_is_separate_only_if_it_is_another_directory(string data, string logs, bool isSame)
+    public void Two_paths_to_one_directory_do_not_count_as_a_separate_log_directory(string data, string logs, bool isSame)
     {
         LinuxOnly.Require();
         using TempDirectory home = new();

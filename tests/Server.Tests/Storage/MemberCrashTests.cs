@@ -150,7 +150,7 @@ public sealed class MemberCrashTests
     }
 
     [Fact]
-    public void A_start_without_a_gap_removes_nothing()
+    public void Member_start_removes_no_file_if_the_history_has_no_gap()
     {
         SimulatedDisk disk = Member(5);
         string[] before = Names(disk);

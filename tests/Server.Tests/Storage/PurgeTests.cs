@@ -51,7 +51,7 @@ public sealed class PurgeTests : IDisposable
 
     /// <summary>A full disk may block writes, so the purge cannot wait for a new log to start before it deletes the obsolete log.</summary>
     [Fact]
-    public void PurgeToNewest_keeps_only_what_a_start_needs_and_is_safe_at_any_power_loss()
+    public void PurgeToNewest_keeps_only_the_files_needed_for_recovery_and_is_crash_safe()
     {
         SimulatedDisk whole = new();
         int operations;

@@ -17,7 +17,7 @@ public sealed class ReadAheadTests
     }
 
     [Fact]
-    public void Parts_arrive_in_order_and_are_reused()
+    public void Buffers_are_delivered_in_order_and_reused()
     {
         int made = 0;
         using ReadAhead<Part> ahead = new(() => new Part { Number = ++made }, reader =>
@@ -38,7 +38,7 @@ public sealed class ReadAheadTests
     }
 
     [Fact]
-    public void Reader_exception_is_thrown_after_the_completed_parts()
+    public void Reader_exception_is_thrown_after_the_completed_buffers_are_delivered()
     {
         using ReadAhead<Part> ahead = new(() => new Part(), reader =>
         {

@@ -12,7 +12,7 @@ public sealed class DenseBlocksTests
     [InlineData(2_000, 2_000)]
     [InlineData(22_000, 22_000)]
     [InlineData(1, 12_000)]
-    public void Overwrites_keep_all_values_and_waste_at_most_a_third(int smallest, int largest)
+    public void Overwrites_keep_all_values_and_memory_overhead_stays_within_one_third(int smallest, int largest)
     {
         Slab<ZnodeRecord> znodes = new();
         ContentBlocks blocks = new(znodes, denseFrom: 200_000);

@@ -62,7 +62,7 @@ public sealed class TreeDigestTests
     }
 
     [Fact]
-    public void Create_and_delete_leave_only_the_parents_changed_stat_in_the_digest()
+    public void Creating_and_deleting_a_znode_changes_the_digest_only_through_the_parents_stat()
     {
         var left = new DataTree();
         left.Create("/a", [1], AclTable.OpenList, 0, 1, new Zxid(1), 1, out _);

@@ -71,7 +71,7 @@ public sealed class SiblingEventTests
     [Theory]
     [InlineData(SiblingListing.MaxChildren, true)]
     [InlineData(SiblingListing.MaxChildren + 1, false)]
-    public void Event_lists_the_siblings_only_for_short_queues(int remaining, bool isListed)
+    public void Event_lists_the_siblings_only_if_the_parent_has_few_children(int remaining, bool isListed)
     {
         _waiter.Exists(OptInPath);
         for (int i = 1; i < remaining; i++)

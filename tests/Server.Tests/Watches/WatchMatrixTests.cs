@@ -60,7 +60,7 @@ public sealed class WatchMatrixTests
     }
 
     [Fact]
-    public void Registering_twice_gives_one_event()
+    public void Watch_registered_twice_fires_once()
     {
         _other.CreateOrFail(P);
         for (int i = 0; i < 2; i++)
@@ -95,7 +95,7 @@ public sealed class WatchMatrixTests
     }
 
     [Fact]
-    public void No_read_shows_a_change_before_its_event()
+    public void Watch_event_arrives_before_any_read_that_shows_the_change()
     {
         _other.CreateOrFail(P);
         Register("data");

@@ -54,7 +54,7 @@ public sealed class BackgroundCheckTests : IDisposable
     }
 
     [Fact]
-    public async Task Commands_that_arrive_during_a_disk_check_share_the_next_check()
+    public async Task Commands_that_arrive_during_a_disk_check_are_all_answered_by_the_next_check()
     {
         const int Askers = 100;
         CancellationToken cancellation = TestContext.Current.CancellationToken;

@@ -55,7 +55,7 @@ public sealed class DumpTests
     [InlineData("cons")]
     [InlineData("stat")]
     [InlineData("dump")]
-    public void Clients_that_do_not_read_their_listings_share_a_few_copies(string word)
+    public void Listings_buffered_for_slow_clients_are_shared_instead_of_copied_per_client(string word)
     {
         const int Askers = 50;
         using TrafficDriver server = new(new TrafficLimits());

@@ -19,7 +19,7 @@ public sealed class AdminSecurityTests : IDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Open_root_ACL_authorizes_only_the_superuser(bool skipAcl)
+    public async Task Only_the_superuser_may_run_protected_commands_if_the_root_ACL_is_open(bool skipAcl)
     {
         CoordinationServerOptions options = Options();
         options.Security.SkipAccessLists = skipAcl;
@@ -56,7 +56,7 @@ public sealed class AdminSecurityTests : IDisposable
     }
 
     [Fact]
-    public async Task Identity_needs_its_own_ACL_entry_with_all_permissions_on_the_root()
+    public async Task Admin_user_needs_an_explicit_root_ACL_entry_with_all_permissions()
     {
         await using TestServer server = await TestServer.StartAsync(Options());
         await SetRootAclAsync(server,

@@ -45,7 +45,7 @@ public sealed class AdminServerTests : IDisposable
             StringComparison.Ordinal);
 
     [Fact]
-    public void Default_address_is_all_interfaces_with_a_file_and_loopback_when_hosted()
+    public void Default_address_is_all_interfaces_with_zoo_cfg_and_loopback_when_hosted()
     {
         (CoordinationServerOptions file, CoordinationServerOptions hosted) = (Read([]).Options, new());
         Assert.Equal((WildcardAddress.Address, WildcardAddress.Address), (file.Admin.ListenAddress, file.Prometheus.ListenAddress));
@@ -78,7 +78,7 @@ public sealed class AdminServerTests : IDisposable
     }
 
     [Fact]
-    public async Task Every_read_only_command_answers_under_each_of_its_names()
+    public async Task Every_read_only_command_responds_under_each_of_its_aliases()
     {
         await using TestServer server = await TestServer.StartAsync(HttpProbe.Options(_directory.Path));
         string index = (await server.Host.GetAsync("/commands")).Text;
@@ -110,7 +110,7 @@ public sealed class AdminServerTests : IDisposable
     }
 
     [Fact]
-    public async Task A_reply_of_many_slices_is_complete()
+    public async Task Large_reply_written_in_many_slices_is_complete()
     {
         await using TestServer server = await TestServer.StartAsync(HttpProbe.Options(_directory.Path));
         using RawClient client = await server.ConnectAsync();

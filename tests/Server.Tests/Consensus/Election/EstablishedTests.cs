@@ -17,7 +17,7 @@ public sealed class EstablishedTests
     }
 
     [Fact]
-    public void Own_vote_does_not_count_toward_the_quorum_of_an_established_leader()
+    public void Joining_servers_own_vote_does_not_count_toward_confirming_an_established_leader()
     {
         LeaderElection election = StartedElection(1);
         election.Receive(2, NotificationOf(PeerState.Leading, Vote(2, epoch: 4, round: 9)), 0);
@@ -86,7 +86,7 @@ public sealed class EstablishedTests
     }
 
     [Fact]
-    public void Server_becomes_leader_on_its_followers_votes_only_if_they_are_from_its_round()
+    public void Votes_from_followers_elect_a_server_only_if_they_are_from_the_current_round()
     {
         LeaderElection election = StartedElection(2);
         election.Receive(1, NotificationOf(PeerState.Following, Vote(2)), 0);
@@ -137,7 +137,7 @@ public sealed class EstablishedTests
     }
 
     [Fact]
-    public void Observer_without_a_leader_resends_at_least_every_five_seconds()
+    public void Observer_without_a_leader_resends_its_notification_at_least_every_five_seconds()
     {
         LeaderElection election = NewElection(4, Majority(3, observers: 1));
         election.Begin(new Candidacy(election.Electorate, IsObserver: true, Zxid.Create(1, 9), 1), 0);
@@ -174,7 +174,7 @@ public sealed class EstablishedTests
     }
 
     [Fact]
-    public void Newer_configuration_ends_the_election_and_is_used_in_the_next_one()
+    public void Receiving_a_newer_configuration_ends_the_election_and_the_next_election_uses_it()
     {
         QuorumConfiguration newer = Ballots.Configuration([1, 2, 4], version: 0x100000005);
         LeaderElection election = StartedElection(4, Ballots.Configuration([1, 2, 4]), adopts: true);

@@ -62,7 +62,7 @@ public sealed class LookingTests
     }
 
     [Fact]
-    public void Server_joins_a_later_round_and_votes_for_the_better_of_the_received_and_its_initial_vote()
+    public void Server_that_joins_a_later_round_compares_the_received_vote_with_its_initial_vote()
     {
         LeaderElection election = StartedElection(2, counter: 5);
         election.Receive(3, NotificationOf(PeerState.Looking, Vote(3, counter: 9)), 0);

@@ -27,14 +27,14 @@ public sealed class IntegrityScriptTests
 
     [Theory]
     [MemberData(nameof(Views))]
-    public void Tree_is_foreign_only_if_it_should_contain_the_ensemble_identity_and_does_not(string? text, bool isForeign)
+    public void Tree_belongs_to_another_ensemble_only_if_it_lacks_the_expected_ensemble_identity(string? text, bool isForeign)
     {
         IdentityView own = new(IsKnown: true, LocalIdentity, Z(2, 1), Z(2, 500), IsCommitted: true);
         Assert.Equal((isForeign, isForeign), (own.Contradicts(IdentityView.Parse(text)), IdentityView.Parse(text).Contradicts(own)));
     }
 
     [Fact]
-    public void Votes_from_and_for_a_foreign_member_do_not_count()
+    public void Votes_from_and_for_a_member_of_another_ensemble_do_not_count()
     {
         CoreScript script = Member(Z(1, 500), committed: Z(1, 500));
         string? foreign = new IdentityView(true, ForeignIdentity, Z(1, 1), Z(9, 5), IsCommitted: true).Format();
@@ -96,7 +96,7 @@ public sealed class IntegrityScriptTests
     }
 
     [Fact]
-    public void Leader_without_a_history_description_cannot_truncate_committed_transactions_by_sending_later_ones()
+    public void Leader_that_sends_no_history_metadata_cannot_truncate_committed_transactions()
     {
         CoreScript script = Member(Z(1, 1000), Z(1, 900));
         ScriptLink link = Follow(script);
@@ -110,7 +110,7 @@ public sealed class IntegrityScriptTests
     [Theory]
     [InlineData(0)]
     [InlineData(1)]
-    public void Leader_without_a_history_description_cannot_replace_standalone_or_foreign_data_with_a_snapshot(int epoch)
+    public void Leader_that_sends_no_history_metadata_cannot_overwrite_standalone_or_foreign_data(int epoch)
     {
         CoreScript script = Member(Z(epoch, 1000), Z(epoch, 1000));
         ScriptLink link = Follow(script);
@@ -157,7 +157,7 @@ public sealed class IntegrityScriptTests
     }
 
     [Fact]
-    public void Digest_of_a_tree_copied_from_the_leader_does_not_count_against_another_follower()
+    public void Follower_that_copied_the_leaders_tree_cannot_outvote_another_followers_digest()
     {
         (CoreScript script, ScriptLink[] links) = Leader(followers: 2, digest: 7);
         links[0].Receive($"{IntegrityPackets.Digest} 0x0 {8:X16}");
@@ -219,7 +219,7 @@ public sealed class IntegrityScriptTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void Member_does_not_join_a_foreign_leader_and_does_not_record_it_as_refused(bool inElection)
+    public void Member_ignores_a_leader_of_another_ensemble_without_recording_a_refusal(bool inElection)
     {
         CoreScript script = Member(Z(1, 500), Z(1, 500));
         IdentityView foreign = new(true, ForeignIdentity, Z(1, 1), Z(2, 7), IsCommitted: true);

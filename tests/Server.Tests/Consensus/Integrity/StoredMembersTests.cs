@@ -25,7 +25,7 @@ public sealed class StoredMembersTests
     }
 
     [Fact]
-    public void An_empty_member_does_not_complete_the_quorum_of_a_member_with_history()
+    public void Empty_member_does_not_form_a_quorum_with_a_member_that_has_history()
     {
         SimulatedEnsemble cluster = NewCluster();
         cluster[1].Start();

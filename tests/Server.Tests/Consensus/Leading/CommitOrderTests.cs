@@ -11,7 +11,7 @@ public sealed class CommitOrderTests
     [Theory]
     [InlineData(3, 4)]
     [InlineData(5, 2)]
-    public void Commit_point_is_what_a_majority_has_acknowledged_in_every_interleaving(int voters, int proposals)
+    public void Commit_point_is_the_highest_zxid_acknowledged_by_a_majority_in_every_interleaving(int voters, int proposals)
     {
         Quorum quorum = Quorum.MajorityOf(Enumerable.Range(1, voters).Select(static sid => (long)sid));
         long[] acknowledged = new long[voters];
@@ -78,7 +78,7 @@ public sealed class CommitOrderTests
     }
 
     [Fact]
-    public void Syncs_complete_in_order_after_a_quorum_answers_a_later_ping_and_earlier_proposals_commit()
+    public void Syncs_complete_in_order_and_wait_for_a_quorum_ping_and_for_earlier_commits()
     {
         var syncs = new QuorumSyncs();
         syncs.Add(null, new Zxid(5));

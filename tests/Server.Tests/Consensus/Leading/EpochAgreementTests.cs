@@ -13,7 +13,7 @@ public sealed class EpochAgreementTests
         new(new Membership(new SimulatedEnsemble(voters, observers).Configuration), sid: 1, new Epochs(accepted, current, new ZabOutbox()), Last);
 
     [Fact]
-    public void The_epoch_is_one_above_the_highest_that_a_quorum_has_accepted()
+    public void New_epoch_is_one_above_the_highest_accepted_epoch_in_the_quorum()
     {
         EpochAgreement agreement = Agreement(voters: 5);
         Assert.False(agreement.Hear(2, 9));
@@ -74,7 +74,7 @@ public sealed class EpochAgreementTests
     }
 
     [Fact]
-    public void Promises_from_observers_and_untrusted_databases_do_not_count()
+    public void Epoch_acknowledgements_from_observers_and_members_with_untrusted_data_do_not_count()
     {
         EpochAgreement agreement = Agreement(voters: 3, observers: 1);
         agreement.Hear(2, 3);

@@ -63,7 +63,7 @@ public sealed class LeadershipTransferScriptTests
     }
 
     [Fact]
-    public void Transfer_waits_as_long_for_the_remaining_entries_as_the_successor_took_for_the_probe()
+    public void Transfer_allows_more_catch_up_time_to_a_successor_that_acknowledged_the_probe_slowly()
     {
         (CoreScript script, ScriptLink[] followers) = StartLeader();
         script.RunIteration(static core => core.HandOverTo(1));

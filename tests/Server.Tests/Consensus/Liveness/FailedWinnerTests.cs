@@ -48,7 +48,7 @@ public sealed class FailedWinnerTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void Ensemble_waits_for_an_unreachable_member_if_no_other_has_a_committed_entry(bool refuses)
+    public void Ensemble_waits_for_an_unreachable_member_if_no_other_running_member_has_the_last_commit(bool refuses)
     {
         FaultyEnsemble cluster = new FaultyEnsemble(3).StartLedByFirst();
         cluster.Cluster.Crash(cluster[3]);
@@ -101,7 +101,7 @@ public sealed class FailedWinnerTests
     }
 
     [Fact]
-    public void Only_fully_connected_member_does_not_lead_if_it_lacks_a_committed_entry()
+    public void Member_that_lacks_a_committed_entry_does_not_lead_even_if_only_it_reaches_all_others()
     {
         FaultyEnsemble cluster = new FaultyEnsemble(5).StartLedByFirst();
         cluster.Cluster.Crash(cluster[2]);
@@ -118,7 +118,7 @@ public sealed class FailedWinnerTests
     }
 
     [Fact]
-    public void Member_that_waited_alone_becomes_a_candidate_as_soon_as_a_quorum_is_up()
+    public void Member_that_started_alone_becomes_a_candidate_as_soon_as_a_quorum_is_up()
     {
         FaultyEnsemble cluster = new(3);
         cluster[3].Start();
@@ -129,7 +129,7 @@ public sealed class FailedWinnerTests
     }
 
     [Fact]
-    public void Withdrawn_candidate_runs_again_after_any_vote_even_one_that_it_rejects()
+    public void Withdrawn_candidate_votes_for_itself_again_after_it_receives_even_a_rejected_vote()
     {
         CoreScript script = new(sid: 2, voters: 3, options: FaultyEnsemble.Defaults);
         script.Core.Votes.IgnoreVotesFor(new(Leader: 1, Zxid: default, PeerEpoch: 0, Round: 0));
@@ -142,7 +142,7 @@ public sealed class FailedWinnerTests
     [Theory]
     [InlineData(3, true)]
     [InlineData(1, false)]
-    public void An_unconfirmed_leader_is_followed_only_if_it_has_the_same_voters(int itsVoters, bool follows)
+    public void Member_follows_a_leader_that_no_quorum_confirms_only_if_their_voter_lists_match(int itsVoters, bool follows)
     {
         CoreScript script = new(sid: 2, voters: 3, options: FaultyEnsemble.Defaults);
         string members = new SimulatedEnsemble(itsVoters).Configuration.ToString();

@@ -88,7 +88,7 @@ public sealed class HeartbeatTests
     }
 
     [Fact]
-    public void Repeated_notifications_keep_a_busy_member_alive_only_until_syncLimit()
+    public void Election_notifications_keep_a_busy_member_connected_only_until_syncLimit()
     {
         FaultyEnsemble cluster = new FaultyEnsemble(2, options: static o => o with { Tick = 2000, SyncLimit = 5 }).StartLedByFirst();
         cluster.Vanish(1);

@@ -88,7 +88,7 @@ public sealed class FollowerScriptTests
     [Theory]
     [InlineData(1, true)]
     [InlineData(0, false)]
-    public void Implausible_epoch_is_accepted_only_by_a_server_without_an_epoch(int accepted, bool refuses)
+    public void Implausibly_high_epoch_is_accepted_only_by_a_server_that_has_no_epoch_yet(int accepted, bool refuses)
     {
         (CoreScript script, ScriptLink link) = ConnectedFollower(accepted: accepted, current: accepted);
         link.TakeSent();
@@ -216,7 +216,7 @@ public sealed class FollowerScriptTests
     [InlineData(false, true)]
     [InlineData(true, false)]
     [InlineData(true, true)]
-    public void Follower_discards_an_unlogged_reconfiguration_that_the_leaders_history_lacks(bool isInHistory, bool bySnapshot)
+    public void Follower_discards_an_unlogged_reconfiguration_that_is_not_in_the_leaders_history(bool isInHistory, bool bySnapshot)
     {
         (CoreScript script, ScriptLink link) = ConnectedFollower(Z(1, 4), accepted: 2, current: 1, options: static options => options with { ReconfigEnabled = true });
         script.Configurations[Z(1, 5)] = Voters(3);
@@ -237,7 +237,7 @@ public sealed class FollowerScriptTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void Follower_discards_an_unlogged_reconfiguration_that_a_later_snapshot_lacks(bool isKnown)
+    public void Follower_discards_an_unlogged_reconfiguration_that_is_not_in_a_later_snapshot(bool isKnown)
     {
         (CoreScript script, ScriptLink link) = ConnectedFollower(Z(1, 4), accepted: 2, current: 1, options: static options => options with { ReconfigEnabled = true });
         QuorumConfiguration change = QuorumConfiguration.Parse(Voters(3)).WithVersion(Z(1, 5).Value);
@@ -350,7 +350,7 @@ public sealed class FollowerScriptTests
     }
 
     [Fact]
-    public void Server_stops_requesting_a_snapshot_for_a_failed_truncation_after_it_starts_its_own_epoch()
+    public void Failed_truncation_no_longer_forces_a_snapshot_once_the_server_starts_its_own_epoch()
     {
         (CoreScript script, ScriptLink link) = ConnectedFollower(Z(1, 5), accepted: 1, current: 1);
         link.Receive("LeaderInfo 0x200000000 00010000");

@@ -222,7 +222,7 @@ public sealed class LeaderRelayTests
     }
 
     [Fact]
-    public void Learner_that_connects_during_the_election_is_kept_only_if_the_server_soon_leads()
+    public void Learner_that_connects_during_an_election_is_dropped_unless_the_server_wins_in_time()
     {
         var script = new CoreScript(sid: 2);
         ScriptLink early = script.AcceptLearner(isOwn: true, sid: 1, accepted: 0);

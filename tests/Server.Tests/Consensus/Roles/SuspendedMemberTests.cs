@@ -24,7 +24,7 @@ public sealed class SuspendedMemberTests
     }
 
     [Fact]
-    public void Suspended_member_reports_the_leader_to_a_looking_voter_and_votes_only_if_that_voter_persists()
+    public void Suspended_member_reports_the_leader_and_wakes_only_if_a_voter_keeps_looking()
     {
         SendLookingVote(3, round: 2);
         SendLookingVote(3, round: 2);
@@ -58,7 +58,7 @@ public sealed class SuspendedMemberTests
     }
 
     [Fact]
-    public void Suspended_member_wakes_for_an_unknown_voter_with_a_newer_configuration()
+    public void Suspended_member_wakes_when_an_unknown_voter_sends_a_newer_configuration()
     {
         SendLookingVote(4, round: 2);
         Assert.True(_script.Core.Status.IsSuspendedForDisk);

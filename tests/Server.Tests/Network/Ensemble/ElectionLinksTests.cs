@@ -30,7 +30,7 @@ public sealed class ElectionLinksTests
     }
 
     [Fact]
-    public void Connection_to_a_lower_id_is_kept_and_carries_the_newest_message_once()
+    public void Connection_to_a_server_with_a_lower_id_stays_open_and_sends_the_newest_message_once()
     {
         _links.Send(2, Message(1));
         _links.Send(2, Message(2));
@@ -46,7 +46,7 @@ public sealed class ElectionLinksTests
     }
 
     [Fact]
-    public void Connection_to_a_higher_id_only_requests_a_callback()
+    public void Connection_to_a_server_with_a_higher_id_is_closed_so_that_it_connects_back()
     {
         _links.Send(8, Message(1));
         Take();
@@ -60,7 +60,7 @@ public sealed class ElectionLinksTests
     }
 
     [Fact]
-    public void Lower_id_is_called_back_at_the_address_in_its_greeting()
+    public void Server_with_a_lower_id_is_called_back_at_the_address_in_its_greeting()
     {
         _links.Accepted(77, From(2, new HostPort("0.0.0.0", 3888), PeerAddress));
         ElectionLinkAction[] actions = Take();
@@ -141,7 +141,7 @@ public sealed class ElectionLinksTests
     }
 
     [Fact]
-    public void Address_announced_during_a_connect_attempt_is_tried_next()
+    public void Address_announced_during_a_connect_attempt_is_used_for_the_next_attempt()
     {
         _links.Send(2, Message(1));
         Take();

@@ -64,7 +64,7 @@ public sealed class ElectionTransportTests
     }
 
     [Fact]
-    public async Task Higher_id_calls_back_at_the_address_in_the_greeting()
+    public async Task Server_with_the_higher_id_connects_back_to_the_address_in_the_greeting()
     {
         await using var server = new ElectingServer(3);
         await server.ListenAsync();
@@ -85,7 +85,7 @@ public sealed class ElectionTransportTests
     }
 
     [Fact]
-    public async Task Lower_id_keeps_the_newest_connection_and_resends_its_last_notification()
+    public async Task Server_with_the_lower_id_keeps_the_newest_connection_and_resends_its_last_notification()
     {
         await using var server = new ElectingServer(1);
         await server.ListenAsync();

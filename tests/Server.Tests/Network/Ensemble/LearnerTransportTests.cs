@@ -98,7 +98,7 @@ public sealed class LearnerTransportTests : IAsyncDisposable
     /// A newly elected Apache leader opens its port 200 ms after a Coordination server knows the result. Followers retry for 400 ms.
     /// </summary>
     [Fact]
-    public async Task Connecting_to_a_leader_that_is_not_listening_yet_is_retried_as_long_as_in_Apache()
+    public async Task Learner_retries_a_leader_that_is_not_listening_yet_for_as_long_as_Apache_does()
     {
         LinuxOnly.Require();
         LearnerTransport transport = Create(TransportKind.Polling, new());

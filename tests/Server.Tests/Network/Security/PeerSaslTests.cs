@@ -27,7 +27,7 @@ public sealed class PeerSaslTests : IDisposable
     [InlineData(3, 3, true)]
     [InlineData(1, 3, false)]
     [InlineData(0, 3, false)]
-    public async Task Members_connect_if_they_are_at_most_one_step_apart_in_enabling_SASL(int learnerRound, int leaderRound, bool connects)
+    public async Task Members_connect_if_their_SASL_rollout_stages_differ_by_at_most_one(int learnerRound, int leaderRound, bool connects)
     {
         (Learner.Enabled, Learner.RequireOutgoing, Learner.RequireIncoming) = (learnerRound >= 1, learnerRound >= 2, learnerRound >= 3);
         (Leader.Enabled, Leader.RequireOutgoing, Leader.RequireIncoming) = (leaderRound >= 1, leaderRound >= 2, leaderRound >= 3);

@@ -40,7 +40,7 @@ public sealed class PeerTlsTests : IDisposable
     [InlineData(1, 3, false)]
     [InlineData(0, 3, false)]
     [InlineData(2, 0, false)]
-    public async Task Members_connect_if_they_are_at_most_one_step_apart_in_enabling_TLS(int learnerRound, int leaderRound, bool connects)
+    public async Task Members_connect_if_their_TLS_rollout_stages_differ_by_at_most_one(int learnerRound, int leaderRound, bool connects)
     {
         (Learner.Enabled, Learner.PortUnification) = (learnerRound >= 2, learnerRound is 1 or 2);
         (Leader.Enabled, Leader.PortUnification) = (leaderRound >= 2, leaderRound is 1 or 2);

@@ -229,7 +229,7 @@ public sealed class EnsembleFailoverTests
 
     /// <summary>The new leader's followers serve clients before the leader has applied all committed entries.</summary>
     [Fact]
-    public void Requests_to_a_new_leader_are_answered_once_it_has_applied_all_commits()
+    public void New_leader_answers_forwarded_requests_once_it_has_applied_all_commits()
     {
         ScriptedEnsemble cluster = new();
         ScriptedMember former = cluster.Leader;

@@ -62,7 +62,7 @@ public sealed class EnsembleIdentityTests
     [Theory]
     [InlineData("x")]
     [InlineData("x", "y")]
-    public void Client_value_is_kept_if_the_znode_never_held_an_identity(params string[] values)
+    public void Client_data_in_the_zookeeper_znode_is_kept_if_it_never_held_an_ensemble_identity(params string[] values)
     {
         ScriptedEnsemble cluster = Start(values);
 

@@ -58,7 +58,7 @@ public sealed class EnsembleSessionTests
     [InlineData(true, false)]
     [InlineData(false, true)]
     [InlineData(false, false)]
-    public void Late_write_from_a_moved_sessions_old_connection_is_rejected_under_the_next_leader(bool isGraceful, bool hasWritten)
+    public void Next_leader_rejects_a_late_write_on_the_old_connection_of_a_moved_session(bool isGraceful, bool hasWritten)
     {
         ScriptedEnsemble cluster = new(historyBytes: 1 << 20);
         ScriptedMember leader = cluster.Leader;
@@ -276,7 +276,7 @@ public sealed class EnsembleSessionTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void Next_leader_does_not_adopt_the_shorter_timeout_from_a_moved_sessions_old_server(bool isPartitioned)
+    public void Next_leader_ignores_the_shorter_timeout_that_the_old_server_of_a_session_reports(bool isPartitioned)
     {
         ScriptedEnsemble cluster = new(syncLimit: 100, historyBytes: 1 << 20);
         ScriptedMember leader = cluster.Leader;

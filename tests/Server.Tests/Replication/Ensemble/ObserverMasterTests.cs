@@ -92,7 +92,7 @@ public sealed class ObserverMasterTests
     }
 
     [Fact]
-    public void Session_on_an_observer_stays_alive_before_its_master_has_applied_its_creation()
+    public void Session_on_an_observer_stays_alive_even_if_the_master_has_not_applied_its_creation()
     {
         ScriptedEnsemble cluster = new(observers: 1, observerMasters: true, syncLimit: 20);
         ScriptedMember master = MasterOf(cluster, cluster[4]);
@@ -111,7 +111,7 @@ public sealed class ObserverMasterTests
     }
 
     [Fact]
-    public void Write_from_a_moved_sessions_old_observer_is_rejected()
+    public void Write_through_an_observer_is_rejected_after_the_session_has_moved_away()
     {
         (ScriptedEnsemble cluster, ScriptedMember first, ScriptedMember master) = Begin(voters: 2, observers: 2);
         ScriptedMember second = cluster[4];
@@ -138,7 +138,7 @@ public sealed class ObserverMasterTests
     }
 
     [Fact]
-    public void Half_open_connection_does_not_reclaim_a_moved_session_after_its_observer_changes_master()
+    public void Observer_that_changes_its_master_does_not_reclaim_a_session_that_has_moved_away()
     {
         (ScriptedEnsemble cluster, ScriptedMember first, ScriptedMember master) = Begin(observers: 2);
         ScriptedMember second = cluster[5];

@@ -66,7 +66,7 @@ public sealed class BackupTests : IDisposable
     }
 
     [Fact]
-    public async Task After_a_restore_no_session_opens_until_the_longest_timeout_has_passed_even_across_a_restart()
+    public async Task Restore_blocks_new_sessions_for_the_longest_session_timeout_even_across_a_restart()
     {
         await using TestServer server = await StartAsync();
         await server.Host.RestoreAsync((await server.Host.SnapshotAsync()).File);
@@ -92,7 +92,7 @@ public sealed class BackupTests : IDisposable
     }
 
     [Fact]
-    public async Task Wait_after_a_restore_covers_a_backed_up_session_timeout_above_this_servers_maximum()
+    public async Task Restore_waits_out_a_session_timeout_from_the_backup_that_exceeds_the_local_maximum()
     {
         await using TestServer source = await StartAsync(_other);
         using RawClient holder = await source.ConnectAsync(60_000);
@@ -105,7 +105,7 @@ public sealed class BackupTests : IDisposable
     }
 
     [Fact]
-    public async Task Fencing_tokens_increase_when_one_backup_is_restored_again_even_on_an_empty_disk()
+    public async Task Fencing_tokens_increase_when_the_same_backup_is_restored_again_even_on_an_empty_disk()
     {
         await using TestServer server = await StartAsync();
         await using TestServer replacement = await StartAsync(_other);

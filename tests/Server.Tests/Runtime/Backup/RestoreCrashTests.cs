@@ -39,7 +39,7 @@ public sealed class RestoreCrashTests
     });
 
     [Fact]
-    public void Epochs_do_not_run_ahead_of_the_clock_so_a_later_restore_gets_a_higher_epoch()
+    public void Later_restore_gets_a_higher_epoch_even_after_many_rapid_elections()
     {
         long now = Now + 300;
         int epoch = RestoreEpoch.Choose(0, now);

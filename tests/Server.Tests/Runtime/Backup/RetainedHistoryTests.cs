@@ -86,7 +86,7 @@ public sealed class RetainedHistoryTests
     }
 
     [Fact]
-    public void Transactions_that_are_not_known_to_be_committed_need_an_explicit_zxid()
+    public void Restoring_possibly_uncommitted_transactions_requires_an_explicit_zxid()
     {
         using TestHistory history = new TestHistory().Write(10);
         new CommitRecordFile(history.Disk, history.Options).Replace(CommitRecord.None with { Committed = new Zxid(7) });
@@ -99,7 +99,7 @@ public sealed class RetainedHistoryTests
     }
 
     [Fact]
-    public void Damage_fails_only_the_restore_points_that_need_it()
+    public void Damaged_file_fails_only_the_restore_points_that_depend_on_it()
     {
         using TestHistory history = new TestHistory().Write(5).Snapshot().Write(50);
         history.Damage(history.SnapshotPath(5), 100);

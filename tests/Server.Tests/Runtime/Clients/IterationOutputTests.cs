@@ -55,7 +55,7 @@ public sealed class IterationOutputTests
     [Theory]
     [InlineData(1)]
     [InlineData(1 << 20)]
-    public void Client_with_one_request_is_served_soon_after_clients_with_many(int budget)
+    public void Client_with_one_request_is_not_starved_by_clients_with_many(int budget)
     {
         using TrafficDriver server = new(Limits with { TurnBudget = budget }, Options);
         ScriptedConnection[] clients = [.. Enumerable.Range(0, Clients).Select(_ => server.Connect())];

@@ -11,7 +11,7 @@ public sealed class WaitingClientTests
     private const int Large = 3000;
 
     [Fact]
-    public void Large_write_releases_its_budget_when_answered_even_while_others_are_in_flight()
+    public void Answered_large_write_releases_its_memory_budget_while_other_writes_are_in_flight()
     {
         using TrafficDriver server = new(new TrafficLimits { LargeRequest = Large / 2, MaxLargeBytes = 3 * Large });
         ScriptedConnection client = server.Connect();
@@ -102,7 +102,7 @@ public sealed class WaitingClientTests
 
     /// <summary>A count can traverse the whole tree, and other clients' writes are not applied until it is answered.</summary>
     [Fact]
-    public void Only_one_descendant_count_at_a_time_is_queued_after_a_write()
+    public void At_most_one_GetAllChildrenNumber_request_is_queued_after_a_pending_write()
     {
         const int Counts = 10;
         using TrafficDriver server = new(new TrafficLimits());

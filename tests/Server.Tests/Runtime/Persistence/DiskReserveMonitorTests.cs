@@ -17,7 +17,7 @@ public sealed class DiskReserveMonitorTests
     private readonly List<Action> _asked = [];
 
     [Fact]
-    public void Writer_requests_a_disk_check_at_half_of_the_headroom_and_runs_one_itself_when_none_is_left()
+    public void Disk_check_is_queued_at_half_of_the_headroom_and_runs_inline_when_no_headroom_is_left()
     {
         DiskReserveMonitor watch = Watch();
         watch.Wrote(1 << 20);

@@ -48,7 +48,7 @@ public sealed class EnsembleSecretTests : IDisposable
     }
 
     [Fact]
-    public async Task Sessions_that_predate_the_secret_keep_their_password_and_later_ones_get_a_keyed_password()
+    public async Task Adding_a_secret_keeps_existing_session_passwords_and_applies_only_to_new_sessions()
     {
         string? secret = null;
         await using EmbeddedServer server = await StartAsync(options => options.Security.EnsembleSecretFile = secret);
@@ -70,7 +70,7 @@ public sealed class EnsembleSecretTests : IDisposable
     }
 
     [Fact]
-    public async Task Following_the_advice_for_a_damaged_session_passwords_file_keeps_sessions_protected()
+    public async Task Repairing_the_session_passwords_file_as_the_error_advises_keeps_sessions_protected()
     {
         await using EmbeddedServer server = await StartAsync(null);
         using RawClient client = await ConnectAsync(server);

@@ -22,7 +22,7 @@ public sealed class ExpectedDataTests : IDisposable
     }
 
     [Fact]
-    public async Task Empty_directory_becomes_a_database_only_with_an_initialize_file_which_is_then_deleted()
+    public async Task Empty_directory_is_initialized_only_with_an_initialize_file_which_is_then_deleted()
     {
         CoordinationServerOptions options = TestServer.Options(_directory.Path);
         options.CreateDatabase = false;

@@ -62,7 +62,7 @@ public sealed class MemberRepairTests
     }
 
     [Fact]
-    public void Power_loss_during_a_repair_keeps_the_old_files_and_leaves_no_vote_or_the_leaders_data()
+    public void Interrupted_repair_keeps_the_old_files_and_restores_the_vote_only_with_the_leaders_data()
     {
         byte[] damaged = Damaged().Get(Log);
         bool isDone = false;

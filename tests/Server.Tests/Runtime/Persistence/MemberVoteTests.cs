@@ -47,7 +47,7 @@ public sealed class MemberVoteTests
     /// Release 0.1.1 does not record that it refused a leader, so only the gaps in the commit record can reveal a forked history.
     /// </summary>
     [Fact]
-    public void History_without_a_recorded_refusal_keeps_its_vote_and_forks_are_still_detected()
+    public void Member_that_recorded_no_leader_refusal_keeps_its_vote_and_still_detects_forks()
     {
         SimulatedDisk disk = Member(HistoryTraits.None);
         disk.Put(Permission, []);
@@ -116,7 +116,7 @@ public sealed class MemberVoteTests
     }
 
     [Fact]
-    public void Damaged_member_that_was_excluded_for_foreign_data_can_salvage_its_history()
+    public void Damaged_member_can_salvage_its_history_even_if_it_was_excluded_for_foreign_data()
     {
         SimulatedDisk disk = Member(HistoryTraits.KeptOut);
         new ResyncFile(disk, Options).Write("damaged");
@@ -129,7 +129,7 @@ public sealed class MemberVoteTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void Member_whose_tree_contradicts_a_verified_digest_votes_only_if_the_loss_is_accepted(bool hadMatched)
+    public void Member_whose_tree_fails_a_verified_digest_votes_only_after_data_loss_is_accepted(bool hadMatched)
     {
         SimulatedDisk disk = Member(HistoryTraits.None, hasWrongDigest: true, hadMatched ? Last : Zxid.Zero);
         Assert.Equal(!hadMatched, Start(disk).IsTrusted);

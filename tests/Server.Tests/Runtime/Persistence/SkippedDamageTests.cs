@@ -119,7 +119,7 @@ public sealed class SkippedDamageTests
     }
 
     [Fact]
-    public void Accepting_a_loss_copies_only_the_data_that_is_kept()
+    public void Accepting_data_loss_quarantines_all_files_and_copies_back_only_the_salvaged_data()
     {
         SimulatedDisk disk = ToSalvage();
         SortedDictionary<string, byte[]> before = History(disk, Files);
@@ -132,7 +132,7 @@ public sealed class SkippedDamageTests
     }
 
     [Fact]
-    public void Accepting_a_loss_without_enough_free_space_changes_nothing()
+    public void Accepting_data_loss_without_enough_free_space_changes_nothing()
     {
         SimulatedDisk disk = ToSalvage();
         SortedDictionary<string, byte[]> before = History(disk, Files);
@@ -147,7 +147,7 @@ public sealed class SkippedDamageTests
     }
 
     [Fact]
-    public void Power_loss_while_a_loss_is_accepted_loses_no_file_and_gives_the_same_history()
+    public void Power_failure_during_a_salvage_loses_no_file_and_results_in_the_same_history()
     {
         SimulatedDisk damaged = ToSalvage();
         bool isDone = false;

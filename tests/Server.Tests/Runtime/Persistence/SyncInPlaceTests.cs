@@ -14,7 +14,7 @@ public sealed class SyncInPlaceTests
 {
     /// <summary>Before the fsync, the outboxes still hold the entries, so a replacement thread would write them twice.</summary>
     [Fact]
-    public void Blocked_thread_is_replaced_only_after_its_fsync_has_started()
+    public void Watchdog_replaces_the_loop_thread_only_after_its_fsync_has_started()
     {
         using ManualResetEventSlim isLeftBehind = new();
         using ServerMetrics metrics = new(meters: null);

@@ -55,7 +55,7 @@ public sealed class UnparsableSnapshotTests : IDisposable
     }
 
     [Fact]
-    public void Purging_keeps_the_snapshot_that_the_start_used()
+    public void Purging_keeps_the_snapshot_that_was_loaded_at_startup()
     {
         WriteHistory();
         Corrupt(20, Orphan);
@@ -90,7 +90,7 @@ public sealed class UnparsableSnapshotTests : IDisposable
     [InlineData("log.b log.15")]
     [InlineData("log.b")]
     [InlineData("snapshot.0 snapshot.a")]
-    public void The_start_is_refused_if_the_other_files_lack_transactions(string missing)
+    public void Start_is_refused_if_the_remaining_files_lack_transactions_of_the_damaged_snapshot(string missing)
     {
         WriteHistory();
         Corrupt(20, Orphan);
@@ -140,7 +140,7 @@ public sealed class UnparsableSnapshotTests : IDisposable
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void Server_starts_whichever_snapshot_byte_is_changed_under_valid_checksums(bool loadAhead)
+    public void Server_starts_if_any_snapshot_byte_is_changed_and_the_checksums_are_recomputed(bool loadAhead)
     {
         WriteHistory();
         Dictionary<string, byte[]> files =

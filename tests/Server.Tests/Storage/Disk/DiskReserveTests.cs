@@ -40,7 +40,7 @@ public sealed class DiskReserveTests
     }
 
     [Fact]
-    public void Last_quarter_of_the_reserve_is_for_sessions_and_snapshots_that_free_space_can_use_the_rest()
+    public void Sessions_and_space_freeing_snapshots_may_use_three_quarters_of_the_disk_reserve()
     {
         DiskReserve reserve = Reserve(100 * Mebi);
         foreach ((long free, bool isShort, bool sessions) in ((long, bool, bool)[])
@@ -88,7 +88,7 @@ public sealed class DiskReserveTests
     [InlineData(110, 8, 7, false)]
     [InlineData(99, 70, 25, false)]
     [InlineData(99, 70, 26, true)]
-    public void Snapshot_is_worthwhile_only_if_it_frees_its_own_size_or_the_missing_space(long free, long length, long gain, bool isWorthIt)
+    public void Snapshot_is_worthwhile_only_if_it_frees_at_least_its_own_size_or_ends_the_shortage(long free, long length, long gain, bool isWorthIt)
     {
         DiskReserve reserve = Reserve(100 * Mebi);
         _disk.Room = new DiskSpace(free * Mebi, Gibi);

@@ -32,7 +32,7 @@ public sealed class LogTailTests
 
     /// <summary>A full disk can accept any prefix of a write.</summary>
     [Fact]
-    public void Write_with_only_its_first_bytes_on_disk_is_truncated()
+    public void Record_with_only_its_first_bytes_on_disk_is_truncated()
     {
         SimulatedDisk disk = Write(3, Entries.Data(4, 100));
         byte[] whole = disk.Get(Log);
@@ -82,7 +82,7 @@ public sealed class LogTailTests
 
     /// <summary>In a long value, there is nearly always some single-byte change that would explain the checksum.</summary>
     [Fact]
-    public void Lost_sector_in_a_long_value_is_rarely_mistaken_for_damage()
+    public void Torn_write_of_a_long_value_is_rarely_mistaken_for_corruption()
     {
         int refused = 0;
         int cases = 0;
