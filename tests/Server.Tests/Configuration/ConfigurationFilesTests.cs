@@ -6,7 +6,7 @@ using Coordination.Server.Replication;
 
 namespace Coordination.Server.Tests.Hosting.Ensemble;
 
-/// <summary>Tests which other configurations must also have a quorum, besides the member list that a server starts with.</summary>
+/// <summary>Tests which configurations must have a quorum in addition to the member list that a server starts with.</summary>
 public sealed class ConfigurationFilesTests
 {
     private const string Three = "server.1=a:1:2\nserver.2=b:1:2\nserver.3=c:1:2\n";
@@ -65,7 +65,7 @@ public sealed class ConfigurationFilesTests
     }
 
     /// <summary>
-    /// The server is not a member of the previous configuration, whose quorum must agree to the change whatever <c>zoo.cfg</c> now lists.
+    /// The previous configuration does not list this server. Its quorum must still approve the change, regardless of <c>zoo.cfg</c>.
     /// </summary>
     [Fact]
     public void Server_being_added_uses_the_previous_configuration_as_the_committed_one()

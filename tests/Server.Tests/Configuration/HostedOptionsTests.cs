@@ -8,7 +8,7 @@ using Microsoft.Extensions.Configuration;
 namespace Coordination.Server.Tests.Hosting;
 
 /// <summary>
-/// Server options from a configuration section or from code instead of a <c>zoo.cfg</c>, and whether they make the server a member.
+/// Tests options that come from a configuration section or from code instead of <c>zoo.cfg</c>, including ensemble membership.
 /// </summary>
 public sealed class HostedOptionsTests : IDisposable
 {

@@ -5,7 +5,9 @@ using Coordination.Server.Tests.Consensus.Cluster;
 
 namespace Coordination.Server.Tests.Consensus;
 
-/// <summary>A <c>jute.maxbuffer</c> that Apache would ignore applies only while all members are known to run Coordination.</summary>
+/// <summary>
+/// Apache ignores <c>jute.maxbuffer</c> in <c>zoo.cfg</c>, so that setting applies only while all members are known to run Coordination.
+/// </summary>
 public sealed class ApacheSizeLimitTests
 {
     private const int Limit = 8 << 20;

@@ -77,8 +77,8 @@ public sealed class EmbeddedEnsembleTests(ITestOutputHelper output) : IDisposabl
 
         await ensemble.StopAsync(old.Id);
 
-        // A successor leads a later epoch without waiting for a timeout. Read its epoch only once, because it steps down if the old leader
-        // was its only follower for a tick.
+        // The successor starts a later epoch without waiting for a timeout. Read its epoch only once: the successor steps down if the old
+        // leader stays its only follower for a tick.
         int next = 0;
         await ensemble.WaitAsync(all => (next = all.Leader?.Epoch ?? 0) > 0).AsTask().WaitAsync(Hang.Limit);
         Assert.True(next > epoch);
@@ -207,7 +207,7 @@ public sealed class EmbeddedEnsembleTests(ITestOutputHelper output) : IDisposabl
     [Fact]
     public async Task Request_cannot_create_a_transaction_too_large_for_followers()
     {
-        // A follower that rejected a transaction would disconnect, which is the only thing here that can change the epoch.
+        // The epoch can change here only if a follower rejects a transaction and disconnects.
         await using EmbeddedEnsemble ensemble = await StartAsync();
         int epoch = ensemble.Leader!.Epoch;
         foreach (EmbeddedMember member in ensemble.Members)

@@ -61,7 +61,7 @@ public sealed class EmbeddedServerTests
         Assert.Equal(ErrorCode.Ok, (await pinging.CreateAsync("/alive", [])).Header.Error);
     }
 
-    /// <summary>The test only waits for the timeout, so a busy machine cannot fail it.</summary>
+    /// <summary>The test sets no tight deadline for the expiry, so it cannot fail on a busy machine.</summary>
     [Fact]
     public async Task A_silent_session_expires_on_the_system_clock()
     {

@@ -119,7 +119,6 @@ public sealed class QuotaTests
         Assert.Empty(_client.Events());
     }
 
-    // Each case breaks the rule under test and, in setData, one that is checked later.
     [Theory]
     [InlineData("count=3,bytes=-1", ErrorCode.Ok, ErrorCode.Ok, ErrorCode.Ok)]
     [InlineData("count=-1,bytes=7", ErrorCode.Ok, ErrorCode.Ok, ErrorCode.Ok)]

@@ -90,7 +90,7 @@ public sealed class TransactionCodecTests
         Assert.Equal(0x1234567851C6D660ul, read.Digest);
         Assert.Equal(Entry, Convert.ToHexString(Bytes(read)));
 
-        // Such a server misreads the start of a path list as the digest, here a list of one nine-character path.
+        // Such a server misreads the start of a path list as the digest. This list has one path of nine characters.
         string cut = Entry[..^24] + "00000001" + "00000009" + "2F652D30";
         read = TransactionCodec.Read(Convert.FromHexString(cut));
         Assert.Null(Assert.IsType<CloseSessionTransaction>(read.Record).Paths);

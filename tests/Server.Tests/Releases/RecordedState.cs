@@ -41,7 +41,7 @@ internal static class RecordedState
 
         async Task AddAsync(ZnodePath path)
         {
-            // A server rewrites this znode at startup, and it contains the ports of the members. MembersAsync covers its meaning.
+            // Skip this znode: it contains the members' ports, and the server rewrites it at startup. MembersAsync checks the membership.
             if (path.Value == "/zookeeper/config")
                 return;
 

@@ -105,7 +105,7 @@ public sealed class QueuedReadTests : IAnswerShare
         Assert.Equal(6, _client.Waiting);
     }
 
-    /// <summary>Runs iterations with this budget until all queued reads are answered, and returns their number.</summary>
+    /// <summary>Runs iterations with this budget until all queued reads are answered, and returns the number of iterations.</summary>
     private int RunIterations(int share)
     {
         int iterations = 0;

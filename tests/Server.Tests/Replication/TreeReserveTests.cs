@@ -38,7 +38,7 @@ public sealed class TreeReserveTests
         Assert.NotNull(_server.Replica.State.Tree.Find("/locks/b"));
     }
 
-    /// <summary>A client that keeps creating znodes with their parents leaves containers that never get a child.</summary>
+    /// <summary>A client that keeps creating znodes together with their parents can leave containers that never get a child.</summary>
     [Fact]
     public void One_session_cannot_use_more_than_its_share_of_the_memory_reserve()
     {

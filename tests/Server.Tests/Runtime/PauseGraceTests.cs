@@ -45,7 +45,7 @@ public sealed class PauseGraceTests
         Assert.True(_grace.MayTick(15_500, 1_000));
     }
 
-    /// <summary>Such a tick was waiting for the disk, which means that the server was busy and not paused.</summary>
+    /// <summary>The tick was late because the iteration waited for the disk, so the server was busy and not paused.</summary>
     [Fact]
     public void Tick_that_becomes_due_during_an_iteration_is_not_late()
     {

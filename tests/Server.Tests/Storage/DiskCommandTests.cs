@@ -171,7 +171,7 @@ public sealed class DiskCommandTests
             }
         }
 
-        // Never snapshots a state older than the oldest snapshot. Its logs may be purged, and no real server does so.
+        // Never snapshots a state older than the oldest snapshot. The logs for that state may be purged, and no real server would do this.
         private void WriteSnapshot(StorageEngine engine, List<Zxid> history)
         {
             int oldest = history.FindIndex(zxid => zxid >= Oldest());

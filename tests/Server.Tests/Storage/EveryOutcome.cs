@@ -1,8 +1,8 @@
 namespace Coordination.Server.Tests.Storage;
 
 /// <summary>
-/// A <see cref="Random"/> that enumerates all outcomes of a crash instead of sampling them. Each decision on whether a write survives is
-/// first true and later false, in the order of a binary counter.
+/// A <see cref="Random"/> that enumerates all outcomes of a crash instead of sampling them. It steps through the combinations of surviving
+/// and lost writes like a binary counter.
 /// </summary>
 internal sealed class EveryOutcome : Random
 {

@@ -4,7 +4,7 @@ using Coordination.Server.Storage;
 
 namespace Coordination.Server.Tests.Storage;
 
-/// <summary>Reading history for a lagging member costs about as much as the member has missed, and leaves no file open.</summary>
+/// <summary>The cost of reading history for a lagging member is proportional to its lag, and the read leaves no file open.</summary>
 public sealed class HistoryCostTests
 {
     // The size is slightly more than half of the reader's buffer, so that most records cross the end of the buffer.

@@ -52,8 +52,8 @@ public sealed class MemberCrashTests
     }
 
     /// <summary>
-    /// The snapshot is before, inside, at the end of or beyond the existing history. At the end it leaves no gap, so the old files may
-    /// stay.
+    /// The snapshot's zxid is before, inside, at the end of, or beyond the existing history. A snapshot at the end leaves no gap, so the
+    /// old files may stay.
     /// </summary>
     [Theory]
     [InlineData(4)]
@@ -163,8 +163,8 @@ public sealed class MemberCrashTests
     private static byte[] New(long zxid) => Entries.Error(zxid);
 
     /// <summary>
-    /// Creates a disk with logs that start at 1, 9, 17 and 25 and end at 33. Of the snapshots 0, 6, 14, 22 and 28, it has the given number,
-    /// oldest first.
+    /// Creates a disk whose logs start at zxids 1, 9, 17 and 25 and end at 33. The disk has the first <paramref name="snapshots"/> of the
+    /// snapshots at 0, 6, 14, 22 and 28.
     /// </summary>
     private static SimulatedDisk Member(int snapshots)
     {

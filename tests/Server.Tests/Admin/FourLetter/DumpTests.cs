@@ -49,7 +49,8 @@ public sealed class DumpTests
     }
 
     /// <summary>
-    /// A listing has an element per connection, and a client that does not read would keep its own copy until it times out.
+    /// A listing grows with the number of connections. Without sharing, each client that does not read would hold its own copy until it
+    /// times out.
     /// </summary>
     [Theory]
     [InlineData("cons")]
@@ -76,7 +77,7 @@ public sealed class DumpTests
             askers.Add(asker);
         }
 
-        // A listing contains the connections that existed when it was created, so their number identifies the listing.
+        // Each listing contains the connections that existed when it was created, so the connection count identifies the listing.
         HashSet<int> lists = [];
         foreach (ScriptedConnection asker in askers)
         {

@@ -73,7 +73,7 @@ public sealed partial class MeterTests : IDisposable
             _sums.Clear();
         }
 
-        // Each collection takes a new snapshot, however soon it follows the last one.
+        // Each collection reads fresh values, even right after the previous collection.
         await client.CallAsync(OpCode.Exists, new ExistsRequest("/a", Watch: true));
         listener.RecordObservableInstruments();
         lock (_gate)

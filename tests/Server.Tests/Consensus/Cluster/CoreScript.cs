@@ -119,7 +119,7 @@ internal sealed class CoreScript : IPeerEvents
     public ScriptLink AcceptLearner(bool isOwn, long sid, int accepted, bool isObserver = false, bool isForObservers = false) =>
         AcceptLearner(isOwn ? LearnerInfo.OwnVersion : LearnerInfo.ApacheVersion, sid, accepted, isObserver, isForObservers);
 
-    /// <summary>A learner connects to this server with a protocol version.</summary>
+    /// <summary>Connects a learner with the given protocol version to this server.</summary>
     public ScriptLink AcceptLearner(int version, long sid, int accepted, bool isObserver = false, bool isForObservers = false)
     {
         ScriptLink link = new(this, new PeerLink(++_links, isIncoming: true, isForObservers));

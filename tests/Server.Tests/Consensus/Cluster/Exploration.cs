@@ -9,7 +9,7 @@ namespace Coordination.Server.Tests.Consensus.Cluster;
 /// <param name="detours">How many times a path may deviate from the default order of deliveries and disk operations.</param>
 internal sealed class Exploration(Func<ExploredCore> begin, int detours)
 {
-    // The detours that remained when each state was reached. A state is expanded again if it is reached with more.
+    // The number of detours that were left when each state was reached. A state is expanded again if it is reached with more left.
     private readonly Dictionary<ulong, int> _seen = [];
     private readonly List<(int Parent, int Choice, int Detours)> _steps = [(-1, -1, detours)];
     private readonly SortedSet<string> _probes = new(StringComparer.Ordinal);

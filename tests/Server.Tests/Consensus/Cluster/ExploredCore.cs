@@ -35,8 +35,8 @@ internal sealed class ExploredCore
     public SimulatedEnsemble Cluster { get; }
 
     /// <summary>
-    /// How many of the <see cref="Choices"/> are deliveries and disk operations. Taking any of these except the first uses one of the
-    /// path's limited detours. The other choices use none.
+    /// How many of the <see cref="Choices"/> are deliveries and disk operations. The first of these is the default, and choosing another
+    /// uses up one detour. All other choices are free.
     /// </summary>
     public int Ordinary { get; private set; }
 
@@ -116,7 +116,7 @@ internal sealed class ExploredCore
     {
         foreach (long[] group in Groups)
         {
-            // An election needs a quorum of looking servers. The previous leader may not know about it.
+            // An election needs a quorum of looking servers. The previous leader may be unaware of the election.
             if (!Array.TrueForAll(group, sid => Cluster[sid].Core is { Status.State: PeerState.Looking }))
                 continue;
             foreach (long leader in group)

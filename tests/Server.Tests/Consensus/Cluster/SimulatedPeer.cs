@@ -277,7 +277,7 @@ internal sealed class SimulatedPeer(SimulatedEnsemble cluster, long sid) : IPeer
     {
         int index = Disk.Log.FindLastIndex(entry => entry.Zxid <= zxid);
 
-        // The entry itself may be the last one in the snapshot. Earlier entries are not in the log files.
+        // The requested entry may be the last one in the snapshot. Earlier entries are not in the log files.
         return index < 0 || index + 1 < Disk.Fence ? null : Disk.Log[index].Zxid;
     }
 

@@ -27,7 +27,9 @@ internal sealed class ExploredElection
     private long _now;
 
     /// <param name="initial">The initial vote of each server.</param>
-    /// <param name="agreed">The last committed zxid. A server that has it knows that it is committed until that server restarts.</param>
+    /// <param name="agreed">
+    /// The last committed zxid. A server with that entry knows it to be committed, but forgets this when it restarts.
+    /// </param>
     public ExploredElection(Vote[] initial, Zxid agreed)
     {
         _initial = initial;

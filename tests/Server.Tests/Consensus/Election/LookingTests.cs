@@ -234,7 +234,7 @@ public sealed class LookingTests
         election.Receive(3, NotificationOf(PeerState.Following, Vote(2)), 0);
         Assert.Null(election.Outcome);
 
-        // Other servers do not announce a leader that they elect later, so this server must keep sending notifications.
+        // If the other servers elect a leader later, they do not announce it, so this server must keep sending notifications.
         for (long now = 0; now < 600_000; now = election.NextTickAt)
         {
             election.Tick(now);

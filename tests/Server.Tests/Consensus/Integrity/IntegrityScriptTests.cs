@@ -196,7 +196,7 @@ public sealed class IntegrityScriptTests
         Assert.Equal(PeerState.Leading, script.Core.Status.State);
     }
 
-    /// <summary>The damage was found either after the log was opened, or before that, when no commit had been recorded yet.</summary>
+    /// <summary>The server found the damage either after it opened the log, or earlier and without a recorded commit.</summary>
     [Theory]
     [InlineData(1000u, false, false)]
     [InlineData(0u, true, false)]

@@ -76,7 +76,7 @@ public sealed class StoredMembersTests
             int listed = 3;
             for (int round = 1; round <= 60; round++)
             {
-                // Until server 1 has stored a member list, it cannot tell a list that contains only itself from a first start.
+                // Server 1 needs a stored member list to distinguish a first start from a configuration that lists only itself.
                 if (cluster[1].Disk.Committed is not null && cluster.Check.CommittedCount > 0 && cluster.Random.Next(4) == 0)
                     listed = Sizes[cluster.Random.Next(Sizes.Length)];
                 Disturb(cluster, listed);
@@ -111,7 +111,7 @@ public sealed class StoredMembersTests
         });
     }
 
-    /// <summary>Running servers keep the list that they started with, as during a rolling update.</summary>
+    /// <summary>Injects faults. Running servers keep the member list that they started with, as during a rolling update.</summary>
     private static void Disturb(SimulatedEnsemble cluster, int listed)
     {
         SimulatedPeer chosen = cluster[cluster.Random.Next(1, 8)];

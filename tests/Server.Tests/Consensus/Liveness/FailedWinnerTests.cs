@@ -4,7 +4,9 @@ using Coordination.Server.Tests.Consensus.Cluster;
 
 namespace Coordination.Server.Tests.Consensus;
 
-/// <summary>An election winner that cannot lead lets another member win, unless it alone has a committed transaction.</summary>
+/// <summary>
+/// An election winner that cannot lead lets another member win, unless it is the only member with a committed transaction.
+/// </summary>
 public sealed class FailedWinnerTests
 {
     public static TheoryData<int> Seeds => [1, 2, 3, 4, 5];

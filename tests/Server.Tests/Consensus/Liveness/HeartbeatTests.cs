@@ -161,7 +161,7 @@ public sealed class HeartbeatTests
             script.RunIteration(core => core.BytesArrived(leader.Link));
         }
 
-        // A ping reply would confirm a sync, so the follower shows that it is alive on the election port.
+        // The follower signals liveness on the election port, because a ping reply would also confirm a sync.
         Assert.Empty(leader.TakeSent());
         Assert.Equal(10, script.Network.Count(static order => order is { Kind: NetworkCommandKind.Notify, Sid: 3 }));
         script.Advance(1499);

@@ -192,7 +192,7 @@ public sealed class FollowerScriptTests
     }
 
     /// <summary>
-    /// This holds under any leader, including Apache. Otherwise the quorum from before both changes would decide the second change.
+    /// The rule applies under any leader, including Apache. Without it, the original quorum would decide the second reconfiguration.
     /// </summary>
     [Fact]
     public void Second_reconfiguration_during_synchronization_implies_that_the_first_is_committed()

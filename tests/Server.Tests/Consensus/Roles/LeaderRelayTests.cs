@@ -93,7 +93,7 @@ public sealed class LeaderRelayTests
             script.Reported.FindAll(static reported => reported.StartsWith("request", StringComparison.Ordinal)));
     }
 
-    /// <summary>One of the queued requests may create that session, and an early revalidation would report it as missing.</summary>
+    /// <summary>A queued request may create the session, so an early revalidation would report the session as missing.</summary>
     [Fact]
     public void Revalidation_does_not_overtake_queued_requests_of_an_Apache_follower()
     {
@@ -146,7 +146,9 @@ public sealed class LeaderRelayTests
         Assert.Equal(["Revalidate -1 000000000000000901"], followers[0].TakeSent());
     }
 
-    /// <summary>Otherwise Apache would drop the second response for session 7, wait for it forever and drop all other responses.</summary>
+    /// <summary>
+    /// With responses out of order, Apache would drop the second response for session 7, wait for it forever and drop all later ones.
+    /// </summary>
     [Fact]
     public void Apache_observer_master_receives_revalidation_responses_in_request_order()
     {

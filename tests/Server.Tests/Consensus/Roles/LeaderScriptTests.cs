@@ -74,8 +74,8 @@ public sealed class LeaderScriptTests
     }
 
     /// <summary>
-    /// The restarted voter begins at round 1, learns of a leader without followers and cannot rejoin (ZOOKEEPER-3109). The leader still
-    /// waits for a voter that is only slow to finish its election, even with short ticks.
+    /// The restarted voter begins at round 1, finds a leader without followers, and cannot rejoin (ZOOKEEPER-3109). The leader must still
+    /// wait for a voter that is merely slow to finish its election, even with short ticks.
     /// </summary>
     [Theory]
     [InlineData(100)]
@@ -277,7 +277,9 @@ public sealed class LeaderScriptTests
         Assert.Equal((false, PeerState.Leading), (first.IsClosed, script.Core.Status.State));
     }
 
-    /// <summary>All followers start serving at the same moment, including one that has hung since its synchronization.</summary>
+    /// <summary>
+    /// All followers start serving at the same moment, even a hung one, so the leader must compare their last activity instead.
+    /// </summary>
     [Fact]
     public void Removed_leader_transfers_leadership_to_the_most_recently_active_follower()
     {

@@ -32,7 +32,7 @@ public sealed class SuspendedMemberTests
         Assert.All(_script.Network, static order => Assert.Equal((3L, PeerState.Following, 2L), (order.Sid, order.Notification.State, order.Notification.Leader)));
         Assert.NotEmpty(_script.Network);
 
-        // A later loss of its link counts as a separate election.
+        // If the voter loses its link again much later, that counts as a separate election.
         _script.Now += 60_000;
         SendLookingVote(3, round: 3);
         Assert.True(_script.Core.Status.IsSuspendedForDisk);

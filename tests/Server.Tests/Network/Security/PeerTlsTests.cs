@@ -141,7 +141,7 @@ public sealed class PeerTlsTests : IDisposable
             Assert.True(await _pair.ConnectsAsync(), _pair.Log.ToString());
         }
 
-        // One authority has the trusted issuer's name but another key. The other is a sibling of the trusted issuer.
+        // One CA has the trusted issuer's name but a different key. The other CA is a sibling of the trusted issuer.
         using TestAuthority sameName = _pair.Authority.Certify("CN=Issuer");
         Learner.Certificate = PeerPair.Issue(sameName, "zk1.test.invalid");
         Learner.Intermediates.Add(issuer.Root);
@@ -257,7 +257,9 @@ public sealed class PeerTlsTests : IDisposable
         Assert.True(Assert.Single(CertificateFiles.Load(file)).HasPrivateKey);
     }
 
-    /// <summary>A mounted Kubernetes secret. Each file links into <c>..data</c>, which is a link that an update replaces.</summary>
+    /// <summary>
+    /// A mounted Kubernetes secret. Each file is a symbolic link into <c>..data</c>, and an update replaces the <c>..data</c> link.
+    /// </summary>
     private sealed class SecretVolume : IDisposable
     {
         private readonly TempDirectory _directory = new();

@@ -68,7 +68,7 @@ public sealed class EnsembleDiskTests
             member.RunIteration(static replica => replica.SetDiskReserve(true));
         cluster.Pass(3_000);
 
-        // One of the two may have been suspended before the other's disk filled, and the quorum does not need it.
+        // One of the two members may have been suspended before the other's disk filled up, and the quorum does not need it.
         ScriptedMember[] serving = [.. cluster.Members.Where(static member => member.Replica!.IsServing)];
         Assert.True(serving.Length >= 2);
         Zxid end = cluster.Leader.Replica!.Ensemble!.History.Last;

@@ -41,8 +41,8 @@ public sealed class EnsembleIdentityTests
     }
 
     /// <summary>
-    /// Release 0.1.1 and the clients treat only version 1 of the znode as an identity, so they do not mistake a later version for a foreign
-    /// or restored ensemble.
+    /// Release 0.1.1 and the clients read an identity only from version 1 of the znode. A later version therefore never looks like a
+    /// foreign or restored ensemble to them.
     /// </summary>
     [Theory]
     [InlineData(Old, $"ensemble={Old}", "x")]

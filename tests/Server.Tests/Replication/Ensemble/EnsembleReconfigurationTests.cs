@@ -43,8 +43,7 @@ public sealed class EnsembleReconfigurationTests
     }
 
     /// <summary>
-    /// This exception makes the core close the link to the sending leader. An invariant failure would stop the server, and every later
-    /// start too.
+    /// This exception only closes the link to the leader. An invariant failure would stop the server now and at every later start.
     /// </summary>
     [Fact]
     public void Entry_with_an_invalid_member_list_throws_a_configuration_exception()
@@ -120,7 +119,8 @@ public sealed class EnsembleReconfigurationTests
     }
 
     /// <summary>
-    /// The escape is literal text in a request, but is parsed as a colon in the logged configuration, which no member could then read.
+    /// An escape sequence is literal text in the request, but becomes a colon when the logged configuration is parsed. No member could then
+    /// read that configuration.
     /// </summary>
     [Theory]
     [InlineData(false)]

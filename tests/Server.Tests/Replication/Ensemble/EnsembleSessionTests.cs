@@ -269,8 +269,8 @@ public sealed class EnsembleSessionTests
     }
 
     /// <summary>
-    /// The old server has unread bytes from the client, so it keeps the session alive during the transfer. The next leader knows no timeout
-    /// yet and would adopt the first one that is reported.
+    /// The old server has unread bytes from the client, so it keeps the session alive during the transfer. The next leader does not know
+    /// the session's timeout yet, and could adopt the first value that any server reports.
     /// </summary>
     /// <param name="isPartitioned">Whether the old server is partitioned, and so never learns that the client has moved.</param>
     [Theory]

@@ -41,7 +41,9 @@ public sealed class LostDiskTests
         Assert.Equal("/b", lost.Connect().CreateOrFail("/b"));
     }
 
-    /// <summary>Follows the manual: the new members that can vote must not form a quorum without the server that has the data.</summary>
+    /// <summary>
+    /// The test follows the manual's procedure. The new voters must not form a quorum without the server that has the data.
+    /// </summary>
     [Theory]
     [MemberData(nameof(Seeds))]
     public void Ensemble_grown_from_a_standalone_server_elects_no_leader_without_that_server(int seed)

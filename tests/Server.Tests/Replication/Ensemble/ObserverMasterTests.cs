@@ -199,7 +199,8 @@ public sealed class ObserverMasterTests
     }
 
     /// <summary>
-    /// The client of an Apache server had too many identities. That server waits for a transaction, whichever product its leader runs.
+    /// The client of an Apache server had too many identities to forward. That server expects a transaction for the request under any
+    /// leader.
     /// </summary>
     [Theory]
     [InlineData(LearnerInfo.OwnVersion, ErrorCode.AuthFailed)]

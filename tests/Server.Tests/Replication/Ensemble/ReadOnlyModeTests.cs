@@ -81,7 +81,8 @@ public sealed class ReadOnlyModeTests
             Assert.Equal((CloseReason.NotServing, 0), (refused.Closed, refused.Waiting));
         }
 
-        // The server reports an expiry for a wrong password, and for an unknown session whose client's last zxid it has applied.
+        // The server reports an expiry for a wrong password. It also does so for an unknown session if it has applied the client's last
+        // zxid.
         ConnectRequest[] hopeless =
         [
             new(0, 0, 10_000, unheard.SessionId, new byte[16], true),

@@ -22,15 +22,15 @@ internal sealed class ScriptedEnsemble
     private readonly SimulatedCluster _cluster;
     private readonly ScriptedMember[] _members;
 
-    /// <param name="seed">Decides the order of events.</param>
+    /// <param name="seed">Determines the order of events.</param>
     /// <param name="voters">The number of voters, with ids from 1.</param>
     /// <param name="observers">The number of observers, with the next ids.</param>
     /// <param name="options">Changes the settings of the replicas.</param>
-    /// <param name="syncLimit">In ticks.</param>
-    /// <param name="historyBytes">The history in memory. A learner that lacks more gets a snapshot.</param>
+    /// <param name="syncLimit">The sync limit in ticks.</param>
+    /// <param name="historyBytes">The size of the in-memory history. A learner that lags further gets a snapshot.</param>
     /// <param name="spares">The number of servers that are not members yet. Null disables reconfiguration.</param>
     /// <param name="maxHeldBytes">See <see cref="ZabOptions.MaxHeldBytes"/>.</param>
-    /// <param name="observerMasters">Whether observers learn from followers.</param>
+    /// <param name="observerMasters">Whether observers replicate from followers.</param>
     /// <param name="protocolVersion">The version that all servers announce.</param>
     /// <param name="starts">Whether to start the servers and wait until they serve.</param>
     public ScriptedEnsemble(

@@ -269,7 +269,7 @@ public sealed class BackupTests : IDisposable
         return server.Host.KillAsync();
     }
 
-    /// <summary>The wait after a restore is a placeholder session, so it ends at the first tick after its timeout.</summary>
+    /// <summary>A placeholder session blocks new sessions after a restore. It expires at the first tick after its timeout.</summary>
     private Task EndHoldAsync(TestServer server, TimeSpan remaining)
     {
         _time.Advance(remaining + TestServer.Options(_directory.Path).TickTime);

@@ -59,7 +59,7 @@ public sealed class UnreadOutputTests
         server.RunAll();
         Assert.InRange(server.Traffic.UnreadBytes, 10 * Bound, 11 * Bound);
 
-        // Read slightly more than the limit every 30 s, because each period starts just after the previous one ends.
+        // Read slightly more than the limit every 30 s. Each timeout period starts just after the previous one ends.
         for (int taken = 0; taken < 10; taken++)
         {
             Assert.True(slow.IsSending);

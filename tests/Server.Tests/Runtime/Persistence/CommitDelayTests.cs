@@ -143,7 +143,7 @@ public sealed class CommitDelayTests
         Assert.False(server.Host.Faulted.IsCompleted);
     }
 
-    /// <summary>Releases a lock that has a waiter and queues again. Returns when the server is delaying the create.</summary>
+    /// <summary>Releases a lock that has a waiter, and rejoins the lock's queue. Returns when the server is delaying the create.</summary>
     private static async Task<RawClient> QueueAgainAsync(TestServer server)
     {
         Assert.SkipUnless(TransportDefault.Kind == TransportKind.Polling, "Only the polling transport delays commits.");

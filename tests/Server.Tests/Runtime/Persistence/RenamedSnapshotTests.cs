@@ -29,7 +29,7 @@ public sealed class RenamedSnapshotTests : IDisposable
         Rename(named);
         if (!isRefused)
         {
-            // The created znode was deleted later, so Apache could have written exactly this snapshot.
+            // The znode was later deleted, so this snapshot is a valid Apache fuzzy snapshot.
             await using TestServer server = await TestServer.StartAsync(TestServer.Options(_directory.Path));
             return;
         }

@@ -80,7 +80,9 @@ public sealed class LogTailTests
         }
     }
 
-    /// <summary>In a long value, there is nearly always some single-byte change that would explain the checksum.</summary>
+    /// <summary>
+    /// In a long value, some single-byte change almost always explains a bad checksum, so a torn write can look like corruption.
+    /// </summary>
     [Fact]
     public void Torn_write_of_a_long_value_is_rarely_mistaken_for_corruption()
     {
