@@ -5,7 +5,9 @@ using Coordination.Server.Tests.Consensus.Cluster;
 
 namespace Coordination.Server.Tests.Consensus;
 
-/// <summary>A <c>jute.maxbuffer</c> that Apache would ignore applies only while all members are known to run Coordination.</summary>
+/// <summary>
+/// Apache ignores <c>jute.maxbuffer</c> in <c>zoo.cfg</c>, so that setting applies only while all members are known to run Coordination.
+/// </summary>
 public sealed class ApacheSizeLimitTests
 {
     private const int Limit = 8 << 20;
@@ -58,7 +60,7 @@ public sealed class ApacheSizeLimitTests
     }
 
     [Fact]
-    public void Size_limit_that_Apache_also_honors_applies_with_an_Apache_follower()
+    public void Large_write_is_accepted_with_an_Apache_follower_if_Apache_honors_the_same_size_limit()
     {
         CoreScript script = Lead(limitsSize: false);
         script.AcceptLearner(isOwn: false, sid: 1, accepted: 0);

@@ -10,7 +10,7 @@ public sealed class PauseGraceTests
     private readonly PauseGrace _grace = new();
 
     [Fact]
-    public void Punctual_tick_runs_and_a_late_tick_is_deferred_once()
+    public void Tick_runs_if_it_is_on_time_and_is_deferred_once_if_it_is_late()
     {
         Assert.Equal(1_000, _grace.Plan(1_000));
         Assert.False(_grace.MayTick(999, 1_000));
@@ -45,7 +45,7 @@ public sealed class PauseGraceTests
         Assert.True(_grace.MayTick(15_500, 1_000));
     }
 
-    /// <summary>Such a tick was waiting for the disk, which means that the server was busy and not paused.</summary>
+    /// <summary>The tick was late because the iteration waited for the disk, so the server was busy and not paused.</summary>
     [Fact]
     public void Tick_that_becomes_due_during_an_iteration_is_not_late()
     {

@@ -76,7 +76,7 @@ public sealed class DiskCommandTests
     }
 
     [Fact]
-    public void Random_runs_with_crashes_lose_nothing_that_was_confirmed()
+    public void Random_runs_with_crashes_lose_no_confirmed_write()
     {
         int seeds = TestScale.Of(50, 600, 5000);
         int crashes = 0;
@@ -171,7 +171,7 @@ public sealed class DiskCommandTests
             }
         }
 
-        // Never snapshots a state older than the oldest snapshot. Its logs may be purged, and no real server does so.
+        // Never snapshots a state older than the oldest snapshot. The logs for that state may be purged, and no real server would do this.
         private void WriteSnapshot(StorageEngine engine, List<Zxid> history)
         {
             int oldest = history.FindIndex(zxid => zxid >= Oldest());

@@ -4,7 +4,7 @@ using Coordination.Server.Storage;
 
 namespace Coordination.Server.Tests.Storage;
 
-/// <summary>Reading history for a lagging member costs about as much as the member has missed, and leaves no file open.</summary>
+/// <summary>The cost of reading history for a lagging member is proportional to its lag, and the read leaves no file open.</summary>
 public sealed class HistoryCostTests
 {
     // The size is slightly more than half of the reader's buffer, so that most records cross the end of the buffer.
@@ -20,7 +20,7 @@ public sealed class HistoryCostTests
     private static StorageOptions Options => new() { DataDirectory = "/data", PreAllocSizeKiB = 0, Random = new Random(1) };
 
     [Fact]
-    public void The_end_of_a_long_log_is_read_without_its_beginning()
+    public void Reading_the_tail_of_a_long_log_does_not_scan_its_beginning()
     {
         using StorageEngine engine = OpenWithLog();
         _disk.BytesRead = 0;

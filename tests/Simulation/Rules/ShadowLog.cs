@@ -151,7 +151,7 @@ internal sealed class ShadowLog
     /// <returns>A description of the violation, or null.</returns>
     public string? Resolve(Recovered found)
     {
-        // The snapshot may be older than the end of the log if the leader has not committed that end. It still replaces the log.
+        // The snapshot may be older than the last log entries, if the leader has not committed them. It still replaces the log.
         if (Installing is { } installed && found.Snapshot == installed && found.Entries.Count == 0
             && (installed < Durable || !(installed == Base || Knows(installed))))
         {
@@ -166,14 +166,14 @@ internal sealed class ShadowLog
         foreach (ShadowEntry entry in found.Entries)
         {
             if (next >= _entries.Count || _entries[next] != entry)
-                return $"{entry.Zxid} stands where {(next < _entries.Count ? _entries[next].Zxid : "nothing")} was written; {this}";
+                return $"{entry.Zxid} was recovered where {(next < _entries.Count ? _entries[next].Zxid : "nothing")} was written; {this}";
             next++;
         }
 
         Zxid needed = Cutting is { } cut && cut < Durable ? cut : Durable;
         Zxid last = next > 0 ? _entries[next - 1].Zxid : Base;
         if (last < needed)
-            return $"the log ends at {last}, and {needed} was durable; {this}";
+            return $"the log ends at {last}, but {needed} was durable; {this}";
 
         _entries.RemoveRange(next, _entries.Count - next);
         DurableCount = next;

@@ -7,8 +7,10 @@ namespace Coordination.Simulation.Scenarios;
 /// <summary>Scenarios in which members must distinguish two similar histories.</summary>
 internal static class IdentityScenarios
 {
-    /// <summary>Fails if an identity counts before it is committed, because the first leader is then refused as foreign.</summary>
-    public static readonly Scenario UncommittedIdentity = new("The first leader logs an identity alone, and the others choose another", static stage =>
+    /// <summary>
+    /// Fails if members use an ensemble identity before it is committed. They would then refuse the first leader as foreign.
+    /// </summary>
+    public static readonly Scenario UncommittedIdentity = new("The first leader's ensemble identity is never committed", static stage =>
     {
         SimulatedCluster world = stage.World;
         foreach (SimulatedServer server in world.Servers)
@@ -34,8 +36,9 @@ internal static class IdentityScenarios
     };
 
     /// <summary>
-    /// Fails if two epochs with the same number are confused. Two runs with the same seed end the first epoch at the same transaction and
-    /// begin the second at different times. The second run commits less, so by its zxids alone its history looks like a prefix.
+    /// Fails if members confuse two epochs that have the same number. Two runs with the same seed end the first epoch at the same
+    /// transaction, and begin the second epoch at different times. The second run commits fewer entries, so its zxids look like a prefix of
+    /// the first run's.
     /// </summary>
     public static readonly Scenario ReusedEpoch = new("A restored majority uses an epoch number again", static stage =>
     {
@@ -58,7 +61,7 @@ internal static class IdentityScenarios
         twin.Pass(1);
         DiskCopy disk = twin.CopyDisk(1);
         Zxid last = disk.Shadow.Last;
-        stage.Until("the ensemble has passed the twin", () => stage.World.Committed.Last > last);
+        stage.Until("the ensemble is ahead of the second run", () => stage.World.Committed.Last > last);
         if (stage.World.Committed.Last.Epoch == last.Epoch)
             stage.World.Probes.Hit("scenario-epoch-reused");
 

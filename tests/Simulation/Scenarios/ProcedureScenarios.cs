@@ -5,7 +5,9 @@ using Coordination.Simulation.Ensemble;
 
 namespace Coordination.Simulation.Scenarios;
 
-/// <summary>The procedures of docs/server/repair.md. The seed chooses the order in which the members start, and which of them restart.</summary>
+/// <summary>
+/// Scenarios for the procedures in docs/server/repair.md. The seed chooses the members' start order and which of them restart.
+/// </summary>
 internal static class ProcedureScenarios
 {
     /// <summary>Fails if the member with the discarded history leads, or if that history is mixed with the leader's.</summary>
@@ -16,7 +18,7 @@ internal static class ProcedureScenarios
         user.AcceptDataLoss(1);
         user.StartAll();
         if (stage.Server(1).Condition.IsForeign)
-            throw new ViolationException("I2", $"{stage.Server(1)} has not given up its history");
+            throw new ViolationException("I2", $"{stage.Server(1)} has not discarded its history");
     })
     {
         CoverageProbes = ["LeaderRefused", "member-repaired"],
@@ -141,8 +143,8 @@ internal static class ProcedureScenarios
         CoverageProbes = ["HistoryElsewhere"],
     };
 
-    /// <summary>Fails if an excluded member serves the data that caused its exclusion, even after an isolated restart.</summary>
-    public static readonly Scenario KeptOut = new("An operator leaves a member kept out, with read-only mode on", static stage =>
+    /// <summary>Fails if an excluded member serves the data that caused its exclusion, even after it restarts while partitioned.</summary>
+    public static readonly Scenario KeptOut = new("An operator leaves an excluded member running with read-only mode on", static stage =>
     {
         if (stage.World.Plan.Seed % 2 == 0)
         {
@@ -164,7 +166,7 @@ internal static class ProcedureScenarios
         void RequireNoReads(int ticks)
         {
             if (stage.TryUntil(() => stage.Server(1).Replica!.IsReadOnly, ticks))
-                throw new ViolationException("I2", $"{stage.Server(1)} is kept out, and serves read-only clients");
+                throw new ViolationException("I2", $"{stage.Server(1)} is excluded, but serves read-only clients");
         }
     })
     {
@@ -202,7 +204,7 @@ internal static class ProcedureScenarios
         stage.Commit(5);
         stage.Server(1).UseForeignDisk(twin.CopyDisk(1));
         stage.Start(1);
-        stage.Until("it refuses the leader", () => stage.World.Probes.Hits.ContainsKey("LeaderRefused"));
+        stage.Until("the member refuses the leader", () => stage.World.Probes.Hits.ContainsKey("LeaderRefused"));
         stage.Pass(1);
     }
 }

@@ -4,11 +4,14 @@ using Coordination.Simulation.Standalone;
 
 namespace Coordination.Simulation.Scenarios;
 
-/// <summary>Scenarios for code that runs only in a standalone server. They use the run's clock and events, and its ensemble starts afterwards.</summary>
+/// <summary>
+/// Scenarios for code that runs only in a standalone server. They borrow the run's clock and event queue. The run's ensemble starts only
+/// afterwards.
+/// </summary>
 internal static class StandaloneScenarios
 {
-    /// <summary>Fails if the delay of a create reorders the log, outlasts its limit or loses a write.</summary>
-    public static readonly Scenario BusyLock = new("A standalone server delays the creates of a busy lock, and stops meanwhile", static stage =>
+    /// <summary>Fails if delaying a create reorders the log, exceeds the delay limit or loses a write.</summary>
+    public static readonly Scenario BusyLock = new("A standalone server delays the creates of a busy lock, and stops during a delay", static stage =>
     {
         RandomSource random = new(stage.World.Plan.Seed);
         SimulatedDisk disk = new();
@@ -19,7 +22,7 @@ internal static class StandaloneScenarios
             using (StandaloneServer server = new(stage.World, disk, random.Fork()))
             {
                 if (server.Durable < required)
-                    throw new ViolationException("Z6", $"the server recovered {server.Durable}, and had written {required}");
+                    throw new ViolationException("Z6", $"the server recovered {server.Durable}, but had written {required}");
 
                 Queue<LockClient> queue = [];
                 LockClient[] clients =

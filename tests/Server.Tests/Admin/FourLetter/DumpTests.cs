@@ -49,13 +49,14 @@ public sealed class DumpTests
     }
 
     /// <summary>
-    /// A listing has an element per connection, and a client that does not read would keep its own copy until it times out.
+    /// A listing grows with the number of connections. Without sharing, each client that does not read would hold its own copy until it
+    /// times out.
     /// </summary>
     [Theory]
     [InlineData("cons")]
     [InlineData("stat")]
     [InlineData("dump")]
-    public void Clients_that_do_not_read_their_listings_share_a_few_copies(string word)
+    public void Listings_buffered_for_slow_clients_are_shared_instead_of_copied_per_client(string word)
     {
         const int Askers = 50;
         using TrafficDriver server = new(new TrafficLimits());
@@ -76,7 +77,7 @@ public sealed class DumpTests
             askers.Add(asker);
         }
 
-        // A listing contains the connections that existed when it was created, so their number identifies the listing.
+        // Each listing contains the connections that existed when it was created, so the connection count identifies the listing.
         HashSet<int> lists = [];
         foreach (ScriptedConnection asker in askers)
         {

@@ -62,7 +62,7 @@ public sealed class LookingTests
     }
 
     [Fact]
-    public void Server_joins_a_later_round_and_votes_for_the_better_of_the_received_and_its_initial_vote()
+    public void Server_that_joins_a_later_round_compares_the_received_vote_with_its_initial_vote()
     {
         LeaderElection election = StartedElection(2, counter: 5);
         election.Receive(3, NotificationOf(PeerState.Looking, Vote(3, counter: 9)), 0);
@@ -234,7 +234,7 @@ public sealed class LookingTests
         election.Receive(3, NotificationOf(PeerState.Following, Vote(2)), 0);
         Assert.Null(election.Outcome);
 
-        // Other servers do not announce a leader that they elect later, so this server must keep sending notifications.
+        // If the other servers elect a leader later, they do not announce it, so this server must keep sending notifications.
         for (long now = 0; now < 600_000; now = election.NextTickAt)
         {
             election.Tick(now);

@@ -24,7 +24,7 @@ public sealed class SuspendedMemberTests
     }
 
     [Fact]
-    public void Suspended_member_reports_the_leader_to_a_looking_voter_and_votes_only_if_that_voter_persists()
+    public void Suspended_member_reports_the_leader_and_wakes_only_if_a_voter_keeps_looking()
     {
         SendLookingVote(3, round: 2);
         SendLookingVote(3, round: 2);
@@ -32,7 +32,7 @@ public sealed class SuspendedMemberTests
         Assert.All(_script.Network, static order => Assert.Equal((3L, PeerState.Following, 2L), (order.Sid, order.Notification.State, order.Notification.Leader)));
         Assert.NotEmpty(_script.Network);
 
-        // A later loss of its link counts as a separate election.
+        // If the voter loses its link again much later, that counts as a separate election.
         _script.Now += 60_000;
         SendLookingVote(3, round: 3);
         Assert.True(_script.Core.Status.IsSuspendedForDisk);
@@ -58,7 +58,7 @@ public sealed class SuspendedMemberTests
     }
 
     [Fact]
-    public void Suspended_member_wakes_for_an_unknown_voter_with_a_newer_configuration()
+    public void Suspended_member_wakes_when_an_unknown_voter_sends_a_newer_configuration()
     {
         SendLookingVote(4, round: 2);
         Assert.True(_script.Core.Status.IsSuspendedForDisk);

@@ -40,7 +40,7 @@ public sealed class PeerTlsTests : IDisposable
     [InlineData(1, 3, false)]
     [InlineData(0, 3, false)]
     [InlineData(2, 0, false)]
-    public async Task Members_connect_if_they_are_at_most_one_step_apart_in_enabling_TLS(int learnerRound, int leaderRound, bool connects)
+    public async Task Members_connect_if_their_TLS_rollout_stages_differ_by_at_most_one(int learnerRound, int leaderRound, bool connects)
     {
         (Learner.Enabled, Learner.PortUnification) = (learnerRound >= 2, learnerRound is 1 or 2);
         (Leader.Enabled, Leader.PortUnification) = (leaderRound >= 2, leaderRound is 1 or 2);
@@ -141,7 +141,7 @@ public sealed class PeerTlsTests : IDisposable
             Assert.True(await _pair.ConnectsAsync(), _pair.Log.ToString());
         }
 
-        // One authority has the trusted issuer's name but another key. The other is a sibling of the trusted issuer.
+        // One CA has the trusted issuer's name but a different key. The other CA is a sibling of the trusted issuer.
         using TestAuthority sameName = _pair.Authority.Certify("CN=Issuer");
         Learner.Certificate = PeerPair.Issue(sameName, "zk1.test.invalid");
         Learner.Intermediates.Add(issuer.Root);
@@ -257,7 +257,9 @@ public sealed class PeerTlsTests : IDisposable
         Assert.True(Assert.Single(CertificateFiles.Load(file)).HasPrivateKey);
     }
 
-    /// <summary>A mounted Kubernetes secret. Each file links into <c>..data</c>, which is a link that an update replaces.</summary>
+    /// <summary>
+    /// A mounted Kubernetes secret. Each file is a symbolic link into <c>..data</c>, and an update replaces the <c>..data</c> link.
+    /// </summary>
     private sealed class SecretVolume : IDisposable
     {
         private readonly TempDirectory _directory = new();
