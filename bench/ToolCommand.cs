@@ -31,14 +31,14 @@ internal static class ToolCommand
         using ServerProcess server = ServerProcess.Start(
             KnownServers.CoordinationName, directory, port => new(programs[0], ["serve", "--port", $"{port}"]) { WorkingDirectory = directory });
         using var etcd = new EtcdCluster(1);
-        string[] ours = ["--server", server.EndPoint.ToString()], theirs = ["--endpoints", etcd.Leader().EndPoint.ToString()];
-        Time([programs[0], "create", "/greeting", "hello", .. ours], "/greeting");
-        Time(["etcdctl", "put", "/greeting", "hello", .. theirs], "OK");
+        string[] coordination = ["--server", server.EndPoint.ToString()], etcdArguments = ["--endpoints", etcd.Leader().EndPoint.ToString()];
+        Time([programs[0], "create", "/greeting", "hello", .. coordination], "/greeting");
+        Time(["etcdctl", "put", "/greeting", "hello", .. etcdArguments], "OK");
 
         string[][] commands =
         [
-            ["etcdctl", "get", "/greeting", .. theirs],
-            .. programs.Select(string[] (program) => [program, "get", "/greeting", .. ours]),
+            ["etcdctl", "get", "/greeting", .. etcdArguments],
+            .. programs.Select(string[] (program) => [program, "get", "/greeting", .. coordination]),
         ];
 
         // The programs take turns, so that a change in the machine's load affects them all. The first round warms the file cache.

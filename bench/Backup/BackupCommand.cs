@@ -45,7 +45,7 @@ internal static class BackupCommand
     {
         // Periodic snapshots are off, so that the baseline contains no snapshot.
         int port = ServerProcess.FreePort();
-        using ServerProcess server = KnownServers.Ours(KnownServers.CoordinationName,
+        using ServerProcess server = KnownServers.Coordination(KnownServers.CoordinationName,
         [
             "admin.enableServer=true", "admin.serverAddress=127.0.0.1", $"admin.serverPort={port}",
             "admin.rateLimiterIntervalInMS=0", $"zookeeper.snapCount={int.MaxValue}",
@@ -112,7 +112,7 @@ internal static class BackupCommand
         }
     }
 
-    private static void Write(LoadSession[] sessions, LatencyHistogram latency, Func<bool> isOver)
+    private static void Write(LoadSession[] sessions, LatencyHistogram latency, Func<bool> hasEnded)
     {
         using var epoll = new Epoll();
         for (int i = 0; i < sessions.Length; i++)
@@ -128,7 +128,7 @@ internal static class BackupCommand
             {
                 if (sessions[index].Receive(latency) == 0)
                     continue;
-                if (isOver())
+                if (hasEnded())
                     writing--;
                 else
                     sessions[index].Request(Workload.Set, 1);

@@ -22,7 +22,7 @@ internal static class SnapshotRun
         Trials during = new(), without = new();
         for (int run = 0; run < runs; run++)
         {
-            using ServerProcess server = KnownServers.Ours(KnownServers.CoordinationName, ["zookeeper.snapCount=200000"]);
+            using ServerProcess server = KnownServers.Coordination(KnownServers.CoordinationName, ["zookeeper.snapCount=200000"]);
             Fill(server);
             Measure(server, during, without);
         }
@@ -33,7 +33,7 @@ internal static class SnapshotRun
             {
                 WorkloadName = string.Create(CultureInfo.InvariantCulture, $"set {Sessions}x{Pipeline} during a snapshot of {Znodes:#,0} znodes"),
                 MetricName = "p99 slowdown factor",
-                Ours = during.Median / without.Median,
+                Coordination = during.Median / without.Median,
                 Kind = TargetKind.AtMost,
                 Threshold = 3,
                 Note = string.Create(CultureInfo.InvariantCulture, $"p99 {during.Median:#,0} µs during, {without.Median:#,0} µs otherwise"),
@@ -70,9 +70,9 @@ internal static class SnapshotRun
         int inFlight = Sessions * Pipeline;
         while (inFlight > 0)
         {
-            int answers = epoll.Wait(ready, 20_000);
+            int responses = epoll.Wait(ready, 20_000);
             bool stop = monitor.Finished > 0 || Stopwatch.GetElapsedTime(start) > TimeSpan.FromMinutes(4);
-            for (int i = 0; i < answers; i++)
+            for (int i = 0; i < responses; i++)
             {
                 LoadSession session = sessions[ready[i]];
                 int answered = session.Receive(monitor.IsWriting ? during : without);
@@ -113,7 +113,7 @@ internal sealed class SnapshotMonitor : IDisposable
     public SnapshotMonitor(string directory)
     {
         _directory = directory;
-        _thread = new Thread(Look) { IsBackground = true };
+        _thread = new Thread(Sample) { IsBackground = true };
         _thread.Start();
     }
 
@@ -137,7 +137,7 @@ internal sealed class SnapshotMonitor : IDisposable
         _thread.Join();
     }
 
-    private void Look()
+    private void Sample()
     {
         while (!_isStopped)
         {

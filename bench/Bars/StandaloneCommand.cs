@@ -46,7 +46,7 @@ internal static class StandaloneCommand
     {
         List<ResultRow> rows = [.. new StandaloneRun(settings).Measure()];
         if (settings.WithMemory)
-            rows.AddRange(StandaloneWorkloads.OnOwnServers.Where(part => settings.Wants(part.Name)).SelectMany(part => part.Measure(settings.Runs)));
+            rows.AddRange(StandaloneWorkloads.OnDedicatedServers.Where(part => settings.Wants(part.Name)).SelectMany(part => part.Measure(settings.Runs)));
         Table table = ResultTable.Of(rows);
         table.Show();
         int missed = rows.Count(row => !row.IsMet);

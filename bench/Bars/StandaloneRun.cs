@@ -56,7 +56,7 @@ internal sealed class StandaloneRun(StandaloneSettings settings)
 
     private static void Start(List<ServerUnderLoad> targets, StandaloneWorkload[] works)
     {
-        targets.Add(new ServerUnderLoad(KnownServers.Ours(KnownServers.CoordinationName, []), StubKind.None));
+        targets.Add(new ServerUnderLoad(KnownServers.Coordination(KnownServers.CoordinationName, []), StubKind.None));
         if (KnownServers.ApacheIsInstalled)
             targets.Add(new ServerUnderLoad(KnownServers.Apache(), StubKind.None));
         if (works.Any(work => work.Stub == StubKind.Synced))
@@ -98,23 +98,23 @@ internal sealed class StandaloneRun(StandaloneSettings settings)
 
     private IEnumerable<ResultRow> Rows(StandaloneWorkload work)
     {
-        Samples ours = Of(KnownServers.CoordinationName, work.Name);
+        Samples coordination = Of(KnownServers.CoordinationName, work.Name);
         Samples apache = Of("Apache 3.8.0", work.Name);
         Samples stub = Of(work.Stub == StubKind.WithoutLog ? "stub without log" : "stub", work.Name);
-        string busy = string.Create(CultureInfo.InvariantCulture, $"{ours.GeneratorLoad:0%}");
+        string busy = string.Create(CultureInfo.InvariantCulture, $"{coordination.GeneratorLoad:0%}");
         string busyWithStub =
             double.IsNaN(stub.GeneratorLoad) ? "" : string.Create(CultureInfo.InvariantCulture, $" (stub: {stub.GeneratorLoad:0%})");
-        foreach (MetricTarget demand in work.Metrics)
+        foreach (MetricTarget metric in work.Metrics)
         {
             yield return new ResultRow
             {
                 WorkloadName = work.Name,
-                MetricName = demand.MetricName,
-                Ours = demand.Of(ours),
-                Apache = demand.Of(apache),
-                Stub = demand.Of(stub),
-                Kind = demand.Kind,
-                Threshold = demand.Threshold,
+                MetricName = metric.MetricName,
+                Coordination = metric.Of(coordination),
+                Apache = metric.Of(apache),
+                Stub = metric.Of(stub),
+                Kind = metric.Kind,
+                Threshold = metric.Threshold,
                 Note = $"generator CPU {busy}{busyWithStub}",
             };
         }

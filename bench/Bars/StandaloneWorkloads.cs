@@ -49,7 +49,7 @@ internal static class StandaloneWorkloads
     /// The startup, snapshot and memory measurements, which start their own servers and run after <see cref="Workloads"/>. Memory comes last,
     /// because it takes longest and other load on the machine does not affect it.
     /// </summary>
-    public static IReadOnlyList<(string Name, Func<int, IReadOnlyList<ResultRow>> Measure)> OnOwnServers { get; } =
+    public static IReadOnlyList<(string Name, Func<int, IReadOnlyList<ResultRow>> Measure)> OnDedicatedServers { get; } =
     [
         ("start", StartRun.Measure),
         ("snapshot", SnapshotRun.Measure),
@@ -57,6 +57,6 @@ internal static class StandaloneWorkloads
     ];
 
     private static StandaloneWorkload Load(
-        string name, Workload workload, int sessions, int pipeline, int valueSize, params MetricTarget[] demands) =>
-        new(name, (target, duration) => target.Load(workload, sessions, pipeline, valueSize, duration), demands);
+        string name, Workload workload, int sessions, int pipeline, int valueSize, params MetricTarget[] metrics) =>
+        new(name, (target, duration) => target.Load(workload, sessions, pipeline, valueSize, duration), metrics);
 }

@@ -51,7 +51,7 @@ internal static class CapacityCommand
 
     private static bool AddTree(Table table, int znodes)
     {
-        using ServerProcess server = KnownServers.Ours(KnownServers.CoordinationName, []);
+        using ServerProcess server = KnownServers.Coordination(KnownServers.CoordinationName, []);
         string Resident() => Table.Number(ProcessUsage.Of(server.Id).ResidentBytes / Mega);
         Filling.OneParent(server.EndPoint, znodes);
         string filled = Resident();

@@ -33,7 +33,7 @@ internal static class ChangesCommand
 
     private static async Task<int> RunAsync(int runs, string[] only, bool writesPage)
     {
-        using ServerProcess server = KnownServers.Ours(KnownServers.CoordinationName, []);
+        using ServerProcess server = KnownServers.Coordination(KnownServers.CoordinationName, []);
         var table = new Table(
             "Cost of a change (medians)",
             "Reader", "Change", "Size", "KiB", "KiB at 10x", "Ratio", "ms", "ms at 10x", "Ratio", Table.TargetColumn, Table.MetColumn);

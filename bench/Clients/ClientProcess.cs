@@ -38,7 +38,7 @@ internal sealed class ClientProcess : IDisposable
     public string Name { get; }
 
     /// <summary>Starts the Coordination client.</summary>
-    public static ClientProcess Ours() =>
+    public static ClientProcess Coordination() =>
         new(KnownServers.CoordinationName,
             new ProcessStartInfo("dotnet") { ArgumentList = { typeof(ClientProcess).Assembly.Location, "client-peer" } });
 
@@ -66,12 +66,12 @@ internal sealed class ClientProcess : IDisposable
         Expect("ready");
         double before = ProcessUsage.CpuSecondsOf(_process.Id);
         NotifyAll("");
-        long[] figures = [.. Hear().Split(' ').Select(static metricOf => long.Parse(metricOf, CultureInfo.InvariantCulture))];
+        long[] statistics = [.. ReadOutputLine().Split(' ').Select(static metricOf => long.Parse(metricOf, CultureInfo.InvariantCulture))];
         double cpu = ProcessUsage.CpuSecondsOf(_process.Id) - before;
         NotifyAll("");
         Expect("closed");
-        double operations = figures[0];
-        return new(operations * 1e9 / figures[1], figures[2] / 1e3, cpu * 1e6 / operations, figures[3] / operations);
+        double operations = statistics[0];
+        return new(operations * 1e9 / statistics[1], statistics[2] / 1e3, cpu * 1e6 / operations, statistics[3] / operations);
     }
 
     public void Dispose()
@@ -88,13 +88,13 @@ internal sealed class ClientProcess : IDisposable
         _process.StandardInput.Flush();
     }
 
-    private string Hear() =>
+    private string ReadOutputLine() =>
         _process.StandardOutput.ReadLine() ?? throw new InvalidOperationException($"The {Name} client exited unexpectedly. See its output above.");
 
-    private void Expect(string answer)
+    private void Expect(string response)
     {
-        string heard = Hear();
-        if (heard != answer)
-            throw new InvalidOperationException($"Expected '{answer}' from the {Name} client but received '{heard}'.");
+        string received = ReadOutputLine();
+        if (received != response)
+            throw new InvalidOperationException($"Expected '{response}' from the {Name} client but received '{received}'.");
     }
 }

@@ -15,28 +15,28 @@ internal sealed class ClientRun(ClientSettings settings)
 {
     private const int WarmUpDrives = 10;
 
-    private readonly Dictionary<(string Client, ClientWorkload WorkloadName, ClientMetric Demand), Trials> _trials = [];
+    private readonly Dictionary<(string Client, ClientWorkload WorkloadName, ClientMetric Metric), Trials> _trials = [];
 
     public IReadOnlyList<ResultRow> Measure()
     {
         string classes = Directory.CreateTempSubdirectory("coordination-bench-java-").FullName;
         try
         {
-            using ServerProcess our = KnownServers.Ours(KnownServers.CoordinationName, []);
+            using ServerProcess coordinationServer = KnownServers.Coordination(KnownServers.CoordinationName, []);
             using ServerProcess apache = KnownServers.Apache();
-            using ClientProcess ours = ClientProcess.Ours();
+            using ClientProcess coordination = ClientProcess.Coordination();
             using ClientProcess java = ClientProcess.Java(classes);
             foreach (ClientWorkload work in ClientWorkload.All)
             {
-                foreach (ClientProcess client in (ClientProcess[])[ours, java])
-                    WarmUp(client, work, work.OnApache ? apache : our);
+                foreach (ClientProcess client in (ClientProcess[])[coordination, java])
+                    WarmUp(client, work, work.OnApache ? apache : coordinationServer);
             }
 
             for (int run = 1; run <= settings.Runs; run++)
             {
                 Console.Error.WriteLine(string.Create(CultureInfo.InvariantCulture, $"run {run} of {settings.Runs}"));
                 foreach (ClientWorkload work in ClientWorkload.All)
-                    Each(run % 2 == 0 ? [java, ours] : [ours, java], work, work.OnApache ? apache : our);
+                    Each(run % 2 == 0 ? [java, coordination] : [coordination, java], work, work.OnApache ? apache : coordinationServer);
             }
         }
         finally
@@ -63,24 +63,24 @@ internal sealed class ClientRun(ClientSettings settings)
         foreach (ClientProcess client in clients)
         {
             ClientSample sample = client.Drive(work.Order, server.EndPoint, work.Count, settings.Duration);
-            foreach (ClientMetric demand in work.Metrics)
-                Of(client.Name, work, demand).Add(demand.Of(sample));
+            foreach (ClientMetric metric in work.Metrics)
+                Of(client.Name, work, metric).Add(metric.Of(sample));
             Console.Error.WriteLine(string.Create(
                 CultureInfo.InvariantCulture,
                 $"  {work.Name}, {client.Name}: {sample.PerSecond:#,0}/s, p99 {sample.P99:#,0} µs, client CPU {sample.Cpu:0.0} µs/op, {sample.Allocated:0} B/op"));
         }
     }
 
-    private Trials Of(string client, ClientWorkload work, ClientMetric demand) =>
-        _trials.TryGetValue((client, work, demand), out Trials? trials) ? trials : _trials[(client, work, demand)] = new Trials();
+    private Trials Of(string client, ClientWorkload work, ClientMetric metric) =>
+        _trials.TryGetValue((client, work, metric), out Trials? trials) ? trials : _trials[(client, work, metric)] = new Trials();
 
-    private IEnumerable<ResultRow> Rows(ClientWorkload work) => work.Metrics.Select(demand => new ResultRow
+    private IEnumerable<ResultRow> Rows(ClientWorkload work) => work.Metrics.Select(metric => new ResultRow
     {
         WorkloadName = work.Name,
-        MetricName = demand.MetricName,
-        Ours = Of(KnownServers.CoordinationName, work, demand).Median,
-        Apache = Of("Java", work, demand).Median,
-        Kind = demand.Kind,
-        Threshold = demand.Threshold,
+        MetricName = metric.MetricName,
+        Coordination = Of(KnownServers.CoordinationName, work, metric).Median,
+        Apache = Of("Java", work, metric).Median,
+        Kind = metric.Kind,
+        Threshold = metric.Threshold,
     });
 }

@@ -44,7 +44,7 @@ internal static class SdkClientProgram
         List<long>[] cycles = await Task.WhenAll(clients.Select(client => Task.Run(() => ContendAsync(client.CreateLock(LockPath), began, duration, waitsForRelease))));
         TimeSpan elapsed = Stopwatch.GetElapsedTime(began);
         long[] sorted = [.. cycles.SelectMany(static own => own).Order()];
-        await TellAsync(sorted.Length, elapsed, sorted[(int)Math.Ceiling(0.99 * sorted.Length) - 1], allocated: 0);
+        await ReportAsync(sorted.Length, elapsed, sorted[(int)Math.Ceiling(0.99 * sorted.Length) - 1], allocated: 0);
         foreach (CoordinationClient client in clients)
             await client.DisposeAsync();
     }
@@ -77,22 +77,22 @@ internal static class SdkClientProgram
         // Count all threads, because most of a call's memory is allocated on the client's I/O thread.
         long allocated = GC.GetTotalAllocatedBytes(precise: true);
         long began = Stopwatch.GetTimestamp();
-        long[] answers = await Task.WhenAll(Enumerable.Range(0, inFlight).Select(_ => Task.Run(() => ReadAsync(client, began, duration))));
+        long[] responses = await Task.WhenAll(Enumerable.Range(0, inFlight).Select(_ => Task.Run(() => ReadAsync(client, began, duration))));
         TimeSpan elapsed = Stopwatch.GetElapsedTime(began);
-        await TellAsync(answers.Sum(), elapsed, p99: 0, GC.GetTotalAllocatedBytes(precise: true) - allocated);
+        await ReportAsync(responses.Sum(), elapsed, p99: 0, GC.GetTotalAllocatedBytes(precise: true) - allocated);
     }
 
     private static async Task<long> ReadAsync(CoordinationClient client, long began, TimeSpan duration)
     {
-        long answers = 0;
+        long responses = 0;
         do
         {
             if (await client.TryGetAsync(ReadPath) is not { Data.Length: ValueSize })
                 throw new InvalidOperationException($"{ReadPath} has an unexpected value.");
-            answers++;
+            responses++;
         }
         while (Stopwatch.GetElapsedTime(began) < duration);
-        return answers;
+        return responses;
     }
 
     private static async Task ReadyAsync()
@@ -101,7 +101,7 @@ internal static class SdkClientProgram
         await Console.In.ReadLineAsync();
     }
 
-    private static async Task TellAsync(long operations, TimeSpan elapsed, long p99, long allocated)
+    private static async Task ReportAsync(long operations, TimeSpan elapsed, long p99, long allocated)
     {
         Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{operations} {(long)elapsed.TotalNanoseconds} {p99} {allocated}"));
         await Console.In.ReadLineAsync();

@@ -45,7 +45,7 @@ internal static class DashboardCommand
         foreach (TreeShape shape in shapes)
         {
             Console.WriteLine($"Measuring {shape}");
-            using ServerProcess server = usesApache ? KnownServers.Apache() : KnownServers.Ours(KnownServers.CoordinationName, []);
+            using ServerProcess server = usesApache ? KnownServers.Apache() : KnownServers.Coordination(KnownServers.CoordinationName, []);
             await using DashboardTree tree = await DashboardTree.CreateAsync($"{server.EndPoint}", shape, znodes);
             List<Timing> timings = [];
             foreach (string page in (string[])

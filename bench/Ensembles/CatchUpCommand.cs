@@ -26,21 +26,21 @@ internal static class CatchUpCommand
     public static Command Create()
     {
         Option<int> runs = CommonOptions.Runs(3);
-        var onlyOurs = new Option<bool>("--only-ours") { Description = "Skip Apache ZooKeeper." };
+        var skipApache = new Option<bool>("--only-ours") { Description = "Skip Apache ZooKeeper." };
         (Option<bool> jit, Option<bool> markdown) = (CommonOptions.Jit(), CommonOptions.Markdown());
-        var command = new Command("catchup", "Measure how fast a restarted follower catches up.") { runs, onlyOurs, jit, markdown };
+        var command = new Command("catchup", "Measure how fast a restarted follower catches up.") { runs, skipApache, jit, markdown };
         command.SetAction(arguments =>
         {
             if (!arguments.GetValue(jit))
                 KnownServers.UsePublished();
-            return Run(arguments.GetValue(runs), KnownServers.ApacheIsInstalled && !arguments.GetValue(onlyOurs), arguments.GetValue(markdown));
+            return Run(arguments.GetValue(runs), KnownServers.ApacheIsInstalled && !arguments.GetValue(skipApache), arguments.GetValue(markdown));
         });
         return command;
     }
 
     private static int Run(int runs, bool withApache, bool writesPage)
     {
-        Outcome[] ours = Measure(KnownServers.CoordinationEnsemble(), runs);
+        Outcome[] coordination = Measure(KnownServers.CoordinationEnsemble(), runs);
         Outcome[]? apache = withApache ? Measure(KnownServers.ApacheEnsemble(), runs) : null;
         var table = new Table(
             "Follower restart under load", "Value (B)", "Writes/s", "Server", "Time to serve (s)", "Read by the leader (MB)",
@@ -50,13 +50,13 @@ internal static class CatchUpCommand
         {
             if (apache is null)
             {
-                AddRow(table, i, KnownServers.CoordinationName, ours[i]);
+                AddRow(table, i, KnownServers.CoordinationName, coordination[i]);
                 continue;
             }
 
-            bool isMet = ours[i].Seconds.Median <= apache[i].Seconds.Median;
+            bool isMet = coordination[i].Seconds.Median <= apache[i].Seconds.Median;
             missed += isMet ? 0 : 1;
-            AddRow(table, i, KnownServers.CoordinationName, ours[i], "≤ Apache", isMet ? "yes" : "NO");
+            AddRow(table, i, KnownServers.CoordinationName, coordination[i], "≤ Apache", isMet ? "yes" : "NO");
             AddRow(table, i, KnownServers.ApacheName, apache[i]);
         }
 

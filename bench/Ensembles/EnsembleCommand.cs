@@ -18,13 +18,13 @@ internal static class EnsembleCommand
         var stops = new Option<int>("--stops") { Description = "Number of SIGSTOPs of the leader.", DefaultValueFactory = _ => 3 };
         var restarts = new Option<int>("--restarts") { Description = "Number of rolling restarts.", DefaultValueFactory = _ => 10 };
         Option<bool> quick = CommonOptions.Quick();
-        var onlyOurs = new Option<bool>("--only-ours") { Description = "Skip Apache ZooKeeper." };
+        var skipApache = new Option<bool>("--only-ours") { Description = "Skip Apache ZooKeeper." };
         var quorumTls = new Option<bool>("--quorum-tls") { Description = "Measure write throughput with TLS between members instead." };
         Option<bool> markdown = CommonOptions.Markdown();
         Option<string[]> only = CommonOptions.Only();
         var command = new Command("ensemble", "Compare a three-server ensemble with Apache ZooKeeper. Exits with 1 if a target is missed.")
         {
-            runs, seconds, kills, stops, restarts, quick, onlyOurs, quorumTls, markdown, only,
+            runs, seconds, kills, stops, restarts, quick, skipApache, quorumTls, markdown, only,
         };
         command.SetAction(arguments =>
         {
@@ -38,7 +38,7 @@ internal static class EnsembleCommand
                 Stops = isQuick ? 0 : arguments.GetValue(stops),
                 Restarts = isQuick ? 1 : arguments.GetValue(restarts),
                 Znodes = isQuick ? 5_000 : 100_000,
-                OnlyOurs = arguments.GetValue(onlyOurs),
+                SkipApache = arguments.GetValue(skipApache),
                 Only = arguments.GetValue(only)!,
             };
             if (!isQuick)
@@ -53,7 +53,7 @@ internal static class EnsembleCommand
     private static bool Run(EnsembleSettings settings, bool writesPage)
     {
         (EnsembleRun run, IReadOnlyList<ResultRow> measured) = Measure(settings);
-        IReadOnlyList<ResultRow> rows = [.. measured.Where(static row => !double.IsNaN(row.Ours))];
+        IReadOnlyList<ResultRow> rows = [.. measured.Where(static row => !double.IsNaN(row.Coordination))];
         Table table = ResultTable.Of(rows, "Ensemble of three (medians)", "Lower bound");
         table.Show();
         int missed = rows.Count(static row => !row.IsMet);

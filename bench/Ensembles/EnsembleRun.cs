@@ -17,7 +17,7 @@ internal sealed class EnsembleRun(EnsembleSettings settings)
     public const string RestartWork = "rolling restart, longest gap between a client's writes";
     public const string StartWork = "cold start of three servers, to the first write";
     public const string MemoryWork = "resident memory of the three servers";
-    private const string Ours = KnownServers.CoordinationName;
+    private const string Coordination = KnownServers.CoordinationName;
     private const double Mega = 1024 * 1024;
     private readonly Dictionary<(string Ensemble, string WorkloadName), Samples> _samples = [];
     private readonly Dictionary<(string Ensemble, string WorkloadName), Trials> _trials = [];
@@ -67,7 +67,7 @@ internal sealed class EnsembleRun(EnsembleSettings settings)
 
     private void Run(int run, EnsembleWorkload[] works, List<EnsembleProcesses> ensembles)
     {
-        Say($"run {run} of {settings.Runs}");
+        Report($"run {run} of {settings.Runs}");
         foreach (EnsembleWorkload work in works)
         {
             if (work.IsSingle)
@@ -84,7 +84,7 @@ internal sealed class EnsembleRun(EnsembleSettings settings)
     {
         Sample sample = Drive(ensemble, work, settings.Duration);
         Of(_samples, ensemble.Name, work.Name).Add(sample);
-        Say(string.Create(
+        Report(string.Create(
             CultureInfo.InvariantCulture,
             $"  {work.Name}, {ensemble.Name}: {sample.PerSecond:#,0}/s, p50 {sample.P50:#,0} µs, p99 {sample.P99:#,0} µs, CPU {sample.ServerCpu:0.0} µs/op, generator CPU {sample.GeneratorLoad:0%}"));
     }
@@ -95,7 +95,7 @@ internal sealed class EnsembleRun(EnsembleSettings settings)
         {
             return work.Drive(ensemble, duration);
         }
-        catch (TimeoutException stalled) when (ensemble.Name != Ours)
+        catch (TimeoutException stalled) when (ensemble.Name != Coordination)
         {
             throw new ApacheStalledException($"{ensemble.Name}, {work.Name}: {stalled.Message}", stalled);
         }
@@ -147,7 +147,7 @@ internal sealed class EnsembleRun(EnsembleSettings settings)
     }
 
     private IEnumerable<Func<EnsembleProcesses>> Launches() =>
-        KnownServers.ApacheIsInstalled && !settings.OnlyOurs
+        KnownServers.ApacheIsInstalled && !settings.SkipApache
             ? [static () => KnownServers.CoordinationEnsemble(), static () => KnownServers.ApacheEnsemble()]
             : [static () => KnownServers.CoordinationEnsemble()];
 
@@ -161,7 +161,7 @@ internal sealed class EnsembleRun(EnsembleSettings settings)
     private void Trial(string ensemble, string work, double value, string unit)
     {
         Of(_trials, ensemble, work).Add(value);
-        Say(string.Create(CultureInfo.InvariantCulture, $"  {work}, {ensemble}: {value:#,0} {unit}"));
+        Report(string.Create(CultureInfo.InvariantCulture, $"  {work}, {ensemble}: {value:#,0} {unit}"));
     }
 
     private static T Of<T>(Dictionary<(string, string), T> all, string ensemble, string work)
@@ -170,21 +170,21 @@ internal sealed class EnsembleRun(EnsembleSettings settings)
 
     private IEnumerable<ResultRow> Rows(EnsembleWorkload work)
     {
-        Samples ours = Of(_samples, Ours, work.Name);
+        Samples coordination = Of(_samples, Coordination, work.Name);
         Samples apache = Of(_samples, KnownServers.ApacheName, work.Name);
         (double sync, double roundTrip) = Floor;
-        foreach (MetricTarget demand in work.Metrics)
+        foreach (MetricTarget metric in work.Metrics)
         {
             yield return new ResultRow
             {
                 WorkloadName = work.Name,
-                MetricName = demand.MetricName,
-                Ours = demand.Of(ours),
-                Apache = demand.Of(apache),
-                Stub = work.IsSingle && demand.MetricName.StartsWith("p50", StringComparison.Ordinal) ? sync + (2 * roundTrip) : double.NaN,
-                Kind = demand.Kind,
-                Threshold = demand.Threshold,
-                Note = string.Create(CultureInfo.InvariantCulture, $"generator CPU {ours.GeneratorLoad:0%}"),
+                MetricName = metric.MetricName,
+                Coordination = metric.Of(coordination),
+                Apache = metric.Of(apache),
+                Stub = work.IsSingle && metric.MetricName.StartsWith("p50", StringComparison.Ordinal) ? sync + (2 * roundTrip) : double.NaN,
+                Kind = metric.Kind,
+                Threshold = metric.Threshold,
+                Note = string.Create(CultureInfo.InvariantCulture, $"generator CPU {coordination.GeneratorLoad:0%}"),
             };
         }
     }
@@ -229,12 +229,12 @@ internal sealed class EnsembleRun(EnsembleSettings settings)
     {
         WorkloadName = work,
         MetricName = metricOf,
-        Ours = of(Of(_trials, Ours, work)),
+        Coordination = of(Of(_trials, Coordination, work)),
         Apache = of(Of(_trials, KnownServers.ApacheName, work)),
         Kind = kind,
         Threshold = threshold,
         Note = note,
     };
 
-    private static void Say(string line) => Console.Error.WriteLine(line);
+    private static void Report(string line) => Console.Error.WriteLine(line);
 }

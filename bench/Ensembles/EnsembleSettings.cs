@@ -28,7 +28,7 @@ internal sealed record EnsembleSettings
     public required IReadOnlyList<string> Only { get; init; }
 
     /// <summary>Whether Apache's ensemble is left out.</summary>
-    public bool OnlyOurs { get; init; }
+    public bool SkipApache { get; init; }
 
     public bool Wants(string name) =>
         Only.Count == 0 || Only.Any(part => name.Contains(part, StringComparison.OrdinalIgnoreCase));

@@ -44,8 +44,8 @@ internal static class EnsembleWorkloads
             MetricTarget.Cpu(0.6)),
     ];
 
-    private static EnsembleWorkload Load(string name, Workload workload, int sessions, int pipeline, params MetricTarget[] demands) => new(
+    private static EnsembleWorkload Load(string name, Workload workload, int sessions, int pipeline, params MetricTarget[] metrics) => new(
         name,
         (ensemble, duration) => new LoadDriver(ensemble.Target).Drive(new Cell(workload, sessions, pipeline, ValueSize), duration),
-        demands);
+        metrics);
 }

@@ -16,7 +16,7 @@ internal sealed class RestartGaps : IDisposable
     private static readonly TimeSpan Before = TimeSpan.FromMilliseconds(300);
 
     private readonly Lock _gate = new();
-    private readonly CancellationTokenSource _over = new();
+    private readonly CancellationTokenSource _stop = new();
     private readonly CountdownEvent _writing = new(Clients);
     private TimeSpan _longest;
 
@@ -51,10 +51,10 @@ internal sealed class RestartGaps : IDisposable
 
     public void Dispose()
     {
-        _over.Cancel();
+        _stop.Cancel();
         _writing.Wait();
         _writing.Dispose();
-        _over.Dispose();
+        _stop.Dispose();
     }
 
     private TimeSpan Take()
@@ -86,7 +86,7 @@ internal sealed class RestartGaps : IDisposable
         if (await client.ExistsAsync(path) is null)
             await client.CreateAsync(path);
         long last = Stopwatch.GetTimestamp();
-        while (!_over.IsCancellationRequested)
+        while (!_stop.IsCancellationRequested)
         {
             try
             {

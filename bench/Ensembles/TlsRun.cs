@@ -70,7 +70,7 @@ internal sealed class TlsRun : IDisposable
         LoadTarget Secure(ServerProcess server, int port) => new(server.EndPoint, server.Id) { Tls = (new(IPAddress.Loopback, port), options) };
 
         (int ownPort, int apachePort) = (ServerProcess.FreePort(), ServerProcess.FreePort());
-        using ServerProcess own = KnownServers.Ours(KnownServers.CoordinationName, Settings(ownPort));
+        using ServerProcess own = KnownServers.Coordination(KnownServers.CoordinationName, Settings(ownPort));
         using ServerProcess apache = KnownServers.Apache(Settings(apachePort));
         return Compare(
             "client-tls",

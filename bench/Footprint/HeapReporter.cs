@@ -30,11 +30,11 @@ internal static class HeapReporter
     {
         using var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
         socket.Connect(new UnixDomainSocketEndPoint(path));
-        var answer = new byte[256];
+        var response = new byte[256];
         int length = 0;
-        while (socket.Receive(answer.AsSpan(length)) is var count and > 0)
+        while (socket.Receive(response.AsSpan(length)) is var count and > 0)
             length += count;
-        string[] words = Encoding.ASCII.GetString(answer, 0, length).Split(' ');
+        string[] words = Encoding.ASCII.GetString(response, 0, length).Split(' ');
         return (long.Parse(words[0], CultureInfo.InvariantCulture), long.Parse(words[1], CultureInfo.InvariantCulture));
     }
 
@@ -42,7 +42,7 @@ internal static class HeapReporter
     {
         while (true)
         {
-            using Socket asker = listener.Accept();
+            using Socket requester = listener.Accept();
             for (int i = 0; i < 3; i++)
             {
                 GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
@@ -50,7 +50,7 @@ internal static class HeapReporter
             }
 
             GCMemoryInfo info = GC.GetGCMemoryInfo(GCKind.Any);
-            asker.Send(Encoding.ASCII.GetBytes(string.Create(
+            requester.Send(Encoding.ASCII.GetBytes(string.Create(
                 CultureInfo.InvariantCulture, $"{info.HeapSizeBytes - info.FragmentedBytes} {info.TotalCommittedBytes}")));
         }
     }

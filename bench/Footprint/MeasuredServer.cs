@@ -24,14 +24,14 @@ internal sealed class MeasuredServer : IDisposable
     public long Resident => ProcessUsage.Of(Process.Id).ResidentBytes;
 
     /// <summary>Starts a Coordination server. The startup hook is added only if live bytes are measured.</summary>
-    public static MeasuredServer Ours(bool withLive)
+    public static MeasuredServer Coordination(bool withLive)
     {
         if (!withLive)
-            return new MeasuredServer(KnownServers.Ours(KnownServers.CoordinationName, []), null);
+            return new MeasuredServer(KnownServers.Coordination(KnownServers.CoordinationName, []), null);
 
         string socket = Path.Combine(Path.GetTempPath(), $"coordination-heap-{Guid.NewGuid():n}");
         return new MeasuredServer(
-            KnownServers.Ours(KnownServers.CoordinationName, [], environment: new Dictionary<string, string>
+            KnownServers.Coordination(KnownServers.CoordinationName, [], environment: new Dictionary<string, string>
             {
                 ["DOTNET_STARTUP_HOOKS"] = typeof(MeasuredServer).Assembly.Location,
                 [HeapReporter.Variable] = socket,

@@ -19,45 +19,45 @@ internal static class MemoryRun
         .. Rows(
             "1,000,000 znodes of 100 B",
             Znodes,
-            new Demand("resident MB", TargetKind.AtMostTimesApache, 0.25),
-            new Demand("live bytes each", TargetKind.AtMost, 260, IsLive: true)),
+            new MemoryTarget("resident MB", TargetKind.AtMostTimesApache, 0.25),
+            new MemoryTarget("live bytes each", TargetKind.AtMost, 260, IsLive: true)),
         .. Rows(
             "1,000,000 watches, 100 sessions, shared paths",
             static server => Watches(server, Count / WatchingSessions, static (_, i) => i),
-            new Demand("live bytes each", TargetKind.AtMost, 60, IsLive: true)),
+            new MemoryTarget("live bytes each", TargetKind.AtMost, 60, IsLive: true)),
         .. Rows(
             "1,000,000 watches, 100 sessions, one znode per watch",
             static server => Watches(server, Count, static (session, i) => (i * WatchingSessions) + session),
-            new Demand("live bytes each", TargetKind.AtMost, 120, IsLive: true)),
+            new MemoryTarget("live bytes each", TargetKind.AtMost, 120, IsLive: true)),
         .. Rows(
             "idle, then 5,000 connections",
             Connections,
-            new Demand("resident MB, idle", TargetKind.AtMostTimesApache, 1),
-            new Demand("resident kB each", TargetKind.AtMostTimesApache, 0.8)),
+            new MemoryTarget("resident MB, idle", TargetKind.AtMostTimesApache, 1),
+            new MemoryTarget("resident kB each", TargetKind.AtMostTimesApache, 0.8)),
     ];
 
-    private static IEnumerable<ResultRow> Rows(string work, Func<MeasuredServer, double[]> measure, params Demand[] demands)
+    private static IEnumerable<ResultRow> Rows(string work, Func<MeasuredServer, double[]> measure, params MemoryTarget[] metrics)
     {
         Console.Error.WriteLine(work);
         double[] resident = [], live = [], apache = [];
         double[] MeasureIf(bool isNeeded, Func<MeasuredServer> start)
         {
             using MeasuredServer? server = isNeeded ? start() : null;
-            return server is null ? [.. demands.Select(static _ => double.NaN)] : measure(server);
+            return server is null ? [.. metrics.Select(static _ => double.NaN)] : measure(server);
         }
 
         Parallel.Invoke(
-            () => resident = MeasureIf(demands.Any(static demand => !demand.IsLive), static () => MeasuredServer.Ours(withLive: false)),
-            () => live = MeasureIf(demands.Any(static demand => demand.IsLive), static () => MeasuredServer.Ours(withLive: true)),
+            () => resident = MeasureIf(metrics.Any(static metric => !metric.IsLive), static () => MeasuredServer.Coordination(withLive: false)),
+            () => live = MeasureIf(metrics.Any(static metric => metric.IsLive), static () => MeasuredServer.Coordination(withLive: true)),
             () => apache = MeasureIf(KnownServers.ApacheIsInstalled, MeasuredServer.Apache));
-        return demands.Select((demand, i) => new ResultRow
+        return metrics.Select((metric, i) => new ResultRow
         {
             WorkloadName = work,
-            MetricName = demand.MetricName,
-            Ours = demand.IsLive ? live[i] : resident[i],
+            MetricName = metric.MetricName,
+            Coordination = metric.IsLive ? live[i] : resident[i],
             Apache = apache[i],
-            Kind = demand.Kind,
-            Threshold = demand.Threshold,
+            Kind = metric.Kind,
+            Threshold = metric.Threshold,
         });
     }
 
@@ -107,5 +107,5 @@ internal static class MemoryRun
     private static List<BulkSession> Open(MeasuredServer server, int count) =>
         [.. Enumerable.Range(0, count).Select(_ => new BulkSession(server.Process.EndPoint))];
 
-    private readonly record struct Demand(string MetricName, TargetKind Kind, double Threshold, bool IsLive = false);
+    private readonly record struct MemoryTarget(string MetricName, TargetKind Kind, double Threshold, bool IsLive = false);
 }

@@ -31,7 +31,7 @@ internal static class StartRun
     {
         WorkloadName = work,
         MetricName = "ms",
-        Ours = measure(static () => KnownServers.Ours(KnownServers.CoordinationName, [])),
+        Coordination = measure(static () => KnownServers.Coordination(KnownServers.CoordinationName, [])),
         Apache = KnownServers.ApacheIsInstalled ? measure(static () => KnownServers.Apache()) : double.NaN,
         Kind = TargetKind.AtMostTimesApache,
         Threshold = threshold,

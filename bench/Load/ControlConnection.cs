@@ -14,10 +14,10 @@ internal sealed class ControlConnection : IDisposable
     private ControlConnection(NetworkStream stream) => _stream = stream;
 
     /// <param name="server">The server's address.</param>
-    /// <param name="patience">The timeout for the handshake, in milliseconds.</param>
-    public static ControlConnection Open(IPEndPoint server, int patience = 10_000)
+    /// <param name="timeout">The timeout for the handshake, in milliseconds.</param>
+    public static ControlConnection Open(IPEndPoint server, int timeout = 10_000)
     {
-        var socket = new Socket(server.AddressFamily, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true, ReceiveTimeout = patience };
+        var socket = new Socket(server.AddressFamily, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true, ReceiveTimeout = timeout };
         try
         {
             socket.Connect(server);

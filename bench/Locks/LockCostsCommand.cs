@@ -48,7 +48,7 @@ internal static class LockCostsCommand
 
     private static async Task<Table> MeasureAsync(IReadOnlyList<LockWorkload> workloads, int runs, TimeSpan duration)
     {
-        using LockSystem sdk = LockSystem.Sdk(KnownServers.Ours(KnownServers.CoordinationName, ["4lw.commands.whitelist=mntr"]));
+        using LockSystem sdk = LockSystem.Sdk(KnownServers.Coordination(KnownServers.CoordinationName, ["4lw.commands.whitelist=mntr"]));
         using LockSystem redis = LockSystem.Redis(isDurable: true);
         await using var client = CoordinationClient.Create(sdk.Server.EndPoint.ToString());
         await client.CreateAsync(Probe);

@@ -50,11 +50,11 @@ internal static class LocksCommand
 
     private static async Task<(Table Table, bool IsMet)> MeasureAsync(int[] rows, int runs, TimeSpan duration)
     {
-        using LockSystem ours = LockSystem.Sdk(KnownServers.Ours(KnownServers.CoordinationName, []));
+        using LockSystem coordination = LockSystem.Sdk(KnownServers.Coordination(KnownServers.CoordinationName, []));
         using LockSystem redis = LockSystem.Redis(isDurable: false);
         using LockSystem durableRedis = LockSystem.Redis(isDurable: true);
         using LockSystem postgreSql = LockSystem.PostgreSql();
-        LockSystem[] systems = [ours, redis, durableRedis, postgreSql];
+        LockSystem[] systems = [coordination, redis, durableRedis, postgreSql];
         var table = new Table("Lock cycles per second (medians)",
         [
             "Workload", .. systems.Select(static system => system.Server.Name), "Ratio", "Longest wait in ms, in the same order",

@@ -26,7 +26,7 @@ internal sealed record ResultRow
     public required string MetricName { get; init; }
 
     /// <summary>Coordination's result.</summary>
-    public required double Ours { get; init; }
+    public required double Coordination { get; init; }
 
     /// <summary>Apache's result; NaN if it was not measured.</summary>
     public double Apache { get; init; } = double.NaN;
@@ -44,20 +44,20 @@ internal sealed record ResultRow
     public string Note { get; init; } = "";
 
     /// <summary>Coordination's result divided by Apache's.</summary>
-    public double Ratio => Ours / Apache;
+    public double Ratio => Coordination / Apache;
 
     /// <summary>Whether the target is capped, because not even a server that does no work could reach it.</summary>
     public bool IsCapped => Kind == TargetKind.AtLeastTimesApache && Stub * ShareOfStub < Threshold * Apache;
 
     /// <summary>Whether there was anything to compare with.</summary>
-    public bool IsMeasured => !double.IsNaN(Ours) && (Kind == TargetKind.AtMost || !double.IsNaN(Apache));
+    public bool IsMeasured => !double.IsNaN(Coordination) && (Kind == TargetKind.AtMost || !double.IsNaN(Apache));
 
     /// <summary>Whether the target is met.</summary>
     public bool IsMet => Kind switch
     {
         _ when !IsMeasured => false,
-        TargetKind.AtLeastTimesApache => Ours >= (IsCapped ? Stub * ShareOfStub : Threshold * Apache),
+        TargetKind.AtLeastTimesApache => Coordination >= (IsCapped ? Stub * ShareOfStub : Threshold * Apache),
         TargetKind.AtMostTimesApache => Ratio <= Threshold,
-        _ => Ours <= Threshold,
+        _ => Coordination <= Threshold,
     };
 }

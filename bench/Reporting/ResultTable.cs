@@ -21,11 +21,11 @@ internal static class ResultTable
             table.Add(
                 row.WorkloadName,
                 row.MetricName,
-                Number(row.Ours),
+                Number(row.Coordination),
                 Number(row.Apache),
                 double.IsNaN(row.Ratio) ? "" : Table.Ratio(row.Ratio),
                 Number(row.Stub),
-                Demand(row),
+                DescribeTarget(row),
                 row.IsMeasured ? (row.IsMet ? "yes" : "NO") : "not measured",
                 row.Note);
         }
@@ -42,7 +42,7 @@ internal static class ResultTable
         var table = new Table(
             title, "Workload", "Metric", KnownServers.CoordinationName, otherProduct, "Ratio", Table.TargetColumn, Table.MetColumn);
         foreach (ResultRow row in rows)
-            table.Add(row.WorkloadName, row.MetricName, Number(row.Ours), Number(row.Apache), Table.Ratio(row.Ratio), Demand(row), row.IsMet ? "yes" : "NO");
+            table.Add(row.WorkloadName, row.MetricName, Number(row.Coordination), Number(row.Apache), Table.Ratio(row.Ratio), DescribeTarget(row), row.IsMet ? "yes" : "NO");
         return table;
     }
 
@@ -52,10 +52,10 @@ internal static class ResultTable
 
     /// <summary>Formats a row as one line of progress output.</summary>
     public static string Line(ResultRow row) =>
-        $"{row.WorkloadName}, {row.MetricName}: {Number(row.Ours)}, Apache {Number(row.Apache)}, stub {Number(row.Stub)}, "
-        + $"{(double.IsNaN(row.Ratio) ? "" : Table.Ratio(row.Ratio))} {Demand(row)}: {(row.IsMet ? "met" : "NOT MET")}";
+        $"{row.WorkloadName}, {row.MetricName}: {Number(row.Coordination)}, Apache {Number(row.Apache)}, stub {Number(row.Stub)}, "
+        + $"{(double.IsNaN(row.Ratio) ? "" : Table.Ratio(row.Ratio))} {DescribeTarget(row)}: {(row.IsMet ? "met" : "NOT MET")}";
 
-    private static string Demand(ResultRow row) => row.Kind switch
+    private static string DescribeTarget(ResultRow row) => row.Kind switch
     {
         TargetKind.AtLeastTimesApache when row.IsCapped =>
             $"≥ {Table.Number(row.Stub * ResultRow.ShareOfStub)} (80% of the stub, capped from {Factor(row)})",

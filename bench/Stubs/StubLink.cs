@@ -24,7 +24,7 @@ internal abstract class StubLink
             if (bytes.Length - position - sizeof(int) < length)
                 break;
             ReadOnlySpan<byte> frame = bytes.Slice(position + sizeof(int), length);
-            if (replies.Answer(frame, !_hasSession, Output))
+            if (replies.Respond(frame, !_hasSession, Output))
             {
                 log.Append(frame);
                 AwaitsLog = true;

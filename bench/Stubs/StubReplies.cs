@@ -34,7 +34,7 @@ internal sealed class StubReplies
     /// <param name="isHandshake">Whether this is the connection's first frame.</param>
     /// <param name="output">The connection's output.</param>
     /// <returns>Whether the reply has to wait until the frame is durable.</returns>
-    public bool Answer(ReadOnlySpan<byte> frame, bool isHandshake, FrameBuffer output)
+    public bool Respond(ReadOnlySpan<byte> frame, bool isHandshake, FrameBuffer output)
     {
         LeftWatch = false;
         Changed = false;

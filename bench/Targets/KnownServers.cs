@@ -43,7 +43,7 @@ internal static class KnownServers
     /// <param name="name">The name in the results.</param>
     /// <param name="settings">More lines for its configuration file.</param>
     /// <param name="environment">Environment variables for the .NET runtime. If they are set, the JIT build is used.</param>
-    public static ServerProcess Ours(string name, IReadOnlyList<string> settings, IReadOnlyDictionary<string, string>? environment = null)
+    public static ServerProcess Coordination(string name, IReadOnlyList<string> settings, IReadOnlyDictionary<string, string>? environment = null)
     {
         string directory = NewDirectory("ours");
         return ServerProcess.Start(name, directory, port =>

@@ -120,12 +120,12 @@ internal sealed class ServerProcess : IDisposable
         Directory.Delete(_directory, recursive: true);
     }
 
-    private void Stop(TimeSpan patience)
+    private void Stop(TimeSpan timeout)
     {
         if (_process.HasExited)
             return;
         _ = Libc.Kill(_process.Id, SignalTerminate);
-        if (!_process.WaitForExit(patience))
+        if (!_process.WaitForExit(timeout))
             _process.Kill();
         _process.WaitForExit();
     }
@@ -147,7 +147,7 @@ internal sealed class ServerProcess : IDisposable
     // A server that is still starting may accept a connection and never respond, so the timeout starts short.
     private void AwaitSession(long startedAt)
     {
-        int patience = 100;
+        int timeout = 100;
         while (true)
         {
             if (_process.HasExited || Stopwatch.GetElapsedTime(startedAt) > TimeSpan.FromSeconds(60))
@@ -155,14 +155,14 @@ internal sealed class ServerProcess : IDisposable
                     $"{Name} is not serving requests: {File.ReadAllText(Path.Combine(_directory, "output.log"))}");
             try
             {
-                using ControlConnection session = ControlConnection.Open(EndPoint, patience);
+                using ControlConnection session = ControlConnection.Open(EndPoint, timeout);
                 TimeToServe = Stopwatch.GetElapsedTime(startedAt);
                 return;
             }
             catch (Exception error) when (error is SocketException or IOException)
             {
                 if (error.GetBaseException() is SocketException { SocketErrorCode: SocketError.WouldBlock or SocketError.TimedOut })
-                    patience = Math.Min(patience * 2, 10_000);
+                    timeout = Math.Min(timeout * 2, 10_000);
                 Thread.Sleep(2);
             }
         }

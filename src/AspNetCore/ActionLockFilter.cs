@@ -41,9 +41,9 @@ internal sealed class ActionLockFilter(ParameterInfo[] parameters) : IAsyncResou
             parameter => context.ActionArguments.TryGetValue(parameter.Name!, out object? value) ? value
                 : parameter.HasDefaultValue ? parameter.DefaultValue : null);
         RequestLocks locks = RequestLocks.Of(context.HttpContext);
-        if (await locks.AcquireAsync(context.HttpContext, [.. _names.Select(name => name(arguments))]) is { } refusal)
+        if (await locks.AcquireAsync(context.HttpContext, [.. _names.Select(name => name(arguments))]) is { } rejection)
         {
-            context.Result = new ObjectResult(refusal.ProblemDetails) { StatusCode = refusal.StatusCode };
+            context.Result = new ObjectResult(rejection.ProblemDetails) { StatusCode = rejection.StatusCode };
             return;
         }
 

@@ -48,8 +48,8 @@ internal sealed class EndpointLockFilter
                 return TypedResults.Empty;
 
             RequestLocks locks = RequestLocks.Of(context);
-            if (await locks.AcquireAsync(context, Array.ConvertAll(names, name => name(invocation.Arguments))) is { } refusal)
-                return refusal;
+            if (await locks.AcquireAsync(context, Array.ConvertAll(names, name => name(invocation.Arguments))) is { } rejection)
+                return rejection;
 
             foreach (int position in tokens)
                 invocation.Arguments[position] = context.RequestAborted;

@@ -11,7 +11,7 @@ public sealed partial class CoordinationClient : ICoordinationClient
     private readonly ICoordinationEndpoint? _endpoint;
     private readonly BackgroundLogger _log;
     private readonly ClientMetrics _metrics;
-    private readonly AccessLists _access;
+    private readonly AclSelector _access;
     private readonly SessionLoop _loop;
     private readonly CallRetry? _retry;
     private readonly EnsembleProbe _probe;

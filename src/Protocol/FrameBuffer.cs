@@ -111,15 +111,15 @@ public sealed class FrameBuffer : IBufferWriter<byte>, IDisposable
             ArrayPool<byte>.Shared.Return(bytes);
     }
 
-    private void Grow(int room)
+    private void Grow(int space)
     {
-        if (_bytes.Length - _length >= room)
+        if (_bytes.Length - _length >= space)
             return;
 
         // The array is empty only after Dispose. Renting another one then would leak it.
         ObjectDisposedException.ThrowIf(_bytes.Length == 0, this);
-        int wanted = (int)Math.Min(Array.MaxLength, Math.Max((long)_bytes.Length * 2, (long)_length + room));
-        byte[] larger = ArrayPool<byte>.Shared.Rent(Math.Max(wanted, checked(_length + room)));
+        int wanted = (int)Math.Min(Array.MaxLength, Math.Max((long)_bytes.Length * 2, (long)_length + space));
+        byte[] larger = ArrayPool<byte>.Shared.Rent(Math.Max(wanted, checked(_length + space)));
         _bytes.AsSpan(0, _length).CopyTo(larger);
         ArrayPool<byte>.Shared.Return(_bytes);
         _bytes = larger;

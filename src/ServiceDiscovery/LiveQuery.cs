@@ -29,7 +29,7 @@ internal sealed partial class LiveQuery : IDisposable
     {
         _path = path;
         _settings = settings;
-        Loaded = WaitForAnswerAsync();
+        Loaded = WaitForResultAsync();
     }
 
     /// <summary>Gets a task that completes after the first value, a rejection, the timeout or disposal. It never fails.</summary>
@@ -82,7 +82,7 @@ internal sealed partial class LiveQuery : IDisposable
         _answered.TrySetResult();
     }
 
-    private async Task WaitForAnswerAsync()
+    private async Task WaitForResultAsync()
     {
         try
         {

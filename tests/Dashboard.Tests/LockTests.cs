@@ -73,22 +73,22 @@ public sealed class LockTests
             await site.QueueAsync("/leaders/selector", "leader"),
             await site.CreateAsync("/config/Vat", "19"),
         ];
-        async Task<HttpStatusCode> AskAsync(Znode znode, long token) =>
+        async Task<HttpStatusCode> RequestReleaseAsync(Znode znode, long token) =>
             (await site.PostAsync("release", new { path = znode.Path.Value, created = $"{token}" })).Status;
 
-        Assert.Equal(HttpStatusCode.Conflict, await AskAsync(holder, holder.Stat.Czxid - 1));
+        Assert.Equal(HttpStatusCode.Conflict, await RequestReleaseAsync(holder, holder.Stat.Czxid - 1));
         foreach (Znode other in others)
         {
-            Assert.Equal(HttpStatusCode.Conflict, await AskAsync(other, other.Stat.Czxid));
+            Assert.Equal(HttpStatusCode.Conflict, await RequestReleaseAsync(other, other.Stat.Czxid));
             Assert.Equal(0, (await site.Client.ExistsAsync(other.Path))!.Value.Version);
         }
 
-        Assert.Equal(HttpStatusCode.OK, await AskAsync(holder, holder.Stat.Czxid));
+        Assert.Equal(HttpStatusCode.OK, await RequestReleaseAsync(holder, holder.Stat.Czxid));
 
         // Curator recognizes a revocation request only if the znode contains exactly this text.
         Assert.Equal("__REVOKE__", (await site.Client.TryGetAsync(holder.Path))!.ReadText());
         await site.Client.DeleteAsync(holder.Path);
-        Assert.Equal(HttpStatusCode.Conflict, await AskAsync(holder, holder.Stat.Czxid));
+        Assert.Equal(HttpStatusCode.Conflict, await RequestReleaseAsync(holder, holder.Stat.Czxid));
         Assert.Equal(0, (await site.Client.ExistsAsync(others[0].Path))!.Value.Version);
     }
 }

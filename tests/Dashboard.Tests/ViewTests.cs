@@ -8,7 +8,7 @@ namespace Coordination.Dashboard.Tests;
 
 public sealed class ViewTests
 {
-    private static readonly Acl Stranger = new(Permissions.All, "digest", "admin:x1nq8J5GOJVPY6zgzhtTtA9izLc=");
+    private static readonly Acl ForeignAcl = new(Permissions.All, "digest", "admin:x1nq8J5GOJVPY6zgzhtTtA9izLc=");
 
     [Fact]
     public async Task A_lock_shows_its_holder_and_waiters_and_updates_after_a_release()
@@ -135,10 +135,10 @@ public sealed class ViewTests
     public async Task Every_page_loads_despite_unreadable_znodes()
     {
         await using Site site = await Site.StartAsync();
-        await site.CreateAsync("/config/private", "classified", acl: [Stranger]);
+        await site.CreateAsync("/config/private", "classified", acl: [ForeignAcl]);
         await site.CreateAsync("/config/public", "1");
-        await site.CreateAsync("/services/private", "classified", acl: [Stranger]);
-        await site.CreateAsync($"/locks/a/_c_{Guid.NewGuid():D}-lock-", "classified", CreateKind.EphemeralSequential, [Stranger]);
+        await site.CreateAsync("/services/private", "classified", acl: [ForeignAcl]);
+        await site.CreateAsync($"/locks/a/_c_{Guid.NewGuid():D}-lock-", "classified", CreateKind.EphemeralSequential, [ForeignAcl]);
         await site.QueueAsync("/locks/a", "waiter");
 
         JsonNode locks = await site.ViewAsync("locks?path=/locks/a");
@@ -156,7 +156,7 @@ public sealed class ViewTests
     public async Task Lists_show_no_secrets_and_ACLs_show_no_digests()
     {
         await using Site site = await Site.StartAsync();
-        await site.CreateAsync("/config/Db/Password", "hunter2", acl: [.. Acl.Open, Stranger]);
+        await site.CreateAsync("/config/Db/Password", "hunter2", acl: [.. Acl.Open, ForeignAcl]);
         await site.CreateAsync("/config/Db/Url", "postgres://app:hunter2@db");
         await site.CreateAsync("/config/Document", """{"Value": "hunter2"}""");
         await site.CreateAsync("/config/Main", "Host=db;Password=hunter2");

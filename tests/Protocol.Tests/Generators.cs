@@ -119,8 +119,8 @@ internal static class Generators
     public static Gen<IReadOnlyList<T>?> ListOf<T>(Gen<T> element) =>
         Gen.Frequency((1, Gen.Constant<IReadOnlyList<T>?>(null)), (6, Few(element).Select(list => (IReadOnlyList<T>?)list)));
 
-    public static Gen<byte[]> Bytes(int most) =>
-        Gen.Choose(0, most).SelectMany(length => Gen.Choose(0, 255).ArrayOf(length)).Select(bytes => bytes.Select(b => (byte)b).ToArray());
+    public static Gen<byte[]> Bytes(int max) =>
+        Gen.Choose(0, max).SelectMany(length => Gen.Choose(0, 255).ArrayOf(length)).Select(bytes => bytes.Select(b => (byte)b).ToArray());
 
     private static Gen<IReadOnlyList<T>> Few<T>(Gen<T> element) =>
         Gen.Choose(0, 6).SelectMany(length => element.ArrayOf(length)).Select(array => (IReadOnlyList<T>)array);

@@ -22,7 +22,7 @@ public sealed class GoldenTests
             var reader = new JuteReader(bytes.AsSpan(frame.Offset), JuteReader.DefaultMaxBuffer);
             ReadOnlySpan<byte> body = reader.ReadBufferSpan(out _);
             Assert.Equal(frame.Length, body.Length);
-            Assert.Equal($"{frame} {Convert.ToHexStringLower(body)}", $"{frame} {Convert.ToHexStringLower(Recode(frame, body))}");
+            Assert.Equal($"{frame} {Convert.ToHexStringLower(body)}", $"{frame} {Convert.ToHexStringLower(RoundTrip(frame, body))}");
             end += sizeof(int) + body.Length;
         }
 
@@ -52,72 +52,72 @@ public sealed class GoldenTests
         Assert.Equal(Enum.GetValues<OpCode>().Except(bodiless).Order(), replied.Order());
     }
 
-    private static byte[] Recode(Frame frame, ReadOnlySpan<byte> body)
+    private static byte[] RoundTrip(Frame frame, ReadOnlySpan<byte> body)
     {
         if (frame.Type is not { } type)
-            return frame.ToServer ? Recode<ConnectRequest>(body) : Recode<ConnectResponse>(body);
+            return frame.ToServer ? RoundTrip<ConnectRequest>(body) : RoundTrip<ConnectResponse>(body);
         if (frame.ToServer)
-            return [.. Recode<RequestHeader>(body[..RequestHeader.Size]), .. RecodeRequest(type, body[RequestHeader.Size..])];
+            return [.. RoundTrip<RequestHeader>(body[..RequestHeader.Size]), .. RoundTripRequest(type, body[RequestHeader.Size..])];
 
         ReplyHeader header = Codec.Decode<ReplyHeader>(body);
         Assert.Equal((frame.Xid, frame.Error), (header.Xid, (int)header.Error));
         ReadOnlySpan<byte> record = body[ReplyHeader.Size..];
-        return [.. Codec.Encode(header), .. header.Error == ErrorCode.Ok ? RecodeReply(type, record) : Recode<EmptyRecord>(record)];
+        return [.. Codec.Encode(header), .. header.Error == ErrorCode.Ok ? RoundTripReply(type, record) : RoundTrip<EmptyRecord>(record)];
     }
 
-    private static byte[] RecodeRequest(OpCode type, ReadOnlySpan<byte> record) => type switch
+    private static byte[] RoundTripRequest(OpCode type, ReadOnlySpan<byte> record) => type switch
     {
-        OpCode.Create or OpCode.Create2 or OpCode.CreateContainer => Recode<CreateRequest>(record),
-        OpCode.CreateTtl => Recode<CreateTtlRequest>(record),
-        OpCode.Delete => Recode<DeleteRequest>(record),
-        OpCode.Exists => Recode<ExistsRequest>(record),
-        OpCode.GetData => Recode<GetDataRequest>(record),
-        OpCode.SetData => Recode<SetDataRequest>(record),
-        OpCode.GetAcl => Recode<GetAclRequest>(record),
-        OpCode.SetAcl => Recode<SetAclRequest>(record),
-        OpCode.GetChildren => Recode<GetChildrenRequest>(record),
-        OpCode.GetChildren2 => Recode<GetChildren2Request>(record),
-        OpCode.Sync => Recode<SyncRequest>(record),
-        OpCode.Multi or OpCode.MultiRead => Recode<MultiRequest>(record),
-        OpCode.Reconfig => Recode<ReconfigRequest>(record),
-        OpCode.CheckWatches => Recode<CheckWatchesRequest>(record),
-        OpCode.RemoveWatches => Recode<RemoveWatchesRequest>(record),
-        OpCode.Auth => Recode<AuthPacket>(record),
-        OpCode.Sasl => Recode<SaslToken>(record),
-        OpCode.SetWatches => Recode<SetWatches>(record),
-        OpCode.SetWatches2 => Recode<SetWatches2>(record),
-        OpCode.AddWatch => Recode<AddWatchRequest>(record),
-        OpCode.GetEphemerals => Recode<GetEphemeralsRequest>(record),
-        OpCode.GetAllChildrenNumber => Recode<GetAllChildrenNumberRequest>(record),
-        OpCode.Ping or OpCode.WhoAmI or OpCode.CloseSession => Recode<EmptyRecord>(record),
+        OpCode.Create or OpCode.Create2 or OpCode.CreateContainer => RoundTrip<CreateRequest>(record),
+        OpCode.CreateTtl => RoundTrip<CreateTtlRequest>(record),
+        OpCode.Delete => RoundTrip<DeleteRequest>(record),
+        OpCode.Exists => RoundTrip<ExistsRequest>(record),
+        OpCode.GetData => RoundTrip<GetDataRequest>(record),
+        OpCode.SetData => RoundTrip<SetDataRequest>(record),
+        OpCode.GetAcl => RoundTrip<GetAclRequest>(record),
+        OpCode.SetAcl => RoundTrip<SetAclRequest>(record),
+        OpCode.GetChildren => RoundTrip<GetChildrenRequest>(record),
+        OpCode.GetChildren2 => RoundTrip<GetChildren2Request>(record),
+        OpCode.Sync => RoundTrip<SyncRequest>(record),
+        OpCode.Multi or OpCode.MultiRead => RoundTrip<MultiRequest>(record),
+        OpCode.Reconfig => RoundTrip<ReconfigRequest>(record),
+        OpCode.CheckWatches => RoundTrip<CheckWatchesRequest>(record),
+        OpCode.RemoveWatches => RoundTrip<RemoveWatchesRequest>(record),
+        OpCode.Auth => RoundTrip<AuthPacket>(record),
+        OpCode.Sasl => RoundTrip<SaslToken>(record),
+        OpCode.SetWatches => RoundTrip<SetWatches>(record),
+        OpCode.SetWatches2 => RoundTrip<SetWatches2>(record),
+        OpCode.AddWatch => RoundTrip<AddWatchRequest>(record),
+        OpCode.GetEphemerals => RoundTrip<GetEphemeralsRequest>(record),
+        OpCode.GetAllChildrenNumber => RoundTrip<GetAllChildrenNumberRequest>(record),
+        OpCode.Ping or OpCode.WhoAmI or OpCode.CloseSession => RoundTrip<EmptyRecord>(record),
         _ => throw new InvalidDataException($"{type} is not a request"),
     };
 
-    private static byte[] RecodeReply(OpCode type, ReadOnlySpan<byte> record) => type switch
+    private static byte[] RoundTripReply(OpCode type, ReadOnlySpan<byte> record) => type switch
     {
-        OpCode.Notification => Recode<WatcherEvent>(record),
-        OpCode.Create => Recode<CreateResponse>(record),
-        OpCode.Create2 or OpCode.CreateContainer or OpCode.CreateTtl => Recode<Create2Response>(record),
-        OpCode.Exists => Recode<ExistsResponse>(record),
-        OpCode.GetData or OpCode.Reconfig => Recode<GetDataResponse>(record),
-        OpCode.SetData => Recode<SetDataResponse>(record),
-        OpCode.GetAcl => Recode<GetAclResponse>(record),
-        OpCode.SetAcl => Recode<SetAclResponse>(record),
-        OpCode.GetChildren => Recode<GetChildrenResponse>(record),
-        OpCode.GetChildren2 => Recode<GetChildren2Response>(record),
-        OpCode.Sync => Recode<SyncResponse>(record),
-        OpCode.Multi or OpCode.MultiRead => Recode<MultiResponse>(record),
-        OpCode.Sasl => Recode<SaslToken>(record),
-        OpCode.AddWatch => Recode<ErrorResponse>(record),
-        OpCode.GetEphemerals => Recode<GetEphemeralsResponse>(record),
-        OpCode.GetAllChildrenNumber => Recode<GetAllChildrenNumberResponse>(record),
-        OpCode.WhoAmI => Recode<WhoAmIResponse>(record),
+        OpCode.Notification => RoundTrip<WatcherEvent>(record),
+        OpCode.Create => RoundTrip<CreateResponse>(record),
+        OpCode.Create2 or OpCode.CreateContainer or OpCode.CreateTtl => RoundTrip<Create2Response>(record),
+        OpCode.Exists => RoundTrip<ExistsResponse>(record),
+        OpCode.GetData or OpCode.Reconfig => RoundTrip<GetDataResponse>(record),
+        OpCode.SetData => RoundTrip<SetDataResponse>(record),
+        OpCode.GetAcl => RoundTrip<GetAclResponse>(record),
+        OpCode.SetAcl => RoundTrip<SetAclResponse>(record),
+        OpCode.GetChildren => RoundTrip<GetChildrenResponse>(record),
+        OpCode.GetChildren2 => RoundTrip<GetChildren2Response>(record),
+        OpCode.Sync => RoundTrip<SyncResponse>(record),
+        OpCode.Multi or OpCode.MultiRead => RoundTrip<MultiResponse>(record),
+        OpCode.Sasl => RoundTrip<SaslToken>(record),
+        OpCode.AddWatch => RoundTrip<ErrorResponse>(record),
+        OpCode.GetEphemerals => RoundTrip<GetEphemeralsResponse>(record),
+        OpCode.GetAllChildrenNumber => RoundTrip<GetAllChildrenNumberResponse>(record),
+        OpCode.WhoAmI => RoundTrip<WhoAmIResponse>(record),
         OpCode.Delete or OpCode.Ping or OpCode.Auth or OpCode.SetWatches or OpCode.SetWatches2 or OpCode.CheckWatches
-            or OpCode.RemoveWatches or OpCode.CloseSession => Recode<EmptyRecord>(record),
+            or OpCode.RemoveWatches or OpCode.CloseSession => RoundTrip<EmptyRecord>(record),
         _ => throw new InvalidDataException($"{type} has no reply"),
     };
 
-    private static byte[] Recode<T>(ReadOnlySpan<byte> bytes)
+    private static byte[] RoundTrip<T>(ReadOnlySpan<byte> bytes)
         where T : IJuteRecord<T>
     {
         var reader = new JuteReader(bytes, JuteReader.DefaultMaxBuffer);

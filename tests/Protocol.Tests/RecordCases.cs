@@ -15,7 +15,7 @@ internal abstract class RecordCase
     /// <summary>
     /// Decodes and re-encodes a record. Also returns the number of unread bytes and whether a boolean was neither 0 nor 1.
     /// </summary>
-    public abstract byte[] Recode(ReadOnlySpan<byte> bytes, out int remaining, out bool oddBoolean);
+    public abstract byte[] RoundTrip(ReadOnlySpan<byte> bytes, out int remaining, out bool oddBoolean);
 }
 
 /// <inheritdoc cref="RecordCase"/>
@@ -26,7 +26,7 @@ internal sealed class RecordCase<T>(Gen<T> values) : RecordCase
 
     public override Gen<byte[]> Encoded => values.Select(Codec.Encode);
 
-    public override byte[] Recode(ReadOnlySpan<byte> bytes, out int remaining, out bool oddBoolean)
+    public override byte[] RoundTrip(ReadOnlySpan<byte> bytes, out int remaining, out bool oddBoolean)
     {
         var reader = new JuteReader(bytes);
         T value = T.Read(ref reader);

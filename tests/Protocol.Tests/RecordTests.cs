@@ -29,7 +29,7 @@ public sealed class RecordTests
         RecordCase record = RecordCases.ByName[name];
         Verify(record.Encoded, bytes =>
         {
-            byte[] again = record.Recode(bytes, out int remaining, out bool oddBoolean);
+            byte[] again = record.RoundTrip(bytes, out int remaining, out bool oddBoolean);
             return again.AsSpan().SequenceEqual(bytes) && remaining == 0 && !oddBoolean;
         });
     }
@@ -46,7 +46,7 @@ public sealed class RecordTests
         {
             try
             {
-                byte[] again = record.Recode(cut.bytes.AsSpan(0, cut.length), out _, out _);
+                byte[] again = record.RoundTrip(cut.bytes.AsSpan(0, cut.length), out _, out _);
 
                 // A truncated record is valid only if it has no fields, or if only optional trailing fields are missing (the handshake's
                 // last byte, or two numbers in a learner's info).
@@ -66,7 +66,7 @@ public sealed class RecordTests
         RecordCase record = RecordCases.ByName[name];
         Verify(record.Encoded.Where(bytes => !EndsWithOptionalField(name, bytes)), bytes =>
         {
-            byte[] again = record.Recode([.. bytes, 1, 2, 3], out int remaining, out _);
+            byte[] again = record.RoundTrip([.. bytes, 1, 2, 3], out int remaining, out _);
             return remaining == 3 && again.AsSpan().SequenceEqual(bytes);
         });
     }
@@ -88,7 +88,7 @@ public sealed class RecordTests
     public void Random_bytes_cause_at_most_a_format_error(string name)
     {
         RecordCase record = RecordCases.ByName[name];
-        Verify(Generators.Bytes(most: 120), bytes => DecodesOrReports(record, bytes));
+        Verify(Generators.Bytes(max: 120), bytes => DecodesOrReports(record, bytes));
     }
 
     /// <summary>Replaces the four bytes at each offset of an encoding with a huge or negative number.</summary>
@@ -120,7 +120,7 @@ public sealed class RecordTests
     {
         try
         {
-            record.Recode(bytes, out int remaining, out _);
+            record.RoundTrip(bytes, out int remaining, out _);
             return remaining >= 0 && remaining <= bytes.Length;
         }
         catch (JuteFormatException exception)

@@ -19,20 +19,20 @@ public sealed class BrokenConnectionTests
         await using var other = FrozenTime.CreateClient(server.ConnectionString);
         IDistributedCounter counter = client.CreateCounter("/counters/broken");
         await counter.SetAsync(0);
-        var chance = new Random(4711);
+        var random = new Random(4711);
         int applied = 0;
         int unknown = 0;
         for (int i = 0; i < Rounds; i++)
         {
             // The connection breaks at one of the addition's two responses. Sometimes another client writes between additions.
-            FrameVerdict verdict = chance.Next(2) == 0 ? FrameVerdict.Cut : FrameVerdict.ForwardThenCut;
-            _ = proxy.OnFrame(FrameDirection.ToClient, chance.Next(1, 3), verdict);
+            FrameVerdict verdict = random.Next(2) == 0 ? FrameVerdict.Cut : FrameVerdict.ForwardThenCut;
+            _ = proxy.OnFrame(FrameDirection.ToClient, random.Next(1, 3), verdict);
             if ((await counter.AddAsync(1)).IsApplied)
                 applied++;
             else
                 unknown++;
             proxy.Filter = null;
-            if (chance.Next(4) == 0)
+            if (random.Next(4) == 0)
                 applied += (await other.CreateCounter("/counters/broken").AddAsync(1)).IsApplied ? 1 : 0;
         }
 
@@ -52,13 +52,13 @@ public sealed class BrokenConnectionTests
         await writer.CreateAsync("/history");
         await using IZnodeCache cache = client.CreateCache("/history");
         await cache.GetAsync();
-        var chance = new Random(4712);
+        var random = new Random(4712);
         for (int i = 0; i < Rounds * 5; i++)
         {
-            string path = $"/history/{chance.Next(5)}";
-            if (chance.Next(25) == 0)
+            string path = $"/history/{random.Next(5)}";
+            if (random.Next(25) == 0)
                 proxy.CutAll();
-            if (chance.Next(3) == 0)
+            if (random.Next(3) == 0)
                 await writer.DeleteAsync(path);
             else if (await writer.ExistsAsync(path) is null)
                 await writer.CreateAsync(path);

@@ -7,10 +7,10 @@ namespace Coordination.Recipes.Tests;
 /// <summary>Users can fake every public interface, and construct every value that a fake has to return.</summary>
 public sealed class FakeableTests
 {
-    private static readonly Assembly[] Ours = [typeof(ICoordinationClient).Assembly, typeof(IDistributedLock).Assembly];
+    private static readonly Assembly[] ProductAssemblies = [typeof(ICoordinationClient).Assembly, typeof(IDistributedLock).Assembly];
 
     public static TheoryData<Type> Interfaces =>
-        [.. Ours.SelectMany(static assembly => assembly.GetExportedTypes()).Where(static type => type.IsInterface).Select(Closed)];
+        [.. ProductAssemblies.SelectMany(static assembly => assembly.GetExportedTypes()).Where(static type => type.IsInterface).Select(Closed)];
 
     [Theory]
     [MemberData(nameof(Interfaces))]
@@ -19,7 +19,7 @@ public sealed class FakeableTests
         object fake = Substitute.For([type], []);
 
         Assert.IsAssignableFrom(type, fake);
-        Assert.All(type.GetMethods().SelectMany(static method => Parts(method.ReturnType)), static answer => Assert.True(CanBeMade(answer), answer.Name));
+        Assert.All(type.GetMethods().SelectMany(static method => Parts(method.ReturnType)), static response => Assert.True(CanBeConstructed(response), response.Name));
     }
 
     private static Type Closed(Type type) => type.IsGenericTypeDefinition ? type.MakeGenericType(typeof(string)) : type;
@@ -28,8 +28,8 @@ public sealed class FakeableTests
     private static IEnumerable<Type> Parts(Type type) =>
         type.IsGenericType ? type.GetGenericArguments().SelectMany(Parts).Append(type) : [type];
 
-    private static bool CanBeMade(Type type) =>
-        !Ours.Contains(type.Assembly) || type.IsGenericParameter || type.IsInterface || type.IsValueType
+    private static bool CanBeConstructed(Type type) =>
+        !ProductAssemblies.Contains(type.Assembly) || type.IsGenericParameter || type.IsInterface || type.IsValueType
         || type.GetConstructors(BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.Instance)
             .Any(constructor => constructor.IsPublic || (type.IsAbstract && constructor.IsFamily));
 }

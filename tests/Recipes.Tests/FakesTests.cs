@@ -40,13 +40,13 @@ public sealed class FakesTests
     [Fact]
     public void Every_return_type_of_a_public_interface_can_be_constructed()
     {
-        var cannotBeMade =
+        var notConstructible =
             from type in Interfaces
             from method in MethodsOf(type)
-            from answer in PartsOf(method.ReturnType)
-            where Packages.Contains(answer.Assembly) && !CanBeMade(answer)
-            select $"{type.Name}.{method.Name} answers with {answer.Name}, which has no public constructor";
-        Assert.Empty(cannotBeMade.Distinct(StringComparer.Ordinal));
+            from response in PartsOf(method.ReturnType)
+            where Packages.Contains(response.Assembly) && !CanBeConstructed(response)
+            select $"{type.Name}.{method.Name} answers with {response.Name}, which has no public constructor";
+        Assert.Empty(notConstructible.Distinct(StringComparer.Ordinal));
     }
 
     [Fact]
@@ -116,6 +116,6 @@ public sealed class FakesTests
     /// <summary>Returns a type and, recursively, its generic arguments.</summary>
     private static IEnumerable<Type> PartsOf(Type type) => type.GetGenericArguments().SelectMany(PartsOf).Prepend(type);
 
-    private static bool CanBeMade(Type type) =>
+    private static bool CanBeConstructed(Type type) =>
         type.IsInterface || type.IsValueType || (type.IsAbstract && !type.IsSealed) || type.GetConstructors().Length > 0;
 }

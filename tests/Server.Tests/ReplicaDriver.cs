@@ -48,7 +48,7 @@ internal sealed class ReplicaDriver : IClientHost
     /// <summary>Runs one loop iteration and carries out its output, as the real host does.</summary>
     public void RunIteration(Action inputs)
     {
-        Replica.BeginTurn(new ReplicaTime(Now, Wall));
+        Replica.BeginIteration(new ReplicaTime(Now, Wall));
         inputs();
         ProcessOutput();
         if (AutoPersist)
@@ -58,7 +58,7 @@ internal sealed class ReplicaDriver : IClientHost
     /// <summary>Reports the log as durable, entirely or up to a zxid.</summary>
     public void Persist(Zxid? upTo = null)
     {
-        Replica.BeginTurn(new ReplicaTime(Now, Wall));
+        Replica.BeginIteration(new ReplicaTime(Now, Wall));
         Replica.LogPersisted(upTo ?? _logged);
         ProcessOutput();
     }

@@ -103,13 +103,13 @@ public sealed class CallerTests : IAsyncLifetime
             AddProvider(builder);
             builder.Services.AddGrpcClient<Names.NamesClient>(static options => options.Address = new("http://_grpc.stock")).AddServiceDiscovery();
         });
-        Task<string> inFlight = AskAsync(caller, hold: true);
+        Task<string> inFlight = CallBackendAsync(caller, hold: true);
         await a.Names.Held.Task.WaitAsync(Hang.Limit, Cancellation);
         await _fixture.StartBackendAsync("b");
-        await AnsweredByAsync(() => AskAsync(caller), "a", "b");
+        await AnsweredByAsync(() => CallBackendAsync(caller), "a", "b");
 
         Task stopping = a.Application.StopAsync(Cancellation);
-        await AnsweredByAsync(() => AskAsync(caller), "b");
+        await AnsweredByAsync(() => CallBackendAsync(caller), "b");
         await time.WaitForTimerAsync(drain);
         Assert.Equal("a", await LateCallAsync());
         time.Advance(drain);

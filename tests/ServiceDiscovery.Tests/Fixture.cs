@@ -52,16 +52,16 @@ internal sealed class Fixture(EmbeddedServer server) : IAsyncDisposable
     /// <summary>Waits until a round of calls is answered by exactly these instances.</summary>
     public static async Task AnsweredByAsync(Func<Task<string>> call, params string[] names)
     {
-        SortedSet<string> answers = new(StringComparer.Ordinal);
+        SortedSet<string> responses = new(StringComparer.Ordinal);
         await Eventually.HoldsAsync(
             async () =>
             {
-                answers.Clear();
+                responses.Clear();
                 for (int i = 0; i < 4; i++)
-                    answers.Add(await call());
-                return answers.SetEquals(names);
+                    responses.Add(await call());
+                return responses.SetEquals(names);
             },
-            () => $"expected {string.Join(", ", names)}, but {string.Join(", ", answers)} answered");
+            () => $"expected {string.Join(", ", names)}, but {string.Join(", ", responses)} answered");
     }
 
     public static Task<string> GetAsync(WebApplication caller, string url, string client = "") =>
@@ -79,8 +79,8 @@ internal sealed class Fixture(EmbeddedServer server) : IAsyncDisposable
         }
     }
 
-    public static async Task<string> AskAsync(WebApplication caller, bool hold = false) =>
-        (await caller.Services.GetRequiredService<Names.NamesClient>().AskAsync(new() { Hold = hold }, cancellationToken: Cancellation)).Name;
+    public static async Task<string> CallBackendAsync(WebApplication caller, bool hold = false) =>
+        (await caller.Services.GetRequiredService<Names.NamesClient>().CallBackendAsync(new() { Hold = hold }, cancellationToken: Cancellation)).Name;
 
     public ICoordinationBuilder AddClient(IServiceCollection services) => services.AddCoordination(ConfigureClient).UseTestClock();
 

@@ -72,7 +72,7 @@ public sealed class HandlerTests
         });
         await fixture.ClientOf(caller).ConnectAsync(Cancellation);
 
-        Assert.Equal("a", await AskAsync(caller).WaitAsync(Hang.Limit, Cancellation));
+        Assert.Equal("a", await CallBackendAsync(caller).WaitAsync(Hang.Limit, Cancellation));
     }
 
     [Theory]

@@ -18,10 +18,10 @@ internal sealed record CoverageThreshold(double Hours, long Commits, long Leader
         {
             threshold = part.Split('=') switch
             {
-                ["hours", var least] => threshold with { Hours = double.Parse(least, CultureInfo.InvariantCulture) },
-                ["commits", var least] => threshold with { Commits = long.Parse(least, CultureInfo.InvariantCulture) },
-                ["leaders", var least] => threshold with { Leaders = long.Parse(least, CultureInfo.InvariantCulture) },
-                ["marks", var least] => threshold with { RunsPerProbe = int.Parse(least, CultureInfo.InvariantCulture) },
+                ["hours", var min] => threshold with { Hours = double.Parse(min, CultureInfo.InvariantCulture) },
+                ["commits", var min] => threshold with { Commits = long.Parse(min, CultureInfo.InvariantCulture) },
+                ["leaders", var min] => threshold with { Leaders = long.Parse(min, CultureInfo.InvariantCulture) },
+                ["marks", var min] => threshold with { RunsPerProbe = int.Parse(min, CultureInfo.InvariantCulture) },
                 _ => throw new FormatException($"'{part}' is not a valid threshold. Use hours=H, commits=C, leaders=L or marks=M."),
             };
         }

@@ -18,14 +18,14 @@ internal readonly record struct Decision(int Actor, int Number, string Kind)
 internal sealed class Decisions(IReadOnlySet<Decision>? kept)
 {
     /// <summary>The executed decisions, in order.</summary>
-    public List<Decision> Made { get; } = [];
+    public List<Decision> Executed { get; } = [];
 
     /// <summary>Records a decision and returns true, unless the shrinker has removed it.</summary>
     public bool Allow(in Decision decision)
     {
         if (kept is not null && !kept.Contains(decision))
             return false;
-        Made.Add(decision);
+        Executed.Add(decision);
         return true;
     }
 }

@@ -9,7 +9,7 @@ namespace Coordination.Simulation;
 /// server is affected at a time, and only if the other servers do not need its data. Those servers must follow one leader and form a
 /// quorum. They must also have every committed entry, and all entries and promised epochs of the affected server.
 /// </summary>
-internal sealed class DiskLosses(SimulatedCluster world)
+internal sealed class DiskLosses(SimulatedCluster cluster)
 {
     private readonly Dictionary<long, DiskCopy> _copies = [];
     private bool _hasUsedForeignDisk;
@@ -52,8 +52,8 @@ internal sealed class DiskLosses(SimulatedCluster world)
     public bool TryDamage(SimulatedServer server, RandomSource random)
     {
         // Before the first leader is established, the other servers are empty and would wait for the damaged member.
-        if (world.Rules.Leaders == 0 || !world.Plan.Kinds.IsCurrent(server.Sid) || server.HasLostData || server.Condition.IsForeign
-            || !AreReliableQuorum(except: [server.Sid]) || !server.HasQuarantineRoom)
+        if (cluster.Rules.Leaders == 0 || !cluster.Plan.Kinds.IsCurrent(server.Sid) || server.HasLostData || server.Condition.IsForeign
+            || !AreReliableQuorum(except: [server.Sid]) || !server.HasQuarantineSlot)
         {
             return false;
         }
@@ -70,14 +70,14 @@ internal sealed class DiskLosses(SimulatedCluster world)
     /// <returns>Whether the fault was injected. Every other voter must know the identity of its ensemble.</returns>
     public bool TryUseForeignDisk(SimulatedServer server, RandomSource random)
     {
-        if (_hasUsedForeignDisk || !world.Plan.Kinds.AreAllCurrent || !IsSpare(server)
-            || world.Rules.Members.Present.Voters.Any(sid => sid != server.Sid && !world.Server(sid).KnowsIdentity))
+        if (_hasUsedForeignDisk || !cluster.Plan.Kinds.AreAllCurrent || !IsSpare(server)
+            || cluster.Rules.Members.Present.Voters.Any(sid => sid != server.Sid && !cluster.Server(sid).KnowsIdentity))
         {
             return false;
         }
 
         _hasUsedForeignDisk = true;
-        DiskCopy foreign = ForeignDisk.Create(random, world.Leader!.Record.LedEpoch);
+        DiskCopy foreign = ForeignDisk.Create(random, cluster.Leader!.Record.LedEpoch);
         Stop(server);
         server.UseForeignDisk(foreign);
         return true;
@@ -86,10 +86,10 @@ internal sealed class DiskLosses(SimulatedCluster world)
     /// <summary>Whether the voters with healthy data form a quorum without the given servers.</summary>
     public bool AreReliableQuorum(HashSet<long> except)
     {
-        Quorum quorum = world.Rules.Members.Present.Quorum;
+        Quorum quorum = cluster.Rules.Members.Present.Quorum;
         VoterSet left = default;
         foreach (long sid in quorum.Voters)
-            left = except.Contains(sid) || !world.Server(sid).Condition.IsReliable ? left : left.Union(quorum.Only(sid));
+            left = except.Contains(sid) || !cluster.Server(sid).Condition.IsReliable ? left : left.Union(quorum.Only(sid));
         return quorum.IsHeldBy(left);
     }
 
@@ -106,23 +106,23 @@ internal sealed class DiskLosses(SimulatedCluster world)
     private void Stop(SimulatedServer server)
     {
         if (server.IsUp)
-            world.Faults.Stop(server, isPower: true);
+            cluster.Faults.Stop(server, isPower: true);
     }
 
     private bool IsSpare(SimulatedServer server)
     {
-        if (world.Leader is not { } leader || server.Shadow.Last > world.Committed.Last)
+        if (cluster.Leader is not { } leader || server.Shadow.Last > cluster.Committed.Last)
             return false;
         int epoch = leader.Replica!.Status.Epoch;
         if (server.Record.AcceptedEpoch > epoch)
             return false;
 
-        foreach (long sid in world.Rules.Members.Present.Voters)
+        foreach (long sid in cluster.Rules.Members.Present.Voters)
         {
             if (sid == server.Sid)
                 continue;
-            SimulatedServer other = world.Server(sid);
-            if (!other.IsServing || other.Replica!.Status.Epoch != epoch || !other.Shadow.IsDurableUpTo(world.Committed.Last))
+            SimulatedServer other = cluster.Server(sid);
+            if (!other.IsServing || other.Replica!.Status.Epoch != epoch || !other.Shadow.IsDurableUpTo(cluster.Committed.Last))
                 return false;
         }
 

@@ -4,18 +4,18 @@ using Coordination.Simulation.Ensemble;
 namespace Coordination.Simulation;
 
 /// <summary>Injects random faults until the run heals.</summary>
-internal sealed class Faults(SimulatedCluster world, RandomSource random)
+internal sealed class Faults(SimulatedCluster cluster, RandomSource random)
 {
     private readonly HashSet<long> _failing = [];
 
     // The random source of the current fault, so that its draws do not affect other faults.
-    private RandomSource _own = random.Fork();
+    private RandomSource _faultRandom = random.Fork();
     private RandomSource _round = new(0);
     private int _rounds;
-    private bool _isOver;
+    private bool _hasEnded;
 
     /// <summary>Whether fault injection has ended.</summary>
-    public bool IsOver => _isOver;
+    public bool HasEnded => _hasEnded;
 
     /// <summary>How often each kind of fault was injected.</summary>
     public SortedDictionary<string, int> Counts { get; } = new(StringComparer.Ordinal);
@@ -23,7 +23,7 @@ internal sealed class Faults(SimulatedCluster world, RandomSource random)
     /// <summary>Whether any disk has ever reached its reserve, which allows servers to reject writes.</summary>
     public bool HaveFilledDisk { get; private set; }
 
-    public DiskLosses Disks { get; } = new(world);
+    public DiskLosses Disks { get; } = new(cluster);
 
     /// <summary>Servers that stay down permanently after the run heals.</summary>
     public HashSet<long> Lost { get; } = [];
@@ -34,22 +34,22 @@ internal sealed class Faults(SimulatedCluster world, RandomSource random)
     /// <param name="mayLose">Whether a minority may stay down permanently.</param>
     public void End(bool mayLose)
     {
-        _isOver = true;
-        world.Network.Heal();
-        if (mayLose && random.NextBool(300) && world.Plan is { Voters: > 1, Reconfigures: false })
+        _hasEnded = true;
+        cluster.Network.Heal();
+        if (mayLose && random.NextBool(300) && cluster.Plan is { Voters: > 1, Reconfigures: false })
         {
-            int lost = random.Between(1, (world.Plan.Voters - 1) / 2);
+            int lost = random.Between(1, (cluster.Plan.Voters - 1) / 2);
             while (Lost.Count < lost)
-                Lost.Add(1 + random.Below(world.Plan.Voters));
+                Lost.Add(1 + random.Below(cluster.Plan.Voters));
 
             // With weighted votes, losing a minority of the servers can lose the quorum.
             if (Disks.AreReliableQuorum(except: Lost))
-                world.Probes.Hit("minority-lost-for-good");
+                cluster.Probes.Hit("minority-lost-for-good");
             else
                 Lost.Clear();
         }
 
-        foreach (SimulatedServer server in world.Servers)
+        foreach (SimulatedServer server in cluster.Servers)
         {
             // Usually wipe a member that has foreign data. Sometimes it keeps running with that data.
             if (server.Condition.IsForeign && !(mayLose && random.NextBool(500)))
@@ -72,7 +72,7 @@ internal sealed class Faults(SimulatedCluster world, RandomSource random)
     /// <summary>Counts a fault that is about to happen, unless the shrinker has removed it from the run.</summary>
     public bool Allow(string name)
     {
-        if (!world.Decisions.Allow(new Decision(0, _rounds, name)))
+        if (!cluster.Decisions.Allow(new Decision(0, _rounds, name)))
             return false;
         Count(name, 0);
         return true;
@@ -91,35 +91,35 @@ internal sealed class Faults(SimulatedCluster world, RandomSource random)
     /// <summary>Kills a server's process or cuts its machine's power.</summary>
     public void Stop(SimulatedServer server, bool isPower, PowerLoss? loss = null)
     {
-        world.Trace.Add(world.Now, server.Sid, isPower ? "loses power" : "is killed", server.Shadow.DurableCount);
+        cluster.Trace.Add(cluster.Now, server.Sid, isPower ? "loses power" : "is killed", server.Shadow.DurableCount);
         bool wasLeading = server.IsLeading;
         if (isPower)
             server.LosePower(loss);
         else
             server.Kill();
-        world.Network.Stopped(server, isSilent: isPower && _own.NextBool(500));
-        foreach (Clients.SimulatedClient client in world.Clients)
-            client.ServerGone(server);
+        cluster.Network.Stopped(server, isSilent: isPower && _faultRandom.NextBool(500));
+        foreach (Clients.SimulatedClient client in cluster.Clients)
+            client.OnServerStopped(server);
         if (wasLeading)
-            world.Probes.Hit("leader-ended");
+            cluster.Probes.Hit("leader-ended");
     }
 
     /// <summary>Executes a scheduled power loss, unless fault injection has ended.</summary>
     public void ExecutePowerLoss(SimulatedServer server)
     {
-        if (!_isOver)
+        if (!_hasEnded)
             Stop(server, isPower: true);
     }
 
     /// <summary>Draws one round of faults.</summary>
     public void Decide()
     {
-        if (_isOver)
+        if (_hasEnded)
             return;
 
         _round = random.Fork();
         _rounds++;
-        FaultRates rates = world.Plan.Faults;
+        FaultRates rates = cluster.Plan.Faults;
         Try(rates.Kill, nameof(rates.Kill), static (faults, victim) => faults.Stop(victim, isPower: false), isUp: true);
         Try(rates.PowerLoss, nameof(rates.PowerLoss), static (faults, victim) => faults.CutPower(victim), isUp: true);
         Try(rates.Snapshot, nameof(rates.Snapshot), static (_, victim) => victim.BeginSnapshot(), isUp: true);
@@ -134,39 +134,39 @@ internal sealed class Faults(SimulatedCluster world, RandomSource random)
         if (NextBool(rates.Cut, nameof(rates.Cut)))
             Cut();
         if (NextBool(rates.Heal, nameof(rates.Heal)))
-            world.Network.Heal();
-        if (NextBool(rates.Break, nameof(rates.Break)) && world.Network.Wires.Count > 0)
-            world.Network.Break(world.Network.Wires[_own.Below(world.Network.Wires.Count)]);
+            cluster.Network.Heal();
+        if (NextBool(rates.Break, nameof(rates.Break)) && cluster.Network.Wires.Count > 0)
+            cluster.Network.Break(cluster.Network.Wires[_faultRandom.Below(cluster.Network.Wires.Count)]);
         if (NextBool(rates.BreakClient, nameof(rates.BreakClient)))
-            world.Clients[_own.Below(world.Clients.Length)].LoseConnection();
+            cluster.Clients[_faultRandom.Below(cluster.Clients.Length)].LoseConnection();
         Try(rates.FillDisk, nameof(rates.FillDisk), static (faults, victim) => faults.FillDisk(victim), isUp: true);
         Try(rates.LackRoom, nameof(rates.LackRoom), static (faults, victim) => faults.FailWrite(victim), isUp: true);
         Try(rates.LoseDisk, nameof(rates.LoseDisk), static (faults, victim) => faults.Disks.TryLose(victim), isUp: true);
         Try(rates.SetBackDisk, nameof(rates.SetBackDisk), static (faults, victim) => faults.SetBackDisk(victim), isUp: true);
         Try(rates.BlockPort, nameof(rates.BlockPort), static (faults, victim) => faults.BlockPort(victim), isUp: true);
-        Try(rates.DamageFile, nameof(rates.DamageFile), static (faults, victim) => faults.Disks.TryDamage(victim, faults._own), isUp: true);
-        Try(rates.ForeignDisk, nameof(rates.ForeignDisk), static (faults, victim) => faults.Disks.TryUseForeignDisk(victim, faults._own), isUp: true);
+        Try(rates.DamageFile, nameof(rates.DamageFile), static (faults, victim) => faults.Disks.TryDamage(victim, faults._faultRandom), isUp: true);
+        Try(rates.ForeignDisk, nameof(rates.ForeignDisk), static (faults, victim) => faults.Disks.TryUseForeignDisk(victim, faults._faultRandom), isUp: true);
         Next();
     }
 
     private void Next() =>
-        world.Events.Add(world.Now + random.Exponential(world.Plan.FaultInterval), new SimulatedEvent(EventKind.Fault, null));
+        cluster.Events.Add(cluster.Now + random.Exponential(cluster.Plan.FaultInterval), new SimulatedEvent(EventKind.Fault, null));
 
     private bool NextBool(int rate, string name)
     {
-        _own = _round.Fork();
-        return _own.NextBool(rate) && Allow(name);
+        _faultRandom = _round.Fork();
+        return _faultRandom.NextBool(rate) && Allow(name);
     }
 
     private void Try(int rate, string name, Action<Faults, SimulatedServer> fault, bool isUp)
     {
-        _own = _round.Fork();
-        if (!_own.NextBool(rate))
+        _faultRandom = _round.Fork();
+        if (!_faultRandom.NextBool(rate))
             return;
 
         // Prefer the leader as the victim.
-        SimulatedServer victim = _own.NextBool(500) && world.Leader is { } leader ? leader : world.Servers[_own.Below(world.Servers.Length)];
-        if (victim.IsUp != isUp || !world.Decisions.Allow(new Decision(0, _rounds, name)))
+        SimulatedServer victim = _faultRandom.NextBool(500) && cluster.Leader is { } leader ? leader : cluster.Servers[_faultRandom.Below(cluster.Servers.Length)];
+        if (victim.IsUp != isUp || !cluster.Decisions.Allow(new Decision(0, _rounds, name)))
             return;
         Count(name, victim.Sid);
         fault(this, victim);
@@ -175,30 +175,30 @@ internal sealed class Faults(SimulatedCluster world, RandomSource random)
     private void Count(string name, long sid)
     {
         Counts[name] = Counts.GetValueOrDefault(name) + 1;
-        world.Trace.Add(world.Now, sid, "fault", _rounds, 0, name);
+        cluster.Trace.Add(cluster.Now, sid, "fault", _rounds, 0, name);
     }
 
-    private long Duration() => _own.Exponential(world.Plan.Tick * 1000L * _own.Of(1, 3, 10));
+    private long Duration() => _faultRandom.Exponential(cluster.Plan.Tick * 1000L * _faultRandom.Of(1, 3, 10));
 
-    private void Pause(SimulatedServer victim) => victim.Pause(world.Now + Duration(), readsClientsFirst: _own.NextBool(500));
+    private void Pause(SimulatedServer victim) => victim.Pause(cluster.Now + Duration(), readsClientsFirst: _faultRandom.NextBool(500));
 
     private void BlockPort(SimulatedServer victim)
     {
-        if (_own.NextBool(500))
-            world.Network.BlockQuorumPort(victim.Sid);
+        if (_faultRandom.NextBool(500))
+            cluster.Network.BlockQuorumPort(victim.Sid);
         else
-            world.Network.BlockElectionPort(victim.Sid, alsoOutgoing: _own.NextBool(500));
+            cluster.Network.BlockElectionPort(victim.Sid, alsoOutgoing: _faultRandom.NextBool(500));
     }
 
     private void CutPower(SimulatedServer victim)
     {
-        if (_own.NextBool(500))
+        if (_faultRandom.NextBool(500))
             victim.SchedulePowerLoss();
         else
             Stop(victim, isPower: true);
     }
 
-    private void SetWallClock(SimulatedServer victim) => victim.SetWallClock(_own.Between(-3_600_000, 3_600_000));
+    private void SetWallClock(SimulatedServer victim) => victim.SetWallClock(_faultRandom.Between(-3_600_000, 3_600_000));
 
     private void FailWrite(SimulatedServer victim)
     {
@@ -220,8 +220,8 @@ internal sealed class Faults(SimulatedCluster world, RandomSource random)
         bool isFull = !victim.IsDiskFull;
 
         // Sometimes fill or free the disks of all machines at once.
-        bool isEverywhere = _own.NextBool(200);
-        foreach (SimulatedServer server in world.Servers)
+        bool isEverywhere = _faultRandom.NextBool(200);
+        foreach (SimulatedServer server in cluster.Servers)
         {
             if (isEverywhere || server == victim)
                 server.SetDiskFull(isFull);
@@ -230,44 +230,44 @@ internal sealed class Faults(SimulatedCluster world, RandomSource random)
 
     private void HandOver(SimulatedServer victim)
     {
-        if (!victim.IsLeading || victim.PausedUntil > world.Now)
+        if (!victim.IsLeading || victim.PausedUntil > cluster.Now)
             return;
-        long to = 1 + _own.Below(world.Servers.Length);
-        world.Probes.Hit("hand-over");
-        victim.RunIteration((Replica replica) => replica.Ensemble!.HandOverTo(to));
+        long to = 1 + _faultRandom.Below(cluster.Servers.Length);
+        cluster.Probes.Hit("hand-over");
+        victim.RunIteration((Replica replica) => replica.Ensemble!.TransferLeadershipTo(to));
     }
 
     private void Blackout()
     {
-        foreach (SimulatedServer server in world.Servers)
+        foreach (SimulatedServer server in cluster.Servers)
         {
             if (server.IsUp)
                 Stop(server, isPower: true);
         }
 
-        foreach (SimulatedServer server in world.Servers)
+        foreach (SimulatedServer server in cluster.Servers)
         {
-            if (_own.NextBool(700))
+            if (_faultRandom.NextBool(700))
                 server.Start();
         }
     }
 
     private void Cut()
     {
-        int servers = world.Servers.Length;
+        int servers = cluster.Servers.Length;
         if (servers == 1)
             return;
-        int one = 1 + _own.Below(servers);
-        switch (_own.Below(6))
+        int one = 1 + _faultRandom.Below(servers);
+        switch (_faultRandom.Below(6))
         {
             case 0:
                 ForOthers(one, other => Both(one, other));
                 break;
             case 1:
-                ForOthers(one, other => world.Network.Cut(other, one));
+                ForOthers(one, other => cluster.Network.Cut(other, one));
                 break;
             case 2:
-                ForOthers(one, other => world.Network.Cut(one, other));
+                ForOthers(one, other => cluster.Network.Cut(one, other));
                 break;
             case 3:
                 Split();
@@ -278,37 +278,37 @@ internal sealed class Faults(SimulatedCluster world, RandomSource random)
                     ForOthers(i, other => CutUnless(i, other, one));
                 break;
             default:
-                world.Network.Cut(one, 1 + _own.Below(servers));
+                cluster.Network.Cut(one, 1 + _faultRandom.Below(servers));
                 break;
         }
     }
 
     private void CutUnless(int from, int to, int bridge)
     {
-        if (from != bridge && to != bridge && _own.NextBool(700))
-            world.Network.Cut(from, to);
+        if (from != bridge && to != bridge && _faultRandom.NextBool(700))
+            cluster.Network.Cut(from, to);
     }
 
     private void Split()
     {
-        int side = _own.Below(1 << world.Servers.Length);
-        for (int i = 1; i <= world.Servers.Length; i++)
+        int side = _faultRandom.Below(1 << cluster.Servers.Length);
+        for (int i = 1; i <= cluster.Servers.Length; i++)
             ForOthers(i, other =>
             {
                 if ((side >> i & 1) != (side >> other & 1))
-                    world.Network.Cut(i, other);
+                    cluster.Network.Cut(i, other);
             });
     }
 
     private void Both(int one, int other)
     {
-        world.Network.Cut(one, other);
-        world.Network.Cut(other, one);
+        cluster.Network.Cut(one, other);
+        cluster.Network.Cut(other, one);
     }
 
     private void ForOthers(int one, Action<int> action)
     {
-        for (int other = 1; other <= world.Servers.Length; other++)
+        for (int other = 1; other <= cluster.Servers.Length; other++)
         {
             if (other != one)
                 action(other);

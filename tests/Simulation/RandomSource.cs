@@ -20,7 +20,7 @@ internal sealed class RandomSource(ulong seed)
     public int Below(int limit) => (int)((Next() >> 33) % (uint)limit);
 
     /// <summary>A number between two inclusive limits.</summary>
-    public int Between(int least, int most) => least + Below(most - least + 1);
+    public int Between(int min, int max) => min + Below(max - min + 1);
 
     /// <summary>Returns true with a probability given in thousandths.</summary>
     public bool NextBool(int perThousand) => Below(1000) < perThousand;

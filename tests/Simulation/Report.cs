@@ -10,14 +10,14 @@ internal static class Report
     /// <summary>Writes the last steps, the violated invariant and the command that reproduces the run.</summary>
     public static void Failure(RunResult result, TextWriter output)
     {
-        SimulatedCluster world = result.World;
+        SimulatedCluster cluster = result.Cluster;
         string dump = Path.Combine(Path.GetTempPath(), $"simulation-{result.Seed}.txt");
-        File.WriteAllText(dump, world.Trace.Dump());
+        File.WriteAllText(dump, cluster.Trace.Dump());
         output.WriteLine($"The last {ShownSteps} steps (the last {StepTrace.Kept} are in {dump}):");
-        output.WriteLine(world.Trace.Dump(ShownSteps));
-        output.WriteLine(world.Describe());
+        output.WriteLine(cluster.Trace.Dump(ShownSteps));
+        output.WriteLine(cluster.Describe());
         output.WriteLine($"VIOLATION {result.Failure!.Message}");
         output.WriteLine(result.Failure.InnerException ?? result.Failure as Exception);
-        output.WriteLine($"seed {result.Seed}, step {world.Steps}, at {world.Now / 1000.0} ms; to reproduce: dotnet run --project tests/Simulation -- --seed {result.Seed}");
+        output.WriteLine($"seed {result.Seed}, step {cluster.Steps}, at {cluster.Now / 1000.0} ms; to reproduce: dotnet run --project tests/Simulation -- --seed {result.Seed}");
     }
 }

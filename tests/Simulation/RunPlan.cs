@@ -299,7 +299,7 @@ internal sealed record FaultRates
     {
         // Many runs have only one or two kinds of faults.
         int presence = random.Of(150, 300, 500);
-        int Rate(int most) => random.NextBool(presence) ? random.Between(1, most) : 0;
+        int Rate(int max) => random.NextBool(presence) ? random.Between(1, max) : 0;
         return new FaultRates
         {
             Kill = Rate(60),

@@ -23,7 +23,7 @@ internal static class SeedRunner
     {
         string? Option(string name) => Array.IndexOf(args, name) is >= 0 and var at && at + 1 < args.Length ? args[at + 1] : null;
         if (args.Contains("--scenarios") || args.Contains("--link-states"))
-            return Play(args.Contains("--link-states"), Option("--scenarios") ?? "", Option("--seed"), args.Contains("--trace"));
+            return Execute(args.Contains("--link-states"), Option("--scenarios") ?? "", Option("--seed"), args.Contains("--trace"));
         if (Option(SecondProcess.Option) is { } again)
             return SecondProcess.Run(again);
         if (Option("--seed") is { } failing && args.Contains("--shrink"))
@@ -48,9 +48,9 @@ internal static class SeedRunner
     {
         SimulationRun run = new(seed) { Everything = trace ? Console.Out : null };
         RunResult result = run.Run();
-        Console.WriteLine(result.World.Plan);
+        Console.WriteLine(result.Cluster.Plan);
         Console.WriteLine(
-            $"{result.Outcome}, {result.World.Now / 1_000_000.0:F1} s, {result.World.Commits} commits, {result.World.Rules.Leaders} leaders");
+            $"{result.Outcome}, {result.Cluster.Now / 1_000_000.0:F1} s, {result.Cluster.Commits} commits, {result.Cluster.Rules.Leaders} leaders");
         if (result.Failure is null)
             return 0;
 
@@ -69,18 +69,18 @@ internal static class SeedRunner
         }
 
         Report.Failure(smallest, Console.Out);
-        Console.WriteLine($"{smallest.World.Decisions.Made.Count} decisions are left after {shrinker.Runs} runs:");
-        Console.WriteLine(string.Join('\n', smallest.World.Decisions.Made));
+        Console.WriteLine($"{smallest.Cluster.Decisions.Executed.Count} decisions are left after {shrinker.Runs} runs:");
+        Console.WriteLine(string.Join('\n', smallest.Cluster.Decisions.Executed));
         return 1;
     }
 
-    private static int Play(bool linkStates, string words, string? seed, bool trace)
+    private static int Execute(bool linkStates, string words, string? seed, bool trace)
     {
         IEnumerable<Scenario> scenarios = linkStates
             ? Enumerable.Range(0, LinkStates.Count).Select(LinkStates.Of)
             : ScenarioCatalog.All.Where(scenario => scenario.Name.Contains(words.StartsWith('-') ? "" : words, StringComparison.OrdinalIgnoreCase));
         int runs = trace || linkStates ? 1 : 10;
-        return ScenarioRunner.Play(scenarios, seed is null ? 1 : ulong.Parse(seed, CultureInfo.InvariantCulture), runs, trace) == 0 ? 0 : 1;
+        return ScenarioRunner.Execute(scenarios, seed is null ? 1 : ulong.Parse(seed, CultureInfo.InvariantCulture), runs, trace) == 0 ? 0 : 1;
     }
 
     private static int Many(Tally tally, CoverageThreshold threshold)

@@ -26,10 +26,10 @@ internal sealed class Shrinker(RunPlan plan, TimeSpan limit)
             return smallest;
 
         _rule = failure.Rule;
-        _kept = smallest.World.Decisions.Made;
+        _kept = smallest.Cluster.Decisions.Executed;
 
         // Skip everything after the failure.
-        int end = (int)(smallest.World.Now / 1000) + 1;
+        int end = (int)(smallest.Cluster.Now / 1000) + 1;
         if (end < _plan.SafetyMilliseconds)
             _plan = _plan with { SafetyMilliseconds = end };
         LeaveOutGroups(static decision => decision.Actor == 0 ? decision.Kind : "");
@@ -69,7 +69,7 @@ internal sealed class Shrinker(RunPlan plan, TimeSpan limit)
             return false;
 
         // The smaller run may not have reached all the remaining decisions.
-        _kept = result.World.Decisions.Made;
+        _kept = result.Cluster.Decisions.Executed;
         return true;
     }
 

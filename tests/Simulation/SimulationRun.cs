@@ -5,10 +5,10 @@ using Coordination.Simulation.Scenarios;
 namespace Coordination.Simulation;
 
 /// <summary>The seed, final state and violation (null if none) of a run.</summary>
-internal sealed record RunResult(ulong Seed, SimulatedCluster World, ViolationException? Failure)
+internal sealed record RunResult(ulong Seed, SimulatedCluster Cluster, ViolationException? Failure)
 {
     /// <summary>A summary with the hash of all events, for comparing the run with a rerun.</summary>
-    public string Outcome => $"seed {Seed}: hash {World.Hash:x16}, {World.Steps} steps";
+    public string Outcome => $"seed {Seed}: hash {Cluster.Hash:x16}, {Cluster.Steps} steps";
 }
 
 /// <summary>One run: injects random faults or plays a scenario, heals, requires progress, and compares the trees with the model.</summary>
@@ -22,7 +22,7 @@ internal sealed class SimulationRun(RunPlan plan, Scenario? scenario = null)
     /// </summary>
     private const long MaxSteps = 30_000;
 
-    private readonly SimulatedCluster _world = new(plan);
+    private readonly SimulatedCluster _cluster = new(plan);
 
     /// <summary>Creates a run whose plan is drawn from the seed.</summary>
     public SimulationRun(ulong seed)
@@ -35,70 +35,70 @@ internal sealed class SimulationRun(RunPlan plan, Scenario? scenario = null)
 
     public RunResult Run()
     {
-        _world.Trace.Everything = Everything;
+        _cluster.Trace.Everything = Everything;
         try
         {
             if (scenario is null)
                 Begin();
             else
-                scenario.Play(new ScenarioContext(_world));
-            FinalChecks aftermath = new(_world);
-            aftermath.Heal(mayLose: scenario is null);
-            aftermath.Compare();
-            return new RunResult(plan.Seed, _world, null);
+                scenario.Execute(new ScenarioContext(_cluster));
+            FinalChecks finalChecks = new(_cluster);
+            finalChecks.Heal(mayLose: scenario is null);
+            finalChecks.Compare();
+            return new RunResult(plan.Seed, _cluster, null);
         }
         catch (ViolationException violation)
         {
-            return new RunResult(plan.Seed, _world, violation);
+            return new RunResult(plan.Seed, _cluster, violation);
         }
         catch (Exception stopped)
         {
             // Step wraps its own exceptions, but scenarios start servers outside a step.
-            return new RunResult(plan.Seed, _world, new ViolationException("stopped", $"{stopped.GetType().Name}: {stopped.Message}", stopped));
+            return new RunResult(plan.Seed, _cluster, new ViolationException("stopped", $"{stopped.GetType().Name}: {stopped.Message}", stopped));
         }
     }
 
     private void Begin()
     {
-        foreach (SimulatedServer server in _world.Servers)
+        foreach (SimulatedServer server in _cluster.Servers)
         {
-            if (_world.Configuration.Find(server.Sid) is not null)
+            if (_cluster.Configuration.Find(server.Sid) is not null)
                 server.Start();
         }
 
-        foreach (Clients.SimulatedClient client in _world.Clients)
+        foreach (Clients.SimulatedClient client in _cluster.Clients)
             client.Start();
-        PlayEpisodes();
-        _world.Faults.Begin();
-        for (int i = 1; i <= Comparisons && _world.Steps < MaxSteps; i++)
+        RunEpisodes();
+        _cluster.Faults.Begin();
+        for (int i = 1; i <= Comparisons && _cluster.Steps < MaxSteps; i++)
         {
-            _world.RunUntil(plan.SafetyMilliseconds * 1000L * i / Comparisons, MaxSteps);
+            _cluster.RunUntil(plan.SafetyMilliseconds * 1000L * i / Comparisons, MaxSteps);
             CompareTrees();
         }
     }
 
-    private void PlayEpisodes()
+    private void RunEpisodes()
     {
         RandomSource random = new(plan.Seed);
         foreach (Episode episode in plan.Episodes)
         {
             RandomSource own = random.Fork();
-            if (!_world.Faults.Allow(episode.Name))
+            if (!_cluster.Faults.Allow(episode.Name))
                 continue;
-            ScenarioContext stage = new(_world);
-            stage.Pass(own.Between(1, 10));
-            stage.RequireAllToServe();
-            episode.Play(stage, own);
+            ScenarioContext context = new(_cluster);
+            context.Pass(own.Between(1, 10));
+            context.RequireAllToServe();
+            episode.Execute(context, own);
         }
     }
 
     /// <summary>Compares the up-to-date trees with the model during the run, because a wrong tree may be replaced before the end.</summary>
     private void CompareTrees()
     {
-        foreach (SimulatedServer server in _world.Servers)
+        foreach (SimulatedServer server in _cluster.Servers)
         {
-            if (server.IsServing && server.Replica!.LastProcessed == _world.Committed.Last)
-                Rules.TreeComparison.CompareZnodes(server, _world.Model);
+            if (server.IsServing && server.Replica!.LastProcessed == _cluster.Committed.Last)
+                Rules.TreeComparison.CompareZnodes(server, _cluster.Model);
         }
     }
 }

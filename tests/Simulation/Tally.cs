@@ -44,11 +44,11 @@ internal sealed class Tally
                 return "no run needed a new leader after healing";
             _outages.Sort();
             double usual = _outages[((99 * _outages.Count) - 1) / 100].Ticks;
-            (double most, ulong seed) = _outages[^1];
+            (double max, ulong seed) = _outages[^1];
             return string.Create(
                 CultureInfo.InvariantCulture,
                 $"{_outages.Count} runs needed a new leader after healing: first commit within {usual:F1} ticks at the 99th percentile, "
-                + $"{most:F1} at most (seed {seed}); a server entered at most {_searches.Count} elections (seed {_searches.Seed})");
+                + $"{max:F1} at most (seed {seed}); a server entered at most {_searches.Count} elections (seed {_searches.Seed})");
         }
     }
 
@@ -76,7 +76,7 @@ internal sealed class Tally
         {
             while ((ulong)Interlocked.Increment(ref next) is var seed && seed <= last)
             {
-                if (limit is { } most && Stopwatch.GetElapsedTime(start) > most)
+                if (limit is { } max && Stopwatch.GetElapsedTime(start) > max)
                     return;
                 tally.Add(new SimulationRun(seed).Run(), isSample: (seed - first) % Sampled == 0);
             }
@@ -114,16 +114,16 @@ internal sealed class Tally
             Runs++;
             if (isSample || result.Failure is not null)
                 Kept[result.Seed] = result.Outcome;
-            Steps += result.World.Steps;
-            Time += result.World.Now;
-            Commits += result.World.Commits;
-            Leaders += result.World.Rules.Leaders;
-            Probes.Add(result.World.Probes);
-            if (result.World.Rules.Recovery.Outage is { } outage)
-                _outages.Add((outage / 1000.0 / result.World.Plan.Tick, result.Seed));
-            if (result.World.Rules.Recovery.Searches > _searches.Count)
-                _searches = (result.World.Rules.Recovery.Searches, result.Seed);
-            foreach ((string name, int count) in result.World.Faults.Counts)
+            Steps += result.Cluster.Steps;
+            Time += result.Cluster.Now;
+            Commits += result.Cluster.Commits;
+            Leaders += result.Cluster.Rules.Leaders;
+            Probes.Add(result.Cluster.Probes);
+            if (result.Cluster.Rules.Recovery.Outage is { } outage)
+                _outages.Add((outage / 1000.0 / result.Cluster.Plan.Tick, result.Seed));
+            if (result.Cluster.Rules.Recovery.Searches > _searches.Count)
+                _searches = (result.Cluster.Rules.Recovery.Searches, result.Seed);
+            foreach ((string name, int count) in result.Cluster.Faults.Counts)
                 _faults[name] = _faults.GetValueOrDefault(name) + count;
             if (Runs % 1000 == 0)
                 Console.Error.WriteLine($"{Runs} runs, {Failures.Count} failed, the last seed is {result.Seed}");

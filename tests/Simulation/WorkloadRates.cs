@@ -21,10 +21,10 @@ internal sealed record WorkloadRates
     public required int Readers { get; init; }
 
     /// <summary>Equal weights for the given operations, and zero for all others.</summary>
-    public static int[] Only(params ReadOnlySpan<OperationKind> deeds)
+    public static int[] Only(params ReadOnlySpan<OperationKind> kinds)
     {
         int[] weights = new int[OperationKinds.Count];
-        foreach (OperationKind operation in deeds)
+        foreach (OperationKind operation in kinds)
             weights[(int)operation] = 1;
         return weights;
     }

@@ -10,8 +10,8 @@ public static class LeadershipTransfer
     public static async Task MakeLeaderAsync(
         this EmbeddedEnsemble ensemble, long successor, TimeSpan timeout, CancellationToken cancellationToken)
     {
-        string refusal = "another member is the leader";
-        await Eventually.HoldsAsync(IsGivenAsync, timeout, () => refusal, cancellationToken);
+        string rejection = "another member is the leader";
+        await Eventually.HoldsAsync(IsGivenAsync, timeout, () => rejection, cancellationToken);
 
         async Task<bool> IsGivenAsync()
         {
@@ -21,7 +21,7 @@ public static class LeadershipTransfer
             }
             catch (InvalidOperationException e)
             {
-                refusal = e.Message;
+                rejection = e.Message;
             }
 
             return ensemble.Leader?.Id == successor;

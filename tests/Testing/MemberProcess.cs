@@ -144,8 +144,8 @@ public sealed class MemberProcess : IAsyncDisposable
         {
             using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
             limit.CancelAfter(ResponseTimeout);
-            string answer = await SendCommandAsync("srvr", limit.Token);
-            return answer.Split('\n').FirstOrDefault(static line => line.StartsWith(Line, StringComparison.Ordinal))?[Line.Length..];
+            string response = await SendCommandAsync("srvr", limit.Token);
+            return response.Split('\n').FirstOrDefault(static line => line.StartsWith(Line, StringComparison.Ordinal))?[Line.Length..];
         }
         catch (Exception exception) when (exception is SocketException or IOException
             || (exception is OperationCanceledException && !cancellationToken.IsCancellationRequested))

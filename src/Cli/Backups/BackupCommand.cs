@@ -136,7 +136,7 @@ internal sealed class BackupCommand : CliCommand
         using HttpResponseMessage response =
             await http.GetAsync(new Uri(server, "commands/snapshot"), HttpCompletionOption.ResponseHeadersRead, cancellationToken);
         if (!response.IsSuccessStatusCode || !response.Headers.Contains("last_zxid"))
-            throw await RefusalAsync(server, response, cancellationToken);
+            throw await ReadErrorAsync(server, response, cancellationToken);
 
         (progress.Activity, progress.Total) = ("Downloading", response.Content.Headers.ContentLength);
         await using Stream body = await response.Content.ReadAsStreamAsync(cancellationToken);
@@ -165,7 +165,7 @@ internal sealed class BackupCommand : CliCommand
         }
     }
 
-    private static async Task<CliException> RefusalAsync(Uri server, HttpResponseMessage response, CancellationToken cancellationToken)
+    private static async Task<CliException> ReadErrorAsync(Uri server, HttpResponseMessage response, CancellationToken cancellationToken)
     {
         string? error = null;
         try

@@ -118,12 +118,12 @@ internal sealed class FullRestore(Invocation call, RestoreSource source, IReadOn
             foreach (StorageOptions target in targets)
                 locked.Add(new RestoreTarget(OwnedDisk.For(Disk, target) ?? (IDisk)Disk, target));
             RequireFreeTargets();
-            string[] doubts = [.. targets.Select(WarningFor).OfType<string>()];
+            string[] warnings = [.. targets.Select(WarningFor).OfType<string>()];
             await Blocking.RunAsync(call, "Writing", () => Prepare(locked, state, cancellationToken), CancellationToken.None);
             await Task.Delay(RestoreEpoch.WaitBefore(state.LastZxid.Epoch, Now), cancellationToken);
             string[] moved = [.. locked.Select((target, i) => target.Commit(state, isJoined: i >= firstJoined)).OfType<string>()];
-            foreach (string doubt in doubts)
-                call.Output.Warning(doubt);
+            foreach (string warning in warnings)
+                call.Output.Warning(warning);
             if (Environment.IsPrivilegedProcess && !OperatingSystem.IsWindows()
                 && targets.Any(static target => OwnedDisk.For(Disk, target) is null))
             {

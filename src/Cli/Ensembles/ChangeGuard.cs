@@ -15,7 +15,7 @@ internal static class ChangeGuard
     public static async Task RequireSafeAsync(
         Invocation call, QuorumConfiguration current, QuorumConfiguration wanted, CancellationToken cancellationToken)
     {
-        EnsembleStatus status = await AskAsync(call, Voters(wanted).Except(Voters(current)).FirstOrDefault(), cancellationToken);
+        EnsembleStatus status = await GetStatusAsync(call, Voters(wanted).Except(Voters(current)).FirstOrDefault(), cancellationToken);
         if (await CheckAsync(current, wanted, status, cancellationToken) is { } warning)
             call.Output.Warning(warning);
     }
@@ -33,8 +33,8 @@ internal static class ChangeGuard
         bool isTunnel = status.Leader?.Diagnostics.ContainsKey("in_sync") != true
             && status.Servers.Count(static server => server.Role != ServerRole.Unreachable) == 1
             && !await AnyAcceptsAsync(before, cancellationToken);
-        bool[] answers = await Task.WhenAll(before.Select(async voter => isTunnel || await IsRunningAsync(voter, status, cancellationToken)));
-        HashSet<long> running = [.. before.Where((_, i) => answers[i]).Select(static voter => voter.Id)];
+        bool[] responses = await Task.WhenAll(before.Select(async voter => isTunnel || await IsRunningAsync(voter, status, cancellationToken)));
+        HashSet<long> running = [.. before.Where((_, i) => responses[i]).Select(static voter => voter.Id)];
         int spareBefore = running.Count - Majority(before);
 
         // New ports on the same host open only with the change, so they cannot be checked.
@@ -43,7 +43,7 @@ internal static class ChangeGuard
         {
             string? problem = isTunnel ? null : await ExamineAsync(changed, before, status, cancellationToken);
             if (problem is not null && !current.IsParticipant(changed.Id))
-                throw Refusal(problem);
+                throw RejectionError(problem);
             _ = problem is null ? running.Add(changed.Id) : running.Remove(changed.Id);
         }
 
@@ -51,7 +51,7 @@ internal static class ChangeGuard
         int spare = after.Length - missing.Length - Majority(after);
         if (spare < Math.Clamp(spareBefore, 0, 1))
         {
-            throw Refusal(
+            throw RejectionError(
                 $"Afterwards, {after.Length - missing.Length} of {Formats.Count(after.Length, "voter")} would be running, "
                 + (spare < 0 ? "which is not a quorum. " : "so the next failure would stop the ensemble. ")
                 + (missing.Length > 0
@@ -69,11 +69,11 @@ internal static class ChangeGuard
 
     private static int Majority(QuorumMember[] voters) => (voters.Length / 2) + 1;
 
-    private static CliException Refusal(string reason) =>
+    private static CliException RejectionError(string reason) =>
         new(ExitCodes.CheckFailed, $"The members were not changed. {reason} To make the change anyway, pass --force.");
 
     /// <summary>Asks the servers of the connection and the new voter, and throws unless they are one ensemble.</summary>
-    private static async Task<EnsembleStatus> AskAsync(Invocation call, QuorumMember? joining, CancellationToken cancellationToken)
+    private static async Task<EnsembleStatus> GetStatusAsync(Invocation call, QuorumMember? joining, CancellationToken cancellationToken)
     {
         CoordinationOptions options = await call.Connection.CreateOptionsAsync(cancellationToken);
         options.ConnectionString = options.ConnectionString.Split('/')[0];
@@ -84,7 +84,7 @@ internal static class ChangeGuard
         using ProgressLine progress = call.Output.Progress("Asking the servers");
         EnsembleStatus status =
             await client.GetEnsembleStatusAsync(new() { Timeout = options.ConnectTimeout, IncludeDiagnostics = true }, cancellationToken);
-        return await SplitCheck.RunAsync(call, client, status, cancellationToken) is { } split ? throw Refusal(split.Message) : status;
+        return await SplitCheck.RunAsync(call, client, status, cancellationToken) is { } split ? throw RejectionError(split.Message) : status;
     }
 
     /// <summary>Returns why a server cannot vote at this address, or null.</summary>

@@ -28,9 +28,9 @@ internal static class SplitCheck
             return null;
 
         // A deposed leader can claim its role for a while, but it cannot open a session.
-        bool hasRivalLeaders = serving.Count(static server => server.Role == ServerRole.Leader) > 1;
+        bool hasCompetingLeaders = serving.Count(static server => server.Role == ServerRole.Leader) > 1;
         View?[] views = await Task.WhenAll(serving.Select(async server =>
-            (hasRivalLeaders ? null : Reported(server)) ?? await ReadAsync(call, server, cancellationToken)));
+            (hasCompetingLeaders ? null : Reported(server)) ?? await ReadAsync(call, server, cancellationToken)));
         foreach ((int index, View one) in views.OfType<View>().Index())
         {
             foreach (View other in views.OfType<View>().Skip(index + 1))

@@ -33,7 +33,7 @@ internal sealed partial class TransferCommand : CliCommand
         IReadOnlyList<Uri> urls = await call.Connection.RequireAdminUrlsAsync(cancellationToken);
         TimeSpan timeout = (await call.Connection.CreateOptionsAsync(cancellationToken)).ConnectTimeout;
         using HttpClient http = await call.Connection.CreateAdminClientAsync(cancellationToken);
-        Answer answer;
+        TransferResult answer;
         using (call.Output.Progress("Transferring leadership"))
         {
             Uri url = await ChooseAsync(http, urls, target, timeout, cancellationToken);
@@ -56,8 +56,8 @@ internal sealed partial class TransferCommand : CliCommand
     private static async Task<Uri> ChooseAsync(
         HttpClient http, IReadOnlyList<Uri> urls, long? target, TimeSpan timeout, CancellationToken cancellationToken)
     {
-        Answer[] states = await Task.WhenAll(urls.Select(url => SendAsync(http, HttpMethod.Get, url, "zabstate", timeout, cancellationToken)));
-        Answer? best = states.Where(static state => state.Reply is not null).MaxBy(state =>
+        TransferResult[] states = await Task.WhenAll(urls.Select(url => SendAsync(http, HttpMethod.Get, url, "zabstate", timeout, cancellationToken)));
+        TransferResult? best = states.Where(static state => state.Reply is not null).MaxBy(state =>
             (state.Reply!.Zabstate == "broadcast", state.Reply.IsLeader, target is not null && state.Reply.Myid == target, state.Reply.Voting));
         if (best is null)
             throw new CliException(
@@ -66,13 +66,13 @@ internal sealed partial class TransferCommand : CliCommand
             return best.Url;
 
         // An observer cannot transfer leadership, but it knows the leader's host. Members on different hosts normally use the same port.
-        Answer leader = await SendAsync(http, HttpMethod.Get, best.Url, "leader", timeout, cancellationToken);
+        TransferResult leader = await SendAsync(http, HttpMethod.Get, best.Url, "leader", timeout, cancellationToken);
         return leader.Reply?.LeaderIp is { } host && Uri.CheckHostName(host) != UriHostNameType.Unknown
             ? new UriBuilder(best.Url) { Host = host }.Uri
             : best.Url;
     }
 
-    private static async Task<Answer> SendAsync(
+    private static async Task<TransferResult> SendAsync(
         HttpClient http, HttpMethod method, Uri url, string command, TimeSpan timeout, CancellationToken cancellationToken)
     {
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
@@ -97,7 +97,7 @@ internal sealed partial class TransferCommand : CliCommand
         }
     }
 
-    private static CliException Failure(Answer answer) => answer switch
+    private static CliException Failure(TransferResult answer) => answer switch
     {
         { Status: HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden } => new(
             ExitCodes.AccessDenied,
@@ -113,7 +113,7 @@ internal sealed partial class TransferCommand : CliCommand
             + (reply.LeaderId is { } id ? $" The leader is member {id}." : "")),
     };
 
-    private sealed record Answer(Uri Url, HttpStatusCode? Status, Reply? Reply, string? Problem);
+    private sealed record TransferResult(Uri Url, HttpStatusCode? Status, Reply? Reply, string? Problem);
 
     /// <summary>The fields of <c>zabstate</c>, <c>leader</c> and <c>transfer_leadership</c> that the command reads.</summary>
     private sealed record Reply(

@@ -66,7 +66,7 @@ internal sealed record EnsemblePlan(IReadOnlyList<PlannedMember> Members, bool R
     public static string ConfigPath(string path)
     {
         string written = (OperatingSystem.IsWindows() ? path.Replace('\\', '/') : path).TrimEnd('/');
-        return written.Any(static c => c == '\\' || char.IsControl(c)) || EditedText.Bare(written, "#;!") != written
+        return written.Any(static c => c == '\\' || char.IsControl(c)) || EditedText.Unquote(written, "#;!") != written
             ? throw CliException.Usage(
                 $"A zoo.cfg cannot name the directory '{path}'. Choose one without backslashes, outer spaces, or a space before '#', ';' or '!'.")
             : written;

@@ -98,13 +98,13 @@ internal sealed class RemoveCommand : CliCommand
             await call.ConfirmAsync(
                 $"Delete {names}: {Formats.Count(all.Count, "znode")} ({Formats.Bytes(bytes)}{inUse})?", cancellationToken);
 
-        int deleted = await DeleteUntilGoneAsync(call, client, roots, all, cancellationToken);
+        int deleted = await DeleteWithRetriesAsync(call, client, roots, all, cancellationToken);
         call.Output.Result(new { Deleted = deleted, Bytes = bytes }, $"Deleted {Formats.Count(deleted, "znode")} ({Formats.Bytes(bytes)}).");
         return ExitCodes.Success;
     }
 
     // Other clients can add and delete znodes meanwhile, so each round lists what is left.
-    private static async Task<int> DeleteUntilGoneAsync(
+    private static async Task<int> DeleteWithRetriesAsync(
         Invocation call, CoordinationClient client, ZnodePath[] roots, List<WalkedZnode> left, CancellationToken cancellationToken)
     {
         int deleted = 0;

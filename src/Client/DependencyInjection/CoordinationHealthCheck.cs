@@ -29,15 +29,15 @@ internal sealed class CoordinationHealthCheck(CoordinationClient client) : IHeal
             }
         }
 
-        (SessionState state, QuorumCheckResult answer) = await LookAsync(cancellationToken);
+        (SessionState state, QuorumCheckResult response) = await InspectAsync(cancellationToken);
         return state switch
         {
-            SessionState.Connected when answer == QuorumCheckResult.Late => HealthCheckResult.Degraded(
+            SessionState.Connected when response == QuorumCheckResult.Late => HealthCheckResult.Degraded(
                 $"Connected to {client.Session.Server}, but no quorum responded within {QuorumTimeout.TotalSeconds} s.", null, Data()),
-            SessionState.Connected when answer == QuorumCheckResult.Refused => HealthCheckResult.Degraded(
+            SessionState.Connected when response == QuorumCheckResult.Refused => HealthCheckResult.Degraded(
                 $"Connected to {client.Session.Server}, but it rejected the quorum check: it is overloaded or its disk is full.",
                 null, Data()),
-            SessionState.Connected when answer == QuorumCheckResult.Broken => HealthCheckResult.Degraded(
+            SessionState.Connected when response == QuorumCheckResult.Broken => HealthCheckResult.Degraded(
                 $"Connected to {client.Session.Server}, but the connection keeps dropping. {client.Attempts}", null, Data()),
             SessionState.Connected when client.Session.HistoryWasReset => HealthCheckResult.Healthy(
                 $"Connected to {client.Session.Server}. The server's data was replaced, and changes that this client saw are lost.",
@@ -56,7 +56,7 @@ internal sealed class CoordinationHealthCheck(CoordinationClient client) : IHeal
     /// with a new timeout.
     /// </summary>
     /// <returns>The session state and the result, which is <see cref="QuorumCheckResult.Broken"/> if there is no connection.</returns>
-    private async Task<(SessionState State, QuorumCheckResult Answer)> LookAsync(CancellationToken cancellationToken)
+    private async Task<(SessionState State, QuorumCheckResult Check)> InspectAsync(CancellationToken cancellationToken)
     {
         if (client.State is var before and not SessionState.Connected)
             return (before, QuorumCheckResult.Broken);
@@ -65,20 +65,20 @@ internal sealed class CoordinationHealthCheck(CoordinationClient client) : IHeal
         {
             // Each connection has its own SessionInfo, which is set before the state changes, so a different object means a reconnect.
             SessionInfo asked = client.Session;
-            QuorumCheckResult answer = await AskAsync(cancellationToken);
+            QuorumCheckResult response = await CheckAsync(cancellationToken);
             SessionState state = client.State;
-            if (answer == QuorumCheckResult.Succeeded || (answer != QuorumCheckResult.Broken && ReferenceEquals(asked, client.Session)))
-                return (state, answer);
+            if (response == QuorumCheckResult.Succeeded || (response != QuorumCheckResult.Broken && ReferenceEquals(asked, client.Session)))
+                return (state, response);
         }
 
         return (client.State, QuorumCheckResult.Broken);
     }
 
-    private async Task<QuorumCheckResult> AskAsync(CancellationToken cancellationToken)
+    private async Task<QuorumCheckResult> CheckAsync(CancellationToken cancellationToken)
     {
         try
         {
-            return await client.Quorum.AskAsync().WaitAsync(QuorumTimeout, client.Time.Timeouts, cancellationToken);
+            return await client.Quorum.CheckAsync().WaitAsync(QuorumTimeout, client.Time.Timeouts, cancellationToken);
         }
         catch (TimeoutException)
         {

@@ -27,7 +27,7 @@ internal sealed class EnsembleProbe(CoordinationClient client, Func<string> conn
         if (configuration is not null)
             await MemberMatcher.IdentifyAsync(probes, configuration, tls is not null, options.Timeout, Time, cancellationToken);
         await Task.WhenAll(probes.Where((probe, i) => probe.Id is null && IsServingMember(servers[i]))
-            .Select(async probe => probe.Id = StatusReplies.ParseId(await probe.AskAsync("conf", cancellationToken))));
+            .Select(async probe => probe.Id = StatusReplies.ParseId(await probe.SendCommandAsync("conf", cancellationToken))));
 
         // Probe all servers again together: opening the session was a write, so earlier zxids are not comparable with later ones.
         probes.AddRange(Unlisted(probes, servers, configuration, options.Timeout));
@@ -45,10 +45,10 @@ internal sealed class EnsembleProbe(CoordinationClient client, Func<string> conn
             Id = probes[i].Id,
             Lag = StatusReplies.Lag(server, leader),
             Metrics = options.IncludeMetrics && server.Problem is null
-                ? StatusReplies.ParseMetrics(await probes[i].AskAsync("mntr", cancellationToken))
+                ? StatusReplies.ParseMetrics(await probes[i].SendCommandAsync("mntr", cancellationToken))
                 : server.Metrics,
             Diagnostics = options.IncludeDiagnostics && MayHaveDiagnostics(server)
-                ? StatusReplies.ParseMetrics(await probes[i].AskAsync("diag", cancellationToken))
+                ? StatusReplies.ParseMetrics(await probes[i].SendCommandAsync("diag", cancellationToken))
                 : server.Diagnostics,
         }));
         return new()
@@ -82,14 +82,14 @@ internal sealed class EnsembleProbe(CoordinationClient client, Func<string> conn
     }
 
     /// <summary>Creates probes for the members that the connection string does not list.</summary>
-    private ServerProbe[] Unlisted(List<ServerProbe> listed, EnsembleServer[] answers, QuorumConfiguration? configuration, TimeSpan timeout)
+    private ServerProbe[] Unlisted(List<ServerProbe> listed, EnsembleServer[] responses, QuorumConfiguration? configuration, TimeSpan timeout)
     {
         if (configuration is null || tls is not null)
             return [];
 
         // Behind address translation, as with a container's published ports, unidentified addresses may be the remaining members.
         QuorumMember[] missing = [.. configuration.Members.Where(member => !listed.Exists(probe => probe.Id == member.Id))];
-        if (listed.Where((probe, i) => probe.Id is null && answers[i].Role != ServerRole.Standalone).Count() >= missing.Length)
+        if (listed.Where((probe, i) => probe.Id is null && responses[i].Role != ServerRole.Standalone).Count() >= missing.Length)
             return [];
 
         return [.. missing.Where(static member => MemberMatcher.ClientAddressOf(member) is not null)

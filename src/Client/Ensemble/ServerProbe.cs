@@ -30,7 +30,7 @@ internal sealed class ServerProbe(ServerAddress address, TlsSettings? tls, TimeS
     }
 
     /// <summary>Sends a command that the server may not allow. Returns an empty text if there is no reply.</summary>
-    public async Task<string> AskAsync(string command, CancellationToken cancellationToken) =>
+    public async Task<string> SendCommandAsync(string command, CancellationToken cancellationToken) =>
         (await TrySendAsync(command, cancellationToken)).Reply ?? "";
 
     private async Task<(string? Reply, string? Problem)> TrySendAsync(string command, CancellationToken cancellationToken)

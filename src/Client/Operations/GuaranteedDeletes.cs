@@ -206,11 +206,11 @@ internal sealed class GuaranteedDeletes(ZnodeOperations operations, ClientMetric
 
                     // A client that has seen no state yet targets the first znode that it finds.
                     seen = seen.Zxid == 0 ? Now with { Zxid = stat.Czxid } : seen;
-                    bool isOwn = stat.EphemeralOwner != 0 && stat.EphemeralOwner == owner.Session;
+                    bool isOwned = stat.EphemeralOwner != 0 && stat.EphemeralOwner == owner.Session;
                     bool isReplaced = seen.History != Now.History;
-                    if (!isOwn && isReplaced)
+                    if (!isOwned && isReplaced)
                         break;
-                    if (!isReplaced && stat.Czxid > seen.Zxid && (!isOwn || owner.MayHaveReusedPath))
+                    if (!isReplaced && stat.Czxid > seen.Zxid && (!isOwned || owner.MayHaveReusedPath))
                         return true;
                 }
 

@@ -42,11 +42,11 @@ internal sealed class ProtectedCreate(ZnodeOperations operations, ParentCreator 
                         return found;
 
                     bool mayExistAlready = mayExist;
-                    CreateOutcome answer;
+                    CreateOutcome response;
                     try
                     {
                         mayExist = true;
-                        answer = await operations.CreateOnceAsync(named, data, options, isRetry: attempt > 1, cancellationToken);
+                        response = await operations.CreateOnceAsync(named, data, options, isRetry: attempt > 1, cancellationToken);
                     }
                     catch (ConnectionUnavailableException)
                     {
@@ -56,7 +56,7 @@ internal sealed class ProtectedCreate(ZnodeOperations operations, ParentCreator 
                         throw;
                     }
 
-                    (Reply<Create2Response> reply, ZnodeChildren? siblings) = answer;
+                    (Reply<Create2Response> reply, ZnodeChildren? siblings) = response;
                     if (reply.Error == ErrorCode.Ok)
                         return new(operations.Paths.FromServer(reply.Body.Path), data, reply.Body.Stat) { Siblings = siblings };
 

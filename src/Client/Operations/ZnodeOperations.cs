@@ -7,7 +7,7 @@ namespace Coordination.Client;
 /// <summary>Translates paths, sends requests and maps error codes for all operations. Runs outside the caller's context.</summary>
 /// <param name="paths">Translates paths for the chroot.</param>
 /// <param name="access">Chooses the ACLs of new znodes.</param>
-internal sealed class ZnodeOperations(SessionLoop loop, PathMap paths, AccessLists access, ClientMetrics metrics, bool traces)
+internal sealed class ZnodeOperations(SessionLoop loop, PathMap paths, AclSelector access, ClientMetrics metrics, bool traces)
 {
     // The size of a request that no caller awaits is not checked, so longer paths get their parents one request at a time.
     private const int MaxPipelinedPath = 1024;
@@ -24,7 +24,7 @@ internal sealed class ZnodeOperations(SessionLoop loop, PathMap paths, AccessLis
 
     public PathMap Paths => paths;
 
-    public AccessLists Access => access;
+    public AclSelector Access => access;
 
     /// <summary>
     /// Whether to create a missing parent: the caller requested it, or the parent is the chroot, which is invisible to the caller.
@@ -363,19 +363,19 @@ internal sealed class ZnodeOperations(SessionLoop loop, PathMap paths, AccessLis
     }
 
     private ValueTask<Reply<T>> MeasureAsync<T>(
-        string operation, ZnodePath path, PendingRequest request, Task<Reply<T>> answer, ExpectedErrors expected, PendingRequest[]? group = null)
+        string operation, ZnodePath path, PendingRequest request, Task<Reply<T>> response, ExpectedErrors expected, PendingRequest[]? group = null)
     {
         if (!IsObserved)
         {
             Send(request, group);
-            return new(answer);
+            return new(response);
         }
 
-        return new(ObserveAsync(operation, path, request, answer, expected, group));
+        return new(ObserveAsync(operation, path, request, response, expected, group));
     }
 
     private async Task<Reply<T>> ObserveAsync<T>(
-        string operation, ZnodePath path, PendingRequest request, Task<Reply<T>> answer, ExpectedErrors expected, PendingRequest[]? group)
+        string operation, ZnodePath path, PendingRequest request, Task<Reply<T>> response, ExpectedErrors expected, PendingRequest[]? group)
     {
         Activity? activity = StartsSpan ? Start(operation) : null;
         activity?.SetTag("coordination.path", path.Value);
@@ -384,7 +384,7 @@ internal sealed class ZnodeOperations(SessionLoop loop, PathMap paths, AccessLis
         try
         {
             Send(request, group);
-            Reply<T> reply = await answer;
+            Reply<T> reply = await response;
             if (reply.Error == ErrorCode.Ok)
                 return reply;
 

@@ -168,20 +168,20 @@ internal sealed class ClientSession(TimeSpan requestedTimeout, TimeSpan configur
     public void PingAnswered(TimeSpan sentAt, TimeSpan now)
     {
         _lastReply = now;
-        Deadline.Answered(sentAt);
+        Deadline.OnResponse(sentAt);
     }
 
     /// <summary>Records the response to a request.</summary>
-    public void Answered(PendingRequest request, in ReplyHeader header, TimeSpan now)
+    public void OnResponse(PendingRequest request, in ReplyHeader header, TimeSpan now)
     {
         _lastReply = now;
-        Seen.Answered(header.Zxid);
+        Seen.OnResponse(header.Zxid);
 
         // A read-only session exists only on the connected server, so any response confirms it, even an error.
         if (IsReadOnly || ProvesQuorum(request, header))
             Deadline.ConfirmedByQuorum(request.SentAt);
         else
-            Deadline.Answered(request.SentAt);
+            Deadline.OnResponse(request.SentAt);
     }
 
     /// <summary>Returns the heartbeat that is due now, if any.</summary>

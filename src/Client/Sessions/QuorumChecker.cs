@@ -18,7 +18,7 @@ internal sealed class QuorumChecker(SessionLoop loop, TimeSpan? maxAge)
     /// <summary>Sends a check unless one is in flight or a recent confirmation exists.</summary>
     /// <param name="within">How old a confirmation may be for this caller, or null for the configured age.</param>
     /// <returns>A task that completes when the response arrives or the connection is lost. It has no timeout.</returns>
-    public Task<QuorumCheckResult> AskAsync(TimeSpan? within = null)
+    public Task<QuorumCheckResult> CheckAsync(TimeSpan? within = null)
     {
         lock (_gate)
         {

@@ -60,7 +60,7 @@ internal sealed class SeenHistory(TimeSpan rejectionLimit)
     public void SessionCreated() => Restore.SessionCreated(Math.Max(LastZxid, ToCompare));
 
     /// <summary>Records the zxid of a response. A value below 1 means that the response has no zxid.</summary>
-    public void Answered(long zxid) => LastZxid = Math.Max(LastZxid, zxid);
+    public void OnResponse(long zxid) => LastZxid = Math.Max(LastZxid, zxid);
 
     /// <summary>
     /// Returns whether the server lacks state that this client has seen, based on the first response after a handshake with zxid 0. If it

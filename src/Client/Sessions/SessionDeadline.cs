@@ -76,7 +76,7 @@ internal sealed class SessionDeadline(TimeSpan configuredMargin)
     public void Adopt(TimeSpan now, TimeSpan timeout)
     {
         Timeout = timeout;
-        Answered(now);
+        OnResponse(now);
     }
 
     /// <summary>
@@ -88,16 +88,16 @@ internal sealed class SessionDeadline(TimeSpan configuredMargin)
     {
         Timeout = Min(Timeout, timeout);
         SafeUntil = Min(SafeUntil, _quorumSentAt + Timeout - Margin);
-        Answered(sentAt);
+        OnResponse(sentAt);
     }
 
     /// <summary>Advances the contact deadline after any response, counting from the request's send time.</summary>
-    public void Answered(TimeSpan sentAt) => ContactUntil = Max(ContactUntil, sentAt + Timeout - Margin);
+    public void OnResponse(TimeSpan sentAt) => ContactUntil = Max(ContactUntil, sentAt + Timeout - Margin);
 
     /// <summary>Advances both deadlines after a response that needed a quorum, counting from the request's send time.</summary>
     public void ConfirmedByQuorum(TimeSpan sentAt)
     {
-        Answered(sentAt);
+        OnResponse(sentAt);
         _quorumSentAt = Max(_quorumSentAt, sentAt);
         SafeUntil = Max(SafeUntil, sentAt + Timeout - Margin);
         if (_held && sentAt >= _heldSince)

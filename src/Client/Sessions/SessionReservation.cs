@@ -37,9 +37,9 @@ internal sealed class SessionReservation : ISessionReservation
     public async ValueTask ConfirmAsync(CancellationToken cancellationToken = default)
     {
         await LeaveContext.Now();
-        QuorumCheckResult answer = await _quorum.AskAsync(ClientSession.HeartbeatIntervalFor(Timeout)).WaitAsync(cancellationToken);
-        _wasJustConfirmed = answer == QuorumCheckResult.Succeeded;
-        if (answer != QuorumCheckResult.Refused)
+        QuorumCheckResult response = await _quorum.CheckAsync(ClientSession.HeartbeatIntervalFor(Timeout)).WaitAsync(cancellationToken);
+        _wasJustConfirmed = response == QuorumCheckResult.Succeeded;
+        if (response != QuorumCheckResult.Refused)
             return;
 
         // The caller blocks all later waiters. Hold the session, so that its deadline ends it if the server keeps rejecting the request.

@@ -13,7 +13,7 @@ internal abstract class ViewWatch<TView>(ViewTraits<TView> traits, ClientTime ti
     private readonly Lock _subscribersGate = new();
     private readonly List<ViewDelivery<TView>> _subscribers = [];
     private TView? _latest;
-    private bool _isOver;
+    private bool _hasEnded;
     private Exception? _error;
     private bool _gap;
 
@@ -29,7 +29,7 @@ internal abstract class ViewWatch<TView>(ViewTraits<TView> traits, ClientTime ti
         var delivery = new ViewDelivery<TView>(traits, observer, log, onFailed);
         lock (_subscribersGate)
         {
-            if (_isOver)
+            if (_hasEnded)
             {
                 delivery.Complete(_error);
                 return delivery;
@@ -58,8 +58,8 @@ internal abstract class ViewWatch<TView>(ViewTraits<TView> traits, ClientTime ti
         lock (_subscribersGate)
         {
             // Keep the first outcome for subscribers that arrive while the watch is ending.
-            _error = _isOver ? _error : error;
-            _isOver = true;
+            _error = _hasEnded ? _error : error;
+            _hasEnded = true;
             foreach (ViewDelivery<TView> delivery in _subscribers)
                 delivery.Complete(error);
             _subscribers.Clear();

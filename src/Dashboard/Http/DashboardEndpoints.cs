@@ -62,11 +62,11 @@ internal sealed class DashboardEndpoints
             if (await _guard.AdmitAsync(context, isFile))
                 await handle(context);
         }
-        catch (RequestRejectedException refusal)
+        catch (RequestRejectedException rejection)
         {
-            context.Response.StatusCode = refusal.Status;
+            context.Response.StatusCode = rejection.Status;
             context.Response.ContentType = "text/plain; charset=utf-8";
-            await context.Response.WriteAsync(refusal.Message, context.RequestAborted);
+            await context.Response.WriteAsync(rejection.Message, context.RequestAborted);
         }
     };
 

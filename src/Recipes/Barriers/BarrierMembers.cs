@@ -125,9 +125,9 @@ internal sealed class BarrierMembers(RecipeContext context, ZnodePath path, int 
                 // admitted later, so this read includes the round's last admission.
                 ZnodeStat? ready = (await context.Client.TryGetAsync(path / Ready, cancellationToken))?.Stat;
                 round ??= ready?.Czxid ?? 0;
-                if (ready is { } door && door.Czxid == round && door.Mzxid > EnteredAt)
+                if (ready is { } readyNode && readyNode.Czxid == round && readyNode.Mzxid > EnteredAt)
                 {
-                    (EnteredAt, inside) = (door.Mzxid, null);
+                    (EnteredAt, inside) = (readyNode.Mzxid, null);
                     continue;
                 }
 
@@ -144,7 +144,7 @@ internal sealed class BarrierMembers(RecipeContext context, ZnodePath path, int 
                 // left may already be waiting in the next round.
                 string next = isLowest ? present[^1] : present[0];
                 if (next != Own.Name
-                    && !await limit.WaitAsync(token => context.WaitUntilGoneAsync(path / next, IsInside, token), cancellationToken)
+                    && !await limit.WaitAsync(token => context.WaitForDeletionAsync(path / next, IsInside, token), cancellationToken)
                     && await context.Client.ExistsAsync(path / next, cancellationToken) is { } stat && IsInside(stat))
                 {
                     return false;

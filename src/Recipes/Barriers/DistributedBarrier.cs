@@ -68,7 +68,7 @@ internal sealed class DistributedBarrier(RecipeContext context, ZnodePath path) 
         {
             try
             {
-                return await limit.WaitAsync(token => context.WaitUntilGoneAsync(path, IsStillClosed, token), cancellationToken)
+                return await limit.WaitAsync(token => context.WaitForDeletionAsync(path, IsStillClosed, token), cancellationToken)
                     || await context.Client.ExistsAsync(path, cancellationToken) is not { } stat
                     || !IsStillClosed(stat);
             }

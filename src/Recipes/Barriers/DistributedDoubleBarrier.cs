@@ -73,13 +73,13 @@ internal sealed class DistributedDoubleBarrier(RecipeContext context, ZnodePath 
                 using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, untilLost.Token);
 
                 // The stream is shared and can still show the previous round, so only a znode created after the listing counts.
-                IObservable<ZnodeView> door = context.Client.Observe(_ready);
+                IObservable<ZnodeView> readyNode = context.Client.Observe(_ready);
                 if (await limit.WaitAsync(WaitForReadyAsync, either.Token))
                     return true;
 
                 async Task WaitForReadyAsync(CancellationToken token)
                 {
-                    ZnodeView opened = await door.WaitForAsync(view => view.Current?.Stat.Czxid > children.Stat.Pzxid, token);
+                    ZnodeView opened = await readyNode.WaitForAsync(view => view.Current?.Stat.Czxid > children.Stat.Pzxid, token);
                     members.EnteredAt = opened.Current!.Stat.Czxid;
                 }
             }

@@ -38,7 +38,7 @@ internal sealed class ConfigurationKeys(ZnodePath[] roots, ConfigurationLayout l
     public bool HasRoot => Array.Exists(roots, _znodes.ContainsKey);
 
     /// <summary>Whether the copy contains no znodes other than empty roots.</summary>
-    public bool IsBare => _znodes.All(pair => pair.Value.Data.IsEmpty && roots.Contains(pair.Key));
+    public bool HasOnlyEmptyRoots => _znodes.All(pair => pair.Value.Data.IsEmpty && roots.Contains(pair.Key));
 
     /// <summary>Why <see cref="Values"/> must not be used, or null.</summary>
     public InvalidDataException? Error => SubtreeSnapshot.SizeError(_znodes.Count, roots[0]) ?? _errors.Values.FirstOrDefault();

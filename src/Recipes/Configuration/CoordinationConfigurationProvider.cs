@@ -243,7 +243,7 @@ internal sealed class CoordinationConfigurationProvider : SnapshotProvider, IDis
     /// not restore it.
     /// </summary>
     private bool IsRootLost() => _keys.HasRoot
-        ? _isRootLost && _keys.IsBare
+        ? _isRootLost && _keys.HasOnlyEmptyRoots
         : !Source.Optional && !(Source.UsesHostClient && !_hasLoadedKeys && (_started || _fallback?.TryRead() is null));
 
     /// <param name="failure">The error, or null if the load timed out.</param>

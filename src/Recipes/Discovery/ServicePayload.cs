@@ -84,12 +84,12 @@ public sealed class ServicePayload : IEquatable<ServicePayload>
 
     /// <summary>Extracts a value from a payload that is a JSON object.</summary>
     /// <typeparam name="T">The type of the value.</typeparam>
-    /// <param name="look">Reads the value from the object.</param>
+    /// <param name="inspect">Reads the value from the object.</param>
     /// <returns>
     /// The default if the value is missing, the payload is not an object, or a string is not valid UTF-16. JSON can contain an unpaired
     /// surrogate.
     /// </returns>
-    internal T? Find<T>(Func<JsonElement, T?> look)
+    internal T? Find<T>(Func<JsonElement, T?> inspect)
     {
         if (!Json.StartsWith('{'))
             return default;
@@ -97,7 +97,7 @@ public sealed class ServicePayload : IEquatable<ServicePayload>
         using var document = JsonDocument.Parse(Json);
         try
         {
-            return look(document.RootElement);
+            return inspect(document.RootElement);
         }
         catch (InvalidOperationException)
         {

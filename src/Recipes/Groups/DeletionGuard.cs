@@ -7,10 +7,10 @@ namespace Coordination.Recipes;
 /// Reports the deletion of an existing znode. A stream of views cannot do that reliably: if the znode is created and deleted between two
 /// reads, both views show it as absent.
 /// </summary>
-/// <param name="onGone">
+/// <param name="onDeleted">
 /// Called when the znode is deleted. Also called when the session is lost, because the next session may already have re-created the znode.
 /// </param>
-internal sealed class DeletionGuard(RecipeContext context, ZnodePath path, Action onGone)
+internal sealed class DeletionGuard(RecipeContext context, ZnodePath path, Action onDeleted)
 {
     private bool _isWatching;
 
@@ -20,7 +20,7 @@ internal sealed class DeletionGuard(RecipeContext context, ZnodePath path, Actio
         if (Interlocked.Exchange(ref _isWatching, true))
             return;
 
-        bool isGone = true;
+        bool isDeleted = true;
         try
         {
             await context.WaitUntilLostAsync(path, cancellationToken);
@@ -28,11 +28,11 @@ internal sealed class DeletionGuard(RecipeContext context, ZnodePath path, Actio
         catch (Exception e) when (e is OperationCanceledException or CoordinationException or ObjectDisposedException)
         {
             // Any error other than a lost session means that the handle was disposed or the ACL denies reading.
-            isGone = e is SessionLostException;
+            isDeleted = e is SessionLostException;
         }
 
         Volatile.Write(ref _isWatching, false);
-        if (isGone)
-            onGone();
+        if (isDeleted)
+            onDeleted();
     }
 }

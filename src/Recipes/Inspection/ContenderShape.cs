@@ -16,7 +16,7 @@ internal enum ContenderFamily
 }
 
 /// <summary>The recipe, mode and sequence number that the name of a contender's znode implies.</summary>
-internal readonly record struct ContenderShape(ContenderFamily Family, LockMode Mode, int Sequence, bool IsBare)
+internal readonly record struct ContenderShape(ContenderFamily Family, LockMode Mode, int Sequence, bool IsUnprefixed)
 {
     private const int KazooPrefixLength = 32;
 
@@ -42,7 +42,7 @@ internal readonly record struct ContenderShape(ContenderFamily Family, LockMode 
         string name = path.Name;
         bool isEphemeral = stat.EphemeralOwner != 0 || stat == default;
         if (IsKazooPrefix(name))
-            return isEphemeral ? new(ContenderFamily.KazooLease, LockMode.Shared, Sequence: 0, IsBare: false) : null;
+            return isEphemeral ? new(ContenderFamily.KazooLease, LockMode.Shared, Sequence: 0, IsUnprefixed: false) : null;
         if (name is not [.., >= '0' and <= '9'])
             return null;
 

@@ -127,7 +127,7 @@ internal sealed class QueueRecognition
         if (kazoo.Count > 0)
             return Queue(parent, kind, ContenderNaming.CuratorHonouringKazoo, [.. entries, .. kazoo]);
 
-        bool isUnprefixed = entries.TrueForAll(static entry => entry.Shape.IsBare);
+        bool isUnprefixed = entries.TrueForAll(static entry => entry.Shape.IsUnprefixed);
         return Queue(parent, kind, isUnprefixed ? ContenderNaming.Medallion : ContenderNaming.Curator, entries);
     }
 

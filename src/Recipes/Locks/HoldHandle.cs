@@ -45,10 +45,10 @@ internal abstract class HoldHandle(Hold hold, Type type) : IAsyncDisposable, IDi
     public ValueTask DisposeAsync()
     {
         Volatile.Write(ref _disposed, 1);
-        return new(CallerContext.Leave().IsCompleted ? hold.ReleaseAsync() : ReleaseElsewhereAsync());
+        return new(CallerContext.Leave().IsCompleted ? hold.ReleaseAsync() : ReleaseInBackgroundAsync());
     }
 
-    private async Task ReleaseElsewhereAsync()
+    private async Task ReleaseInBackgroundAsync()
     {
         await CallerContext.Leave();
         await hold.ReleaseAsync();

@@ -65,10 +65,10 @@ internal sealed class Partitioner : IPartitioner
         ending.RemoveAll(static task => task.IsCompleted);
         foreach ((string name, DistributedLock guard) in _partitions)
         {
-            bool isOurs = owned.Contains(name);
-            if (isOurs == shares.ContainsKey(name))
+            bool isOwned = owned.Contains(name);
+            if (isOwned == shares.ContainsKey(name))
                 continue;
-            if (isOurs)
+            if (isOwned)
                 shares.Add(name, new(token => OwnAsync(name, guard, work, token)));
             else if (shares.Remove(name, out Share? share))
                 ending.Add(share.DisposeAsync().AsTask());

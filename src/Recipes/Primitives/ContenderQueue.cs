@@ -97,7 +97,7 @@ internal sealed class ContenderQueue(RecipeContext context, ZnodePath path, Queu
     /// Waits until it is the contender's turn or the contender is gone. A lost connection does not end the wait: the session may survive
     /// it.
     /// </summary>
-    public async Task<WaitOutcome> WaitForTurnAsync(
+    public async Task<WaitOutcome> WaitUntilFirstAsync(
         QueueArrival arrival, WaitLimit limit, Acquisition acquisition, CancellationToken cancellationToken)
     {
         Contender contender = arrival.Contender;

@@ -213,7 +213,7 @@ internal sealed class Hold : IFenced, IAsyncDisposable
         try
         {
             if (_queue.HasUnprefixedNames)
-                await WaitUntilGoneAsync();
+                await WaitForDeletionAsync();
             else
                 await _context.WaitUntilLostAsync(Contender.Path, _watch.Token);
             Lose(HoldLoss.Deleted);
@@ -229,13 +229,13 @@ internal sealed class Hold : IFenced, IAsyncDisposable
     }
 
     /// <summary>Retries transient errors, because a failed read must not end the watch on the holder's znode.</summary>
-    private async Task WaitUntilGoneAsync()
+    private async Task WaitForDeletionAsync()
     {
         while (true)
         {
             try
             {
-                await _context.WaitUntilGoneAsync(Contender.Path, stat => stat.Czxid == Contender.Czxid, _watch.Token);
+                await _context.WaitForDeletionAsync(Contender.Path, stat => stat.Czxid == Contender.Czxid, _watch.Token);
                 return;
             }
             catch (Exception e) when (e is not SessionLostException && RetryRules.IsTransient(e))

@@ -8,7 +8,7 @@ namespace Coordination.Recipes;
 /// </summary>
 internal sealed class HoldRequest(RecipeContext context, ContenderQueue queue, string recipe, ContenderIdentity identity, HoldPolicy policy)
 {
-    private const int EntriesInARow = 5;
+    private const int MaxConsecutiveEntries = 5;
     private static readonly TimeSpan ShortestDelay = TimeSpan.FromMilliseconds(50);
 
     public ContenderQueue Queue { get; } = queue;
@@ -53,7 +53,7 @@ internal sealed class HoldRequest(RecipeContext context, ContenderQueue queue, s
                 failures = 0;
                 hasQueued = true;
             }
-            catch (SessionLostException) when (++failures < EntriesInARow)
+            catch (SessionLostException) when (++failures < MaxConsecutiveEntries)
             {
                 await Task.Delay(ShortestDelay * (1 << failures), context.Time, cancellationToken);
                 continue;
@@ -72,13 +72,13 @@ internal sealed class HoldRequest(RecipeContext context, ContenderQueue queue, s
             try
             {
                 WaitOutcome outcome = await (position is null && (WhileWaiting is null || arrival.View is { Place.Ahead: 0 })
-                    ? Queue.WaitForTurnAsync(arrival, limit, acquisition, cancellationToken)
+                    ? Queue.WaitUntilFirstAsync(arrival, limit, acquisition, cancellationToken)
                     : WaitWithSideWorkAsync(arrival, limit, acquisition, position, cancellationToken));
                 while (outcome == WaitOutcome.First && (sessionHold = reservation.TryHold()) is null)
                 {
                     // The confirmation can take as long as an outage, so check again afterward that the contender's znode exists.
                     await ConfirmAsync(reservation, limit, cancellationToken);
-                    outcome = await Queue.WaitForTurnAsync(new(contender, View: null), limit, acquisition, cancellationToken);
+                    outcome = await Queue.WaitUntilFirstAsync(new(contender, View: null), limit, acquisition, cancellationToken);
                 }
 
                 // TryBegin checks the session ID after TryHold, which proves that the quorum confirmed the contender's own session.
@@ -117,17 +117,17 @@ internal sealed class HoldRequest(RecipeContext context, ContenderQueue queue, s
     private async Task<WaitOutcome> WaitWithSideWorkAsync(
         QueueArrival arrival, WaitLimit limit, Acquisition acquisition, IProgress<int>? position, CancellationToken cancellationToken)
     {
-        using var over = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         Task following = Task.WhenAll(
-            position is null ? Task.CompletedTask : FollowPositionAsync(arrival.Contender, position, over.Token),
-            WhileWaiting?.Invoke(arrival.Contender, over.Token) ?? Task.CompletedTask);
+            position is null ? Task.CompletedTask : FollowPositionAsync(arrival.Contender, position, stop.Token),
+            WhileWaiting?.Invoke(arrival.Contender, stop.Token) ?? Task.CompletedTask);
         try
         {
-            return await Queue.WaitForTurnAsync(arrival, limit, acquisition, cancellationToken);
+            return await Queue.WaitUntilFirstAsync(arrival, limit, acquisition, cancellationToken);
         }
         finally
         {
-            await over.CancelAsync();
+            await stop.CancelAsync();
             await following;
         }
     }

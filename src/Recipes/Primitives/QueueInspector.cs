@@ -31,7 +31,7 @@ internal sealed class QueueInspector(ICoordinationClient client, ZnodePath path,
         var reader = new ContenderReader(client, path, rules);
         QueueSnapshot queue = await reader.ListAsync(cancellationToken);
         List<QueueEntry> holders = [.. queue.InOrder().Where(entry => queue.Holds(entry))];
-        bool asked = await AskAsync(holders, cancellationToken);
+        bool asked = await RequestReleasesAsync(holders, cancellationToken);
         if (rules.Kinds.Count == 1)
             return asked;
 
@@ -39,10 +39,10 @@ internal sealed class QueueInspector(ICoordinationClient client, ZnodePath path,
         IEnumerable<QueueEntry> readers = reader.Read(await client.NamesAsync(path, cancellationToken)).InOrder()
             .Except(holders)
             .Where(entry => holders.Exists(holder => holder.Sequence == entry.Sequence));
-        return await AskAsync(readers, cancellationToken) || asked;
+        return await RequestReleasesAsync(readers, cancellationToken) || asked;
     }
 
-    private async Task<bool> AskAsync(IEnumerable<QueueEntry> holders, CancellationToken cancellationToken)
+    private async Task<bool> RequestReleasesAsync(IEnumerable<QueueEntry> holders, CancellationToken cancellationToken)
     {
         bool asked = false;
         foreach (QueueEntry holder in holders)

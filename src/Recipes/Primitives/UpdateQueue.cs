@@ -17,7 +17,7 @@ internal sealed class UpdateQueue
 
     private static readonly ConditionalWeakTable<ICoordinationClient, Dictionary<ZnodePath, UpdateQueue>> OfClients = [];
 
-    private readonly SemaphoreSlim _turn = new(1);
+    private readonly SemaphoreSlim _gate = new(1);
     private readonly ICoordinationClient _client;
     private readonly ZnodePath _path;
     private int _callers;
@@ -47,7 +47,7 @@ internal sealed class UpdateQueue
 
         try
         {
-            return await queue.RunInTurnAsync(arrival, update, cancellationToken);
+            return await queue.RunExclusiveAsync(arrival, update, cancellationToken);
         }
         finally
         {
@@ -71,9 +71,9 @@ internal sealed class UpdateQueue
     /// <summary>Keeps the result of a successful write for the next update. The data is copied, because the caller may own it.</summary>
     public void Wrote(ReadOnlyMemory<byte> data, ZnodeStat stat) => _written = new(_path, data.ToArray(), stat);
 
-    private async Task<T> RunInTurnAsync<T>(long arrival, Func<UpdateQueue, Task<T>> update, CancellationToken cancellationToken)
+    private async Task<T> RunExclusiveAsync<T>(long arrival, Func<UpdateQueue, Task<T>> update, CancellationToken cancellationToken)
     {
-        await _turn.WaitAsync(cancellationToken);
+        await _gate.WaitAsync(cancellationToken);
         try
         {
             // Fail the callers that queued during an outage together. Otherwise each would wait for the operation timeout in turn.
@@ -96,7 +96,7 @@ internal sealed class UpdateQueue
         }
         finally
         {
-            _turn.Release();
+            _gate.Release();
         }
     }
 }

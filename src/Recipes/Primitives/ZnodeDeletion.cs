@@ -26,13 +26,13 @@ internal static class ZnodeDeletion
     }
 
     /// <summary>Waits until the znode whose stat matches the predicate is deleted, even if another znode already has its path.</summary>
-    public static async Task WaitUntilGoneAsync(
+    public static async Task WaitForDeletionAsync(
         this RecipeContext context, ZnodePath path, Func<ZnodeStat, bool> isTarget, CancellationToken cancellationToken)
     {
         // Connect first. Otherwise the check below could be sent before the wait's first read.
         await context.Client.ConnectAsync(cancellationToken);
-        using var over = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        Task deleted = context.WaitUntilLostAsync(path, over.Token);
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        Task deleted = context.WaitUntilLostAsync(path, stop.Token);
         try
         {
             // This check follows the wait's first read, and the wait detects any deletion after that read.
@@ -41,7 +41,7 @@ internal static class ZnodeDeletion
         }
         finally
         {
-            await over.CancelAsync();
+            await stop.CancelAsync();
             await deleted.ConfigureAwait(RetryRules.NoThrow);
         }
     }

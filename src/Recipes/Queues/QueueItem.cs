@@ -66,8 +66,8 @@ internal sealed class QueueItem(RecipeContext context, ItemLock itemLock, Znode 
                 }
 
                 // Only the lock's owner deletes the item. If the lock exists and the item does not, an earlier attempt deleted it.
-                bool isGone = outcome is { FailedIndex: DeleteIndex, Error: ErrorCode.NoNode };
-                bool ended = outcome.Committed || (_unknownOutcome is not null && isGone);
+                bool isDeleted = outcome is { FailedIndex: DeleteIndex, Error: ErrorCode.NoNode };
+                bool ended = outcome.Committed || (_unknownOutcome is not null && isDeleted);
                 if (!ended && _unknownOutcome is not null)
                     break;
 

@@ -19,7 +19,7 @@ internal sealed class DistributedCounter(RecipeContext context, ZnodePath path, 
     public async ValueTask<CounterResult> AddAsync(long delta, CancellationToken cancellationToken = default)
     {
         await CallerContext.Leave();
-        return await UpdateQueue.RunAsync(context.Client, path, queue => AddInTurnAsync(queue, delta, cancellationToken), cancellationToken);
+        return await UpdateQueue.RunAsync(context.Client, path, queue => AddExclusiveAsync(queue, delta, cancellationToken), cancellationToken);
     }
 
     public async ValueTask SetAsync(long value, CancellationToken cancellationToken = default)
@@ -41,9 +41,9 @@ internal sealed class DistributedCounter(RecipeContext context, ZnodePath path, 
         }
     }
 
-    private async Task<CounterResult> AddInTurnAsync(UpdateQueue queue, long delta, CancellationToken cancellationToken)
+    private async Task<CounterResult> AddExclusiveAsync(UpdateQueue queue, long delta, CancellationToken cancellationToken)
     {
-        Addition? doubtful = null;
+        Addition? unknown = null;
         while (true)
         {
             Addition? addition = null;
@@ -52,11 +52,11 @@ internal sealed class DistributedCounter(RecipeContext context, ZnodePath path, 
                 Znode? znode = await queue.ReadAsync(cancellationToken);
                 long before = Read(znode);
                 addition = new(znode, before, checked(before + delta));
-                if (doubtful is not null && !addition.HasSameBasisAs(doubtful))
+                if (unknown is not null && !addition.HasSameBasisAs(unknown))
                 {
-                    if (addition.MayShow(doubtful))
-                        return doubtful.Result(CounterOutcome.Unknown);
-                    doubtful = null;
+                    if (addition.MayShow(unknown))
+                        return unknown.Result(CounterOutcome.Unknown);
+                    unknown = null;
                 }
 
                 ReadOnlyMemory<byte> data = Write(addition.After);
@@ -68,11 +68,11 @@ internal sealed class DistributedCounter(RecipeContext context, ZnodePath path, 
             }
             catch (OutcomeUnknownException) when (addition is not null)
             {
-                doubtful ??= addition;
+                unknown ??= addition;
             }
-            catch (Exception e) when (doubtful is not null && e is CoordinationException or OverflowException)
+            catch (Exception e) when (unknown is not null && e is CoordinationException or OverflowException)
             {
-                return doubtful!.Result(CounterOutcome.Unknown);
+                return unknown!.Result(CounterOutcome.Unknown);
             }
         }
     }

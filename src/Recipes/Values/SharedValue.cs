@@ -100,7 +100,7 @@ internal sealed class SharedValue<T> : ISharedValue<T>
     {
         ArgumentNullException.ThrowIfNull(change);
         await CallerContext.Leave();
-        return await UpdateQueue.RunAsync(_context.Client, Path, queue => UpdateInTurnAsync(queue, change, cancellationToken), cancellationToken);
+        return await UpdateQueue.RunAsync(_context.Client, Path, queue => UpdateExclusiveAsync(queue, change, cancellationToken), cancellationToken);
     }
 
     public ValueTask DisposeAsync()
@@ -111,7 +111,7 @@ internal sealed class SharedValue<T> : ISharedValue<T>
         return ValueTask.CompletedTask;
     }
 
-    private async Task<Versioned<T>> UpdateInTurnAsync(UpdateQueue queue, Func<T, T> change, CancellationToken cancellationToken)
+    private async Task<Versioned<T>> UpdateExclusiveAsync(UpdateQueue queue, Func<T, T> change, CancellationToken cancellationToken)
     {
         while (true)
         {

@@ -145,13 +145,13 @@ internal sealed class EntryRing(int maxBytes)
         return !wraps && length <= tail ? 0 : -1;
     }
 
-    private void GrowBytes(int room)
+    private void GrowBytes(int space)
     {
-        InvariantException.Require(Bytes + room <= Array.MaxLength, "The undelivered log entries exceed the maximum buffer size.");
+        InvariantException.Require(Bytes + space <= Array.MaxLength, "The undelivered log entries exceed the maximum buffer size.");
 
         // Above the usual size the steps are smaller, because the old and the new array must fit into memory together.
         long step = _bytes.Length < maxBytes ? _bytes.Length : _bytes.Length / 2;
-        MoveTo(new byte[(int)Math.Min(Array.MaxLength, Math.Max(_bytes.Length + step, Bytes + room))]);
+        MoveTo(new byte[(int)Math.Min(Array.MaxLength, Math.Max(_bytes.Length + step, Bytes + space))]);
     }
 
     /// <summary>Releases the memory of a burst, but late enough that a series of bursts does not copy the ring each time.</summary>

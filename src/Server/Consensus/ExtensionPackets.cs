@@ -9,7 +9,7 @@ namespace Coordination.Server.Consensus;
 internal static class ExtensionPackets
 {
     /// <summary>Leader to learner: follow the successor without an election. The data is an <see cref="ActivationHeader"/>.</summary>
-    public const QuorumPacketType HandOver = (QuorumPacketType)0x100;
+    public const QuorumPacketType LeadershipTransfer = (QuorumPacketType)0x100;
 
     /// <summary>Learner to leader: transfer leadership to the sender.</summary>
     public const QuorumPacketType AskForLeadership = (QuorumPacketType)0x101;
@@ -65,7 +65,7 @@ internal static class ExtensionPackets
 
     public static void WriteTransfer(ref JuteWriter writer, long successor)
     {
-        writer.WriteInt32((int)HandOver);
+        writer.WriteInt32((int)LeadershipTransfer);
         writer.WriteInt64(QuorumPacketWriter.NoZxid.Value);
         writer.WriteInt32(ActivationHeader.Size);
         new ActivationHeader(successor).Write(ref writer);

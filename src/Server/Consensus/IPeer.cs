@@ -24,7 +24,7 @@ internal interface IPeer
     long NextTickAt { get; }
 
     /// <summary>Starts a loop iteration at a time in monotonic milliseconds.</summary>
-    void BeginTurn(long now);
+    void BeginIteration(long now);
 
     /// <summary>Runs the timers that are due.</summary>
     void Tick();

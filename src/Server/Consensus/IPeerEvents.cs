@@ -48,7 +48,7 @@ internal interface IPeerEvents
     void Touched(PeerLink learner, ReadOnlySpan<byte> touches);
 
     /// <summary>
-    /// Leader or observer master: a client has reconnected to a learner. The leader replies with <see cref="ZabOutbox.AnswerRevalidation"/>,
+    /// Leader or observer master: a client has reconnected to a learner. The leader replies with <see cref="ZabOutbox.RespondToRevalidation"/>,
     /// and an observer master calls <see cref="Roles.FollowingRole.PassOn(PeerLink, RevalidateRequest)"/>.
     /// </summary>
     void RevalidationAsked(PeerLink learner, RevalidateRequest request);

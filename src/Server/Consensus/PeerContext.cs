@@ -26,7 +26,7 @@ internal sealed class PeerContext(ZabOptions options, ZabOutbox outbox, IPeerEve
     /// <summary>Closes a link after its pending output.</summary>
     public void Close(PeerLink link, LinkCloseReason reason, string? detail = null)
     {
-        if (link.IsOver)
+        if (link.IsClosed)
             return;
 
         link.Close = reason;

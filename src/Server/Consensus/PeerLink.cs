@@ -68,7 +68,7 @@ internal sealed class PeerLink(long id, bool isIncoming, bool isForObservers = f
     internal PendingEntries? Pending { get; set; }
 
     /// <summary>Whether the link is closed or closing.</summary>
-    internal bool IsOver => Close != LinkCloseReason.None;
+    internal bool IsClosed => Close != LinkCloseReason.None;
 
     public override string ToString() => IsIncoming ? $"link {Id} from {Sid}" : $"link {Id} to {Sid}";
 }

@@ -33,10 +33,10 @@ internal sealed class PeerLog
         History.Append(zxid, entry);
     }
 
-    public void OrderTruncation(Zxid last) => OrderRewrite(DiskCommandKind.Truncate, last, entries: null);
+    public void RequestTruncation(Zxid last) => RequestRewrite(DiskCommandKind.Truncate, last, entries: null);
 
     /// <summary>Orders the received snapshot, extended by entries, to replace the tree and the log.</summary>
-    public void OrderInstallation(Zxid last, LogBatch entries) => OrderRewrite(DiskCommandKind.InstallSnapshot, last, entries);
+    public void RequestInstallation(Zxid last, LogBatch entries) => RequestRewrite(DiskCommandKind.InstallSnapshot, last, entries);
 
     /// <summary>Records that a truncation or an installation has ended.</summary>
     public void CompleteRewrite()
@@ -45,7 +45,7 @@ internal sealed class PeerLog
         _pendingRewrites--;
     }
 
-    private void OrderRewrite(DiskCommandKind kind, Zxid last, LogBatch? entries)
+    private void RequestRewrite(DiskCommandKind kind, Zxid last, LogBatch? entries)
     {
         InvariantException.Require(last >= History.Agreed, "A truncation or snapshot would discard committed entries.");
         _pendingRewrites++;

@@ -20,7 +20,7 @@ internal sealed class StandalonePeer(Zxid last) : IPeer
 
     public long NextTickAt => long.MaxValue;
 
-    public void BeginTurn(long now)
+    public void BeginIteration(long now)
     {
     }
 

@@ -35,13 +35,13 @@ internal sealed class ZabOutbox
     }
 
     /// <summary>Tells a learner whether a session is valid.</summary>
-    public void AnswerRevalidation(PeerLink link, RevalidateResponse response)
+    public void RespondToRevalidation(PeerLink link, RevalidateResponse response)
     {
-        if (link.IsOver)
+        if (link.IsClosed)
             return;
 
         var writer = new JuteWriter(link.Output);
-        link.Learner!.Answer(ref writer, response);
+        link.Learner!.Respond(ref writer, response);
         writer.Flush();
         MarkDirty(link);
     }

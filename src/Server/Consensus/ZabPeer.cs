@@ -9,7 +9,7 @@ namespace Coordination.Server.Consensus;
 
 /// <summary>
 /// One ensemble member as a deterministic state machine that speaks ZAB as Apache ZooKeeper does. In each loop iteration the host calls
-/// <see cref="BeginTurn"/>, the inputs, <see cref="CompleteTurn"/> and <see cref="TryDeliver"/>, and then carries out the
+/// <see cref="BeginIteration"/>, the inputs, <see cref="CompleteIteration"/> and <see cref="TryDeliver"/>, and then carries out the
 /// <see cref="Outbox"/>. The current <see cref="Role"/> handles most inputs. Only roles take the peer; other classes take its parts.
 /// </summary>
 internal sealed class ZabPeer : IPeer
@@ -172,7 +172,7 @@ internal sealed class ZabPeer : IPeer
     }
 
     /// <summary>Starts a loop iteration at a time in monotonic milliseconds.</summary>
-    public void BeginTurn(long now)
+    public void BeginIteration(long now)
     {
         Context.Now = now;
         if (_isStarted)
@@ -184,9 +184,9 @@ internal sealed class ZabPeer : IPeer
     }
 
     /// <summary>Commits and sends what follows from the iteration's inputs. Call <see cref="TryDeliver"/> afterward.</summary>
-    public void CompleteTurn()
+    public void CompleteIteration()
     {
-        _role.CompleteTurn();
+        _role.CompleteIteration();
         AdvanceElection();
     }
 
@@ -206,7 +206,7 @@ internal sealed class ZabPeer : IPeer
     /// <summary>Reports whether the disk has reached its reserve.</summary>
     public void SetDiskFull(bool isFull)
     {
-        FullDisks.Hear(Options.Sid, isFull);
+        FullDisks.Observe(Options.Sid, isFull);
         if (_role is LearnerRole learner)
             learner.ReportDisk();
         else if (_role is LeadingRole leading)
@@ -220,8 +220,8 @@ internal sealed class ZabPeer : IPeer
     public void SetReachable(long sid, bool isReachable)
     {
         Election.SetReachable(sid, isReachable, Now);
-        if (!isReachable && _role is DiskFullRole resting)
-            resting.Miss(sid);
+        if (!isReachable && _role is DiskFullRole suspended)
+            suspended.Miss(sid);
         AdvanceElection();
     }
 
@@ -242,7 +242,7 @@ internal sealed class ZabPeer : IPeer
 
     public void Receive(PeerLink link, in QuorumPacketView packet)
     {
-        if (link.IsOver)
+        if (link.IsClosed)
             return;
 
         try
@@ -269,10 +269,10 @@ internal sealed class ZabPeer : IPeer
 
     public void Lost(PeerLink link)
     {
-        bool wasOver = link.IsOver;
-        link.Close = link.IsOver ? link.Close : LinkCloseReason.RoleChanged;
+        bool wasClosed = link.IsClosed;
+        link.Close = link.IsClosed ? link.Close : LinkCloseReason.RoleChanged;
         Admission.Forget(link);
-        if (!wasOver)
+        if (!wasClosed)
             _role.Lost(link);
         AdvanceElection();
     }
@@ -327,14 +327,14 @@ internal sealed class ZabPeer : IPeer
     {
         if (link.Learner is { Stage: LearnerStage.Active } learner)
             learner.LastReceivedAt = Now;
-        else if (!link.IsOver)
+        else if (!link.IsClosed)
             _role.BytesArrived(link);
     }
 
     /// <summary>Reports that an incoming snapshot is complete, and which ensemble it belongs to.</summary>
     public void SnapshotLoaded(PeerLink link, in IdentityView identity = default)
     {
-        if (link.IsOver)
+        if (link.IsClosed)
             return;
 
         _role.SnapshotLoaded(link, identity);
@@ -344,14 +344,14 @@ internal sealed class ZabPeer : IPeer
     /// <summary>Reports the entry from which the log files can synchronize a learner, or null if a snapshot is better.</summary>
     public void HistoryLocated(PeerLink link, Zxid? start)
     {
-        if (!link.IsOver)
+        if (!link.IsClosed)
             _role.HistoryLocated(link, start);
     }
 
     /// <summary>Reports that the entries up to a zxid were written to a learner's link.</summary>
     public void HistorySent(PeerLink link, Zxid upTo)
     {
-        if (!link.IsOver)
+        if (!link.IsClosed)
             _role.TransferDone(link, upTo);
     }
 
@@ -384,7 +384,7 @@ internal sealed class ZabPeer : IPeer
     /// <summary>Leader: disconnects a learner whose requests cannot be queued any longer.</summary>
     public void GiveUp(PeerLink learner, string why)
     {
-        if (learner.IsOver)
+        if (learner.IsClosed)
             return;
 
         Context.Close(learner, LinkCloseReason.TooSlow, why);
@@ -396,7 +396,7 @@ internal sealed class ZabPeer : IPeer
     /// </summary>
     /// <param name="successor">The successor, or null for the first follower that is ready. This server's id starts a new epoch.</param>
     /// <returns>False if this server does not lead, there is no candidate, or another transfer is pending.</returns>
-    public bool HandOverTo(long? successor) => _role is LeadingRole leading && leading.HandOverTo(successor);
+    public bool TransferLeadershipTo(long? successor) => _role is LeadingRole leading && leading.TransferLeadershipTo(successor);
 
     /// <summary>Asks a Coordination leader to transfer leadership to this follower.</summary>
     /// <returns>Whether the request was sent, or this server already leads.</returns>
@@ -463,13 +463,13 @@ internal sealed class ZabPeer : IPeer
     }
 
     /// <summary>Takes a role under the successor that the last leader named, without an election.</summary>
-    /// <param name="isOrderly">See <see cref="PeerStatus.IsGraceful"/>.</param>
-    internal void BecomeAppointed(long leader, string reason, bool isOrderly = false)
+    /// <param name="isGraceful">See <see cref="PeerStatus.IsGraceful"/>.</param>
+    internal void BecomeAppointed(long leader, string reason, bool isGraceful = false)
     {
         PeerState state = IsObserver ? PeerState.Observing : leader == Options.Sid ? PeerState.Leading : PeerState.Following;
         Context.Note(PeerTraceKind.RoleChanged, leader, reason);
         var outcome = new ElectionOutcome(state, new Vote(leader, History.Last, Epochs.Current, Election.Round));
-        Become(new LookingRole(this, outcome), -1, isOrderly);
+        Become(new LookingRole(this, outcome), -1, isGraceful);
     }
 
     /// <summary>Handles an election notification.</summary>
@@ -485,15 +485,15 @@ internal sealed class ZabPeer : IPeer
 
         SizeLimit.Identify(sid, notification);
         if (Membership.IsVoter(sid) && sid != Options.Sid)
-            Heartbeats.Hear(sid, notification, Now);
-        (_role as DiskFullRole)?.Hear(sid, notification);
-        (_role as LearnerRole)?.Hear(sid, notification);
+            Heartbeats.Observe(sid, notification, Now);
+        (_role as DiskFullRole)?.Observe(sid, notification);
+        (_role as LearnerRole)?.Observe(sid, notification);
         if (_role is LookingRole looking)
             looking.Receive(sid, notification);
         else
             Election.Receive(sid, notification, Now);
         if (_role is LeadingRole leading)
-            leading.Hear(sid, notification);
+            leading.Observe(sid, notification);
         AdvanceElection();
     }
 
@@ -514,11 +514,11 @@ internal sealed class ZabPeer : IPeer
             Context.Note(PeerTraceKind.CannotFollow, Status.Leader, $"{Attempts.Failures} attempts in a row have failed ({reason})");
     }
 
-    private void Become(Role next, long leader, bool isOrderly = false)
+    private void Become(Role next, long leader, bool isGraceful = false)
     {
         _role.Leave();
         (_role, _roleSince) = (next, Now);
-        SetStatus(new PeerStatus(next.State, leader, 0, false, default, IsGraceful: isOrderly, IsSuspendedForDisk: next is DiskFullRole));
+        SetStatus(new PeerStatus(next.State, leader, 0, false, default, IsGraceful: isGraceful, IsSuspendedForDisk: next is DiskFullRole));
         next.Enter();
         if (next is not LookingRole)
             Admission.RoleChanged(next);
@@ -547,7 +547,7 @@ internal sealed class ZabPeer : IPeer
         }
 
         Votes.ReportObstacles(Now - _roleSince);
-        Votes.AnswerOtherEnsemble();
+        Votes.RespondToOtherEnsemble();
         foreach (OutgoingNotification outgoing in Election.Outbox)
             Outbox.Network.Add(new NetworkCommand(NetworkCommandKind.Notify, outgoing.To, Votes.Stamp(outgoing.Notification)));
         Election.Outbox.Clear();

@@ -7,21 +7,21 @@ namespace Coordination.Server.Diagnostics;
 internal sealed partial class IntegrityLog(ILogger logger)
 {
     /// <summary>Logs a consensus trace event if it is about data integrity, and returns whether it did.</summary>
-    public bool TryTrace(in PeerTrace fact)
+    public bool TryTrace(in PeerTrace trace)
     {
-        switch (fact.Kind)
+        switch (trace.Kind)
         {
             case PeerTraceKind.ForeignMember:
-                LogForeignMember(logger, fact.Sid, fact.Detail);
+                LogForeignMember(logger, trace.Sid, trace.Detail);
                 return true;
             case PeerTraceKind.LeaderRefused:
-                LogLeaderRefused(logger, fact.Sid, fact.Detail);
+                LogLeaderRefused(logger, trace.Sid, trace.Detail);
                 return true;
             case PeerTraceKind.LearnerRefused:
-                LogLearnerRefused(logger, fact.Sid, fact.Detail);
+                LogLearnerRefused(logger, trace.Sid, trace.Detail);
                 return true;
             case PeerTraceKind.Diverged:
-                NeedsRepair(fact.Detail);
+                NeedsRepair(trace.Detail);
                 return true;
             case PeerTraceKind.AwaitsRestoredMember:
                 LogAwaitsRestoredMember(logger);
@@ -30,16 +30,16 @@ internal sealed partial class IntegrityLog(ILogger logger)
                 LogQuarantineFull(logger);
                 return true;
             case PeerTraceKind.DigestsDisagree:
-                LogDigestsDisagree(logger, fact.Detail);
+                LogDigestsDisagree(logger, trace.Detail);
                 return true;
             case PeerTraceKind.HistoryElsewhere:
-                LogHistoryElsewhere(logger, fact.Sid);
+                LogHistoryElsewhere(logger, trace.Sid);
                 return true;
             case PeerTraceKind.VotersDiffer:
-                LogVotersDiffer(logger, fact.Sid, fact.Detail);
+                LogVotersDiffer(logger, trace.Sid, trace.Detail);
                 return true;
             case PeerTraceKind.OtherEnsembleServes:
-                LogOtherEnsembleServes(logger, fact.Sid);
+                LogOtherEnsembleServes(logger, trace.Sid);
                 return true;
             default:
                 return false;

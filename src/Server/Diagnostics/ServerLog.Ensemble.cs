@@ -105,15 +105,15 @@ internal sealed partial class ServerLog
 
     public void Trace(List<PeerTrace> events)
     {
-        foreach (PeerTrace fact in events)
+        foreach (PeerTrace trace in events)
         {
-            if (Integrity.TryTrace(fact) || TryTraceEvent(fact))
+            if (Integrity.TryTrace(trace) || TryTraceEvent(trace))
                 continue;
-            if (fact.Kind is PeerTraceKind.Violation or PeerTraceKind.ImplausibleEpoch or PeerTraceKind.SteppedDown or PeerTraceKind.VoteRefused
+            if (trace.Kind is PeerTraceKind.Violation or PeerTraceKind.ImplausibleEpoch or PeerTraceKind.SteppedDown or PeerTraceKind.VoteRefused
                 or PeerTraceKind.HandOverFailed)
-                LogPeerWarning(logger, fact.Kind, fact.Sid, fact.Detail);
+                LogPeerWarning(logger, trace.Kind, trace.Sid, trace.Detail);
             else
-                LogPeerTrace(logger, fact.Kind, fact.Sid, fact.Detail);
+                LogPeerTrace(logger, trace.Kind, trace.Sid, trace.Detail);
         }
     }
 
@@ -142,32 +142,32 @@ internal sealed partial class ServerLog
             LogNotCatchingUp(logger, sid, sent, written);
     }
 
-    private bool TryTraceEvent(in PeerTrace fact)
+    private bool TryTraceEvent(in PeerTrace trace)
     {
-        switch (fact.Kind)
+        switch (trace.Kind)
         {
             case PeerTraceKind.LeaderLost:
-                LogLeaderLost(logger, fact.Sid, fact.Detail);
+                LogLeaderLost(logger, trace.Sid, trace.Detail);
                 return true;
-            case PeerTraceKind.LinkClosed when fact.Reason == LinkCloseReason.TooSlow:
+            case PeerTraceKind.LinkClosed when trace.Reason == LinkCloseReason.TooSlow:
                 if (_throttle.ShouldLog(nameof(LinkCloseReason.TooSlow), SlowLearnersPerInterval))
-                    LogTooSlow(logger, fact.Sid, fact.Detail);
+                    LogTooSlow(logger, trace.Sid, trace.Detail);
                 return true;
             case PeerTraceKind.QuorumLost:
-                LogQuorumLost(logger, fact.Detail);
+                LogQuorumLost(logger, trace.Detail);
                 return true;
             case PeerTraceKind.WriteTooLarge:
-                LogWriteTooLargeForApache(logger, fact.Detail);
+                LogWriteTooLargeForApache(logger, trace.Detail);
                 return true;
             case PeerTraceKind.NoQuorum:
-                LogNoQuorum(logger, fact.Detail);
+                LogNoQuorum(logger, trace.Detail);
                 return true;
             case PeerTraceKind.CannotLead:
-                LogCannotLead(logger, fact.Detail);
+                LogCannotLead(logger, trace.Detail);
                 return true;
             case PeerTraceKind.CannotFollow:
                 if (_throttle.ShouldLog(nameof(PeerTraceKind.CannotFollow)))
-                    LogCannotFollow(logger, fact.Sid, fact.Detail);
+                    LogCannotFollow(logger, trace.Sid, trace.Detail);
                 return true;
             default:
                 return false;

@@ -228,40 +228,40 @@ internal sealed partial class ServerLog(ILogger logger, MonotonicClock clock)
     /// <summary>Logs what the replica reported in one loop iteration.</summary>
     public void Trace(List<TraceEvent> events)
     {
-        foreach (TraceEvent fact in events)
+        foreach (TraceEvent trace in events)
         {
-            switch (fact.Kind)
+            switch (trace.Kind)
             {
                 case TraceKind.SessionExpired:
-                    LogExpired(logger, fact.Id, fact.Detail);
+                    LogExpired(logger, trace.Id, trace.Detail);
                     break;
                 case TraceKind.QuotaExceeded or TraceKind.SequenceNearlyExhausted or TraceKind.SequenceExhausted or TraceKind.DigestMismatch:
-                    if (_throttle.ShouldLog($"{fact.Kind}", TreeWarningsPerInterval))
-                        LogTreeWarning(logger, fact.Kind, fact.Detail);
+                    if (_throttle.ShouldLog($"{trace.Kind}", TreeWarningsPerInterval))
+                        LogTreeWarning(logger, trace.Kind, trace.Detail);
                     break;
                 case TraceKind.ProtocolViolation or TraceKind.AuthenticationFailed:
-                    if (_throttle.ShouldLog($"{fact.Kind}"))
-                        LogStrange(logger, fact.Kind, fact.Id, fact.Detail);
+                    if (_throttle.ShouldLog($"{trace.Kind}"))
+                        LogStrange(logger, trace.Kind, trace.Id, trace.Detail);
                     break;
                 case TraceKind.SessionOpened or TraceKind.SessionReattached or TraceKind.SessionClosed or TraceKind.SessionRefused:
                     if (Mask.Has(TraceMask.Session))
-                        LogTrace(logger, fact.Kind, fact.Id, fact.Detail);
+                        LogTrace(logger, trace.Kind, trace.Id, trace.Detail);
                     break;
                 case TraceKind.IdentityRecovered:
-                    IdentityLog.LogIdentityRecovered(logger, fact.Id);
+                    IdentityLog.LogIdentityRecovered(logger, trace.Id);
                     break;
                 case TraceKind.IdentityLost:
-                    IdentityLog.LogIdentityLost(logger, fact.Id);
+                    IdentityLog.LogIdentityLost(logger, trace.Id);
                     break;
                 case TraceKind.RestoreHold:
-                    Runtime.HoldBegan(TimeSpan.FromSeconds(fact.Id / 1000));
+                    Runtime.HoldBegan(TimeSpan.FromSeconds(trace.Id / 1000));
                     break;
                 case TraceKind.ServiceChanged:
-                    LogService(logger, fact.Detail);
+                    LogService(logger, trace.Detail);
                     break;
                 default:
                     if (Mask.Has(TraceMask.Warning))
-                        LogTrace(logger, fact.Kind, fact.Id, fact.Detail);
+                        LogTrace(logger, trace.Kind, trace.Id, trace.Detail);
                     break;
             }
         }

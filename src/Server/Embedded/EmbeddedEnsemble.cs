@@ -217,13 +217,13 @@ public sealed class EmbeddedEnsemble : IAsyncDisposable
             return;
 
         int epoch = former.Epoch;
-        Task<HandOverOutcome> outcome = former.Host!.HandOverAsync(next.Id);
+        Task<TransferOutcome> outcome = former.Host!.TransferLeadershipAsync(next.Id);
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         Task led = WaitAsync(all => all.Leader is { } now && now.Epoch > epoch, stop.Token).AsTask();
         try
         {
             // The outcome can arrive long after the new leader is elected, so it is used only to detect a rejected transfer.
-            if (await Task.WhenAny(led, outcome).ConfigureAwait(false) == outcome && (await outcome.ConfigureAwait(false)).Refusal is { } reason)
+            if (await Task.WhenAny(led, outcome).ConfigureAwait(false) == outcome && (await outcome.ConfigureAwait(false)).Rejection is { } reason)
                 throw new InvalidOperationException($"Cannot transfer leadership from server {former.Id} to server {successor}: {reason}.");
             await led.ConfigureAwait(false);
         }

@@ -182,11 +182,11 @@ internal sealed class Member : IAsyncDisposable
     }
 
     /// <summary>Before a leader stops, transfers leadership to the first follower that can take it, if there is one.</summary>
-    public async Task HandOverAsync(ReplicaLoop loop)
+    public async Task TransferLeadershipAsync(ReplicaLoop loop)
     {
         try
         {
-            if (await loop.HandOverAsync(null, StopTimeout, TimeProvider.System) is { Successor: { } successor })
+            if (await loop.TransferLeadershipAsync(null, StopTimeout, TimeProvider.System) is { Successor: { } successor })
                 _log.LeadershipTransferred(successor);
         }
         catch (InvalidOperationException)

@@ -26,7 +26,7 @@ internal sealed record ServerEnvironment
     public bool UsesManualTime { get; init; }
 
     /// <summary>The random source, from 0 to below 1. A repeatable test supplies its own.</summary>
-    public Func<double> Chance { get; init; } = Random.Shared.NextDouble;
+    public Func<double> NextRandom { get; init; } = Random.Shared.NextDouble;
 
     /// <summary>Whether the options are already validated. Validating again adds about 5% to the start time.</summary>
     public bool OptionsAreValid { get; init; }

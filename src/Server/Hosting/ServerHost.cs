@@ -68,9 +68,9 @@ internal sealed class ServerHost : IAsyncDisposable
                 Audit = audit,
                 Sessions = new SessionLog(environment.Loggers.CreateLogger("Coordination.Server")),
                 Metrics = _metrics,
-                Words = new FourLetterCommands(options.FourLetterWords, context),
+                Commands = new FourLetterCommands(options.FourLetterWords, context),
                 Limits = ComponentOptions.Traffic(options).Within(options.MemoryBudget),
-                Chance = environment.Chance,
+                NextRandom = environment.NextRandom,
                 Runner = RunnerOf(poll, clock, isMember: _member is not null),
                 Sync = options.Sync,
                 SlowSync = options.SlowSyncThreshold,
@@ -158,8 +158,8 @@ internal sealed class ServerHost : IAsyncDisposable
     /// <exception cref="InvalidOperationException">The server has stopped or failed.</exception>
     public Task<T> QueryAsync<T>(Func<CommandContext, T> ask) => _loop.CallAsync((_, _) => ask(Context));
 
-    /// <summary>Transfers leadership to another member. See <see cref="ReplicaLoop.HandOverAsync"/>.</summary>
-    public Task<HandOverOutcome> HandOverAsync(long successor) => _loop.HandOverAsync(successor, Timeout.InfiniteTimeSpan, _time);
+    /// <summary>Transfers leadership to another member. See <see cref="ReplicaLoop.TransferLeadershipAsync"/>.</summary>
+    public Task<TransferOutcome> TransferLeadershipAsync(long successor) => _loop.TransferLeadershipAsync(successor, Timeout.InfiniteTimeSpan, _time);
 
     /// <summary>Completes the requests already received, closes all connections and releases the data directory.</summary>
     /// <remarks>A second call, or a call after a kill, waits for the shutdown in progress.</remarks>
@@ -231,7 +231,7 @@ internal sealed class ServerHost : IAsyncDisposable
         }
 
         if (_member is not null)
-            await _member.HandOverAsync(_loop);
+            await _member.TransferLeadershipAsync(_loop);
         using TimeLimit limit = new(Member.StopTimeout, TimeProvider.System, cancellationToken);
         await _loop.StopAsync(limit.Token);
     }

@@ -30,8 +30,8 @@ internal sealed class CreateOperation(OpCode code) : WriteOperation(code)
             return new ErrorTransaction(ErrorCode.Unimplemented);
         if (!IsTimeToLiveValid(type, request))
             return new ErrorTransaction(ErrorCode.BadArguments);
-        if (IsEphemeral(type, mode) && caller.OwnershipError is not ErrorCode.Ok and var refusal)
-            return new ErrorTransaction(refusal);
+        if (IsEphemeral(type, mode) && caller.OwnershipError is not ErrorCode.Ok and var rejection)
+            return new ErrorTransaction(rejection);
 
         string path = request.Path;
         int slash = path.LastIndexOf('/');

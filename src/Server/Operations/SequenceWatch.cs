@@ -12,7 +12,7 @@ internal sealed class SequenceWatch(List<Notice> notices)
     /// <summary>The limit on remembered warnings. When it is reached, all are forgotten and may be reported again.</summary>
     private const int MaxRemembered = 1000;
 
-    private readonly HashSet<(string Path, long Czxid, NoticeKind Kind)> _told = [];
+    private readonly HashSet<(string Path, long Czxid, NoticeKind Kind)> _reported = [];
 
     /// <summary>Whether a parent has a sequence number left. Adds a notice if few or none remain.</summary>
     public bool HasNumber(in ZnodeView parent)
@@ -29,9 +29,9 @@ internal sealed class SequenceWatch(List<Notice> notices)
 
     private void Report(string parent, long czxid, NoticeKind kind, int left)
     {
-        if (_told.Count >= MaxRemembered)
-            _told.Clear();
-        if (!_told.Add((parent, czxid, kind)))
+        if (_reported.Count >= MaxRemembered)
+            _reported.Clear();
+        if (!_reported.Add((parent, czxid, kind)))
             return;
 
         string path = parent.Length == 0 ? "/" : parent;

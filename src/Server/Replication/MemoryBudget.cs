@@ -44,7 +44,7 @@ internal sealed record MemoryBudget(long Limit, int MaxRequest)
         MaxOutputBytes = Math.Min(options.MaxOutputBytes, 8 * Unit),
         MaxPileBytes = Lower(options.MaxPileBytes, 8 * Unit),
         MaxEventBytes = Math.Min(options.MaxEventBytes, 8 * Unit),
-        MaxTurnOutputBytes = Math.Min(options.MaxTurnOutputBytes, BurstBytes),
+        MaxIterationOutputBytes = Math.Min(options.MaxIterationOutputBytes, BurstBytes),
     };
 
     /// <summary>Limits the data buffered for other members. <see cref="ReplicationLag"/> derives its limit from the backlog.</summary>

@@ -8,7 +8,7 @@ namespace Coordination.Server.Replication;
 
 /// <summary>
 /// The whole server as a deterministic state machine: it takes one input at a time and writes the effects to its outbox. It uses no
-/// clock, thread, lock, file or socket. A turn is <see cref="BeginTurn"/>, any number of inputs and <see cref="CompleteTurn"/>. Then the
+/// clock, thread, lock, file or socket. A turn is <see cref="BeginIteration"/>, any number of inputs and <see cref="CompleteIteration"/>. Then the
 /// runtime carries out the <see cref="Outbox"/>.
 /// </summary>
 /// <remarks>
@@ -120,15 +120,15 @@ internal sealed class Replica : IPeerEvents
         set => _serving.HasSpaceForSessions = value;
     }
 
-    /// <inheritdoc cref="RequestDispatcher.AnswerShare"/>
-    public IAnswerShare? AnswerShare
+    /// <inheritdoc cref="RequestDispatcher.ResponseBudget"/>
+    public IResponseBudget? ResponseBudget
     {
-        get => _dispatcher.AnswerShare;
-        set => _dispatcher.AnswerShare = value;
+        get => _dispatcher.ResponseBudget;
+        set => _dispatcher.ResponseBudget = value;
     }
 
-    /// <summary>Whether queued reads or committed transactions are left for <see cref="AnswerWaiting"/>.</summary>
-    public bool HasWaitingAnswers => _dispatcher.HasDeferred || _delivery.IsOverBudget;
+    /// <summary>Whether queued reads or committed transactions are left for <see cref="ProcessWaiting"/>.</summary>
+    public bool HasWaitingResponses => _dispatcher.HasDeferred || _delivery.IsOverBudget;
 
     /// <summary>
     /// The size of this server's own clients' unanswered requests. The runtime stops reading above a limit, so a slow disk or quorum slows
@@ -151,12 +151,12 @@ internal sealed class Replica : IPeerEvents
     }
 
     /// <summary>Sets the time for the inputs that follow.</summary>
-    public void BeginTurn(ReplicaTime now)
+    public void BeginIteration(ReplicaTime now)
     {
         _context.Time = now;
         if (!_started)
             Start();
-        _context.Peer.BeginTurn(now.PeerMilliseconds);
+        _context.Peer.BeginIteration(now.PeerMilliseconds);
     }
 
     /// <summary>Input: a connection was accepted.</summary>
@@ -195,7 +195,7 @@ internal sealed class Replica : IPeerEvents
 
     /// <summary>
     /// Input: the log is fsynced up to <paramref name="zxid"/>. A standalone server applies those transactions now, and an ensemble member
-    /// does so in <see cref="CompleteTurn"/>.
+    /// does so in <see cref="CompleteIteration"/>.
     /// </summary>
     public void LogPersisted(Zxid zxid)
     {
@@ -204,9 +204,9 @@ internal sealed class Replica : IPeerEvents
     }
 
     /// <summary>Input: continues with the reads and transactions that did not fit into earlier turns.</summary>
-    public void AnswerWaiting()
+    public void ProcessWaiting()
     {
-        _dispatcher.AnswerDeferred();
+        _dispatcher.ProcessDeferred();
         DeliverIfStandalone();
     }
 
@@ -250,7 +250,7 @@ internal sealed class Replica : IPeerEvents
     public TreeSnapshot BeginSnapshot() => _applied.BeginSnapshot();
 
     /// <inheritdoc cref="ReplySize.Estimate"/>
-    public long? ExpectedAnswer(ClientLink link, ReadOnlySpan<byte> frame) => ReplySize.Estimate(link, _context.ReaderOf(frame), State, 0);
+    public long? EstimateResponseSize(ClientLink link, ReadOnlySpan<byte> frame) => ReplySize.Estimate(link, _context.ReaderOf(frame), State, 0);
 
     private void Start()
     {
@@ -309,7 +309,7 @@ internal sealed class Replica : IPeerEvents
     /// Ends the inputs of a turn: consensus advances, committed transactions are applied, and whatever waited for them continues. It may
     /// be called again in the same turn. It does nothing on a standalone server.
     /// </summary>
-    public void CompleteTurn()
+    public void CompleteIteration()
     {
         if (Ensemble is not { } ensemble)
             return;
@@ -318,12 +318,12 @@ internal sealed class Replica : IPeerEvents
         do
         {
             _syncs.HasNew = false;
-            ensemble.CompleteTurn();
+            ensemble.CompleteIteration();
             _delivery.Deliver();
             ServeWhenReady();
             _learnerRequests.TakeHeldBack();
             _pendingHandshakes.AdmitReady();
-            _learnerRequests.AnswerRevalidations();
+            _learnerRequests.RespondToRevalidations();
             _gate.HoldOrResume();
         }
         while (_syncs.HasNew);

@@ -49,12 +49,12 @@ internal sealed record ReplicaOptions
     /// <summary>
     /// The unsent output above which a connection is closed instead of having a queued read answered. Those responses must be buffered,
     /// because other clients' writes cannot wait for a slow reader. The runtime stops reading much earlier, based on
-    /// <see cref="ClientLink.WaitingAnswers"/>, so this limit is reached only if other clients enlarged the responses.
+    /// <see cref="ClientLink.WaitingResponseBytes"/>, so this limit is reached only if other clients enlarged the responses.
     /// </summary>
     public int MaxPileBytes { get; init; } = 256 << 20;
 
     /// <summary>The output to all clients after which no more transactions are applied in a turn.</summary>
-    public long MaxTurnOutputBytes { get; init; } = 64 << 20;
+    public long MaxIterationOutputBytes { get; init; } = 64 << 20;
 
     /// <summary>
     /// The limit for the events of one transaction. Clients whose events exceed it are disconnected, and their watches are checked when

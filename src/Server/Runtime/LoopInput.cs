@@ -38,7 +38,7 @@ internal enum LoopInputKind
     WaitingNext,
 
     /// <summary>The next slice of an answer to a four-letter command is due.</summary>
-    AnswerNext,
+    ContinueResponse,
 
     /// <summary>Statistics for four-letter commands were collected. They are the target.</summary>
     StatisticsCollected,

@@ -15,7 +15,7 @@ internal sealed class MemberDriver
     private readonly ZabPeer _peer;
     private readonly SnapshotPipeline _snapshots;
     private readonly Action<PeerStatus, bool>? _statusChanged;
-    private TaskCompletionSource<HandOverOutcome>? _transfer;
+    private TaskCompletionSource<TransferOutcome>? _transfer;
     private (PeerStatus Status, bool IsServing) _reported;
 
     public MemberDriver(Replica replica, MemberDependencies member, SnapshotPipeline snapshots, ServerLog log, Action<LoopInput> post)
@@ -49,9 +49,9 @@ internal sealed class MemberDriver
 
     public void BeginIteration(long now)
     {
-        Peers.Traffic.BeginTurn(now);
+        Peers.Traffic.BeginIteration(now);
         if (Peers.Traffic.ReadQuiet())
-            _replica.CompleteTurn();
+            _replica.CompleteIteration();
     }
 
     public void CheckTime(long now)
@@ -68,8 +68,8 @@ internal sealed class MemberDriver
         {
             _transfer = null;
             transfer.SetResult(current.Status.State == PeerState.Leading
-                ? new HandOverOutcome(null, _peer.TransferFailure)
-                : new HandOverOutcome(current.Status.Leader, null));
+                ? new TransferOutcome(null, _peer.TransferFailure)
+                : new TransferOutcome(current.Status.Leader, null));
         }
 
         _snapshots.CheckStatus();
@@ -82,19 +82,19 @@ internal sealed class MemberDriver
 
     /// <summary>Begins a leadership transfer. Without a successor, the caller also accepts a transfer that is already in progress.</summary>
     /// <returns>A task that completes when this member serves clients again.</returns>
-    public Task<HandOverOutcome> TransferLeadership(long? successor)
+    public Task<TransferOutcome> TransferLeadership(long? successor)
     {
         bool isInProgress = _peer.IsTransferringLeadership;
-        bool isAccepted = successor is null ? isInProgress || (_peer.HasSuccessor && _peer.HandOverTo(null)) : _peer.HandOverTo(successor);
+        bool isAccepted = successor is null ? isInProgress || (_peer.HasSuccessor && _peer.TransferLeadershipTo(null)) : _peer.TransferLeadershipTo(successor);
         if (isAccepted)
-            return (_transfer ??= new TaskCompletionSource<HandOverOutcome>(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
+            return (_transfer ??= new TaskCompletionSource<TransferOutcome>(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
 
-        string refusal = isInProgress ? "another leadership transfer is in progress" : "it is not a connected voting follower";
-        return Task.FromResult(new HandOverOutcome(null, refusal));
+        string rejection = isInProgress ? "another leadership transfer is in progress" : "it is not a connected voting follower";
+        return Task.FromResult(new TransferOutcome(null, rejection));
     }
 }
 
 /// <summary>The result of a leadership transfer.</summary>
 /// <param name="Successor">The new leader, or null if no other server is known to lead.</param>
-/// <param name="Refusal">Why the transfer failed, or null if it is not known to have failed.</param>
-internal readonly record struct HandOverOutcome(long? Successor, string? Refusal);
+/// <param name="Rejection">Why the transfer failed, or null if it is not known to have failed.</param>
+internal readonly record struct TransferOutcome(long? Successor, string? Rejection);

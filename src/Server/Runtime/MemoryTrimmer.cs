@@ -9,7 +9,7 @@ namespace Coordination.Server.Runtime;
 internal sealed class MemoryTrimmer(Func<long> endedConnections, TimeProvider time)
 {
     /// <summary>Each connection leaves about 8 KiB, so fewer than this are not worth a full collection.</summary>
-    internal const long Crowd = 4096;
+    internal const long MinClosedConnections = 4096;
 
     /// <summary>Up to this heap size, a blocking collection is too short for clients to notice.</summary>
     private const long ShortWork = 256 << 20;
@@ -23,11 +23,11 @@ internal sealed class MemoryTrimmer(Func<long> endedConnections, TimeProvider ti
     /// <summary>Checks periodically until it is canceled.</summary>
     public async Task RunAsync(CancellationToken cancellationToken)
     {
-        using PeriodicTimer looks = new(Interval, time);
+        using PeriodicTimer checks = new(Interval, time);
         try
         {
-            while (await looks.WaitForNextTickAsync(cancellationToken))
-                Look();
+            while (await checks.WaitForNextTickAsync(cancellationToken))
+                CollectIfDue();
         }
         catch (OperationCanceledException)
         {
@@ -36,11 +36,11 @@ internal sealed class MemoryTrimmer(Func<long> endedConnections, TimeProvider ti
     }
 
     /// <summary>Collects if many connections have closed since the last full collection, and returns whether it did.</summary>
-    internal bool Look()
+    internal bool CollectIfDue()
     {
         long ended = endedConnections();
         int collections = GC.CollectionCount(GC.MaxGeneration);
-        bool isDue = collections == _collections && ended - _seen >= Crowd;
+        bool isDue = collections == _collections && ended - _seen >= MinClosedConnections;
         if (isDue)
         {
             // A blocking collection takes 10 to 20 ms after 17,000 connections, and a background one leaves twice the memory in

@@ -44,7 +44,7 @@ internal sealed class OutboxFlusher(
 
             // The fsync commits entries. Applying them produces replies and, on a member, packets and further entries.
             Persisted(last);
-            replica.CompleteTurn();
+            replica.CompleteIteration();
         }
 
         ScheduleWaitingReads();
@@ -66,10 +66,10 @@ internal sealed class OutboxFlusher(
     }
 
     /// <summary>Answers reads that waited behind writes and did not fit into an earlier iteration.</summary>
-    public void AnswerWaitingReads()
+    public void ProcessWaitingReads()
     {
         _areWaitingReadsScheduled = false;
-        replica.AnswerWaiting();
+        replica.ProcessWaiting();
         ScheduleWaitingReads();
     }
 
@@ -88,7 +88,7 @@ internal sealed class OutboxFlusher(
         if (hasEntries)
             _lastSubmitted = batch.Entries[^1].Zxid;
         if (hasOrders || (hasEntries && !inPlace))
-            log.Submit(batch, peers?.OrdersFor(member!.Disk));
+            log.Submit(batch, peers?.CommandsFor(member!.Disk));
 
         // Output that does not depend on the fsync is sent before the fsync begins.
         peers?.Send(member!);
@@ -121,7 +121,7 @@ internal sealed class OutboxFlusher(
 
     private void ScheduleWaitingReads()
     {
-        if (_areWaitingReadsScheduled || !replica.HasWaitingAnswers)
+        if (_areWaitingReadsScheduled || !replica.HasWaitingResponses)
             return;
 
         _areWaitingReadsScheduled = true;

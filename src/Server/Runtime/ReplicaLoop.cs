@@ -135,7 +135,7 @@ internal sealed class ReplicaLoop : IConnectionEvents, IDisposable
     {
         ReplicaTime time = _dependencies.Clock.Now;
         long now = time.MonotonicMilliseconds;
-        _replica.BeginTurn(time);
+        _replica.BeginIteration(time);
         _traffic.BeginIteration(now, _log.WaitingBytes);
         _replica.HasSpaceForSessions = _reserve.HasSpaceForSessions;
         _member?.BeginIteration(time.PeerMilliseconds);
@@ -150,7 +150,7 @@ internal sealed class ReplicaLoop : IConnectionEvents, IDisposable
         _ticks.TickIfDue(now);
         _member?.CheckTime(time.PeerMilliseconds);
 
-        _replica.CompleteTurn();
+        _replica.CompleteIteration();
         if (!_flusher.Flush(_mailbox, _lifetime.IsStopping))
             return false;
 
@@ -196,10 +196,10 @@ internal sealed class ReplicaLoop : IConnectionEvents, IDisposable
                 _snapshots.Continue();
                 break;
             case LoopInputKind.WaitingNext:
-                _flusher.AnswerWaitingReads();
+                _flusher.ProcessWaitingReads();
                 break;
-            case LoopInputKind.AnswerNext:
-                _traffic.ContinueAnswers();
+            case LoopInputKind.ContinueResponse:
+                _traffic.ContinueResponses();
                 break;
             case LoopInputKind.StatisticsCollected:
                 _traffic.StatisticsCollected(input.Target!);
@@ -230,7 +230,7 @@ internal sealed class ReplicaLoop : IConnectionEvents, IDisposable
     private bool TryCompleteStop()
     {
         _traffic.StopReading();
-        bool isDrained = _flusher.IsLogDurable && !_replica.HasWaitingAnswers && !_replica.HasRequestsInFlight;
+        bool isDrained = _flusher.IsLogDurable && !_replica.HasWaitingResponses && !_replica.HasRequestsInFlight;
         if (isDrained)
         {
             _traffic.CloseAll();
@@ -328,7 +328,7 @@ internal sealed class ReplicaLoop : IConnectionEvents, IDisposable
         _dependencies.Restore.IsRestoring = _ticks.IsPaused = isRestoring;
         if (isRestoring)
         {
-            _snapshots.Bar();
+            _snapshots.Suspend();
             _traffic.DisconnectSessions();
         }
         else
@@ -423,9 +423,9 @@ internal sealed class ReplicaLoop : IConnectionEvents, IDisposable
     /// <param name="successor">The new leader. Null selects the first follower that can take over without an election.</param>
     /// <param name="timeout">How long to wait.</param>
     /// <returns>The outcome. It is empty after a timeout, if the server has stopped, or if it won the next election itself.</returns>
-    public async Task<HandOverOutcome> HandOverAsync(long? successor, TimeSpan timeout, TimeProvider time)
+    public async Task<TransferOutcome> TransferLeadershipAsync(long? successor, TimeSpan timeout, TimeProvider time)
     {
-        Task<HandOverOutcome> outcome = await CallAsync((_, _) => _member!.TransferLeadership(successor)).ConfigureAwait(false);
+        Task<TransferOutcome> outcome = await CallAsync((_, _) => _member!.TransferLeadership(successor)).ConfigureAwait(false);
         await Task.WhenAny(outcome, Faulted, _lifetime.Disposed, Task.Delay(timeout, time)).ConfigureAwait(false);
         return outcome.IsCompletedSuccessfully ? await outcome.ConfigureAwait(false) : default;
     }

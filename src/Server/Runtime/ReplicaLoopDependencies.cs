@@ -23,12 +23,12 @@ internal sealed record ReplicaLoopDependencies
 
     public required ServerMetrics Metrics { get; init; }
 
-    public required IFourLetterCommands Words { get; init; }
+    public required IFourLetterCommands Commands { get; init; }
 
     public TrafficLimits Limits { get; init; } = new();
 
     /// <summary>The random source of the connection throttle, from 0 to below 1.</summary>
-    public required Func<double> Chance { get; init; }
+    public required Func<double> NextRandom { get; init; }
 
     public required ILoopRunner Runner { get; init; }
 

@@ -75,16 +75,16 @@ internal sealed class DiskCommandExecutor(StorageEngine storage, EpochFiles epoc
     public void Execute(DiskWork work, List<DiskCompletion> completions)
     {
         int done = 0;
-        foreach ((DiskCommand order, IReceivedSnapshot? snapshot) in work.Orders)
+        foreach ((DiskCommand command, IReceivedSnapshot? snapshot) in work.Orders)
         {
-            Append(work, done, order.AfterEntries, completions);
-            done = order.AfterEntries;
+            Append(work, done, command.AfterEntries, completions);
+            done = command.AfterEntries;
 
             // Configuration commands are not executed here, because their files are outside the log and snapshot directories.
-            if (order.Kind == DiskCommandKind.Suspect)
-                storage.MarkUnusable(order.Reason!);
-            else if (order.IsAnswered)
-                completions.Add(Execute(order, snapshot));
+            if (command.Kind == DiskCommandKind.Suspect)
+                storage.MarkUnusable(command.Reason!);
+            else if (command.IsAnswered)
+                completions.Add(Execute(command, snapshot));
         }
 
         Append(work, done, work.Count, completions);
@@ -107,34 +107,34 @@ internal sealed class DiskCommandExecutor(StorageEngine storage, EpochFiles epoc
         completions.Add(new DiskCompletion(DiskCompletionKind.SnapshotDue));
     }
 
-    private DiskCompletion Execute(in DiskCommand order, IReceivedSnapshot? snapshot) => order.Kind switch
+    private DiskCompletion Execute(in DiskCommand command, IReceivedSnapshot? snapshot) => command.Kind switch
     {
-        DiskCommandKind.SaveEpochs => SaveEpochs(order),
-        DiskCommandKind.Truncate => Truncate(order.Zxid),
-        DiskCommandKind.InstallSnapshot => Install(order, snapshot!),
-        _ => throw new InvalidOperationException($"Unknown disk order {order.Kind}."),
+        DiskCommandKind.SaveEpochs => SaveEpochs(command),
+        DiskCommandKind.Truncate => Truncate(command.Zxid),
+        DiskCommandKind.InstallSnapshot => Install(command, snapshot!),
+        _ => throw new InvalidOperationException($"Unknown disk order {command.Kind}."),
     };
 
-    private DiskCompletion SaveEpochs(in DiskCommand order)
+    private DiskCompletion SaveEpochs(in DiskCommand command)
     {
-        epochs.Save(order.AcceptedEpoch, order.CurrentEpoch);
-        return new DiskCompletion(DiskCompletionKind.EpochsSaved, default, order.AcceptedEpoch, order.CurrentEpoch);
+        epochs.Save(command.AcceptedEpoch, command.CurrentEpoch);
+        return new DiskCompletion(DiskCompletionKind.EpochsSaved, default, command.AcceptedEpoch, command.CurrentEpoch);
     }
 
     private DiskCompletion Truncate(Zxid last) => storage.Truncate(last) is { } found
         ? new DiskCompletion(DiskCompletionKind.Truncated, last, Found: found)
         : new DiskCompletion(DiskCompletionKind.TruncationFailed, last);
 
-    private DiskCompletion Install(in DiskCommand order, IReceivedSnapshot snapshot)
+    private DiskCompletion Install(in DiskCommand command, IReceivedSnapshot snapshot)
     {
-        if (order.Entries is { } entries)
+        if (command.Entries is { } entries)
         {
             for (int i = 0; i < entries.Entries.Count; i++)
                 snapshot.Apply(entries[i]);
         }
 
-        epochs.Announce(order.Zxid.Epoch);
-        storage.Install(order.Zxid, snapshot);
-        return new DiskCompletion(DiskCompletionKind.SnapshotInstalled, order.Zxid, Installed: snapshot);
+        epochs.Announce(command.Zxid.Epoch);
+        storage.Install(command.Zxid, snapshot);
+        return new DiskCompletion(DiskCompletionKind.SnapshotInstalled, command.Zxid, Installed: snapshot);
     }
 }

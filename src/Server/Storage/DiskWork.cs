@@ -38,12 +38,12 @@ internal sealed class DiskWork
                 _entries.Entries.Add(entry with { Offset = entry.Offset + shift });
         }
 
-        foreach (DiskCommand order in orders)
+        foreach (DiskCommand command in orders)
         {
-            bool isInstallation = order.Kind == DiskCommandKind.InstallSnapshot;
+            bool isInstallation = command.Kind == DiskCommandKind.InstallSnapshot;
             if (isInstallation && received is null)
                 throw new InvalidOperationException("There is no snapshot to install.");
-            _commands.Add((order with { AfterEntries = order.AfterEntries + before }, isInstallation ? received : null));
+            _commands.Add((command with { AfterEntries = command.AfterEntries + before }, isInstallation ? received : null));
         }
     }
 

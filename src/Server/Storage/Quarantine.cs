@@ -18,7 +18,7 @@ internal sealed class Quarantine(IDisk disk, StorageOptions options)
     private const string Shortened = "shortened-";
 
     /// <summary>The number of unused quarantine folders.</summary>
-    public int Room => FreeSlots().Count();
+    public int Available => FreeSlots().Count();
 
     /// <summary>Whether the data directory has any snapshot or log.</summary>
     public bool HasFilesToKeep => Sources().Any(source => DataFiles(source.Directory).Count > 0);

@@ -6,7 +6,7 @@ namespace Coordination.Server.Threading;
 /// </summary>
 internal sealed class PostingThreadRunner(MonotonicClock clock) : ILoopRunner, IThreadPoolWorkItem
 {
-    private const int TurnsPerPoster = 64;
+    private const int IterationsPerPoster = 64;
 
     private Func<bool>? _iterate;
     private ITimer? _timer;
@@ -26,7 +26,7 @@ internal sealed class PostingThreadRunner(MonotonicClock clock) : ILoopRunner, I
     /// <inheritdoc/>
     public void Wake(bool brief)
     {
-        int left = brief ? 1 : TurnsPerPoster;
+        int left = brief ? 1 : IterationsPerPoster;
         while (_iterate!())
         {
             if (--left > 0)

@@ -20,9 +20,9 @@ public sealed class ChangeGuardTests
     [Fact]
     public async Task Shrinking_to_two_voters_is_rejected_even_through_a_follower()
     {
-        CliException refusal = await Assert.ThrowsAsync<CliException>(static () => CheckAsync(3, 2, Follower));
+        CliException rejection = await Assert.ThrowsAsync<CliException>(static () => CheckAsync(3, 2, Follower));
 
-        Assert.Contains("next failure", refusal.Message, StringComparison.Ordinal);
+        Assert.Contains("next failure", rejection.Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -32,8 +32,8 @@ public sealed class ChangeGuardTests
             Follower with { Role = ServerRole.Leader, Diagnostics = new Dictionary<string, string> { ["in_sync"] = "1,2,3,4" } };
 
         Assert.Null(await CheckAsync(3, 4, leader));
-        CliException refusal = await Assert.ThrowsAsync<CliException>(() => CheckAsync(4, 5, leader));
-        Assert.Contains("Server 5", refusal.Message, StringComparison.Ordinal);
+        CliException rejection = await Assert.ThrowsAsync<CliException>(() => CheckAsync(4, 5, leader));
+        Assert.Contains("Server 5", rejection.Message, StringComparison.Ordinal);
     }
 
     private static Task<string?> CheckAsync(int before, int after, EnsembleServer reached) => ChangeGuard.CheckAsync(

@@ -21,7 +21,7 @@ internal sealed class RandomEdits(TestTool tool, string layout, int seed)
     public async Task RunAsync(string server, int edits)
     {
         await using var proxy = FaultProxy.Start(server);
-        proxy.Filter = Judge;
+        proxy.Filter = Decide;
         tool.Variables["COORDINATION_SERVER"] = proxy.ConnectionString;
         tool.WithInput("{}");
         await ChangeAsync("import", "-");
@@ -47,7 +47,7 @@ internal sealed class RandomEdits(TestTool tool, string layout, int seed)
     }
 
     /// <summary>Cuts the connection at the next transaction, either before the server gets it or before the client gets the reply.</summary>
-    private FrameVerdict Judge(ProxiedFrame frame)
+    private FrameVerdict Decide(ProxiedFrame frame)
     {
         if (frame.Number == 1 || _faults is not [var fault])
             return FrameVerdict.Forward;

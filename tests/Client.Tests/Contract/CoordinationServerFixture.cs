@@ -17,8 +17,8 @@ public abstract class CoordinationServerFixture : IAsyncLifetime
     public async Task<int> CountWatchesAsync()
     {
         string[] ends = ConnectionString.Split(':');
-        string answer = await FourLetterWord.SendCommandAsync(int.Parse(ends[1]), "mntr", TestContext.Current.CancellationToken);
-        string line = answer.Split('\n').Single(text => text.StartsWith("zk_watch_count", StringComparison.Ordinal));
+        string response = await FourLetterWord.SendCommandAsync(int.Parse(ends[1]), "mntr", TestContext.Current.CancellationToken);
+        string line = response.Split('\n').Single(text => text.StartsWith("zk_watch_count", StringComparison.Ordinal));
         return int.Parse(line.Split('\t')[1]);
     }
 

@@ -174,11 +174,11 @@ public abstract class FaultContract(CoordinationServerFixture server) : IAsyncLi
             Advance(Short * 1.5);
         await gone.WaitAsync(Hang.Limit, Cancellation);
         await _other.WaitUntilDeletedAsync(path, Cancellation).AsTask().WaitAsync(Hang.Limit, Cancellation);
-        Znode theirs = await _other.CreateAsync(path, cancellationToken: Cancellation);
+        Znode foreign = await _other.CreateAsync(path, cancellationToken: Cancellation);
         _proxy.RefusesConnections = false;
 
         Assert.True(await deleting.WaitAsync(Hang.Limit, Cancellation));
-        Assert.Equal(theirs.Stat.Czxid, (await _other.ExistsAsync(path, Cancellation))?.Czxid);
+        Assert.Equal(foreign.Stat.Czxid, (await _other.ExistsAsync(path, Cancellation))?.Czxid);
     }
 
     [Fact]

@@ -136,18 +136,18 @@ public abstract class OperationContract(CoordinationServerFixture server)
     public async Task A_creator_ACL_denies_other_clients_until_the_owner_sets_an_open_ACL()
     {
         await using CoordinationClient owner = server.Connect();
-        await using CoordinationClient stranger = server.Connect();
+        await using CoordinationClient outsider = server.Connect();
         ZnodePath path = "/" + Guid.NewGuid().ToString("N");
         await owner.AuthenticateAsync(CoordinationCredential.Digest("u", "p"), Cancellation);
         await owner.CreateAsync(path, default, new() { Acl = Acl.Creator }, Cancellation);
 
-        await Assert.ThrowsAsync<AccessDeniedException>(async () => await stranger.TryGetAsync(path, Cancellation));
+        await Assert.ThrowsAsync<AccessDeniedException>(async () => await outsider.TryGetAsync(path, Cancellation));
         ZnodeAcl acl = await owner.GetAclAsync(path, Cancellation);
         await owner.SetAclAsync(path, Acl.Open, acl.Stat.Aversion, Cancellation);
 
         Assert.Equal(path, acl.Path);
         Assert.Equal("digest", Assert.Single(acl.Entries).Scheme);
-        Assert.NotNull(await stranger.TryGetAsync(path, Cancellation));
+        Assert.NotNull(await outsider.TryGetAsync(path, Cancellation));
     }
 
     [Fact]

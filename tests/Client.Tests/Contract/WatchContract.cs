@@ -204,12 +204,12 @@ public abstract class WatchContract(CoordinationServerFixture server)
     public async Task A_denied_read_fails_the_stream()
     {
         await using CoordinationClient owner = server.Connect();
-        await using CoordinationClient stranger = server.Connect();
+        await using CoordinationClient outsider = server.Connect();
         ZnodePath path = NewPath();
         await owner.AuthenticateAsync(CoordinationCredential.Digest("u", "p"), Cancellation);
         await owner.CreateAsync(path, default, new() { Acl = Acl.Creator }, Cancellation);
 
-        using var views = new Recorder<ZnodeView>(stranger.Observe(path));
+        using var views = new Recorder<ZnodeView>(outsider.Observe(path));
 
         await Assert.ThrowsAsync<AccessDeniedException>(() => views.Completion.WaitAsync(Hang.Limit, Cancellation));
     }

@@ -35,7 +35,7 @@ public sealed class HealthCheckTests
     [Theory]
     [InlineData(ErrorCode.ThrottledOp)]
     [InlineData(ErrorCode.NotReadOnly)]
-    public async Task A_rejected_quorum_check_is_reported_as_degraded(ErrorCode refusal)
+    public async Task A_rejected_quorum_check_is_reported_as_degraded(ErrorCode rejection)
     {
         await using var server = new ScriptedServer();
         await using CoordinationClient client = TestClient.Create(
@@ -46,7 +46,7 @@ public sealed class HealthCheckTests
         var check = new CoordinationHealthCheck(client);
 
         Task<HealthCheckResult> checking = check.CheckHealthAsync(ContextOf(check), TestContext.Current.CancellationToken);
-        await peer.ReplyAsync((await peer.ReadRequestAsync()).Header.Xid, refusal);
+        await peer.ReplyAsync((await peer.ReadRequestAsync()).Header.Xid, rejection);
         HealthCheckResult health = await checking;
 
         Assert.Equal(HealthStatus.Degraded, health.Status);
@@ -68,7 +68,7 @@ public sealed class HealthCheckTests
         await first.ReadRequestAsync();
         first.Dispose();
         using ScriptedServer.Peer second = await server.AcceptSessionAsync(timeout: 60_000);
-        Task answered = AnswerAsync(second);
+        Task answered = RespondAsync(second);
 
         Assert.Equal(HealthStatus.Healthy, (await checking).Status);
         await answered;
@@ -91,7 +91,7 @@ public sealed class HealthCheckTests
 
         clock.Advance(TimeSpan.FromSeconds(21));
         Task<HealthStatus[]> checking = CheckAsync(client, times: 5);
-        await AnswerAsync(peer);
+        await RespondAsync(peer);
         Assert.All(await checking, static status => Assert.Equal(HealthStatus.Healthy, status));
         Assert.Equal([HealthStatus.Healthy], await CheckAsync(client, times: 1));
         await NothingWasAskedAsync(peer, client);
@@ -116,7 +116,7 @@ public sealed class HealthCheckTests
         await reading;
     }
 
-    private static async Task AnswerAsync(ScriptedServer.Peer peer)
+    private static async Task RespondAsync(ScriptedServer.Peer peer)
     {
         (RequestHeader asked, _) = await peer.ReadRequestAsync();
         await peer.ReplyAsync(asked.Xid, new MultiResponse([new MultiResult(OpCode.Error, Error: ErrorCode.BadVersion)]));

@@ -46,7 +46,7 @@ public sealed class BrokenListenerTests
     public async Task A_call_succeeds_when_the_activity_listener_throws(bool atStart)
     {
         using Activity test = new Activity("test").Start();
-        void ThrowIfOurs(Activity span, bool isStart)
+        void ThrowIfFromLibrary(Activity span, bool isStart)
         {
             if (span.TraceId == test.TraceId && isStart == atStart)
                 throw new InvalidOperationException("This listener is broken.");
@@ -56,8 +56,8 @@ public sealed class BrokenListenerTests
         {
             ShouldListenTo = static source => source.Name == CoordinationDiagnostics.ActivitySourceName,
             Sample = static (ref ActivityCreationOptions<ActivityContext> _) => ActivitySamplingResult.AllData,
-            ActivityStarted = span => ThrowIfOurs(span, isStart: true),
-            ActivityStopped = span => ThrowIfOurs(span, isStart: false),
+            ActivityStarted = span => ThrowIfFromLibrary(span, isStart: true),
+            ActivityStopped = span => ThrowIfFromLibrary(span, isStart: false),
         };
         ActivitySource.AddActivityListener(listener);
         await using var server = new ScriptedServer();

@@ -48,13 +48,13 @@ public sealed class InstrumentTests(EmbeddedServerFixture server) : IClassFixtur
         }).UseTestClock().AddLocks();
         await using ServiceProvider provider = services.BuildServiceProvider();
         var factory = provider.GetRequiredService<IMeterFactory>();
-        var heard = new ConcurrentQueue<string>();
+        var received = new ConcurrentQueue<string>();
         string path = $"/{Guid.NewGuid():N}";
         using MeterListener meters = new();
         meters.InstrumentPublished = (instrument, _) =>
         {
             if (ReferenceEquals(instrument.Meter.Scope, factory))
-                heard.Enqueue(instrument.Name);
+                received.Enqueue(instrument.Name);
         };
         meters.Start();
         using ActivityListener spans = new()
@@ -64,7 +64,7 @@ public sealed class InstrumentTests(EmbeddedServerFixture server) : IClassFixtur
             ActivityStopped = span =>
             {
                 if (span.GetTagItem("coordination.path") is string at && at.StartsWith(path, StringComparison.Ordinal))
-                    heard.Enqueue(span.OperationName);
+                    received.Enqueue(span.OperationName);
             },
         };
         ActivitySource.AddActivityListener(spans);
@@ -74,8 +74,8 @@ public sealed class InstrumentTests(EmbeddedServerFixture server) : IClassFixtur
         }
 
         string[] ofRecipes = ["coordination.lock.acquire", "coordination.lock.wait.duration"];
-        Assert.Equal(silent ? [] : ofRecipes, heard.Intersect(ofRecipes).Order(StringComparer.Ordinal));
-        Assert.Equal(silent, heard.IsEmpty);
+        Assert.Equal(silent ? [] : ofRecipes, received.Intersect(ofRecipes).Order(StringComparer.Ordinal));
+        Assert.Equal(silent, received.IsEmpty);
     }
 
     private static string Root()

@@ -23,7 +23,7 @@ public sealed class LoggerTests
             SessionInfo session = await connecting.WaitAsync(Hang.Limit, Cancellation);
 
             var lost = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-            using CancellationTokenRegistration heard = session.Lost.Register(lost.SetResult);
+            using CancellationTokenRegistration received = session.Lost.Register(lost.SetResult);
             clock.Advance(session.Timeout);
             await lost.Task.WaitAsync(Hang.Limit, Cancellation);
         }

@@ -72,16 +72,16 @@ public sealed class EnsembleStatusTests : TlsClientSetup
         var clock = new ObservedTimeProvider();
         await using CoordinationClient plain = TestClient.Create(address, clock: clock);
 
-        EnsembleServer answer = Assert.Single((await secure.GetEnsembleStatusAsync(WithMetrics, Cancellation)).Servers);
+        EnsembleServer response = Assert.Single((await secure.GetEnsembleStatusAsync(WithMetrics, Cancellation)).Servers);
         Task<EnsembleStatus> asking = plain.GetEnsembleStatusAsync(Hasty, Cancellation).AsTask();
         await clock.AdvanceToTimerAsync(Hasty.Timeout);
-        EnsembleServer refusal = Assert.Single((await asking).Servers);
+        EnsembleServer rejection = Assert.Single((await asking).Servers);
 
-        Assert.Equal(ServerRole.Standalone, answer.Role);
-        Assert.Equal(new DateTimeOffset(certificate.NotAfter), answer.CertificateExpiry);
-        Assert.Empty(answer.Metrics);
-        Assert.Equal(ServerRole.Unreachable, refusal.Role);
-        Assert.Contains("TLS", refusal.Problem, StringComparison.Ordinal);
+        Assert.Equal(ServerRole.Standalone, response.Role);
+        Assert.Equal(new DateTimeOffset(certificate.NotAfter), response.CertificateExpiry);
+        Assert.Empty(response.Metrics);
+        Assert.Equal(ServerRole.Unreachable, rejection.Role);
+        Assert.Contains("TLS", rejection.Problem, StringComparison.Ordinal);
     }
 
     [Fact]

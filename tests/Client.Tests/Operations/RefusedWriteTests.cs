@@ -17,13 +17,13 @@ public sealed class RefusedWriteTests
     {
         await using var server = new ScriptedServer();
         await using CoordinationClient client = WithManualPauses(server);
-        using ScriptedServer.Peer peer = await LooksAsync(server, client);
+        using ScriptedServer.Peer peer = await ConnectAndReadStatAsync(server, client);
 
         Task<bool> deleting = client.DeleteAsync("/x", null, Guaranteed, Cancellation).AsTask();
         await peer.ReplyAsync(await peer.ExpectAsync(OpCode.Delete), ErrorCode.NotReadOnly);
-        CoordinationException refusal = await Assert.ThrowsAsync<CoordinationException>(() => deleting.WaitAsync(Hang.Limit, Cancellation));
+        CoordinationException rejection = await Assert.ThrowsAsync<CoordinationException>(() => deleting.WaitAsync(Hang.Limit, Cancellation));
 
-        Assert.Equal(ErrorCode.NotReadOnly, refusal.Code);
+        Assert.Equal(ErrorCode.NotReadOnly, rejection.Code);
         Assert.Equal(1, client.PendingGuaranteedDeletes);
 
         // A server without a quorum rejects even the sync.
@@ -44,7 +44,7 @@ public sealed class RefusedWriteTests
     {
         await using var server = new ScriptedServer();
         await using CoordinationClient client = WithManualPauses(server);
-        using ScriptedServer.Peer peer = await LooksAsync(server, client);
+        using ScriptedServer.Peer peer = await ConnectAndReadStatAsync(server, client);
         Task<bool> deleting = client.DeleteAsync("/x", null, Guaranteed, Cancellation).AsTask();
         await peer.ReplyAsync(await peer.ExpectAsync(OpCode.Delete), ErrorCode.NotReadOnly, zxid: 5);
         await Assert.ThrowsAsync<CoordinationException>(() => deleting.WaitAsync(Hang.Limit, Cancellation));
@@ -65,7 +65,7 @@ public sealed class RefusedWriteTests
     {
         await using var server = new ScriptedServer();
         await using CoordinationClient client = TestClient.Create(server.ConnectionString);
-        ScriptedServer.Peer first = await LooksAsync(server, client);
+        ScriptedServer.Peer first = await ConnectAndReadStatAsync(server, client);
         Task<bool> deleting = client.DeleteAsync("/x", 0, Guaranteed, Cancellation).AsTask();
         await first.ExpectAsync(OpCode.Delete);
         first.Dispose();
@@ -82,7 +82,7 @@ public sealed class RefusedWriteTests
     {
         await using var server = new ScriptedServer();
         await using CoordinationClient client = WithManualPauses(server);
-        using ScriptedServer.Peer peer = await LooksAsync(server, client);
+        using ScriptedServer.Peer peer = await ConnectAndReadStatAsync(server, client);
         Task refusing = RefuseAllAsync(peer);
         for (int i = 0; i < 3; i++)
         {
@@ -142,7 +142,7 @@ public sealed class RefusedWriteTests
         TestClient.From(new() { ConnectionString = server.ConnectionString }, clock: _clock, pauses: _clock);
 
     /// <summary>Connects a client and lets it read the stat of <c>/x</c>.</summary>
-    private static async Task<ScriptedServer.Peer> LooksAsync(ScriptedServer server, CoordinationClient client)
+    private static async Task<ScriptedServer.Peer> ConnectAndReadStatAsync(ScriptedServer server, CoordinationClient client)
     {
         Task<ZnodeStat?> looking = client.ExistsAsync("/x", Cancellation).AsTask();
         ScriptedServer.Peer peer = await server.AcceptSessionAsync(timeout: 60_000);

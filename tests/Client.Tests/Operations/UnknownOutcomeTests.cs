@@ -59,7 +59,7 @@ public sealed class UnknownOutcomeTests
     [Theory]
     [InlineData(ErrorCode.ThrottledOp)]
     [InlineData(ErrorCode.NotReadOnly)]
-    public async Task A_version_checked_write_whose_retry_is_rejected_has_an_unknown_outcome(ErrorCode refusal)
+    public async Task A_version_checked_write_whose_retry_is_rejected_has_an_unknown_outcome(ErrorCode rejection)
     {
         await using var server = new ScriptedServer();
         await using CoordinationClient client = TestClient.Create(server.ConnectionString);
@@ -68,7 +68,7 @@ public sealed class UnknownOutcomeTests
         using (ScriptedServer.Peer first = await server.AcceptSessionAsync())
             await first.ReadRequestAsync();
         using ScriptedServer.Peer second = await server.AcceptSessionAsync();
-        await second.ReplyAsync((await second.ReadRequestAsync()).Header.Xid, refusal);
+        await second.ReplyAsync((await second.ReadRequestAsync()).Header.Xid, rejection);
 
         await Assert.ThrowsAsync<OutcomeUnknownException>(() => writing.WaitAsync(Hang.Limit, Cancellation));
     }

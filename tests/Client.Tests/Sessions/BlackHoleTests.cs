@@ -10,7 +10,7 @@ public sealed class BlackHoleTests
 {
     private static readonly TimeSpan Step = TimeSpan.FromMilliseconds(10);
 
-    private enum Weather
+    private enum NetworkCondition
     {
         Fine,
         Nothing,
@@ -21,7 +21,7 @@ public sealed class BlackHoleTests
         ReconnectToCutOffServer,
 
         /// <summary>The client is paused while time passes.</summary>
-        StandStill,
+        ProcessPause,
     }
 
     [Fact]
@@ -56,7 +56,7 @@ public sealed class BlackHoleTests
         TimeSpan touched = now + TimeSpan.FromMilliseconds(random.Next(50));
         session.EndHandshake(new(0, (int)timeout.TotalMilliseconds, 1, new byte[16], false), touched);
         session.Hold(true, touched);
-        Weather weather = Weather.Fine;
+        NetworkCondition condition = NetworkCondition.Fine;
         TimeSpan changesAt = now;
         TimeSpan woke = now;
         TimeSpan end = now + (timeout * 30);
@@ -64,11 +64,11 @@ public sealed class BlackHoleTests
         {
             if (hostile && now >= changesAt)
             {
-                weather = now > end - (timeout * 3) ? Weather.Nothing : (Weather)random.Next(6);
+                condition = now > end - (timeout * 3) ? NetworkCondition.Nothing : (NetworkCondition)random.Next(6);
                 changesAt = now + (timeout * random.NextDouble() * 0.8);
-                if (weather is Weather.Reconnect or Weather.ReconnectToCutOffServer)
+                if (condition is NetworkCondition.Reconnect or NetworkCondition.ReconnectToCutOffServer)
                     Reconnect(session, onTheWay, now, timeout);
-                if (weather == Weather.StandStill)
+                if (condition == NetworkCondition.ProcessPause)
                     woke = now += timeout * (random.NextDouble() * 1.5);
             }
 
@@ -76,14 +76,14 @@ public sealed class BlackHoleTests
             {
                 onTheWay.Dequeue();
                 if (reply.Request is { } request)
-                    session.Answered(request, new(1, 9, ErrorCode.Ok), now);
+                    session.OnResponse(request, new(1, 9, ErrorCode.Ok), now);
                 else
                     session.PingAnswered(reply.SentAt, now);
             }
 
             if (session.DeadlinePassed(now))
                 return (now, touched + timeout, woke);
-            Send(session, weather, random, onTheWay, now, ref touched);
+            Send(session, condition, random, onTheWay, now, ref touched);
         }
 
         return (TimeSpan.MaxValue, touched + timeout, woke);
@@ -93,7 +93,7 @@ public sealed class BlackHoleTests
     // response is lost.
     private static void Send(
         ClientSession session,
-        Weather weather,
+        NetworkCondition condition,
         Random random,
         PriorityQueue<(PendingRequest? Request, TimeSpan SentAt), TimeSpan> onTheWay,
         TimeSpan now,
@@ -109,15 +109,15 @@ public sealed class BlackHoleTests
         if (due == Heartbeat.Quorum)
             session.ProbeSent(now);
         TimeSpan arrival = now + TimeSpan.FromMilliseconds(random.Next(1, 150));
-        TimeSpan answer = arrival + TimeSpan.FromMilliseconds(random.Next(1, 150));
-        if (due == Heartbeat.Quorum && weather is (Weather.Fine or Weather.Reconnect or Weather.StandStill))
+        TimeSpan response = arrival + TimeSpan.FromMilliseconds(random.Next(1, 150));
+        if (due == Heartbeat.Quorum && condition is (NetworkCondition.Fine or NetworkCondition.Reconnect or NetworkCondition.ProcessPause))
         {
             touched = arrival > touched ? arrival : touched;
-            onTheWay.Enqueue((new InternalRequest<EmptyRecord>(OpCode.Multi, default) { SentAt = now }, now), answer);
+            onTheWay.Enqueue((new InternalRequest<EmptyRecord>(OpCode.Multi, default) { SentAt = now }, now), response);
         }
-        else if (due == Heartbeat.Ping && weather is (Weather.Fine or Weather.StandStill or Weather.CutOffServer or Weather.ReconnectToCutOffServer))
+        else if (due == Heartbeat.Ping && condition is (NetworkCondition.Fine or NetworkCondition.ProcessPause or NetworkCondition.CutOffServer or NetworkCondition.ReconnectToCutOffServer))
         {
-            onTheWay.Enqueue((null, now), answer);
+            onTheWay.Enqueue((null, now), response);
         }
     }
 

@@ -41,8 +41,8 @@ public sealed class ClientSessionTests
         TimeSpan before = SafeUntil;
 
         _session.PingAnswered(At(1), At(1.1));
-        Answer(OpCode.GetData, ErrorCode.Ok, zxid: 5, sentAt: At(2));
-        Answer(OpCode.Sync, ErrorCode.Ok, zxid: 5, sentAt: At(3));
+        Respond(OpCode.GetData, ErrorCode.Ok, zxid: 5, sentAt: At(2));
+        Respond(OpCode.Sync, ErrorCode.Ok, zxid: 5, sentAt: At(3));
 
         Assert.Equal(before, SafeUntil);
     }
@@ -56,7 +56,7 @@ public sealed class ClientSessionTests
     {
         Connect(At(0), At(0));
 
-        Answer(type, error, zxid: 7, sentAt: At(3));
+        Respond(type, error, zxid: 7, sentAt: At(3));
 
         Assert.Equal(At(3) + Timeout - Margin, SafeUntil);
     }
@@ -72,7 +72,7 @@ public sealed class ClientSessionTests
         Connect(At(0), At(0));
         TimeSpan before = SafeUntil;
 
-        Answer(OpCode.Create2, error, zxid, sentAt: At(3));
+        Respond(OpCode.Create2, error, zxid, sentAt: At(3));
 
         Assert.Equal(before, SafeUntil);
     }
@@ -81,9 +81,9 @@ public sealed class ClientSessionTests
     public void A_late_response_to_an_earlier_request_does_not_shorten_the_deadline()
     {
         Connect(At(0), At(0));
-        Answer(OpCode.SetData, ErrorCode.Ok, 8, sentAt: At(4));
+        Respond(OpCode.SetData, ErrorCode.Ok, 8, sentAt: At(4));
 
-        Answer(OpCode.SetData, ErrorCode.Ok, 9, sentAt: At(2));
+        Respond(OpCode.SetData, ErrorCode.Ok, 9, sentAt: At(2));
 
         Assert.Equal(At(4) + Timeout - Margin, SafeUntil);
     }
@@ -129,7 +129,7 @@ public sealed class ClientSessionTests
         _session.Disconnected();
         _session.BeginHandshake(At(1));
         Assert.Equal(HandshakeResult.Resumed, _session.EndHandshake(Response(1, 4 * Timeout), At(1)));
-        Answer(OpCode.SetData, ErrorCode.Ok, zxid: 7, sentAt: At(3));
+        Respond(OpCode.SetData, ErrorCode.Ok, zxid: 7, sentAt: At(3));
 
         Assert.Equal(At(3) + Timeout - Margin, SafeUntil);
         Assert.Equal(At(3) + Timeout - Margin, _session.Deadline.LostAt);
@@ -161,7 +161,7 @@ public sealed class ClientSessionTests
         for (double at = 0.5; at <= 1.5; at += 0.5)
         {
             _session.Sent(needsQuorum: true, At(at));
-            Answer(OpCode.Delete, ErrorCode.NotReadOnly, zxid: 7, sentAt: At(at));
+            Respond(OpCode.Delete, ErrorCode.NotReadOnly, zxid: 7, sentAt: At(at));
             Assert.Equal(Heartbeat.None, _session.DueHeartbeat(At(at)));
         }
 
@@ -186,7 +186,7 @@ public sealed class ClientSessionTests
         Assert.Equal(HandshakeResult.Resumed, _session.EndHandshake(Response(1, Timeout), At(4.5)));
 
         _session.Sent(needsQuorum: true, At(4.5));
-        Answer(OpCode.Delete, ErrorCode.NotReadOnly, zxid: 7, sentAt: At(4.5));
+        Respond(OpCode.Delete, ErrorCode.NotReadOnly, zxid: 7, sentAt: At(4.5));
 
         Assert.Equal(Heartbeat.Quorum, _session.DueHeartbeat(At(4.5)));
     }
@@ -231,7 +231,7 @@ public sealed class ClientSessionTests
         _session.PingAnswered(At(104), At(104));
         Assert.True(_session.DeadlinePassed(At(107)));
 
-        Answer(OpCode.Multi, ErrorCode.Ok, 9, sentAt: At(101));
+        Respond(OpCode.Multi, ErrorCode.Ok, 9, sentAt: At(101));
         Assert.Equal(At(101) + Timeout - Margin, _session.Deadline.LostAt);
     }
 
@@ -239,7 +239,7 @@ public sealed class ClientSessionTests
     public void A_session_presumed_lost_is_resumed_only_to_close_it()
     {
         Connect(At(0), At(0));
-        Answer(OpCode.SetData, ErrorCode.Ok, zxid: 42, sentAt: At(0));
+        Respond(OpCode.SetData, ErrorCode.Ok, zxid: 42, sentAt: At(0));
         _session.Disconnected();
         Assert.True(_session.DeadlinePassed(At(6)));
         _session.PresumeLost();
@@ -263,7 +263,7 @@ public sealed class ClientSessionTests
     {
         Connect(At(0), At(0));
         _session.Hold(held, At(0));
-        Answer(OpCode.SetData, ErrorCode.Ok, zxid: 42, sentAt: At(0));
+        Respond(OpCode.SetData, ErrorCode.Ok, zxid: 42, sentAt: At(0));
         TimeSpan lostAt = _session.Deadline.LostAt;
         _session.Disconnected();
 
@@ -277,7 +277,7 @@ public sealed class ClientSessionTests
     public void Handshakes_rejected_for_a_session_timeout_make_the_client_alternate_with_zxid_zero()
     {
         Connect(At(0), At(0));
-        Answer(OpCode.SetData, ErrorCode.Ok, zxid: 42, sentAt: At(0));
+        Respond(OpCode.SetData, ErrorCode.Ok, zxid: 42, sentAt: At(0));
 
         // Each pass over the server list tries two servers.
         List<long> offers = [];
@@ -361,7 +361,7 @@ public sealed class ClientSessionTests
         session.EndHandshake(Response(1, Timeout) with { ReadOnly = true }, At(0));
         session.Hold(true, At(1));
 
-        session.Answered(new InternalRequest<EmptyRecord>(OpCode.Multi, default) { SentAt = At(5) }, new(1, 7, ErrorCode.NotReadOnly), At(5));
+        session.OnResponse(new InternalRequest<EmptyRecord>(OpCode.Multi, default) { SentAt = At(5) }, new(1, 7, ErrorCode.NotReadOnly), At(5));
 
         Assert.False(session.DeadlinePassed(At(10)));
         Assert.True(session.DeadlinePassed(At(5) + Timeout - Margin));
@@ -388,7 +388,7 @@ public sealed class ClientSessionTests
         Assert.Equal(HandshakeResult.Created, _session.EndHandshake(Response(1, Timeout), answeredAt));
     }
 
-    private void Answer(OpCode type, ErrorCode error, long zxid, TimeSpan sentAt) => _session.Answered(
+    private void Respond(OpCode type, ErrorCode error, long zxid, TimeSpan sentAt) => _session.OnResponse(
         new InternalRequest<EmptyRecord>(type, default) { SentAt = sentAt },
         new(1, zxid, error),
         sentAt + TimeSpan.FromMilliseconds(5));

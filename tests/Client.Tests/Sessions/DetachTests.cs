@@ -16,7 +16,7 @@ public sealed class DetachTests
 
         Task<SessionTicket?> detaching = busy.Loop.DetachAsync();
         using IDisposable hold = client.HoldSession();
-        busy.GoOn();
+        busy.Resume();
 
         await Assert.ThrowsAsync<InvalidOperationException>(() => detaching.WaitAsync(Hang.Limit, Cancellation));
         Task<ZnodeStat?> reading = client.ExistsAsync("/x", Cancellation).AsTask();
@@ -37,7 +37,7 @@ public sealed class DetachTests
 
         Task<SessionTicket?> detaching = busy.Loop.DetachAsync();
         Task creating = client.CreateAsync("/x", cancellationToken: Cancellation).AsTask();
-        busy.GoOn();
+        busy.Resume();
 
         Assert.Equal(77, (await detaching)!.Id);
         await Assert.ThrowsAsync<ObjectDisposedException>(() => creating);
@@ -55,7 +55,7 @@ public sealed class DetachTests
     /// <summary>Blocks the I/O thread, so that the next loop iteration processes everything queued in the meantime together.</summary>
     private sealed class BusySession : IDisposable
     {
-        private readonly ManualResetEventSlim _goOn = new();
+        private readonly ManualResetEventSlim _resume = new();
 
         public required SessionLoop Loop { get; init; }
 
@@ -66,15 +66,15 @@ public sealed class DetachTests
             busy.Loop.Post(() =>
             {
                 began.SetResult();
-                busy._goOn.Wait(Hang.Limit);
+                busy._resume.Wait(Hang.Limit);
             });
             await began.Task;
             return busy;
         }
 
-        public void GoOn() => _goOn.Set();
+        public void Resume() => _resume.Set();
 
         // The event is not disposed, because the I/O thread may still be waking from it.
-        public void Dispose() => GoOn();
+        public void Dispose() => Resume();
     }
 }

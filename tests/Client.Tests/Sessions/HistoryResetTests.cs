@@ -66,7 +66,7 @@ public sealed class HistoryResetTests
     public void A_server_that_was_only_unreachable_is_not_treated_as_reset()
     {
         SeenHistory seen = new(TimeSpan.FromSeconds(10));
-        seen.Answered(42);
+        seen.OnResponse(42);
         seen.HandshakeDropped(TimeSpan.Zero);
         seen.HandshakeDropped(TimeSpan.FromSeconds(10));
         seen.PassFailed();
@@ -184,7 +184,7 @@ public sealed class HistoryResetTests
         await using CoordinationClient client = NewClient(server);
         Task<bool> deleting = await BeginDeleteAsync(server, client);
 
-        using ScriptedServer.Peer replaced = await RefuseUntilBegunAnewAsync(server).WaitAsync(Hang.Limit, stop);
+        using ScriptedServer.Peer replaced = await RejectUntilResetAsync(server).WaitAsync(Hang.Limit, stop);
         await replaced.WriteAsync(new ConnectResponse(0, 60_000, 78, new byte[16], false));
         await ShowAsync(replaced, StatOf(8));
 
@@ -201,7 +201,7 @@ public sealed class HistoryResetTests
         await using CoordinationClient client = NewClient(server);
         Task<bool> deleting = await BeginDeleteAsync(server, client);
 
-        using ScriptedServer.Peer replaced = await RefuseUntilBegunAnewAsync(server, session: 77).WaitAsync(Hang.Limit, stop);
+        using ScriptedServer.Peer replaced = await RejectUntilResetAsync(server, session: 77).WaitAsync(Hang.Limit, stop);
         await replaced.WriteAsync(new ConnectResponse(0, 60_000, 77, new byte[16], false));
         await ShowAsync(replaced, StatOf(8) with { EphemeralOwner = 77 });
         (RequestHeader delete, _) = await replaced.ReadRequestAsync();
@@ -222,7 +222,7 @@ public sealed class HistoryResetTests
         Task<bool> deleting = await BeginDeleteAsync(server, client, ErrorCode.NotReadOnly);
         await Assert.ThrowsAsync<CoordinationException>(() => deleting.WaitAsync(Hang.Limit, stop));
 
-        using ScriptedServer.Peer replaced = await RefuseUntilBegunAnewAsync(server, session: 77).WaitAsync(Hang.Limit, stop);
+        using ScriptedServer.Peer replaced = await RejectUntilResetAsync(server, session: 77).WaitAsync(Hang.Limit, stop);
         await replaced.WriteAsync(new ConnectResponse(0, 60_000, 77, new byte[16], false));
         await ShowAsync(replaced, StatOf(8) with { EphemeralOwner = 77 });
 
@@ -241,7 +241,7 @@ public sealed class HistoryResetTests
         TestClient.Create(server.ConnectionString, static o => o.SessionTimeout = SessionTimeout, _clock);
 
     /// <summary>Reads a znode and starts to delete it. The connection breaks before the response, or after the given error.</summary>
-    private static async Task<Task<bool>> BeginDeleteAsync(ScriptedServer server, CoordinationClient client, ErrorCode? refusal = null)
+    private static async Task<Task<bool>> BeginDeleteAsync(ScriptedServer server, CoordinationClient client, ErrorCode? rejection = null)
     {
         CancellationToken stop = TestContext.Current.CancellationToken;
         Task<ZnodeStat?> looking = client.ExistsAsync("/x", stop).AsTask();
@@ -250,7 +250,7 @@ public sealed class HistoryResetTests
         await looking;
         Task<bool> deleting = client.DeleteAsync("/x", null, new() { Guaranteed = true }, stop).AsTask();
         (RequestHeader delete, _) = await first.ReadRequestAsync();
-        if (refusal is { } error)
+        if (rejection is { } error)
         {
             await first.ReplyAsync(delete.Xid, error, zxid: 40);
             await Task.WhenAny(deleting);
@@ -273,7 +273,7 @@ public sealed class HistoryResetTests
     /// <summary>
     /// Imitates a server with older data, which knows only the given session. It rejects handshakes until the client offers zxid 0.
     /// </summary>
-    private async Task<ScriptedServer.Peer> RefuseUntilBegunAnewAsync(ScriptedServer server, long session = 0)
+    private async Task<ScriptedServer.Peer> RejectUntilResetAsync(ScriptedServer server, long session = 0)
     {
         for (int connection = 1; ; connection++)
         {

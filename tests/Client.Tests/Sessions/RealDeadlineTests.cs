@@ -4,7 +4,7 @@ using Coordination.Testing;
 namespace Coordination.Client.Tests;
 
 /// <summary>The I/O thread wakes for the session deadline in real time.</summary>
-[Collection(nameof(Alone))]
+[Collection(nameof(NonParallel))]
 public sealed class RealDeadlineTests
 {
     [Fact]
@@ -39,7 +39,7 @@ public sealed class RealDeadlineTests
         // The continuation may be running on the I/O thread. Yield, so that the I/O thread can sleep.
         await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding | ConfigureAwaitOptions.ContinueOnCapturedContext);
         var lost = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        using CancellationTokenRegistration heard = session.Lost.Register(lost.SetResult);
+        using CancellationTokenRegistration received = session.Lost.Register(lost.SetResult);
         // Simulates system sleep: the clock jumps, but no timer fires.
         clock.AdjustTime(clock.GetUtcNow().AddSeconds(300));
 

@@ -36,19 +36,19 @@ public sealed class SessionReservationTests
         await connecting;
         using ISessionReservation reservation = client.ReserveSession();
         clock.Advance(Timeout / 5);
-        await AnswerAsync(OpCode.Ping, ErrorCode.Ok);
+        await RespondAsync(OpCode.Ping, ErrorCode.Ok);
         Assert.Null(reservation.TryHold());
 
         Task confirming = reservation.ConfirmAsync(Cancellation).AsTask();
-        await AnswerAsync(OpCode.Multi, ErrorCode.NotReadOnly);
+        await RespondAsync(OpCode.Multi, ErrorCode.NotReadOnly);
 
         Assert.Equal(ErrorCode.NotReadOnly, (await Assert.ThrowsAsync<CoordinationException>(() => confirming)).Code);
         Assert.Null(reservation.TryHold());
 
         // The client now sends a quorum heartbeat, which shows that it treats the session as held.
-        await AnswerAsync(OpCode.Multi, ErrorCode.NotReadOnly);
+        await RespondAsync(OpCode.Multi, ErrorCode.NotReadOnly);
 
-        async Task AnswerAsync(OpCode expected, ErrorCode error)
+        async Task RespondAsync(OpCode expected, ErrorCode error)
         {
             RequestHeader header = ScriptedServer.Peer.Parse<RequestHeader>(await peer.ReadFrameAsync().WaitAsync(Hang.Limit, Cancellation));
             Assert.Equal(expected, header.Type);

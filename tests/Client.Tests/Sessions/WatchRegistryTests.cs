@@ -25,9 +25,9 @@ public sealed class WatchRegistryTests
         Assert.Empty(batch.Data!);
         Assert.Equal(["/a"], batch.PersistentRecursive!);
         _registry.Dispatch(new(WatchEventType.NodeDataChanged, EventState.SyncConnected, "/a"));
-        Assert.Equal(["NodeDataChanged /a"], znode.Heard);
+        Assert.Equal(["NodeDataChanged /a"], znode.Received);
         Assert.True(_registry.Remove(WatchKind.Recursive, "/a", tree));
-        Assert.Equal(["NodeDataChanged /a", "disarmed"], znode.Heard);
+        Assert.Equal(["NodeDataChanged /a", "disarmed"], znode.Received);
         Assert.True(_registry.MayArm("/a"));
     }
 
@@ -71,7 +71,7 @@ public sealed class WatchRegistryTests
         _registry.Dispatch(new(WatchEventType.NodeDataChanged, EventState.SyncConnected, "/a/b"));
         _registry.Dispatch(new(WatchEventType.NodeCreated, EventState.SyncConnected, "/a/b/c"));
 
-        Assert.Equal(["NodeChildrenChanged /a"], children.Heard);
+        Assert.Equal(["NodeChildrenChanged /a"], children.Received);
     }
 
     /// <summary>
@@ -188,14 +188,14 @@ public sealed class WatchRegistryTests
 
     private sealed class Listener : IWatchListener
     {
-        public List<string> Heard { get; } = [];
+        public List<string> Received { get; } = [];
 
-        public void OnEvent(WatchEventType type, string path) => Heard.Add($"{type} {path}");
+        public void OnEvent(WatchEventType type, string path) => Received.Add($"{type} {path}");
 
-        public void OnSuspended() => Heard.Add("suspended");
+        public void OnSuspended() => Received.Add("suspended");
 
-        public void OnReconnected() => Heard.Add("reconnected");
+        public void OnReconnected() => Received.Add("reconnected");
 
-        public void OnDisarmed() => Heard.Add("disarmed");
+        public void OnDisarmed() => Received.Add("disarmed");
     }
 }

@@ -23,13 +23,13 @@ public sealed class OldServerTests
 
         Task<Znode> creating = client.CreateAsync("/y", cancellationToken: Cancellation).AsTask();
         await old.ReplyAsync((await old.ReadRequestAsync()).Header.Xid, ErrorCode.Unimplemented, zxid: -1);
-        ServerTooOldException refusal = await Assert.ThrowsAsync<ServerTooOldException>(() => creating);
+        ServerTooOldException rejection = await Assert.ThrowsAsync<ServerTooOldException>(() => creating);
         old.Dispose();
         using ScriptedServer.Peer next = await server.AcceptSessionAsync();
         (RequestHeader again, _) = await next.ReadRequestAsync();
         await next.ReplyAsync(again.Xid, new ExistsResponse(SomeStat));
 
-        Assert.Equal(new Version(3, 5), refusal.MinimumVersion);
+        Assert.Equal(new Version(3, 5), rejection.MinimumVersion);
         Assert.Equal(OpCode.Exists, again.Type);
         Assert.Equal(SomeStat, await looking);
     }
@@ -68,8 +68,8 @@ public sealed class OldServerTests
         using ScriptedServer.Peer peer = await server.AcceptSessionAsync();
         await peer.ReplyAsync((await peer.ReadRequestAsync()).Header.Xid, ErrorCode.Unimplemented);
 
-        CoordinationException refusal = await Assert.ThrowsAsync<CoordinationException>(() => creating);
+        CoordinationException rejection = await Assert.ThrowsAsync<CoordinationException>(() => creating);
 
-        Assert.Contains("extendedTypesEnabled", refusal.Message, StringComparison.Ordinal);
+        Assert.Contains("extendedTypesEnabled", rejection.Message, StringComparison.Ordinal);
     }
 }

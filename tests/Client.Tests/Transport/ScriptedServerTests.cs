@@ -105,7 +105,7 @@ public sealed class ScriptedServerTests
         using (await server.AcceptSessionAsync(timeout: 1_000))
             _clock.Advance((await connecting).Timeout);
 
-        using ScriptedServer.Peer peer = await TurnAwayUntilReadingIsEnoughAsync(server).WaitAsync(Hang.Limit, Cancellation);
+        using ScriptedServer.Peer peer = await RejectUntilReadOnlyAsync(server).WaitAsync(Hang.Limit, Cancellation);
         await peer.WriteAsync(new ConnectResponse(0, 10_000, 78, new byte[16], true));
 
         Assert.Equal(78, (await client.ConnectAsync(Cancellation)).Id);
@@ -123,7 +123,7 @@ public sealed class ScriptedServerTests
         using (await server.AcceptSessionAsync(timeout: 1_000))
             _clock.Advance((await connecting).Timeout);
 
-        using ScriptedServer.Peer peer = await TurnAwayUntilReadingIsEnoughAsync(server).WaitAsync(Hang.Limit, Cancellation);
+        using ScriptedServer.Peer peer = await RejectUntilReadOnlyAsync(server).WaitAsync(Hang.Limit, Cancellation);
         await peer.WriteAsync(new ConnectResponse(0, 10_000, 78, new byte[16], false));
         using ScriptedServer.Peer closing = await server.AcceptSessionAsync(id: 77);
         (RequestHeader close, _) = await closing.ReadRequestAsync();
@@ -256,10 +256,10 @@ public sealed class ScriptedServerTests
         }
 
         using ScriptedServer.Peer peer = await server.AcceptSessionAsync();
-        foreach (string told in (string[])["u:old", "u:new"])
+        foreach (string reported in (string[])["u:old", "u:new"])
         {
             (RequestHeader auth, byte[] packet) = await peer.ReadRequestAsync();
-            Assert.Equal(told, Encoding.UTF8.GetString(ScriptedServer.Peer.Parse<AuthPacket>(packet).Credentials!));
+            Assert.Equal(reported, Encoding.UTF8.GetString(ScriptedServer.Peer.Parse<AuthPacket>(packet).Credentials!));
             await peer.ReplyAsync(auth.Xid, ErrorCode.Ok, zxid: 0);
         }
 
@@ -429,7 +429,7 @@ public sealed class ScriptedServerTests
     }
 
     /// <summary>Imitates servers without a quorum: closes every connection until the client asks for a new read-only session.</summary>
-    private static async Task<ScriptedServer.Peer> TurnAwayUntilReadingIsEnoughAsync(ScriptedServer server)
+    private static async Task<ScriptedServer.Peer> RejectUntilReadOnlyAsync(ScriptedServer server)
     {
         while (true)
         {

@@ -5,7 +5,7 @@ using Coordination.Testing;
 namespace Coordination.Client.Tests;
 
 /// <summary>The client observes all of its tasks' failures. Otherwise the runtime would report them to the application.</summary>
-[Collection(nameof(Alone))]
+[Collection(nameof(NonParallel))]
 public sealed class UnobservedFailureTests
 {
     [Fact]

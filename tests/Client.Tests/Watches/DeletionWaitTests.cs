@@ -16,17 +16,17 @@ public sealed class DeletionWaitTests
         await using CoordinationClient client = TestClient.Create(server.ConnectionString);
         Task waiting = client.WaitUntilDeletedAsync("/gate", Cancellation).AsTask();
         using ScriptedServer.Peer peer = await server.AcceptSessionAsync();
-        (RequestHeader look, _) = await peer.ReadRequestAsync();
+        (RequestHeader check, _) = await peer.ReadRequestAsync();
 
         await peer.WriteRawAsync(ScriptedServer.Peer.Frame(
             new ReplyHeader(WellKnownXid.Notification, -1, ErrorCode.Ok),
             new WatcherEvent(WatchEventType.NodeDeleted, EventState.SyncConnected, "/gate")));
-        await peer.ReplyAsync(look.Xid, new GetDataResponse([], new(9, 9, 0, 0, 0, 0, 0, 0, 0, 0, 9)));
+        await peer.ReplyAsync(check.Xid, new GetDataResponse([], new(9, 9, 0, 0, 0, 0, 0, 0, 0, 0, 9)));
 
-        (look, _) = await peer.ReadRequestAsync();
-        Assert.Equal(OpCode.GetData, look.Type);
+        (check, _) = await peer.ReadRequestAsync();
+        Assert.Equal(OpCode.GetData, check.Type);
         Assert.False(waiting.IsCompleted);
-        await peer.ReplyAsync(look.Xid, ErrorCode.NoNode);
+        await peer.ReplyAsync(check.Xid, ErrorCode.NoNode);
         await waiting.WaitAsync(Hang.Limit, Cancellation);
     }
 }

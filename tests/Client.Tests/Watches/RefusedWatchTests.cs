@@ -19,7 +19,7 @@ public sealed class RefusedWatchTests
 
         using ScriptedServer.Peer busy = await server.AcceptSessionAsync();
         bool isWatched = false;
-        _ = AnswerAsync(busy, () => isWatched ? New : Old, type =>
+        _ = RespondAsync(busy, () => isWatched ? New : Old, type =>
         {
             isWatched |= type == OpCode.AddWatch;
             return type == OpCode.SetWatches2 ? ErrorCode.ThrottledOp : ErrorCode.Ok;
@@ -41,36 +41,36 @@ public sealed class RefusedWatchTests
         foreach (OpCode way in (OpCode[])[OpCode.SetWatches2, OpCode.AddWatch])
         {
             using ScriptedServer.Peer old = await server.AcceptSessionAsync();
-            Assert.Equal(way, await AnswerAsync(old, static () => Old, Judge));
+            Assert.Equal(way, await RespondAsync(old, static () => Old, Decide));
         }
 
         using ScriptedServer.Peer last = await server.AcceptSessionAsync();
-        Task<OpCode?> answering = AnswerAsync(last, static () => New, Judge);
+        Task<OpCode?> answering = RespondAsync(last, static () => New, Decide);
         await changes.UntilAsync(static change => change.After?.Stat.Mzxid == New);
         Assert.False(answering.IsCompleted);
 
-        static ErrorCode Judge(OpCode type) => type is OpCode.SetWatches2 or OpCode.AddWatch ? ErrorCode.Unimplemented : ErrorCode.Ok;
+        static ErrorCode Decide(OpCode type) => type is OpCode.SetWatches2 or OpCode.AddWatch ? ErrorCode.Unimplemented : ErrorCode.Ok;
     }
 
     private static async Task<Recorder<TreeChange>> FollowedThenCutAsync(CoordinationClient client, ScriptedServer server)
     {
         var changes = new Recorder<TreeChange>(client.ObserveTree("/x"));
         using ScriptedServer.Peer first = await server.AcceptSessionAsync();
-        _ = AnswerAsync(first, static () => Old, static _ => ErrorCode.Ok);
+        _ = RespondAsync(first, static () => Old, static _ => ErrorCode.Ok);
         await changes.UntilAsync(static change => change.Kind == TreeChangeKind.Initialized);
         return changes;
     }
 
     /// <summary>Responds to every request about one znode without children, until the connection closes.</summary>
     /// <returns>The request that was rejected as unimplemented, or null if the client or the test closed the connection.</returns>
-    private static async Task<OpCode?> AnswerAsync(ScriptedServer.Peer peer, Func<long> mzxid, Func<OpCode, ErrorCode> judge)
+    private static async Task<OpCode?> RespondAsync(ScriptedServer.Peer peer, Func<long> mzxid, Func<OpCode, ErrorCode> decide)
     {
         try
         {
             while (true)
             {
                 (RequestHeader header, _) = await peer.ReadRequestAsync();
-                ErrorCode error = judge(header.Type);
+                ErrorCode error = decide(header.Type);
                 ZnodeStat stat = new(Old, mzxid(), 0, 0, 0, 0, 0, 0, 0, 0, Old);
                 if (error == ErrorCode.Ok && header.Type == OpCode.GetData)
                     await peer.ReplyAsync(header.Xid, new GetDataResponse([], stat));

@@ -29,7 +29,7 @@ public sealed class TreeReadCostTests : IAsyncDisposable
         foreach (string path in (string[])["/x/c", "/x/a", "/x/b"])
             await NotifyAsync(peer, WatchEventType.NodeCreated, path);
         await peer.ReplyAsync(list, new GetChildren2Response([], Stat));
-        await AnswerDataAsync(peer, "/x");
+        await RespondWithDataAsync(peer, "/x");
         await changes.UntilAsync(static change => change.Kind == TreeChangeKind.Initialized);
 
         int a = await ExpectAsync(peer, OpCode.GetData, "/x/a");
@@ -49,13 +49,13 @@ public sealed class TreeReadCostTests : IAsyncDisposable
         using var changes = new Recorder<TreeChange>(_client.ObserveTree("/x", new() { MaxDepth = 1 }));
         using ScriptedServer.Peer peer = await _server.AcceptSessionAsync();
         await peer.ReplyAsync((await peer.ReadRequestAsync()).Header.Xid, ErrorCode.Unimplemented);
-        await AnswerRootAsync(peer, ["a"]);
-        await AnswerDataAsync(peer, "/x/a");
+        await RespondToRootAsync(peer, ["a"]);
+        await RespondWithDataAsync(peer, "/x/a");
         await changes.UntilAsync(static change => change.Kind == TreeChangeKind.Initialized);
 
         await NotifyAsync(peer, WatchEventType.NodeChildrenChanged, "/x");
-        await AnswerRootAsync(peer, ["a", "b"]);
-        await AnswerDataAsync(peer, "/x/b");
+        await RespondToRootAsync(peer, ["a", "b"]);
+        await RespondWithDataAsync(peer, "/x/b");
         TreeChange created = await changes.NextAsync();
         Assert.Equal((TreeChangeKind.Created, "/x/b"), (created.Kind, created.Path.Value));
 
@@ -70,13 +70,13 @@ public sealed class TreeReadCostTests : IAsyncDisposable
     private static Task NotifyAsync(ScriptedServer.Peer peer, WatchEventType type, string path) =>
         peer.ReplyAsync(WellKnownXid.Notification, new WatcherEvent(type, EventState.SyncConnected, path), zxid: -1);
 
-    private static async Task AnswerRootAsync(ScriptedServer.Peer peer, string[] children)
+    private static async Task RespondToRootAsync(ScriptedServer.Peer peer, string[] children)
     {
         await peer.ReplyAsync(await ExpectAsync(peer, OpCode.GetChildren2, "/x"), new GetChildren2Response(children, Stat));
-        await AnswerDataAsync(peer, "/x");
+        await RespondWithDataAsync(peer, "/x");
     }
 
-    private static async Task AnswerDataAsync(ScriptedServer.Peer peer, string path) =>
+    private static async Task RespondWithDataAsync(ScriptedServer.Peer peer, string path) =>
         await peer.ReplyAsync(await ExpectAsync(peer, OpCode.GetData, path), new GetDataResponse([], Stat));
 
     // Each of these requests starts with a path and at least one more byte, like GetDataRequest.

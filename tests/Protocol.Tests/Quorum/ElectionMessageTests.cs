@@ -48,10 +48,10 @@ public sealed class ElectionMessageTests
     [Fact]
     public void Random_bytes_cause_at_most_a_format_error()
     {
-        Verify(Generators.Bytes(most: 100), bytes => EndsWell(() => ElectionNotification.Read(bytes)));
-        Verify(Generators.Bytes(most: 100), bytes => EndsWell(() => ElectionGreeting.TryRead(bytes, out _, out _)));
-        Verify(Generators.Bytes(most: 100), bytes => EndsWell(() => ElectionStream.TryRead(bytes, out _, out _)));
-        var greetings = from text in Generators.Bytes(most: 60) from version in Gen.Elements<byte>(0, 1) select Greeting(version, 1, text);
+        Verify(Generators.Bytes(max: 100), bytes => EndsWell(() => ElectionNotification.Read(bytes)));
+        Verify(Generators.Bytes(max: 100), bytes => EndsWell(() => ElectionGreeting.TryRead(bytes, out _, out _)));
+        Verify(Generators.Bytes(max: 100), bytes => EndsWell(() => ElectionStream.TryRead(bytes, out _, out _)));
+        var greetings = from text in Generators.Bytes(max: 60) from version in Gen.Elements<byte>(0, 1) select Greeting(version, 1, text);
         Verify(greetings, bytes => EndsWell(() => ElectionGreeting.TryRead(bytes, out _, out _)));
     }
 

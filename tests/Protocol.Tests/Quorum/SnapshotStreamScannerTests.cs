@@ -86,7 +86,7 @@ public sealed class SnapshotStreamScannerTests
     [Fact]
     public void Scanning_tolerates_random_bytes_and_does_not_buffer_its_input()
     {
-        Verify(Generators.Bytes(most: 200), bytes =>
+        Verify(Generators.Bytes(max: 200), bytes =>
         {
             var scanner = new SnapshotStreamScanner();
             try

@@ -11,14 +11,14 @@ public abstract class BarrierContract(RecipeFixture fixture) : RecipeContract(fi
     [Fact]
     public async Task A_closed_barrier_blocks_waiters_until_it_opens()
     {
-        IDistributedBarrier ours = _one.CreateBarrier(Path);
-        IDistributedBarrier theirs = _two.CreateBarrier(Path);
-        await theirs.WaitAsync().AsTask().WaitAsync(Hang.Limit);
-        Assert.True(await ours.CloseAsync());
-        Assert.False(await theirs.CloseAsync());
+        IDistributedBarrier local = _one.CreateBarrier(Path);
+        IDistributedBarrier remote = _two.CreateBarrier(Path);
+        await remote.WaitAsync().AsTask().WaitAsync(Hang.Limit);
+        Assert.True(await local.CloseAsync());
+        Assert.False(await remote.CloseAsync());
         await _two.SyncAsync(Path);
-        Task waiting = theirs.WaitAsync().AsTask();
-        await Assert.ThrowsAsync<TimeoutException>(async () => await theirs.WaitAsync(TimeSpan.FromMilliseconds(50)));
+        Task waiting = remote.WaitAsync().AsTask();
+        await Assert.ThrowsAsync<TimeoutException>(async () => await remote.WaitAsync(TimeSpan.FromMilliseconds(50)));
         Assert.False(waiting.IsCompleted);
 
         // The barrier's znode is persistent, so it outlives both sessions.
@@ -27,9 +27,9 @@ public abstract class BarrierContract(RecipeFixture fixture) : RecipeContract(fi
         await _one.SyncAsync(Path);
         Assert.False(waiting.IsCompleted);
 
-        Assert.True(await ours.OpenAsync());
+        Assert.True(await local.OpenAsync());
         await waiting.WaitAsync(Hang.Limit);
-        Assert.False(await ours.OpenAsync());
+        Assert.False(await local.OpenAsync());
     }
 
     [Fact]
@@ -76,18 +76,18 @@ public abstract class BarrierContract(RecipeFixture fixture) : RecipeContract(fi
     [Fact]
     public async Task A_participant_that_times_out_or_loses_its_session_is_not_counted()
     {
-        IDistributedDoubleBarrier ours = _one.CreateDoubleBarrier(Path, 2);
-        IDistributedDoubleBarrier theirs = _two.CreateDoubleBarrier(Path, 2);
-        await Assert.ThrowsAsync<TimeoutException>(async () => await ours.EnterAsync(TimeSpan.FromMilliseconds(100)));
+        IDistributedDoubleBarrier local = _one.CreateDoubleBarrier(Path, 2);
+        IDistributedDoubleBarrier remote = _two.CreateDoubleBarrier(Path, 2);
+        await Assert.ThrowsAsync<TimeoutException>(async () => await local.EnterAsync(TimeSpan.FromMilliseconds(100)));
         await RecipeFixture.UntilChildrenAsync(_two, Path, 0);
 
-        Task<IBarrierStay> entering = ours.EnterAsync().AsTask();
+        Task<IBarrierStay> entering = local.EnterAsync().AsTask();
         await RecipeFixture.UntilChildrenAsync(_two, Path, 1);
         string first = (await RecipeFixture.ChildrenAsync(_two, Path)).Single();
         await Fixture.EndSessionAsync(_one);
         await RecipeFixture.UntilAsync(
             async () => await RecipeFixture.ChildrenAsync(_two, Path) is [var name] && name != first, "the participant joins again");
-        await using IBarrierStay stay = await theirs.EnterAsync().AsTask().WaitAsync(Hang.Limit);
+        await using IBarrierStay stay = await remote.EnterAsync().AsTask().WaitAsync(Hang.Limit);
         await using IBarrierStay other = await entering.WaitAsync(Hang.Limit);
 
         // A participant that loses its session inside the barrier does not block the others.

@@ -48,12 +48,12 @@ public sealed class DoubleBarrierFaultTests : IAsyncDisposable
     {
         FakeClient other = _fixture.NewClient();
         Task<IBarrierStay> entering = _fixture.NewClient().CreateDoubleBarrier(Path, 2).EnterAsync().AsTask();
-        IBarrierStay theirs = await other.CreateDoubleBarrier(Path, 2).EnterAsync().AsTask().WaitAsync(Hang.Limit);
-        IBarrierStay ours = await entering.WaitAsync(Hang.Limit);
-        await theirs.DisposeAsync();
+        IBarrierStay remote = await other.CreateDoubleBarrier(Path, 2).EnterAsync().AsTask().WaitAsync(Hang.Limit);
+        IBarrierStay local = await entering.WaitAsync(Hang.Limit);
+        await remote.DisposeAsync();
         await other.CreateAsync($"{Path}/0", default, new() { Kind = CreateKind.Ephemeral });
 
-        await ours.LeaveAsync().AsTask().WaitAsync(Hang.Limit);
+        await local.LeaveAsync().AsTask().WaitAsync(Hang.Limit);
 
         Assert.Equal(["0", "ready"], (await RecipeFixture.ChildrenAsync(other, Path)).Order(StringComparer.Ordinal));
     }
@@ -72,10 +72,10 @@ public sealed class DoubleBarrierFaultTests : IAsyncDisposable
             : Task.CompletedTask;
 
         Task<IBarrierStay> entering = one.CreateDoubleBarrier(Path, 2).EnterAsync().AsTask();
-        IBarrierStay theirs = await two.CreateDoubleBarrier(Path, 2).EnterAsync().AsTask().WaitAsync(Hang.Limit);
-        IBarrierStay ours = await entering.WaitAsync(Hang.Limit);
+        IBarrierStay remote = await two.CreateDoubleBarrier(Path, 2).EnterAsync().AsTask().WaitAsync(Hang.Limit);
+        IBarrierStay local = await entering.WaitAsync(Hang.Limit);
         taken = 0;
-        await Task.WhenAll(ours.LeaveAsync().AsTask(), theirs.LeaveAsync().AsTask()).WaitAsync(Hang.Limit);
+        await Task.WhenAll(local.LeaveAsync().AsTask(), remote.LeaveAsync().AsTask()).WaitAsync(Hang.Limit);
 
         await RecipeFixture.UntilChildrenAsync(two, Path, 0);
     }

@@ -44,7 +44,7 @@ public sealed class ReopenedGateTests
         var waits = new SemaphoreSlim(0);
         var closedAgain = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         int begun = 0;
-        int looks = 0;
+        int checks = 0;
         client.Before = async (step, _, _) =>
         {
             if (step == "wait" && ++begun == 2)
@@ -56,7 +56,7 @@ public sealed class ReopenedGateTests
 
             if (step == "wait")
                 waits.Release();
-            if (step == "exists" && ++looks == 2)
+            if (step == "exists" && ++checks == 2)
                 await closedAgain.Task;
         };
         Task waiting = client.CreateBarrier(Path).WaitAsync().AsTask();

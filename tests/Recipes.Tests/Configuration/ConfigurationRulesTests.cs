@@ -80,16 +80,16 @@ public sealed class ConfigurationRulesTests : IAsyncLifetime
     {
         await WriteAsync("/config/vat", "19");
         await WriteAsync("/config/name", "a");
-        int judged = 0;
+        int validated = 0;
         IConfigurationRoot root = await BuildAsync(s => s.Validate = candidate =>
         {
-            Interlocked.Increment(ref judged);
+            Interlocked.Increment(ref validated);
             if (candidate.GetValue<int>("vat") < 0)
                 throw new ArgumentException("vat must not be negative");
         });
 
         await _client.BeginTransaction().Set("/config/vat", "-1"u8.ToArray()).Set("/config/name", "b"u8.ToArray()).CommitAsync();
-        await UntilAsync(() => Volatile.Read(ref judged) >= 2);
+        await UntilAsync(() => Volatile.Read(ref validated) >= 2);
         Assert.Equal(("19", "a"), (root["vat"], root["name"]));
         await WriteAsync("/config/vat", "20");
 

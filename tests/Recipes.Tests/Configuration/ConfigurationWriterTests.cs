@@ -97,9 +97,9 @@ public sealed class ConfigurationWriterTests : ConfigurationFixture
         await writer.SetAsync("Db:Password", "none");
 
         ConfigurationPlan plan = await writer.PlanRollbackAsync(2);
-        CoordinationException refusal = await Assert.ThrowsAsync<CoordinationException>(() => writer.CommitAsync(plan));
+        CoordinationException rejection = await Assert.ThrowsAsync<CoordinationException>(() => writer.CommitAsync(plan));
 
-        Assert.Contains("ACL of /config/Db/Password", refusal.Message, StringComparison.Ordinal);
+        Assert.Contains("ACL of /config/Db/Password", rejection.Message, StringComparison.Ordinal);
         Assert.Equal("none", (await writer.ReadAsync()).Snapshot.Values["Db:Password"]);
         await writer.RemoveAsync("Db:Password");
         await writer.CommitAsync(await writer.PlanRollbackAsync(2));

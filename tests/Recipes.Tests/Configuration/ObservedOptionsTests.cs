@@ -39,16 +39,16 @@ public sealed class ObservedOptionsTests : IDisposable
     [Fact]
     public async Task A_slow_or_throwing_subscriber_blocks_neither_the_source_nor_other_subscribers()
     {
-        using var goOn = new ManualResetEventSlim();
+        using var resume = new ManualResetEventSlim();
         using IDisposable broken = Values.Subscribe(static broker => _ = broker.Address is null ? 0 : throw new InvalidOperationException("broken"));
-        using IDisposable slow = Values.Subscribe(broker => _ = broker.Address is null || goOn.Wait(Hang.Limit * 2));
+        using IDisposable slow = Values.Subscribe(broker => _ = broker.Address is null || resume.Wait(Hang.Limit * 2));
         using IDisposable sound = Values.Subscribe(Note);
 
         await Task.Run(() => Change("amqp://one")).WaitAsync(Hang.Limit);
         Change("amqp://two");
 
         Assert.Equal((null, "amqp://one", "amqp://two"), (await NextAsync(), await NextAsync(), await NextAsync()));
-        goOn.Set();
+        resume.Set();
     }
 
     [Fact]

@@ -15,7 +15,7 @@ internal sealed record Contention(
     Func<ICoordinationClient, CancellationToken, Task<Acquired>> AcquireAsync,
     Func<ICoordinationClient, Task<IAsyncDisposable>>? CompeteAsync)
 {
-    private static readonly LockOptions Bare = new() { Naming = ContenderNaming.Medallion };
+    private static readonly LockOptions Unprefixed = new() { Naming = ContenderNaming.Medallion };
 
     /// <summary>Every recipe that provides mutual exclusion, by name.</summary>
     public static readonly IReadOnlyDictionary<string, Contention> All = new Dictionary<string, Contention>(StringComparer.Ordinal)
@@ -51,8 +51,8 @@ internal sealed record Contention(
             static async client => await client.CreateSemaphore("/c/leases", 3).AcquireAsync(2)),
         ["bare lock"] = new(
             ["/c/bare"],
-            static async (client, token) => Of(await client.CreateLock("/c/bare", Bare).AcquireAsync(cancellationToken: token)),
-            static async client => await client.CreateLock("/c/bare", Bare).AcquireAsync()),
+            static async (client, token) => Of(await client.CreateLock("/c/bare", Unprefixed).AcquireAsync(cancellationToken: token)),
+            static async client => await client.CreateLock("/c/bare", Unprefixed).AcquireAsync()),
         ["composite"] = new(
             ["/c/first", "/c/second"],
             static async (client, token) =>

@@ -49,9 +49,9 @@ public sealed class EveryStepTests
     private static async Task<bool> ReachesAsync(Contention contention, int step, Fault fault, Func<Exception, bool> mayFail)
     {
         await using var fixture = new FakeFixture();
-        FakeClient rivals = fixture.NewClient();
+        FakeClient competitors = fixture.NewClient();
         FakeClient client = fixture.NewClient();
-        IAsyncDisposable? competitor = contention.CompeteAsync is null ? null : await contention.CompeteAsync(rivals);
+        IAsyncDisposable? competitor = contention.CompeteAsync is null ? null : await contention.CompeteAsync(competitors);
         using var cancel = new CancellationTokenSource();
         bool reached = false;
         int taken = -1;
@@ -88,7 +88,7 @@ public sealed class EveryStepTests
         }
 
         // In the semaphore case, the other client holds a lease that is released only when its session ends.
-        rivals.ExpireSession();
+        competitors.ExpireSession();
         await RecipeFixture.UntilAsync(
             () => Task.FromResult(fixture.Tree.Ephemerals().Count == 0 && client.Holds == 0),
             $"step {step} leaks nothing (znodes: {string.Join(", ", fixture.Tree.Ephemerals())}; session holds: {client.Holds})");

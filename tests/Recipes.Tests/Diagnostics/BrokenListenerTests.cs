@@ -18,15 +18,15 @@ public sealed class BrokenListenerTests : IAsyncDisposable
     {
         await using ServiceProvider services = new ServiceCollection().AddMetrics().BuildServiceProvider();
         var factory = services.GetRequiredService<IMeterFactory>();
-        int heard = 0;
+        int received = 0;
         using MeterListener listener = new();
         listener.InstrumentPublished = (instrument, meters) =>
         {
             if (ReferenceEquals(instrument.Meter.Scope, factory))
                 meters.EnableMeasurementEvents(instrument);
         };
-        listener.SetMeasurementEventCallback<double>((_, _, _, _) => Hear());
-        listener.SetMeasurementEventCallback<long>((_, _, _, _) => Hear());
+        listener.SetMeasurementEventCallback<double>((_, _, _, _) => OnMeasurement());
+        listener.SetMeasurementEventCallback<long>((_, _, _, _) => OnMeasurement());
         listener.Start();
         FakeClient client = _fixture.NewClient();
         var context = new RecipeContext(client, NullLogger.Instance, new RecipeMetrics(factory), TimeProvider.System);
@@ -41,11 +41,11 @@ public sealed class BrokenListenerTests : IAsyncDisposable
         client.NoticeLoss();
 
         await UntilNothingIsLeftAsync(client);
-        Assert.NotEqual(0, heard);
+        Assert.NotEqual(0, received);
 
-        void Hear()
+        void OnMeasurement()
         {
-            Interlocked.Increment(ref heard);
+            Interlocked.Increment(ref received);
             throw new InvalidOperationException("This listener is broken.");
         }
     }
@@ -57,28 +57,28 @@ public sealed class BrokenListenerTests : IAsyncDisposable
     {
         // Other tests use the same activity source, so the listener throws only in this test's async flow.
         var own = new AsyncLocal<bool> { Value = true };
-        int heard = 0;
+        int received = 0;
         using var listener = new ActivityListener
         {
             ShouldListenTo = static source => source.Name == CoordinationDiagnostics.ActivitySourceName,
             Sample = (ref ActivityCreationOptions<ActivityContext> _) => own.Value ? ActivitySamplingResult.AllData : ActivitySamplingResult.None,
-            ActivityStarted = _ => Hear(atBeginning),
-            ActivityStopped = _ => Hear(!atBeginning),
+            ActivityStarted = _ => OnMeasurement(atBeginning),
+            ActivityStopped = _ => OnMeasurement(!atBeginning),
         };
         ActivitySource.AddActivityListener(listener);
         FakeClient client = _fixture.NewClient();
 
         IDistributedLockHandle handle = await client.CreateLock("/locks/x").AcquireAsync();
 
-        Assert.Equal(1, heard);
+        Assert.Equal(1, received);
         await handle.DisposeAsync();
         await UntilNothingIsLeftAsync(client);
 
-        void Hear(bool isBroken)
+        void OnMeasurement(bool isBroken)
         {
             if (!isBroken || !own.Value)
                 return;
-            heard++;
+            received++;
             throw new InvalidOperationException("This listener is broken.");
         }
     }

@@ -140,15 +140,15 @@ public sealed class CircuitBreakerTests : IDisposable
 
     private async Task<HttpStatusCode[]> CallAsync(int times)
     {
-        var answers = new HttpStatusCode[times];
+        var responses = new HttpStatusCode[times];
         for (int i = 0; i < times; i++)
         {
             using var request = new HttpRequestMessage(HttpMethod.Get, "http://orders/");
             using HttpResponseMessage response = await _http.SendAsync(request, Cancellation);
-            answers[i] = response.StatusCode;
+            responses[i] = response.StatusCode;
         }
 
-        return answers;
+        return responses;
     }
 
     /// <summary>Counts requests per port, and fails or ignores those for selected ports.</summary>

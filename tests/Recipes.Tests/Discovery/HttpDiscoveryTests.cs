@@ -30,7 +30,7 @@ public sealed class HttpDiscoveryTests : IAsyncLifetime
         var services = new ServiceCollection();
         services.AddCoordination(_server.ConnectionString).UseTestClock().AddServiceDirectory();
         services.AddSingleton<TimeProvider>(_time).AddSingleton<IServiceDirectory>(
-            static provider => new NotedDirectory(provider.GetRequiredService<ICoordinationClient>().CreateServiceDirectory()));
+            static provider => new RecordingDirectory(provider.GetRequiredService<ICoordinationClient>().CreateServiceDirectory()));
         services.AddHttpClient("shop").AddCoordinationServiceDiscovery().AddCoordinationServiceDiscovery().ConfigurePrimaryHttpMessageHandler(() => _network);
         _services = services.BuildServiceProvider();
     }
@@ -77,11 +77,11 @@ public sealed class HttpDiscoveryTests : IAsyncLifetime
 
         using var request = new HttpRequestMessage(HttpMethod.Post, "http://orders/") { Content = new StringContent("pay") };
         using HttpResponseMessage response = await Http.SendAsync(request, Cancellation);
-        string[] answers = await Task.WhenAll(Enumerable.Range(0, 10).Select(_ => GetAsync("http://orders/")));
+        string[] responses = await Task.WhenAll(Enumerable.Range(0, 10).Select(_ => GetAsync("http://orders/")));
 
         Assert.Equal(HttpStatusCode.OK, response.StatusCode);
         Assert.Equal("http://orders/", request.RequestUri!.AbsoluteUri);
-        Assert.All(answers, static answer => Assert.Equal("http://10.0.0.1:1002/", answer));
+        Assert.All(responses, static answer => Assert.Equal("http://10.0.0.1:1002/", answer));
         Assert.InRange(_network.Refused, 1, 2);
     }
 
@@ -93,9 +93,9 @@ public sealed class HttpDiscoveryTests : IAsyncLifetime
         _network.Unreachable.Add(1001);
         _network.AddedQuery = "?key=1";
 
-        string[] answers = [await GetAsync("http://orders/"), await GetAsync("http://orders/")];
+        string[] responses = [await GetAsync("http://orders/"), await GetAsync("http://orders/")];
 
-        Assert.All(answers, static answer => Assert.Equal("http://10.0.0.1:1002/?key=1", answer));
+        Assert.All(responses, static answer => Assert.Equal("http://10.0.0.1:1002/?key=1", answer));
     }
 
     [Fact]
@@ -105,9 +105,9 @@ public sealed class HttpDiscoveryTests : IAsyncLifetime
         await RegisterAsync("orders", "two", port: 1002);
         _network.Dead.Add(1001);
 
-        string[] answers = [await GetAsync("http://orders/"), await GetAsync("http://orders/"), await GetAsync("http://orders/")];
+        string[] responses = [await GetAsync("http://orders/"), await GetAsync("http://orders/"), await GetAsync("http://orders/")];
 
-        Assert.All(answers, static answer => Assert.Equal("http://10.0.0.1:1002/", answer));
+        Assert.All(responses, static answer => Assert.Equal("http://10.0.0.1:1002/", answer));
         Assert.Equal(1, _network.Refused);
     }
 
@@ -117,9 +117,9 @@ public sealed class HttpDiscoveryTests : IAsyncLifetime
         await RegisterAsync("orders", "one", port: 1001);
         await RegisterAsync("orders", "two", sslPort: 1002);
 
-        string[] answers = [await GetAsync("https://orders/"), await GetAsync("https://orders/"), await GetAsync("https://orders/")];
+        string[] responses = [await GetAsync("https://orders/"), await GetAsync("https://orders/"), await GetAsync("https://orders/")];
 
-        Assert.All(answers, static answer => Assert.Equal("https://10.0.0.1:1002/", answer));
+        Assert.All(responses, static answer => Assert.Equal("https://10.0.0.1:1002/", answer));
     }
 
     [Theory]
@@ -139,9 +139,9 @@ public sealed class HttpDiscoveryTests : IAsyncLifetime
         await RegisterAsync("orders", "two", port: 1002);
         Assert.Equal(2, (await _registrar.CreateServiceDirectory().GetInstancesAsync("orders", Cancellation)).Count);
 
-        string[] answers = [await GetAsync("http://orders/"), await GetAsync("http://orders/"), await GetAsync("http://orders/")];
+        string[] responses = [await GetAsync("http://orders/"), await GetAsync("http://orders/"), await GetAsync("http://orders/")];
 
-        Assert.All(answers, static answer => Assert.Equal("http://10.0.0.1:1002/", answer));
+        Assert.All(responses, static answer => Assert.Equal("http://10.0.0.1:1002/", answer));
     }
 
     /// <summary>Uses .NET's own handler, which follows redirects automatically.</summary>
@@ -204,7 +204,7 @@ public sealed class HttpDiscoveryTests : IAsyncLifetime
     public async Task A_request_to_a_service_without_instances_times_out_and_names_the_service()
     {
         Task request = GetAsync("https+http://nobody");
-        var directory = (NotedDirectory)_services.GetRequiredService<IServiceDirectory>();
+        var directory = (RecordingDirectory)_services.GetRequiredService<IServiceDirectory>();
         await RecipeFixture.UntilAsync(() => directory.HasDelivered, "the empty list is known");
 
         await _time.AdvanceToTimerAsync(TimeSpan.FromSeconds(5));

@@ -135,8 +135,8 @@ public sealed class PickerTests : IDisposable
 
         IServiceCall[] calls = [.. Enumerable.Range(0, 400).Select(_ => picker.BeginCall("hot")!)];
 
-        int most = calls.GroupBy(static c => c.Instance.Id).Max(static group => group.Count());
-        Assert.InRange(most, 101, 126);
+        int max = calls.GroupBy(static c => c.Instance.Id).Max(static group => group.Count());
+        Assert.InRange(max, 101, 126);
         Assert.Equal(4, calls.DistinctBy(static c => c.Instance.Id).Count());
     }
 

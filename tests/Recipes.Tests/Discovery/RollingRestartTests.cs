@@ -21,7 +21,7 @@ public sealed class RollingRestartTests(ITestOutputHelper output) : IAsyncLifeti
     private static readonly int Rounds = TestScale.Of(1, 2, 10);
     private static readonly TimeSpan Drain = TimeSpan.FromHours(1);
 
-    private readonly ConcurrentDictionary<string, int> _answers = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<string, int> _responses = new(StringComparer.Ordinal);
     private readonly ConcurrentQueue<string> _failures = new();
     private readonly List<(WebApplication Application, int Port)> _running = [];
     private readonly int[] _turns = new int[Callers];
@@ -35,7 +35,7 @@ public sealed class RollingRestartTests(ITestOutputHelper output) : IAsyncLifeti
         var services = new ServiceCollection();
         services.AddCoordination(_server.ConnectionString).UseTestClock().AddServiceDirectory();
         services.AddSingleton<IServiceDirectory>(
-            static provider => new NotedDirectory(provider.GetRequiredService<ICoordinationClient>().CreateServiceDirectory()));
+            static provider => new RecordingDirectory(provider.GetRequiredService<ICoordinationClient>().CreateServiceDirectory()));
         services.AddHttpClient("caller").AddCoordinationServiceDiscovery()
             .UseSocketsHttpHandler((handler, _) => handler.ConnectCallback = ConnectAsync);
         _caller = services.BuildServiceProvider();
@@ -57,8 +57,8 @@ public sealed class RollingRestartTests(ITestOutputHelper output) : IAsyncLifeti
             _running.Add(await StartAsync($"0-{i}"));
         for (int i = 0; i < Instances; i++)
             await AnsweredAsync($"0-{i}");
-        using var over = new CancellationTokenSource();
-        Task[] callers = [.. Enumerable.Range(0, Callers).Select(number => Task.Run(() => CallAsync(number, over.Token)))];
+        using var stop = new CancellationTokenSource();
+        Task[] callers = [.. Enumerable.Range(0, Callers).Select(number => Task.Run(() => CallAsync(number, stop.Token)))];
 
         for (int round = 1; round <= Rounds; round++)
         {
@@ -75,11 +75,11 @@ public sealed class RollingRestartTests(ITestOutputHelper output) : IAsyncLifeti
             }
         }
 
-        await over.CancelAsync();
+        await stop.CancelAsync();
         await Task.WhenAll(callers);
-        output.WriteLine($"{_answers.Values.Sum()} requests through {Rounds * Instances} restarts, {_failures.Count} failures");
+        output.WriteLine($"{_responses.Values.Sum()} requests through {Rounds * Instances} restarts, {_failures.Count} failures");
         Assert.Empty(_failures);
-        Assert.Equal((Rounds + 1) * Instances, _answers.Count);
+        Assert.Equal((Rounds + 1) * Instances, _responses.Count);
     }
 
     /// <summary>Waits until an instance has served a request, which shows that the callers have discovered it.</summary>
@@ -87,7 +87,7 @@ public sealed class RollingRestartTests(ITestOutputHelper output) : IAsyncLifeti
         async () =>
         {
             await CallOnceAsync();
-            return _answers.ContainsKey(instance);
+            return _responses.ContainsKey(instance);
         },
         $"{instance} has served a request");
 
@@ -96,7 +96,7 @@ public sealed class RollingRestartTests(ITestOutputHelper output) : IAsyncLifeti
     /// </summary>
     private async Task ForgottenAsync(int port)
     {
-        var directory = (NotedDirectory)_caller.GetRequiredService<IServiceDirectory>();
+        var directory = (RecordingDirectory)_caller.GetRequiredService<IServiceDirectory>();
         await RecipeFixture.UntilAsync(() => !directory.Lists(port), $"{port} is not listed any more");
 
         // Waits for two calls per caller: the one in flight, and one more in case a connection was still being opened for it.
@@ -106,9 +106,9 @@ public sealed class RollingRestartTests(ITestOutputHelper output) : IAsyncLifeti
             "all calls have ended");
     }
 
-    private async Task CallAsync(int number, CancellationToken over)
+    private async Task CallAsync(int number, CancellationToken stop)
     {
-        while (!over.IsCancellationRequested)
+        while (!stop.IsCancellationRequested)
         {
             await CallOnceAsync();
             Interlocked.Increment(ref _turns[number]);
@@ -121,7 +121,7 @@ public sealed class RollingRestartTests(ITestOutputHelper output) : IAsyncLifeti
         {
             HttpClient http = _caller.GetRequiredService<IHttpClientFactory>().CreateClient("caller");
             string instance = await http.GetStringAsync(new Uri("https+http://shop/name"), Cancellation);
-            _answers.AddOrUpdate(instance, 1, static (_, count) => count + 1);
+            _responses.AddOrUpdate(instance, 1, static (_, count) => count + 1);
         }
         catch (HttpRequestException e)
         {

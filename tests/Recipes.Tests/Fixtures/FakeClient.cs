@@ -186,7 +186,7 @@ internal sealed class FakeClient : ICoordinationClient
             // Remembers the czxid, so that a znode recreated in the meantime is not deleted.
             long meant = _tree.Find(path)?.Stat.Czxid ?? 0;
             Task<bool> deleting = DeleteAfterOutageAsync(path, meant);
-            return IsFull ? throw NoRoom(path) : await deleting;
+            return IsFull ? throw DiskFullError(path) : await deleting;
         }
 
         await StepAsync(Before, "delete", path, cancellationToken);
@@ -324,7 +324,7 @@ internal sealed class FakeClient : ICoordinationClient
     }
 
     /// <summary>Creates the error that a server with a full disk returns.</summary>
-    public static CoordinationException NoRoom(ZnodePath path) => new(ErrorCode.NotReadOnly, "The disk is full.", path);
+    public static CoordinationException DiskFullError(ZnodePath path) => new(ErrorCode.NotReadOnly, "The disk is full.", path);
 
     private async Task<bool> DeleteAfterOutageAsync(ZnodePath path, long czxid)
     {

@@ -8,20 +8,20 @@ internal sealed class FakeTransaction(FakeClient client, FakeTree tree) : IZnode
 {
     private const int AnyVersion = -1;
 
-    private readonly List<(Func<ErrorCode> Look, Action Write)> _operations = [];
+    private readonly List<(Func<ErrorCode> Validate, Action Write)> _operations = [];
     private readonly List<IFenced> _guards = [];
 
-    public IZnodeTransaction Check(ZnodePath path, int version) => Add(() => Demand(path, version), static () => { });
+    public IZnodeTransaction Check(ZnodePath path, int version) => Add(() => CheckVersion(path, version), static () => { });
 
     public IZnodeTransaction Create(ZnodePath path, ReadOnlyMemory<byte> data = default, CreateOptions? options = null) => Add(
         () => options is { Kind: CreateKind.PersistentSequential } || tree.Find(path) is null ? ErrorCode.Ok : ErrorCode.NodeExists,
         () => tree.Create(path, data, options ?? new(), client.Session.Id));
 
     public IZnodeTransaction Set(ZnodePath path, ReadOnlyMemory<byte> data, int? expectedVersion = null) =>
-        Add(() => Demand(path, expectedVersion ?? AnyVersion), () => tree.Set(path, data, expectedVersion));
+        Add(() => CheckVersion(path, expectedVersion ?? AnyVersion), () => tree.Set(path, data, expectedVersion));
 
     public IZnodeTransaction Delete(ZnodePath path, int? expectedVersion = null) =>
-        Add(() => Demand(path, expectedVersion ?? AnyVersion), () => tree.Delete(path));
+        Add(() => CheckVersion(path, expectedVersion ?? AnyVersion), () => tree.Delete(path));
 
     public IZnodeTransaction GuardedBy(IFenced holder)
     {
@@ -44,13 +44,13 @@ internal sealed class FakeTransaction(FakeClient client, FakeTree tree) : IZnode
     private static ErrorCode ErrorAt(int index, int failed, ErrorCode error) =>
         index < failed ? ErrorCode.Ok : index == failed ? error : ErrorCode.RuntimeInconsistency;
 
-    private FakeTransaction Add(Func<ErrorCode> look, Action write)
+    private FakeTransaction Add(Func<ErrorCode> inspect, Action write)
     {
-        _operations.Add((look, write));
+        _operations.Add((inspect, write));
         return this;
     }
 
-    private ErrorCode Demand(ZnodePath path, int version) => tree.Find(path) switch
+    private ErrorCode CheckVersion(ZnodePath path, int version) => tree.Find(path) switch
     {
         null => ErrorCode.NoNode,
         { } znode when version != AnyVersion && version != znode.Stat.Version => ErrorCode.BadVersion,
@@ -62,7 +62,7 @@ internal sealed class FakeTransaction(FakeClient client, FakeTree tree) : IZnode
     {
         for (int i = 0; i < _operations.Count; i++)
         {
-            if (_operations[i].Look() is not ErrorCode.Ok and var error)
+            if (_operations[i].Validate() is not ErrorCode.Ok and var error)
                 return (i, error);
         }
 

@@ -11,7 +11,7 @@ public sealed class DeletionGuardTests
     [InlineData(typeof(SessionLostException), true)]
     [InlineData(typeof(ObjectDisposedException), false)]
     [InlineData(typeof(OperationCanceledException), false)]
-    public async Task The_deletion_guard_fires_only_on_deletion_or_session_loss(Type? end, bool tells)
+    public async Task The_deletion_guard_fires_only_on_deletion_or_session_loss(Type? end, bool notifies)
     {
         Task waiting = end is null
             ? Task.CompletedTask
@@ -20,10 +20,10 @@ public sealed class DeletionGuardTests
 #pragma warning disable CA2012 // The substitute records the call; its result is not awaited.
         client.WaitUntilDeletedAsync("/node", Arg.Any<CancellationToken>()).Returns(new ValueTask(waiting));
 #pragma warning restore CA2012
-        int told = 0;
+        int reported = 0;
 
-        await new DeletionGuard(RecipeContext.Of(client), "/node", () => told++).WatchAsync(TestContext.Current.CancellationToken);
+        await new DeletionGuard(RecipeContext.Of(client), "/node", () => reported++).WatchAsync(TestContext.Current.CancellationToken);
 
-        Assert.Equal(tells ? 1 : 0, told);
+        Assert.Equal(notifies ? 1 : 0, reported);
     }
 }

@@ -166,7 +166,7 @@ public sealed class PersistentNodeFaultTests : IAsyncDisposable
     [Theory]
     [InlineData(JuteReader.DefaultMaxBuffer, ErrorCode.BadArguments, 1)]
     [InlineData(int.MaxValue, ErrorCode.ConnectionLoss, 4)]
-    public async Task Oversized_data_is_reported_without_repeatedly_breaking_the_connection(int limit, ErrorCode told, int connections)
+    public async Task Oversized_data_is_reported_without_repeatedly_breaking_the_connection(int limit, ErrorCode reported, int connections)
     {
         await using EmbeddedServer server = await FrozenTime.StartServerAsync();
         await using FaultProxy proxy = FaultProxy.Start(server.ConnectionString);
@@ -175,7 +175,7 @@ public sealed class PersistentNodeFaultTests : IAsyncDisposable
 
         PersistentNodeStatus status = await node.Status.FirstAsync(static status => status.Error is not null).Timeout(Hang.Limit).ToTask();
 
-        Assert.Equal(told, Assert.IsAssignableFrom<CoordinationException>(status.Error).Code);
+        Assert.Equal(reported, Assert.IsAssignableFrom<CoordinationException>(status.Error).Code);
         Assert.InRange(proxy.AcceptedConnections, 1, connections);
     }
 
@@ -191,14 +191,14 @@ public sealed class PersistentNodeFaultTests : IAsyncDisposable
         await using var node = new PersistentNode(
             new(client, NullLogger.Instance, RecipeMetrics.Shared, new FakeTimeProvider()), Path, default, new() { Ephemeral = ephemeral });
         await node.WaitUntilPresentAsync().AsTask().WaitAsync(Hang.Limit);
-        var room = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        (client.Outage, client.IsFull) = (room.Task, true);
+        var space = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        (client.Outage, client.IsFull) = (space.Task, true);
 
         await node.DisposeAsync().AsTask().WaitAsync(Hang.Limit);
 
         Assert.NotNull(_fixture.Tree.Find(Path));
         Assert.False(KeptPaths.TryTake(client, Path, this));
-        room.SetResult();
+        space.SetResult();
         await RecipeFixture.UntilAsync(() => KeptPaths.TryTake(client, Path, this), "the path is free");
         Assert.Null(_fixture.Tree.Find(Path));
     }

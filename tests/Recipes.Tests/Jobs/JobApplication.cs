@@ -25,7 +25,7 @@ internal sealed class JobApplication : IAsyncDisposable
     public static readonly DateTimeOffset Start = new(2030, 1, 1, 0, 0, 0, TimeSpan.Zero);
 
     private readonly Channel<JobAttempt> _attempts = Channel.CreateUnbounded<JobAttempt>();
-    private readonly TaskCompletionSource _over = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource _stop = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly List<IHost> _hosts = [];
 
     public FakeTimeProvider Time { get; } = new(Start);
@@ -66,7 +66,7 @@ internal sealed class JobApplication : IAsyncDisposable
         {
             var attempt = new JobAttempt(context, client, token);
             _attempts.Writer.TryWrite(attempt);
-            await await Task.WhenAny(attempt.End.Task, _over.Task);
+            await await Task.WhenAny(attempt.End.Task, _stop.Task);
         }
     }
 
@@ -87,7 +87,7 @@ internal sealed class JobApplication : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        _over.SetResult();
+        _stop.SetResult();
         foreach (IHost host in _hosts)
         {
             await host.StopAsync();

@@ -73,7 +73,7 @@ public abstract class CompositeLockContract(RecipeFixture fixture) : RecipeContr
         async Task ContendAsync(ICoordinationClient client, int[] order)
         {
             IDistributedCompositeLock composite = client.CreateCompositeLock([.. order.Select(static i => Paths[i])]);
-            for (int turn = 0; turn < 10; turn++)
+            for (int iteration = 0; iteration < 10; iteration++)
             {
                 await using IDistributedCompositeLockHandle handle = await composite.AcquireAsync();
                 Assert.Equal(1, Interlocked.Increment(ref inside));

@@ -16,12 +16,12 @@ public sealed class DowngradeFaultTests
     {
         await using var fixture = new FakeFixture();
         FakeClient holder = fixture.NewClient();
-        FakeClient asker = fixture.NewClient();
-        var over = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        FakeClient requester = fixture.NewClient();
+        var stop = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         IDistributedWriteLockHandle writing = await holder.CreateReaderWriterLock(Path).AcquireWriteLockAsync();
-        holder.Outage = over.Task;
+        holder.Outage = stop.Task;
         Task<IDistributedLockHandle>? downgrading = null;
-        asker.Before = async (step, _, _) =>
+        requester.Before = async (step, _, _) =>
         {
             if (step != "set" || downgrading is not null)
                 return;
@@ -29,8 +29,8 @@ public sealed class DowngradeFaultTests
             await RecipeFixture.UntilChildrenAsync(holder, Path, 2);
         };
 
-        Assert.True(await asker.CreateReaderWriterLock(Path).RequestReleaseAsync());
-        over.SetResult();
+        Assert.True(await requester.CreateReaderWriterLock(Path).RequestReleaseAsync());
+        stop.SetResult();
 
         await using IDistributedLockHandle reading = await downgrading!.WaitAsync(Hang.Limit);
         await RecipeFixture.UntilCancelledAsync(reading.ReleaseRequestedToken);

@@ -48,8 +48,8 @@ public sealed class HerdTests(ITestOutputHelper output)
                 Assert.True(left == 0 || await news.WaitAsync(Hang.Limit, Cancellation), $"None of {left} waiters got the lock.");
 
                 // The releasing client may be notified about its own znode. The only other client to be notified is the new holder.
-                IEnumerable<int> told = _events.Where(one => one.Connection != hold.Connection).Select(static one => one.Connection);
-                Assert.Equal(holds.Select(static next => next.Connection), told);
+                IEnumerable<int> reported = _events.Where(one => one.Connection != hold.Connection).Select(static one => one.Connection);
+                Assert.Equal(holds.Select(static next => next.Connection), reported);
                 Assert.All(_events, one => Assert.Equal(path, one.Path));
                 _events.Clear();
             }
@@ -71,8 +71,8 @@ public sealed class HerdTests(ITestOutputHelper output)
 
     private static async Task<int> CountWatchesAsync(int port)
     {
-        string answer = await FourLetterWord.SendCommandAsync(port, "mntr", Cancellation);
-        return int.Parse(answer.Split('\n').Single(static line => line.StartsWith("zk_watch_count", StringComparison.Ordinal)).Split('\t')[1]);
+        string response = await FourLetterWord.SendCommandAsync(port, "mntr", Cancellation);
+        return int.Parse(response.Split('\n').Single(static line => line.StartsWith("zk_watch_count", StringComparison.Ordinal)).Split('\t')[1]);
     }
 
     private FrameVerdict Note(ProxiedFrame frame)

@@ -10,7 +10,7 @@ namespace Coordination.Recipes.Tests;
 public sealed class LocalQueueTests
 {
     private const string Path = "/locks/queue";
-    private const int Crowd = 60;
+    private const int ContenderCount = 60;
 
     [Fact]
     public async Task A_waiter_whose_znode_was_deleted_rejoins_instead_of_taking_the_lock()
@@ -43,11 +43,11 @@ public sealed class LocalQueueTests
         using var cancel = new CancellationTokenSource();
         IDistributedLock mutex = log.Client.CreateLock(Path);
         Task<IDistributedLockHandle>[] leavers = await QueueAsync(log, 1, () => mutex.AcquireAsync(cancellationToken: cancel.Token));
-        Task<IDistributedLockHandle>[] waiters = await QueueAsync(log, 1 + Crowd, () => mutex.AcquireAsync());
+        Task<IDistributedLockHandle>[] waiters = await QueueAsync(log, 1 + ContenderCount, () => mutex.AcquireAsync());
 
         await cancel.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => Task.WhenAll(leavers));
-        await RecipeFixture.UntilChildrenAsync(log.Other, Path, 1 + Crowd);
+        await RecipeFixture.UntilChildrenAsync(log.Other, Path, 1 + ContenderCount);
         Assert.Null(await mutex.TryAcquireAsync());
 
         Assert.DoesNotContain(waiters, static waiter => waiter.IsCompleted);
@@ -103,12 +103,12 @@ public sealed class LocalQueueTests
         await using RequestLog log = await RequestLog.StartAsync();
         IDistributedLockHandle held = await log.Other.CreateLock(Path).AcquireAsync();
         IDistributedLock mutex = log.Client.CreateLock(Path);
-        Task[] waiters = [.. Enumerable.Range(0, Crowd).Select(async _ => await (await mutex.AcquireAsync()).DisposeAsync())];
-        await RecipeFixture.UntilChildrenAsync(log.Other, Path, 1 + Crowd);
+        Task[] waiters = [.. Enumerable.Range(0, ContenderCount).Select(async _ => await (await mutex.AcquireAsync()).DisposeAsync())];
+        await RecipeFixture.UntilChildrenAsync(log.Other, Path, 1 + ContenderCount);
 
         Assert.True(await log.Server.ExpireSessionAsync(log.Client.Session.Id));
         await log.Other.SyncAsync(Path);
-        await RecipeFixture.UntilChildrenAsync(log.Other, Path, 1 + Crowd);
+        await RecipeFixture.UntilChildrenAsync(log.Other, Path, 1 + ContenderCount);
 
         Assert.DoesNotContain(waiters, static waiter => waiter.IsCompleted);
         await held.DisposeAsync();
@@ -138,8 +138,8 @@ public sealed class LocalQueueTests
     private static async Task<Task<IDistributedLockHandle>[]> QueueAsync(RequestLog log, int present, Func<ValueTask<IDistributedLockHandle>> acquire)
     {
         // Without a synchronization context, each call sends its create before it returns.
-        Task<IDistributedLockHandle>[] waiters = await Task.Run(() => Enumerable.Range(0, Crowd).Select(_ => acquire().AsTask()).ToArray());
-        await RecipeFixture.UntilChildrenAsync(log.Other, Path, present + Crowd);
+        Task<IDistributedLockHandle>[] waiters = await Task.Run(() => Enumerable.Range(0, ContenderCount).Select(_ => acquire().AsTask()).ToArray());
+        await RecipeFixture.UntilChildrenAsync(log.Other, Path, present + ContenderCount);
         return waiters;
     }
 

@@ -271,17 +271,17 @@ public abstract partial class LockContract(RecipeFixture fixture) : RecipeContra
         using var cancel = new CancellationTokenSource();
         Task givesUp = _two.CreateLock(Path).AcquireAsync(cancellationToken: cancel.Token).AsTask();
         await RecipeFixture.UntilChildrenAsync(_one, Path, 2);
-        var heard = new Positions();
+        var received = new Positions();
 
-        Task<IDistributedLockHandle> waiting = _two.CreateLock(Path).AcquireAsync(heard, timeout: null, CancellationToken.None).AsTask();
-        await heard.UntilAsync(2);
+        Task<IDistributedLockHandle> waiting = _two.CreateLock(Path).AcquireAsync(received, timeout: null, CancellationToken.None).AsTask();
+        await received.UntilAsync(2);
         await cancel.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => givesUp);
-        await heard.UntilAsync(1);
+        await received.UntilAsync(1);
         await holder.DisposeAsync();
 
         await using IDistributedLockHandle handle = await waiting.WaitAsync(Hang.Limit);
-        Assert.Equal([2, 1], heard.WhileWaiting);
+        Assert.Equal([2, 1], received.WhileWaiting);
     }
 
     [Fact]

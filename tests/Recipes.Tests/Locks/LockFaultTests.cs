@@ -100,7 +100,7 @@ public sealed class LockFaultTests : IAsyncDisposable
     {
         FakeClient client = _fixture.NewClient();
         await using IDistributedLockHandle handle = await client.CreateLock(Path).AcquireAsync();
-        client.Before = static (step, path, _) => step == "multi" ? throw FakeClient.NoRoom(path) : Task.CompletedTask;
+        client.Before = static (step, path, _) => step == "multi" ? throw FakeClient.DiskFullError(path) : Task.CompletedTask;
 
         Assert.True(await handle.ConfirmAsync());
         await _fixture.NewClient().DeleteAsync(handle.HolderPath!.Value);
@@ -114,7 +114,7 @@ public sealed class LockFaultTests : IAsyncDisposable
         FakeClient client = _fixture.NewClient();
         IDistributedWriteLockHandle writing = await client.CreateReaderWriterLock(Path).AcquireWriteLockAsync();
         await using IDistributedLockHandle reading = await writing.DowngradeToReadLockAsync();
-        client.Before = static (step, path, _) => step == "multi" ? throw FakeClient.NoRoom(path) : Task.CompletedTask;
+        client.Before = static (step, path, _) => step == "multi" ? throw FakeClient.DiskFullError(path) : Task.CompletedTask;
 
         Assert.True(await reading.ConfirmAsync());
         await _fixture.NewClient().DeleteAsync(reading.HolderPath!.Value);
@@ -127,7 +127,7 @@ public sealed class LockFaultTests : IAsyncDisposable
     {
         FakeClient client = _fixture.NewClient();
         await using IDistributedCompositeLockHandle handle = await client.CreateCompositeLock([Path, "/locks/other"]).AcquireAsync();
-        client.Before = static (step, path, _) => step == "multi" ? throw FakeClient.NoRoom(path) : Task.CompletedTask;
+        client.Before = static (step, path, _) => step == "multi" ? throw FakeClient.DiskFullError(path) : Task.CompletedTask;
 
         Assert.True(await handle.ConfirmAsync());
         await _fixture.NewClient().DeleteAsync(handle.Holds[1].HolderPath!.Value);
@@ -218,7 +218,7 @@ public sealed class LockFaultTests : IAsyncDisposable
         int entries = 0;
         client.Before = (step, path, _) => step != "create" || ++entries > 2
             ? Task.CompletedTask
-            : throw (entries == 1 ? new ConnectionUnavailableException("No server responds.", path) : FakeClient.NoRoom(path));
+            : throw (entries == 1 ? new ConnectionUnavailableException("No server responds.", path) : FakeClient.DiskFullError(path));
 
         client.ExpireSession();
         await held.DisposeAsync();

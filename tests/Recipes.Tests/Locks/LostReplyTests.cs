@@ -17,19 +17,19 @@ public sealed class LostReplyTests
 
     [Theory]
     [MemberData(nameof(Cases))]
-    public async Task A_lost_reply_leaves_exactly_one_contender_which_holds_the_lock(int answer, ContenderNaming naming)
+    public async Task A_lost_reply_leaves_exactly_one_contender_which_holds_the_lock(int response, ContenderNaming naming)
     {
         await using EmbeddedServer server = await FrozenTime.StartServerAsync();
         await using FaultProxy proxy = FaultProxy.Start(server.ConnectionString);
         await using var observer = FrozenTime.CreateClient(server.ConnectionString);
         await using var client = FrozenTime.CreateClient(proxy.ConnectionString);
         await client.ConnectAsync();
-        Task cut = proxy.OnFrame(FrameDirection.ToClient, answer, FrameVerdict.Cut);
+        Task cut = proxy.OnFrame(FrameDirection.ToClient, response, FrameVerdict.Cut);
 
         await using IDistributedLockHandle handle = await client.CreateLock(Path, new() { Naming = naming }).AcquireAsync(Hang.Limit);
 
         // The acquisition has at least four responses: two parents, the contender and the listing. Confirmations cause the later ones.
-        Assert.True(cut.IsCompleted || answer > 4, "The acquisition lost no response.");
+        Assert.True(cut.IsCompleted || response > 4, "The acquisition lost no response.");
         await RecipeFixture.UntilAsync(
             async () =>
             {

@@ -15,10 +15,10 @@ public abstract class MedallionContract(RecipeFixture fixture) : RecipeContract(
     public async Task A_Medallion_process_and_a_Coordination_lock_exclude_each_other()
     {
         var old = new DistributedLockProcess(_two, Path);
-        IDistributedLock ours = _one.CreateLock(Path, Options);
+        IDistributedLock local = _one.CreateLock(Path, Options);
         Assert.True(await old.EnterAsync());
-        Assert.Null(await ours.TryAcquireAsync());
-        Task<IDistributedLockHandle> waiting = ours.AcquireAsync().AsTask();
+        Assert.Null(await local.TryAcquireAsync());
+        Task<IDistributedLockHandle> waiting = local.AcquireAsync().AsTask();
         await RecipeFixture.UntilChildrenAsync(_two, Path, 2);
         Assert.False(waiting.IsCompleted);
 
@@ -38,19 +38,19 @@ public abstract class MedallionContract(RecipeFixture fixture) : RecipeContract(
     {
         var reader = new DistributedLockProcess(_two, Path, "read-", "write-");
         var writer = new DistributedLockProcess(_two, Path, "write-", "read-", "write-");
-        IDistributedReaderWriterLock ours = _one.CreateReaderWriterLock(Path, Options);
+        IDistributedReaderWriterLock local = _one.CreateReaderWriterLock(Path, Options);
 
         Assert.True(await reader.EnterAsync());
-        IDistributedLockHandle reading = await ours.AcquireReadLockAsync(Hang.Limit);
-        Assert.Null(await ours.TryAcquireWriteLockAsync());
+        IDistributedLockHandle reading = await local.AcquireReadLockAsync(Hang.Limit);
+        Assert.Null(await local.TryAcquireWriteLockAsync());
         await reader.LeaveAsync();
         Assert.False(await writer.EnterAsync());
-        Assert.Null(await ours.TryAcquireReadLockAsync());
+        Assert.Null(await local.TryAcquireReadLockAsync());
         await reading.DisposeAsync();
         Assert.True(await writer.HoldsAsync());
         await writer.LeaveAsync();
 
-        await using IDistributedWriteLockHandle writing = await ours.AcquireWriteLockAsync(Hang.Limit);
+        await using IDistributedWriteLockHandle writing = await local.AcquireWriteLockAsync(Hang.Limit);
         Assert.False(await reader.EnterAsync());
         await Assert.ThrowsAsync<NotSupportedException>(async () => await writing.DowngradeToReadLockAsync());
         Assert.True(await writing.ConfirmAsync());
@@ -60,20 +60,20 @@ public abstract class MedallionContract(RecipeFixture fixture) : RecipeContract(
     public async Task Locks_with_Medallion_and_Curator_naming_exclude_each_other()
     {
         IDistributedLock next = _two.CreateLock(Path);
-        IDistributedLock ours = _one.CreateLock(Path, Options);
-        await using (await ours.AcquireAsync())
+        IDistributedLock local = _one.CreateLock(Path, Options);
+        await using (await local.AcquireAsync())
             Assert.Null(await next.TryAcquireAsync());
         await using (await next.AcquireAsync())
-            Assert.Null(await ours.TryAcquireAsync());
+            Assert.Null(await local.TryAcquireAsync());
     }
 
     [Fact]
     public async Task Reacquiring_is_not_blocked_by_the_clients_previous_contender()
     {
-        IDistributedLock ours = _one.CreateLock(Path, Options);
+        IDistributedLock local = _one.CreateLock(Path, Options);
         for (int i = 0; i < 5; i++)
         {
-            using IDistributedLockHandle? held = await ours.TryAcquireAsync();
+            using IDistributedLockHandle? held = await local.TryAcquireAsync();
             Assert.NotNull(held);
         }
     }
@@ -81,8 +81,8 @@ public abstract class MedallionContract(RecipeFixture fixture) : RecipeContract(
     [Fact]
     public async Task The_znode_has_Medallions_name_and_identifies_its_holder()
     {
-        IDistributedLock ours = _one.CreateLock(Path, Options);
-        await using IDistributedLockHandle held = await ours.AcquireAsync();
+        IDistributedLock local = _one.CreateLock(Path, Options);
+        await using IDistributedLockHandle held = await local.AcquireAsync();
 
         LockContender holder = (await _two.CreateLock(Path, Options).InspectAsync()).Holder!;
 

@@ -11,7 +11,7 @@ public sealed class OutageTests : IAsyncDisposable
     private static readonly TimeSpan Short = TimeSpan.FromMilliseconds(50);
 
     private readonly FakeFixture _fixture = new();
-    private readonly TaskCompletionSource _over = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource _stop = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     public ValueTask DisposeAsync() => _fixture.DisposeAsync();
 
@@ -20,7 +20,7 @@ public sealed class OutageTests : IAsyncDisposable
     {
         FakeClient client = _fixture.NewClient();
         IDistributedLockHandle handle = await client.CreateLock("/locks/outage").AcquireAsync();
-        client.Outage = _over.Task;
+        client.Outage = _stop.Task;
         Task released = handle.DisposeAsync().AsTask();
         Assert.False(released.IsCompleted);
         Assert.Equal(1, client.Holds);
@@ -30,7 +30,7 @@ public sealed class OutageTests : IAsyncDisposable
         await released.WaitAsync(Hang.Limit);
         Assert.Equal(0, client.Holds);
         Assert.Single(_fixture.Tree.Children("/locks/outage"));
-        _over.SetResult();
+        _stop.SetResult();
         await RecipeFixture.UntilChildrenAsync(client, "/locks/outage", 0);
     }
 
@@ -47,10 +47,10 @@ public sealed class OutageTests : IAsyncDisposable
         var context = new RecipeContext(client, NullLogger.Instance, RecipeMetrics.Shared, time);
         var node = new PersistentNode(context, "/kept/outage", default, new() { Ephemeral = ephemeral });
         await node.WaitUntilPresentAsync();
-        client.Outage = _over.Task;
+        client.Outage = _stop.Task;
         client.Before = async (_, path, _) =>
         {
-            if (!_over.Task.IsCompleted)
+            if (!_stop.Task.IsCompleted)
                 throw new ConnectionUnavailableException("No server responds.", path);
         };
         Task disposed = node.DisposeAsync().AsTask();
@@ -67,7 +67,7 @@ public sealed class OutageTests : IAsyncDisposable
 
         await disposed.WaitAsync(Hang.Limit);
         Assert.Single(_fixture.Tree.Children("/kept"));
-        _over.SetResult();
+        _stop.SetResult();
         await time.AdvanceUntilAsync(TimeSpan.FromSeconds(1), () => _fixture.Tree.Children("/kept").Count == 0, "the node is gone");
     }
 
@@ -76,14 +76,14 @@ public sealed class OutageTests : IAsyncDisposable
     {
         FakeClient client = _fixture.NewClient();
         IBarrierStay stay = await client.CreateDoubleBarrier("/barriers/outage", 1).EnterAsync();
-        client.Outage = _over.Task;
+        client.Outage = _stop.Task;
         Task disposed = stay.DisposeAsync().AsTask();
         Assert.False(disposed.IsCompleted);
 
         client.NoticeLoss();
 
         await disposed.WaitAsync(Hang.Limit);
-        _over.SetResult();
+        _stop.SetResult();
     }
 
     [Fact]
@@ -91,11 +91,11 @@ public sealed class OutageTests : IAsyncDisposable
     {
         FakeClient client = _fixture.NewClient();
         await using IDistributedSemaphoreHandle competitor = await _fixture.NewClient().CreateSemaphore("/locks/outage", 1).AcquireAsync();
-        client.Outage = _over.Task;
+        client.Outage = _stop.Task;
 
         Assert.Null(await client.CreateSemaphore("/locks/outage", 1).TryAcquireAsync(Short).AsTask().WaitAsync(Hang.Limit));
 
-        _over.SetResult();
+        _stop.SetResult();
         await RecipeFixture.UntilChildrenAsync(client, "/locks/outage/locks", 0);
     }
 
@@ -124,11 +124,11 @@ public sealed class OutageTests : IAsyncDisposable
     {
         FakeClient client = _fixture.NewClient();
         await using IDistributedLockHandle competitor = await _fixture.NewClient().CreateLock("/locks/b").AcquireAsync();
-        client.Outage = _over.Task;
+        client.Outage = _stop.Task;
 
         Assert.Null(await client.CreateCompositeLock([(ZnodePath)"/locks/a", "/locks/b"]).TryAcquireAsync(Short).AsTask().WaitAsync(Hang.Limit));
 
-        _over.SetResult();
+        _stop.SetResult();
         await RecipeFixture.UntilChildrenAsync(client, "/locks/a", 0);
     }
 
@@ -141,11 +141,11 @@ public sealed class OutageTests : IAsyncDisposable
         leader.Attach(new LeaderLatch(context, "/leaders/outage", new LeaderLatchOptions()), NullLogger.Instance, TimeProvider.System, new());
         await leader.StartAsync(CancellationToken.None);
         await leader.Leads.Task.WaitAsync(Hang.Limit);
-        client.Outage = _over.Task;
+        client.Outage = _stop.Task;
 
         await leader.StoppingAsync(new(canceled: true)).WaitAsync(Hang.Limit);
 
-        _over.SetResult();
+        _stop.SetResult();
         await RecipeFixture.UntilChildrenAsync(client, "/leaders/outage", 0);
     }
 

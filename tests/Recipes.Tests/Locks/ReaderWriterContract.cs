@@ -134,7 +134,7 @@ public abstract class ReaderWriterContract(RecipeFixture fixture) : RecipeContra
         async Task ContendAsync(int number)
         {
             IDistributedReaderWriterLock shared = (number % 2 == 0 ? _one : _two).CreateReaderWriterLock(Path);
-            for (int turn = 0; turn < 15; turn++)
+            for (int iteration = 0; iteration < 15; iteration++)
             {
                 if (number < 2)
                 {

@@ -60,18 +60,18 @@ public abstract class SemaphoreContract(RecipeFixture fixture) : RecipeContract(
         IDistributedSemaphoreHandle held = await _one.CreateSemaphore(Path, 1).AcquireAsync();
         Task<IDistributedSemaphoreHandle> ahead = _two.CreateSemaphore(Path, 1).AcquireAsync().AsTask();
         await RecipeFixture.UntilChildrenAsync(_one, $"{Path}/leases", 2);
-        var heard = new Positions();
+        var received = new Positions();
 
         Task<IDistributedSemaphoreHandle> waiting =
-            _one.CreateSemaphore(Path, 1).AcquireAsync(heard, timeout: null, CancellationToken.None).AsTask();
-        await heard.UntilAsync(2);
+            _one.CreateSemaphore(Path, 1).AcquireAsync(received, timeout: null, CancellationToken.None).AsTask();
+        await received.UntilAsync(2);
         await held.DisposeAsync();
         IDistributedSemaphoreHandle first = await ahead.WaitAsync(Hang.Limit);
-        await heard.UntilAsync(1);
+        await received.UntilAsync(1);
         await first.DisposeAsync();
 
         await using IDistributedSemaphoreHandle second = await waiting.WaitAsync(Hang.Limit);
-        Assert.Equal([2, 1], heard.WhileWaiting);
+        Assert.Equal([2, 1], received.WhileWaiting);
     }
 
     [Fact]
@@ -161,7 +161,7 @@ public abstract class SemaphoreContract(RecipeFixture fixture) : RecipeContract(
         {
             int count = (number % Leases) + 1;
             IDistributedSemaphore semaphore = (number % 2 == 0 ? _one : _two).CreateSemaphore(Path, Leases);
-            for (int turn = 0; turn < 5; turn++)
+            for (int iteration = 0; iteration < 5; iteration++)
             {
                 await using IDistributedSemaphoreLeases leases = await semaphore.AcquireAsync(count);
                 Assert.InRange(Interlocked.Add(ref taken, count), 1, Leases);
@@ -187,10 +187,10 @@ public abstract class SemaphoreContract(RecipeFixture fixture) : RecipeContract(
         async Task ContendAsync(int number)
         {
             IDistributedSemaphore semaphore = (number % 2 == 0 ? _one : _two).CreateSemaphore(Path, Leases);
-            for (int turn = 0; turn < 10; turn++)
+            for (int iteration = 0; iteration < 10; iteration++)
             {
                 // Every fourth attempt does not wait, so it bypasses the waiters at the entry lock.
-                await using IDistributedSemaphoreHandle? lease = turn % 4 == 3 ? await semaphore.TryAcquireAsync() : await semaphore.AcquireAsync();
+                await using IDistributedSemaphoreHandle? lease = iteration % 4 == 3 ? await semaphore.TryAcquireAsync() : await semaphore.AcquireAsync();
                 if (lease is null)
                     continue;
                 int now = Interlocked.Increment(ref inside);

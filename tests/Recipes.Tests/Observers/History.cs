@@ -55,7 +55,7 @@ internal sealed class History : IAsyncDisposable
             {
                 0 => CutAsync(),
                 1 => EndSessionAsync(),
-                2 or 3 when !_proxy.RefusesConnections => EverybodySeesAsync(),
+                2 or 3 when !_proxy.RefusesConnections => WaitUntilAllSeeAsync(),
                 4 or 5 => ReplaceAsync(Any()),
                 6 or 7 => SetAsync(Any()),
                 _ => ToggleAsync(Any()),
@@ -63,7 +63,7 @@ internal sealed class History : IAsyncDisposable
         }
 
         _proxy.RefusesConnections = false;
-        await EverybodySeesAsync();
+        await WaitUntilAllSeeAsync();
         Assert.Empty(_checkers.SelectMany(static checker => checker.Faults));
     }
 
@@ -146,7 +146,7 @@ internal sealed class History : IAsyncDisposable
         _existing.UnionWith(created);
     }
 
-    private async Task EverybodySeesAsync()
+    private async Task WaitUntilAllSeeAsync()
     {
         var tree = new SortedDictionary<ZnodePath, Znode>();
         foreach (string path in _existing)

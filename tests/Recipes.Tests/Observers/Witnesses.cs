@@ -12,14 +12,14 @@ internal sealed record ObservedState(ZnodePath Path, Freshness Freshness, ZnodeS
 /// Checks the views of a znode or its children. A recreated znode must first be reported as absent. <c>changedAt</c> returns the zxid of
 /// the last change that this kind of view reports.
 /// </summary>
-internal sealed class ViewChecker<T>(Func<T, ObservedState> look, Func<ZnodeStat, long> changedAt) : StreamChecker<T>
+internal sealed class ViewChecker<T>(Func<T, ObservedState> inspect, Func<ZnodeStat, long> changedAt) : StreamChecker<T>
 {
     private ObservedState? _last;
     private long _newest;
 
     protected override void See(T value)
     {
-        ObservedState seen = look(value);
+        ObservedState seen = inspect(value);
         if (seen.Stat is { } now)
         {
             if (_last?.Stat is { } before && before.Czxid != now.Czxid)

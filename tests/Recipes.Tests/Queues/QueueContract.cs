@@ -58,10 +58,10 @@ public abstract class QueueContract(RecipeFixture fixture) : RecipeContract(fixt
     {
         IDistributedQueue queue = _one.CreateQueue(Path);
         await queue.PutAsync("job"u8.ToArray());
-        await using IAsyncEnumerator<IQueueItem> ours = queue.TakeAsync().GetAsyncEnumerator();
-        await using IAsyncEnumerator<IQueueItem> theirs = _two.CreateQueue(Path).TakeAsync().GetAsyncEnumerator();
-        await using IQueueItem first = await ours.NextItemAsync();
-        Task<bool> waiting = theirs.MoveNextAsync().AsTask();
+        await using IAsyncEnumerator<IQueueItem> local = queue.TakeAsync().GetAsyncEnumerator();
+        await using IAsyncEnumerator<IQueueItem> remote = _two.CreateQueue(Path).TakeAsync().GetAsyncEnumerator();
+        await using IQueueItem first = await local.NextItemAsync();
+        Task<bool> waiting = remote.MoveNextAsync().AsTask();
         Assert.False(waiting.IsCompleted);
 
         await Fixture.EndSessionAsync(_one);
@@ -69,8 +69,8 @@ public abstract class QueueContract(RecipeFixture fixture) : RecipeContract(fixt
 
         Assert.True(await waiting.WaitAsync(Hang.Limit));
         Assert.False(await first.CompleteAsync());
-        Assert.Equal(first.Path, theirs.Current.Path);
-        Assert.True(await theirs.Current.CompleteAsync());
+        Assert.Equal(first.Path, remote.Current.Path);
+        Assert.True(await remote.Current.CompleteAsync());
         Assert.Equal(0, await queue.CountAsync());
     }
 

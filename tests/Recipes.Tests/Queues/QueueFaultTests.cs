@@ -60,14 +60,14 @@ public sealed class QueueFaultTests : IAsyncLifetime
     [Theory]
     [InlineData(ErrorCode.NotReadOnly)]
     [InlineData(ErrorCode.ThrottledOp)]
-    public async Task An_item_is_delivered_after_the_server_temporarily_rejects_its_lock(ErrorCode refusal)
+    public async Task An_item_is_delivered_after_the_server_temporarily_rejects_its_lock(ErrorCode rejection)
     {
         await _queue.PutAsync("second"u8.ToArray());
         IReadOnlyList<string> names = await RecipeFixture.ChildrenAsync(_client, Path);
         await _fixture.NewClient().CreateAsync($"{Locks}/{names[1]}", default, new() { Kind = CreateKind.Ephemeral, CreateParents = true });
         int locks = 0;
         _client.Before = (step, path, _) => step == "create" && locks++ == 0
-            ? throw new CoordinationException(refusal, "Temporarily rejected.", path)
+            ? throw new CoordinationException(rejection, "Temporarily rejected.", path)
             : Task.CompletedTask;
 
         await using IAsyncEnumerator<IQueueItem> items = _queue.TakeAsync().GetAsyncEnumerator();
@@ -117,7 +117,7 @@ public sealed class QueueFaultTests : IAsyncLifetime
     {
         await using IAsyncEnumerator<IQueueItem> items = _queue.TakeAsync().GetAsyncEnumerator();
         IQueueItem item = await items.NextItemAsync();
-        _client.Before = static (step, path, _) => step == "delete" ? throw FakeClient.NoRoom(path) : Task.CompletedTask;
+        _client.Before = static (step, path, _) => step == "delete" ? throw FakeClient.DiskFullError(path) : Task.CompletedTask;
 
         await item.DisposeAsync().AsTask().WaitAsync(Hang.Limit);
 
@@ -197,7 +197,7 @@ public sealed class QueueFaultTests : IAsyncLifetime
     [InlineData(true)]
     public async Task Completion_with_an_unknown_outcome_throws_and_succeeds_when_retried(bool isFull)
     {
-        CoordinationException failure = isFull ? FakeClient.NoRoom(Path) : new ConnectionUnavailableException("No server responds.");
+        CoordinationException failure = isFull ? FakeClient.DiskFullError(Path) : new ConnectionUnavailableException("No server responds.");
         await using IAsyncEnumerator<IQueueItem> items = _queue.TakeAsync().GetAsyncEnumerator();
         await items.NextItemAsync();
         LoseReplyOnce(_client, () => _client.Before = (step, _, _) => step == "multi" ? throw failure : Task.CompletedTask);

@@ -91,9 +91,9 @@ public sealed class CounterFaultTests : IAsyncDisposable
         (int Applied, int Unknown)[] counts = await Task.WhenAll(Enumerable.Range(0, 3).Select(async seed =>
         {
             FakeClient client = _fixture.NewClient();
-            var chance = new Random(seed);
-            client.Before = (step, path, _) => Lose(chance, step, path);
-            client.After = (step, path, _) => Lose(chance, step, path);
+            var random = new Random(seed);
+            client.Before = (step, path, _) => Lose(random, step, path);
+            client.After = (step, path, _) => Lose(random, step, path);
             IDistributedCounter counter = client.CreateCounter(Path);
             int applied = 0;
             for (int i = 0; i < each; i++)
@@ -107,11 +107,11 @@ public sealed class CounterFaultTests : IAsyncDisposable
         Assert.All(counts, static c => Assert.True(c.Applied > 0 && c.Unknown > 0, $"{c}"));
     }
 
-    private static Task Lose(Random chance, string step, ZnodePath path)
+    private static Task Lose(Random random, string step, ZnodePath path)
     {
-        lock (chance)
+        lock (random)
         {
-            return step is "set" or "create" && chance.Next(10) == 0
+            return step is "set" or "create" && random.Next(10) == 0
                 ? throw new OutcomeUnknownException("The connection broke.", path)
                 : Task.CompletedTask;
         }

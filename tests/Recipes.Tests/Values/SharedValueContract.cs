@@ -14,19 +14,19 @@ public abstract class SharedValueContract(RecipeFixture fixture) : RecipeContrac
     [Fact]
     public async Task An_unwritten_value_reads_as_the_seed_and_only_one_first_write_succeeds()
     {
-        await using ISharedValue<Price> ours = _one.CreateSharedValue(Path, Prices.Default.Price, new Price("EUR", 1));
-        await using ISharedValue<Price> theirs = _two.CreateSharedValue(Path, Prices.Default.Price, new Price("EUR", 1));
-        Versioned<Price> seen = await ours.GetAsync();
-        Versioned<Price> alsoSeen = await theirs.GetAsync();
+        await using ISharedValue<Price> local = _one.CreateSharedValue(Path, Prices.Default.Price, new Price("EUR", 1));
+        await using ISharedValue<Price> remote = _two.CreateSharedValue(Path, Prices.Default.Price, new Price("EUR", 1));
+        Versioned<Price> seen = await local.GetAsync();
+        Versioned<Price> alsoSeen = await remote.GetAsync();
         Assert.Equal((new Price("EUR", 1), false), (seen.Value, seen.IsWritten));
         Assert.Null(await _one.TryGetAsync(Path));
 
-        Versioned<Price>? written = await ours.TrySetAsync(seen, new Price("EUR", 2));
+        Versioned<Price>? written = await local.TrySetAsync(seen, new Price("EUR", 2));
 
         Assert.NotNull(written);
-        Assert.Null(await theirs.TrySetAsync(alsoSeen, new Price("EUR", 3)));
+        Assert.Null(await remote.TrySetAsync(alsoSeen, new Price("EUR", 3)));
         Assert.Equal("""{"Currency":"EUR","Amount":2}"""u8.ToArray(), (await _two.TryGetAsync(Path))!.Data.ToArray());
-        Assert.Equal(written, await theirs.GetAsync());
+        Assert.Equal(written, await remote.GetAsync());
     }
 
     [Fact]
@@ -46,36 +46,36 @@ public abstract class SharedValueContract(RecipeFixture fixture) : RecipeContrac
     public async Task Concurrent_updates_are_all_applied()
     {
         const int each = 20;
-        await using ISharedValue<int> ours = _one.CreateSharedCount(Path, 100);
-        await using ISharedValue<int> theirs = _two.CreateSharedCount(Path, 100);
+        await using ISharedValue<int> local = _one.CreateSharedCount(Path, 100);
+        await using ISharedValue<int> remote = _two.CreateSharedCount(Path, 100);
 
-        await Task.WhenAll(new[] { ours, theirs, ours, theirs }.Select(value => Task.Run(async () =>
+        await Task.WhenAll(new[] { local, remote, local, remote }.Select(value => Task.Run(async () =>
         {
             for (int i = 0; i < each; i++)
                 await value.UpdateAsync(static n => n + 1);
         })));
 
         await _two.SyncAsync(Path);
-        Assert.Equal(100 + (4 * each), (await theirs.GetAsync()).Value);
+        Assert.Equal(100 + (4 * each), (await remote.GetAsync()).Value);
     }
 
     [Fact]
     public async Task A_subscriber_receives_the_current_value_and_eventually_the_latest_one()
     {
-        await using ISharedValue<string> ours = _one.CreateSharedText(Path, "seed");
-        await using ISharedValue<string> theirs = _two.CreateSharedText(Path, "seed");
-        Task<Versioned<string>> seed = theirs.FirstAsync().Timeout(Hang.Limit).ToTask();
+        await using ISharedValue<string> local = _one.CreateSharedText(Path, "seed");
+        await using ISharedValue<string> remote = _two.CreateSharedText(Path, "seed");
+        Task<Versioned<string>> seed = remote.FirstAsync().Timeout(Hang.Limit).ToTask();
         Assert.Equal("seed", (await seed).Value);
 
-        Task<Versioned<string>> last = theirs.FirstAsync(static v => v.Value == "three").Timeout(Hang.Limit).ToTask();
+        Task<Versioned<string>> last = remote.FirstAsync(static v => v.Value == "three").Timeout(Hang.Limit).ToTask();
         foreach (string value in new[] { "one", "two", "three" })
-            await ours.SetAsync(value);
+            await local.SetAsync(value);
 
         await last;
         await RecipeFixture.UntilAsync(
-            () => Task.FromResult(theirs.Current.Value == "three" && ours.Current.Value == "three"), "both clients see the value");
+            () => Task.FromResult(remote.Current.Value == "three" && local.Current.Value == "three"), "both clients see the value");
         await _one.DeleteAsync(Path);
-        await RecipeFixture.UntilAsync(() => theirs.Current is { Value: "seed", IsWritten: false }, "the seed is back");
+        await RecipeFixture.UntilAsync(() => remote.Current is { Value: "seed", IsWritten: false }, "the seed is back");
     }
 
     [Fact]
@@ -118,11 +118,11 @@ public abstract class SharedValueContract(RecipeFixture fixture) : RecipeContrac
     public async Task Counters_of_several_processes_lose_no_addition()
     {
         const int each = 20;
-        IDistributedCounter ours = _one.CreateCounter(Path);
-        IDistributedCounter theirs = _two.CreateCounter(Path);
-        Assert.Equal(0, await ours.GetAsync());
+        IDistributedCounter local = _one.CreateCounter(Path);
+        IDistributedCounter remote = _two.CreateCounter(Path);
+        Assert.Equal(0, await local.GetAsync());
 
-        CounterResult[][] results = await Task.WhenAll(new[] { ours, theirs, ours, theirs }.Select(counter => Task.Run(async () =>
+        CounterResult[][] results = await Task.WhenAll(new[] { local, remote, local, remote }.Select(counter => Task.Run(async () =>
         {
             var own = new CounterResult[each];
             for (int i = 0; i < each; i++)
@@ -133,7 +133,7 @@ public abstract class SharedValueContract(RecipeFixture fixture) : RecipeContrac
         Assert.Equal(
             Enumerable.Range(1, 4 * each).Select(static n => 3L * n),
             results.SelectMany(static r => r).Select(static r => r.Value).Order());
-        await ours.SetAsync(-42);
+        await local.SetAsync(-42);
         Assert.Equal("FFFFFFFFFFFFFFD6", Convert.ToHexString((await _one.TryGetAsync(Path))!.Data.Span));
     }
 
@@ -141,17 +141,17 @@ public abstract class SharedValueContract(RecipeFixture fixture) : RecipeContrac
     public async Task Only_one_of_two_concurrent_replacements_of_a_counter_succeeds()
     {
         IDistributedCounter counter = _one.CreateCounter(Path);
-        await using ISharedValue<long> ours = _one.CreateSharedLongCount(Path);
-        await using ISharedValue<long> theirs = _two.CreateSharedLongCount(Path);
+        await using ISharedValue<long> local = _one.CreateSharedLongCount(Path);
+        await using ISharedValue<long> remote = _two.CreateSharedLongCount(Path);
         await counter.SetAsync(41);
         await _two.SyncAsync(Path);
-        Versioned<long> seen = await ours.GetAsync();
-        Versioned<long> alsoSeen = await theirs.GetAsync();
+        Versioned<long> seen = await local.GetAsync();
+        Versioned<long> alsoSeen = await remote.GetAsync();
         Assert.Equal((41, 41), (seen.Value, alsoSeen.Value));
 
-        Assert.NotNull(await ours.TrySetAsync(seen, 1L << 40));
+        Assert.NotNull(await local.TrySetAsync(seen, 1L << 40));
 
-        Assert.Null(await theirs.TrySetAsync(alsoSeen, 7));
+        Assert.Null(await remote.TrySetAsync(alsoSeen, 7));
         Assert.Equal((1L << 40) + 1, (await counter.AddAsync(1)).Value);
     }
 

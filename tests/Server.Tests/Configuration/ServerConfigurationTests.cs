@@ -29,7 +29,7 @@ public sealed class ServerConfigurationTests : IDisposable
         Assert.Equal(("/s", false), SecretOf(ServerConfiguration.Read(null, ["-Dcoordination.ensembleSecretFile=/s"], new Hashtable())));
         Assert.Null(SecretOf(Read("dataDir=/d\n")).File);
 
-        static (string? File, bool IsMade) SecretOf(ServerConfiguration configuration) =>
+        static (string? File, bool IsGenerated) SecretOf(ServerConfiguration configuration) =>
             (configuration.Options.Security.EnsembleSecretFile, configuration.Options.Security.CreateEnsembleSecret);
     }
 

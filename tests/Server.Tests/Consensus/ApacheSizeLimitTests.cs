@@ -17,16 +17,16 @@ public sealed class ApacheSizeLimitTests
     public void Leader_accepts_large_writes_only_while_every_member_is_known_to_be_Coordination()
     {
         CoreScript script = Lead();
-        script.AcceptLearner(isOwn: true, sid: 2, accepted: 0);
+        script.AcceptLearner(isCoordination: true, sid: 2, accepted: 0);
         Assert.Equal(ErrorCode.BadArguments, Write(script));
         Assert.StartsWith("server 1 may be Apache", script.Notes[^1].Detail, StringComparison.Ordinal);
 
-        ScriptLink first = script.AcceptLearner(isOwn: true, sid: 1, accepted: 0);
+        ScriptLink first = script.AcceptLearner(isCoordination: true, sid: 1, accepted: 0);
         Assert.Equal(ErrorCode.Ok, Write(script));
         script.RunIteration(core => core.Lost(first.Link));
         Assert.Equal(ErrorCode.Ok, Write(script));
 
-        ScriptLink replacement = script.AcceptLearner(isOwn: false, sid: 1, accepted: 0);
+        ScriptLink replacement = script.AcceptLearner(isCoordination: false, sid: 1, accepted: 0);
         Assert.Equal(ErrorCode.BadArguments, Write(script));
         script.RunIteration(core => core.Lost(replacement.Link));
         Assert.Equal(ErrorCode.BadArguments, Write(script));
@@ -36,13 +36,13 @@ public sealed class ApacheSizeLimitTests
     public void Apache_observer_limits_the_write_size_but_an_Apache_server_outside_the_member_list_does_not()
     {
         CoreScript script = Lead(observers: 1);
-        script.AcceptLearner(isOwn: true, sid: 1, accepted: 0);
-        script.AcceptLearner(isOwn: true, sid: 2, accepted: 0);
-        script.AcceptLearner(isOwn: false, sid: 4, accepted: 0, isObserver: true);
+        script.AcceptLearner(isCoordination: true, sid: 1, accepted: 0);
+        script.AcceptLearner(isCoordination: true, sid: 2, accepted: 0);
+        script.AcceptLearner(isCoordination: false, sid: 4, accepted: 0, isObserver: true);
         Assert.Equal(ErrorCode.BadArguments, Write(script));
 
-        script.AcceptLearner(isOwn: true, sid: 4, accepted: 0, isObserver: true);
-        script.AcceptLearner(isOwn: false, sid: 99, accepted: 0, isObserver: true);
+        script.AcceptLearner(isCoordination: true, sid: 4, accepted: 0, isObserver: true);
+        script.AcceptLearner(isCoordination: false, sid: 99, accepted: 0, isObserver: true);
         Assert.Equal(ErrorCode.Ok, Write(script));
     }
 
@@ -63,7 +63,7 @@ public sealed class ApacheSizeLimitTests
     public void Large_write_is_accepted_with_an_Apache_follower_if_Apache_honors_the_same_size_limit()
     {
         CoreScript script = Lead(limitsSize: false);
-        script.AcceptLearner(isOwn: false, sid: 1, accepted: 0);
+        script.AcceptLearner(isCoordination: false, sid: 1, accepted: 0);
         Assert.Equal(ErrorCode.Ok, Write(script));
     }
 
@@ -93,9 +93,9 @@ public sealed class ApacheSizeLimitTests
         ErrorCode result = default;
         script.RunIteration(core =>
         {
-            var room = new EntryBudget(Limit, core.SizeLimit);
-            room.Clear();
-            result = room.TakeChange("/large", Large);
+            var budget = new EntryBudget(Limit, core.SizeLimit);
+            budget.Clear();
+            result = budget.TakeChange("/large", Large);
         });
         return result;
     }

@@ -12,7 +12,7 @@ public sealed class PeerStatisticsTests
         var script = new CoreScript(sid: 2);
         PeerStatistics statistics = script.Core.Statistics;
         script.Vote(from: 1, leader: 2);
-        ScriptLink follower = script.AcceptLearner(isOwn: true, sid: 1, accepted: 0);
+        ScriptLink follower = script.AcceptLearner(isCoordination: true, sid: 1, accepted: 0);
         follower.Receive("AckEpoch 0x0 00000000", "Ack 0x100000000");
         Zxid first = script.Propose();
         script.Propose();
@@ -20,8 +20,8 @@ public sealed class PeerStatisticsTests
         Assert.Equal((1, 2, 1), (statistics.Elections, statistics.Proposals, statistics.Commits));
         Assert.Equal(first, Assert.Single(script.Core.Learners).Acknowledged);
 
-        script.AcceptLearner(isOwn: true, sid: 1, accepted: 0).Receive("AckEpoch 0x0 00000000");
-        script.AcceptLearner(isOwn: true, sid: 99, accepted: 0).Receive("AckEpoch 0x0 00000000");
+        script.AcceptLearner(isCoordination: true, sid: 1, accepted: 0).Receive("AckEpoch 0x0 00000000");
+        script.AcceptLearner(isCoordination: true, sid: 99, accepted: 0).Receive("AckEpoch 0x0 00000000");
         Assert.Equal((1, 2), (statistics.DiffSyncs, statistics.SnapshotSyncs));
         Assert.Equal((1, 1), statistics.SyncsOf(1));
         Assert.Equal((0, 0), statistics.SyncsOf(99));

@@ -157,7 +157,7 @@ public sealed class ReplicationLagTests
         CoreScript script = new(sid: 3, voters: 3, options: Limited);
         script.Vote(from: 1, leader: 3);
         script.Vote(from: 2, leader: 3);
-        ScriptLink[] links = [script.AcceptLearner(isOwn: true, sid: 1, accepted: 0), script.AcceptLearner(isOwn: true, sid: 2, accepted: 0)];
+        ScriptLink[] links = [script.AcceptLearner(isCoordination: true, sid: 1, accepted: 0), script.AcceptLearner(isCoordination: true, sid: 2, accepted: 0)];
         Array.ForEach(links, static link => link.Receive("AckEpoch 0x0 00000000"));
         Array.ForEach(links, static link => link.Receive("Ack 0x100000000"));
         Array.ForEach(links, static link => link.TakeSent());

@@ -38,9 +38,9 @@ public sealed class ZabPaperTests
     public void L_1_1_leader_proposes_an_epoch_above_all_that_a_quorum_reported()
     {
         CoreScript leader = Leader(voters: 5, Z(3, 1), epoch: 3);
-        ScriptLink first = leader.AcceptLearner(isOwn: true, 1, accepted: 7);
+        ScriptLink first = leader.AcceptLearner(isCoordination: true, 1, accepted: 7);
         Assert.Empty(first.TakeSent());
-        ScriptLink second = leader.AcceptLearner(isOwn: true, 2, accepted: 4);
+        ScriptLink second = leader.AcceptLearner(isCoordination: true, 2, accepted: 4);
         Assert.All((ScriptLink[])[first, second], static link => Assert.Equal($"LeaderInfo {Z(8, 0)} 00010001", Assert.Single(link.TakeSent())));
     }
 
@@ -58,7 +58,7 @@ public sealed class ZabPaperTests
     public void L_1_2_leader_waits_for_ACKEPOCH_from_a_quorum_and_rejects_a_follower_that_is_ahead()
     {
         CoreScript leader = Leader(voters: 5, Z(3, 1), epoch: 3);
-        ScriptLink[] links = [leader.AcceptLearner(isOwn: true, 1, accepted: 3), leader.AcceptLearner(isOwn: true, 2, accepted: 3), leader.AcceptLearner(isOwn: true, 3, accepted: 3)];
+        ScriptLink[] links = [leader.AcceptLearner(isCoordination: true, 1, accepted: 3), leader.AcceptLearner(isCoordination: true, 2, accepted: 3), leader.AcceptLearner(isCoordination: true, 3, accepted: 3)];
         links[0].Receive($"AckEpoch {Z(3, 1)} 00000003");
         links[1].Receive($"AckEpoch {Z(3, 2)} 00000003");
         Assert.True(links[1].IsClosed);
@@ -71,7 +71,7 @@ public sealed class ZabPaperTests
     public void L_2_1_leader_sends_its_history_to_followers_that_accepted_the_epoch()
     {
         CoreScript leader = Leader(voters: 3, Z(3, 1), epoch: 3);
-        ScriptLink link = leader.AcceptLearner(isOwn: true, 1, accepted: 3);
+        ScriptLink link = leader.AcceptLearner(isCoordination: true, 1, accepted: 3);
         link.Receive($"AckEpoch {Z(3, 1)} 00000003");
         Assert.Equal((4, 4), (leader.Core.Epochs.Accepted, leader.Core.Epochs.Current));
         Assert.Equal([$"LeaderInfo {Z(4, 0)} 00010001", $"Diff {Z(3, 1)}", $"NewLeader {Z(4, 0)} config"], link.TakeSent());
@@ -95,7 +95,7 @@ public sealed class ZabPaperTests
     public void L_2_2_leader_commits_its_history_when_a_quorum_acknowledges_NEWLEADER()
     {
         CoreScript leader = Leader(voters: 5, Z(3, 1), epoch: 3);
-        ScriptLink[] links = [leader.AcceptLearner(isOwn: true, 1, accepted: 3), leader.AcceptLearner(isOwn: true, 2, accepted: 3)];
+        ScriptLink[] links = [leader.AcceptLearner(isCoordination: true, 1, accepted: 3), leader.AcceptLearner(isCoordination: true, 2, accepted: 3)];
         foreach (ScriptLink link in links)
             link.Receive($"AckEpoch {Z(3, 1)} 00000003");
         links[0].Receive($"Ack {Z(4, 0)}");
@@ -121,12 +121,12 @@ public sealed class ZabPaperTests
     public void L_3_1_leader_proposes_consecutive_zxids_in_its_epoch_only_after_its_history_is_committed()
     {
         CoreScript leader = Leader(voters: 3, Z(3, 1), epoch: 3);
-        ScriptLink link = leader.AcceptLearner(isOwn: true, 1, accepted: 3);
+        ScriptLink link = leader.AcceptLearner(isCoordination: true, 1, accepted: 3);
         link.Receive($"AckEpoch {Z(3, 1)} 00000003");
         Assert.Throws<InvariantException>(() => leader.Propose());
 
         leader = Leader(voters: 3, Z(3, 1), epoch: 3);
-        link = leader.AcceptLearner(isOwn: true, 1, accepted: 3);
+        link = leader.AcceptLearner(isCoordination: true, 1, accepted: 3);
         link.Receive($"AckEpoch {Z(3, 1)} 00000003", $"Ack {Z(4, 0)}");
         link.TakeSent();
         Assert.Equal([Z(4, 1), Z(4, 2)], (Zxid[])[leader.Propose(), leader.Propose()]);
@@ -137,7 +137,7 @@ public sealed class ZabPaperTests
     public void L_3_2_leader_commits_a_proposal_that_a_quorum_has_acknowledged()
     {
         CoreScript leader = Leader(voters: 5);
-        ScriptLink[] links = [leader.AcceptLearner(isOwn: true, 1, accepted: 0), leader.AcceptLearner(isOwn: true, 2, accepted: 0)];
+        ScriptLink[] links = [leader.AcceptLearner(isCoordination: true, 1, accepted: 0), leader.AcceptLearner(isCoordination: true, 2, accepted: 0)];
         foreach (ScriptLink link in links)
             link.Receive("AckEpoch 0x0 00000000");
         foreach (ScriptLink link in links)
@@ -154,9 +154,9 @@ public sealed class ZabPaperTests
     public void L_3_3_late_follower_receives_the_epoch_the_history_and_later_proposals()
     {
         CoreScript leader = Leader(voters: 3);
-        ScriptLink first = leader.AcceptLearner(isOwn: true, 1, accepted: 0);
+        ScriptLink first = leader.AcceptLearner(isCoordination: true, 1, accepted: 0);
         first.Receive("AckEpoch 0x0 00000000", $"Ack {Z(1, 0)}");
-        ScriptLink late = leader.AcceptLearner(isOwn: true, 2, accepted: 0);
+        ScriptLink late = leader.AcceptLearner(isCoordination: true, 2, accepted: 0);
         late.Receive("AckEpoch 0x0 00000000");
         Assert.Equal([$"LeaderInfo {Z(1, 0)} 00010001", "Diff 0x0", $"NewLeader {Z(1, 0)} config"], late.TakeSent());
         Zxid zxid = leader.Propose();
@@ -168,9 +168,9 @@ public sealed class ZabPaperTests
     public void L_3_4_late_follower_serves_and_counts_toward_the_quorum_once_synchronized()
     {
         CoreScript leader = Leader(voters: 3);
-        ScriptLink first = leader.AcceptLearner(isOwn: true, 1, accepted: 0);
+        ScriptLink first = leader.AcceptLearner(isCoordination: true, 1, accepted: 0);
         first.Receive("AckEpoch 0x0 00000000", $"Ack {Z(1, 0)}");
-        ScriptLink late = leader.AcceptLearner(isOwn: true, 2, accepted: 0);
+        ScriptLink late = leader.AcceptLearner(isCoordination: true, 2, accepted: 0);
         late.Receive("AckEpoch 0x0 00000000", $"Ack {Z(1, 0)}");
         Assert.Equal("UpToDate -1", late.TakeSent()[^1]);
         Zxid zxid = leader.Propose();

@@ -103,10 +103,10 @@ public sealed class EmbeddedEnsembleTests(ITestOutputHelper output) : IDisposabl
         EmbeddedMember silent = ensemble.Members.First(member => member != leader);
         using RawClient writer = await ConnectAsync(leader);
         await ensemble.PauseAsync(silent.Id);
-        Task<HandOverOutcome> handOver = leader.Host!.HandOverAsync(silent.Id);
+        Task<TransferOutcome> transfer = leader.Host!.TransferLeadershipAsync(silent.Id);
         Assert.Equal(ErrorCode.Ok, (await writer.CreateAsync("/meanwhile", [])).Header.Error);
         _time.Advance(SyncLimit);
-        Assert.NotNull((await handOver.WaitAsync(Hang.Limit)).Refusal);
+        Assert.NotNull((await transfer.WaitAsync(Hang.Limit)).Rejection);
         Assert.Same(leader, ensemble.Leader);
     }
 

@@ -127,9 +127,9 @@ public sealed class EmbeddedLinkTests
         using Socket socket = new(SocketType.Stream, ProtocolType.Tcp);
         await socket.ConnectAsync(IPEndPoint.Parse(link.ConnectionString), Stop);
         await socket.SendAsync("ruok"u8.ToArray(), Stop);
-        using StreamReader answer = new(new NetworkStream(socket));
+        using StreamReader response = new(new NetworkStream(socket));
 
-        Assert.Equal("imok", await answer.ReadToEndAsync(Stop));
+        Assert.Equal("imok", await response.ReadToEndAsync(Stop));
     }
 
     [Fact]

@@ -35,8 +35,8 @@ public sealed class HostNameResolutionTests : IDisposable
         {
             await probe.ConnectAsync(late.Endpoint, Cancellation);
             await probe.GetStream().WriteAsync("ruok"u8.ToArray(), Cancellation);
-            using StreamReader answer = new(probe.GetStream());
-            Assert.Equal("imok", await answer.ReadToEndAsync(Cancellation));
+            using StreamReader response = new(probe.GetStream());
+            Assert.Equal("imok", await response.ReadToEndAsync(Cancellation));
         }
 
         // The server only tries to bind this address and never sends to it.

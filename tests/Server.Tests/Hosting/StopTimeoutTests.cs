@@ -10,17 +10,17 @@ public sealed class StopTimeoutTests
     public async Task Client_that_does_not_read_delays_a_stop_only_until_the_close_timeout()
     {
         using LoopDriver server = new();
-        ScriptedConnection deaf = await server.ConnectAsync();
-        deaf.Window = 0;
-        deaf.Arrive(LoopDriver.Ping());
+        ScriptedConnection nonReader = await server.ConnectAsync();
+        nonReader.Window = 0;
+        nonReader.Arrive(LoopDriver.Ping());
         await server.Loop.CallAsync(static (_, _) => true);
-        Assert.True(deaf.IsSending);
+        Assert.True(nonReader.IsSending);
 
         Task stop = server.Loop.StopAsync(TestContext.Current.CancellationToken);
         server.Time.Advance(server.Limits.CloseTimeout - TimeSpan.FromMilliseconds(1));
-        Assert.False(deaf.IsCut);
+        Assert.False(nonReader.IsCut);
         server.Time.Advance(TimeSpan.FromMilliseconds(1));
         await stop.WaitAsync(Hang.Limit, TestContext.Current.CancellationToken);
-        Assert.True(deaf.IsCut);
+        Assert.True(nonReader.IsCut);
     }
 }

@@ -36,14 +36,14 @@ public sealed class HeldMemoryTests : IDisposable
         do
         {
             Assert.True(await client.ReceiveAsync(piece) > 0);
-            left = await server.Host.CallAsync(static (_, traffic) => Look(traffic.Clients.Single().Connection));
+            left = await server.Host.CallAsync(static (_, traffic) => Measure(traffic.Clients.Single().Connection));
         }
         while (left.Unsent > Large / 4);
 
         Assert.True(left.Unsent > 0);
         Assert.InRange(left.Held, 1, Large / 2);
 
-        static (long Unsent, long Held) Look(ClientConnection connection) => (connection.Unsent, connection.HeldBytes);
+        static (long Unsent, long Held) Measure(ClientConnection connection) => (connection.Unsent, connection.HeldBytes);
     }
 
     [Theory]

@@ -79,10 +79,10 @@ public sealed class AclMatrixTests
 
                     ReplicaDriver driver = Prepare(scheme, right, ofParent);
                     bool allowed = needed == Free || (isMatching && (scheme == "super" || (right & needed) != Permissions.None));
-                    ErrorCode answer = call((isMatching ? Schemes[scheme].Matching : Schemes[scheme].Other!)(driver));
+                    ErrorCode response = call((isMatching ? Schemes[scheme].Matching : Schemes[scheme].Other!)(driver));
                     Assert.True(
-                        answer == (allowed ? ErrorCode.Ok : ErrorCode.NoAuth),
-                        $"{name}, {scheme}:{right}, {(isMatching ? "meant" : "another")}: {answer}");
+                        response == (allowed ? ErrorCode.Ok : ErrorCode.NoAuth),
+                        $"{name}, {scheme}:{right}, {(isMatching ? "meant" : "another")}: {response}");
                 }
             }
         }
@@ -114,8 +114,8 @@ public sealed class AclMatrixTests
                     leave(other);
 
                 WithDigest(driver, "super:pw").SetData("/p/n", [9]);
-                bool hears = scheme == "super" || right.HasFlag(Permissions.Read);
-                Assert.Equal(hears ? [(WatchEventType.NodeDataChanged, "/p/n")] : [], meant.Events());
+                bool isNotified = scheme == "super" || right.HasFlag(Permissions.Read);
+                Assert.Equal(isNotified ? [(WatchEventType.NodeDataChanged, "/p/n")] : [], meant.Events());
                 Assert.Empty(other?.Events() ?? []);
             }
         }

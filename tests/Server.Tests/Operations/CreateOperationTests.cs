@@ -18,10 +18,10 @@ public sealed class CreateOperationTests
     public void Stat_of_a_new_znode_has_the_zxid_and_time_of_its_transaction()
     {
         Reply reply = _client.Create2("/a", [1, 2, 3]);
-        Create2Response made = reply.Read<Create2Response>();
-        Assert.Equal("/a", made.Path);
-        Assert.Equal(new ZnodeStat(reply.Zxid, reply.Zxid, _driver.Wall, _driver.Wall, 0, 0, 0, 0, 3, 0, reply.Zxid), made.Stat);
-        Assert.Equal(made.Stat, _client.Stat("/a"));
+        Create2Response created = reply.Read<Create2Response>();
+        Assert.Equal("/a", created.Path);
+        Assert.Equal(new ZnodeStat(reply.Zxid, reply.Zxid, _driver.Wall, _driver.Wall, 0, 0, 0, 0, 3, 0, reply.Zxid), created.Stat);
+        Assert.Equal(created.Stat, _client.Stat("/a"));
     }
 
     [Fact]
@@ -93,9 +93,9 @@ public sealed class CreateOperationTests
     {
         _client.CreateOrFail("/other");
         Reply reply = _client.Call(code, new CreateRequest("/c", [], Acl.Open, (CreateMode)mode));
-        Create2Response made = reply.Read<Create2Response>();
-        Assert.Equal(path, made.Path);
-        Assert.Equal(0, made.Stat.EphemeralOwner);
+        Create2Response created = reply.Read<Create2Response>();
+        Assert.Equal(path, created.Path);
+        Assert.Equal(0, created.Stat.EphemeralOwner);
         Assert.Equal(container ? 1 : 0, _driver.Replica.State.Tree.Indexes.Containers.Count);
         Assert.Equal(0, _driver.Replica.Statistics.EphemeralCount);
     }

@@ -68,10 +68,10 @@ public sealed class TimeToLiveTests
     [InlineData(6, 60_000, "/t0000000000")]
     public void Ttl_is_stored_but_not_shown_in_the_stat(int mode, long timeToLive, string path)
     {
-        Create2Response made = Create(_client, OpCode.CreateTtl, "/t", mode, timeToLive).Read<Create2Response>();
-        Assert.Equal(path, made.Path);
-        Assert.Equal(0, made.Stat.EphemeralOwner);
-        Assert.Equal(made.Stat, _client.Stat(path));
+        Create2Response created = Create(_client, OpCode.CreateTtl, "/t", mode, timeToLive).Read<Create2Response>();
+        Assert.Equal(path, created.Path);
+        Assert.Equal(0, created.Stat.EphemeralOwner);
+        Assert.Equal(created.Stat, _client.Stat(path));
         Assert.Equal(ZnodeOwner.WithTimeToLive(timeToLive), _driver.Replica.State.Tree.Find(path)!.Value.Stat.EphemeralOwner);
         Assert.Equal(0, _driver.Replica.Statistics.EphemeralCount);
 

@@ -62,7 +62,7 @@ public sealed class AllocationTests
     private void Serve(ClientLink link, byte[] frame)
     {
         Replica replica = _driver.Replica;
-        replica.BeginTurn(new ReplicaTime(_driver.Now, _driver.Wall));
+        replica.BeginIteration(new ReplicaTime(_driver.Now, _driver.Wall));
         replica.Receive(link, frame);
         if (replica.Outbox.Log.Entries.Count > 0)
             replica.LogPersisted(replica.Outbox.Log.Entries[^1].Zxid);

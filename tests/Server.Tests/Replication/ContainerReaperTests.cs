@@ -134,18 +134,18 @@ public sealed class ContainerReaperTests
     {
         var driver = new ReplicaDriver(new ReplicaOptions { TickMilliseconds = 200_000 });
         DataTree tree = driver.Replica.State.Tree;
-        int most = 0;
+        int max = 0;
 
         // 100,000 containers in one second, long before the first periodic check.
         for (int round = 0; round < 100; round++)
         {
             for (int i = 0; i < 1000 / levels; i++)
                 AddUsedContainer(tree, $"/c{round}-{i}", levels);
-            most = Math.Max(most, tree.Indexes.Containers.Count);
+            max = Math.Max(max, tree.Indexes.Containers.Count);
             RunFor(driver, 10);
         }
 
-        Assert.InRange(most, 1, 11_000 * levels);
+        Assert.InRange(max, 1, 11_000 * levels);
     }
 
     [Fact]

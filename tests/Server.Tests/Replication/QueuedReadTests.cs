@@ -4,7 +4,7 @@ using Coordination.Server.Replication;
 namespace Coordination.Server.Tests.Replication;
 
 /// <summary>Reads queued after a write are answered within a budget per iteration, and later requests wait for them.</summary>
-public sealed class QueuedReadTests : IAnswerShare
+public sealed class QueuedReadTests : IResponseBudget
 {
     private readonly ReplicaDriver _driver = new();
     private readonly TestClient _client;
@@ -17,10 +17,10 @@ public sealed class QueuedReadTests : IAnswerShare
         _other = _driver.Connect();
         _client.CreateOrFail("/a");
         _driver.AutoPersist = false;
-        _driver.Replica.AnswerShare = this;
+        _driver.Replica.ResponseBudget = this;
     }
 
-    bool IAnswerShare.TryTake(ClientLink link, int length) => _share-- > 0;
+    bool IResponseBudget.TryTake(ClientLink link, int length) => _share-- > 0;
 
     [Fact]
     public void Queued_reads_are_answered_in_order_over_several_iterations_without_seeing_later_writes()
@@ -33,11 +33,11 @@ public sealed class QueuedReadTests : IAnswerShare
 
         _share = 2;
         _driver.Persist();
-        Assert.True(_driver.Replica.HasWaitingAnswers);
+        Assert.True(_driver.Replica.HasWaitingResponses);
         Assert.Equal(3, _client.Waiting);
         Assert.Equal(5, _client.Link.Outstanding);
         Assert.Equal(2, RunIterations(2));
-        Assert.False(_driver.Replica.HasWaitingAnswers);
+        Assert.False(_driver.Replica.HasWaitingResponses);
         Assert.Equal(0, _driver.Replica.Statistics.Outstanding);
 
         List<(int Xid, byte? Data)> replies = [];
@@ -109,11 +109,11 @@ public sealed class QueuedReadTests : IAnswerShare
     private int RunIterations(int share)
     {
         int iterations = 0;
-        for (; _driver.Replica.HasWaitingAnswers; iterations++)
+        for (; _driver.Replica.HasWaitingResponses; iterations++)
         {
             Assert.InRange(iterations, 0, 100);
             _share = share;
-            _driver.RunIteration(_driver.Replica.AnswerWaiting);
+            _driver.RunIteration(_driver.Replica.ProcessWaiting);
         }
 
         return iterations;

@@ -111,11 +111,11 @@ public sealed class SessionLimitTests
         TestClient client = driver.Connect();
         TestClient other = driver.Connect();
         string name = new('n', 90_000);
-        int made = 0;
+        int created = 0;
         for (int i = 0; i < 110; i++)
         {
             ErrorCode error = client.Create($"/{i:D3}{name}", mode: CreateMode.Ephemeral).Error;
-            made += error == ErrorCode.Ok ? 1 : 0;
+            created += error == ErrorCode.Ok ? 1 : 0;
             Assert.Equal(i < 11 ? ErrorCode.Ok : ErrorCode.BadArguments, error);
         }
 
@@ -131,7 +131,7 @@ public sealed class SessionLimitTests
 
         RecoveredState recovered = driver.Recover();
         client.Send(OpCode.CloseSession, default(EmptyRecord));
-        Assert.InRange(driver.Log[^1].Length, made * 90_000, 1 << 20);
+        Assert.InRange(driver.Log[^1].Length, created * 90_000, 1 << 20);
         Assert.Equal(1, driver.Replica.Statistics.EphemeralCount);
 
         // Recovered ephemerals count too.

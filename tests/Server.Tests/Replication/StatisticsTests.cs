@@ -78,7 +78,7 @@ public sealed class StatisticsTests
     public void Outbox_lists_each_dirty_link_once()
     {
         TestClient client = _driver.Connect();
-        _driver.Replica.BeginTurn(new ReplicaTime(_driver.Now, _driver.Wall));
+        _driver.Replica.BeginIteration(new ReplicaTime(_driver.Now, _driver.Wall));
         byte[] ping = [0, 0, 0, 1, 0, 0, 0, 11];
         _driver.Replica.Receive(client.Link, ping);
         _driver.Replica.Receive(client.Link, ping);

@@ -20,7 +20,7 @@ public sealed class MemoryTrimmerTests
         using CancellationTokenSource ending = new();
         Task run = memory.RunAsync(ending.Token);
 
-        Volatile.Write(ref ended, MemoryTrimmer.Crowd);
+        Volatile.Write(ref ended, MemoryTrimmer.MinClosedConnections);
         await Eventually.HoldsAsync(
             () =>
             {
@@ -37,8 +37,8 @@ public sealed class MemoryTrimmerTests
     {
         long ended = 0;
         MemoryTrimmer memory = new(() => ended, TimeProvider.System);
-        ended = MemoryTrimmer.Crowd - 1;
-        Assert.False(memory.Look());
+        ended = MemoryTrimmer.MinClosedConnections - 1;
+        Assert.False(memory.CollectIfDue());
     }
 
     [Fact]
@@ -52,9 +52,9 @@ public sealed class MemoryTrimmerTests
         for (int batch = 0; batch < 100 && !isDue; batch++)
         {
             GC.Collect();
-            ended += MemoryTrimmer.Crowd;
-            memory.Look();
-            isDue = memory.Look();
+            ended += MemoryTrimmer.MinClosedConnections;
+            memory.CollectIfDue();
+            isDue = memory.CollectIfDue();
         }
 
         Assert.True(isDue);

@@ -23,7 +23,7 @@ public sealed class CrashTests
         int last = Count(new SimulatedDisk());
         Assert.InRange(last, 100, 1000);
         int rounds = TestScale.Of(4, 32, 256);
-        int most = TestScale.Of(16, 64, 4096);
+        int max = TestScale.Of(16, 64, 4096);
         int states = 0;
         int whole = 0;
         int ambiguous = 0;
@@ -34,7 +34,7 @@ public sealed class CrashTests
             Assert.Throws<SimulatedCrashException>(workload.Run);
             for (int round = 0; round < rounds; round++, states++)
                 ambiguous += IsRecovered(() => Recover(disk, workload, crashAt, round)) ? 0 : 1;
-            if (CountOutcomes(disk, most) > most)
+            if (CountOutcomes(disk, max) > max)
                 continue;
 
             whole++;
@@ -95,7 +95,7 @@ public sealed class CrashTests
     }
 
     /// <returns>The number of outcomes, or <c>most + 1</c> if there are more.</returns>
-    private static int CountOutcomes(SimulatedDisk crashed, int most)
+    private static int CountOutcomes(SimulatedDisk crashed, int max)
     {
         EveryOutcome outcome = new();
         int count = 0;
@@ -104,7 +104,7 @@ public sealed class CrashTests
             crashed.AfterCrash(outcome, 0.5);
             count++;
         }
-        while (count <= most && outcome.MoveNext());
+        while (count <= max && outcome.MoveNext());
         return count;
     }
 

@@ -180,10 +180,10 @@ public sealed class HistoryFilesTests
     [InlineData(500, 199, 6)]
     [InlineData(5000, 1000, 0)]
     [InlineData(5000, 0, 7)]
-    public void Logs_for_lagging_members_are_kept_if_they_cost_less_than_a_snapshot_and_fit_on_disk(long cheap, long room, int kept)
+    public void Logs_for_lagging_members_are_kept_if_they_cost_less_than_a_snapshot_and_fit_on_disk(long cheap, long space, int kept)
     {
         (Zxid First, long Length)[] logs = [.. Enumerable.Range(0, 10).Select(static i => (new Zxid((10 * i) + 1), 100L))];
-        Assert.Equal(kept, Retention.KeepForLagging(logs, firstKept: 7, cheap, room));
+        Assert.Equal(kept, Retention.KeepForLagging(logs, firstKept: 7, cheap, space));
     }
 
     [Fact]

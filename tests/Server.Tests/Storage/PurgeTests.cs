@@ -18,10 +18,10 @@ public sealed class PurgeTests : IDisposable
     {
         LinuxOnly.Require();
         using StorageEngine engine = OpenWithOldSnapshots();
-        int most = 0;
-        IReadOnlyList<string> gone = engine.Purge(_ => most = Math.Max(most, OpenAndDeleted()));
+        int max = 0;
+        IReadOnlyList<string> gone = engine.Purge(_ => max = Math.Max(max, OpenAndDeleted()));
         Assert.Equal(Old, gone.Count);
-        Assert.InRange(most, 1, AtOnce);
+        Assert.InRange(max, 1, AtOnce);
         Assert.Equal(0, OpenAndDeleted());
     }
 

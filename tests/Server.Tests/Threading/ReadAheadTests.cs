@@ -19,8 +19,8 @@ public sealed class ReadAheadTests
     [Fact]
     public void Buffers_are_delivered_in_order_and_reused()
     {
-        int made = 0;
-        using ReadAhead<Part> ahead = new(() => new Part { Number = ++made }, reader =>
+        int created = 0;
+        using ReadAhead<Part> ahead = new(() => new Part { Number = ++created }, reader =>
         {
             for (int i = 0; i < 10_000; i++)
             {
@@ -33,7 +33,7 @@ public sealed class ReadAheadTests
         while (ahead.Take() is { } part)
             Assert.Equal(expected++, part.Number);
         Assert.Equal(10_000, expected);
-        Assert.InRange(made, 1, 8);
+        Assert.InRange(created, 1, 8);
         Assert.Null(ahead.Take());
     }
 

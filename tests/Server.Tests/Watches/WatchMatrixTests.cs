@@ -160,17 +160,17 @@ public sealed class WatchMatrixTests
     public void Every_watcher_of_a_path_is_notified_once()
     {
         _other.CreateOrFail(P);
-        TestClient[] crowd = [.. Enumerable.Range(0, 50).Select(_ => _driver.Connect())];
-        foreach (TestClient one in crowd)
+        TestClient[] watchers = [.. Enumerable.Range(0, 50).Select(_ => _driver.Connect())];
+        foreach (TestClient one in watchers)
         {
             one.GetData(P, watch: true);
             one.AddWatch("/", AddWatchMode.PersistentRecursive);
         }
 
         Change("set");
-        Assert.All(crowd, one => Assert.Single(one.Events()));
+        Assert.All(watchers, one => Assert.Single(one.Events()));
         Change("set");
-        Assert.All(crowd, one => Assert.Single(one.Events()));
+        Assert.All(watchers, one => Assert.Single(one.Events()));
     }
 
     private static string Text((WatchEventType Type, string Path) one) => one.Type switch

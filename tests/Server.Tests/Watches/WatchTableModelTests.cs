@@ -24,18 +24,18 @@ public sealed class WatchTableModelTests
         var random = new Random(seed);
         for (int step = 0; step < 4_000; step++)
         {
-            Listener who = _listeners[random.Next(_listeners.Length)];
+            Listener watcher = _listeners[random.Next(_listeners.Length)];
             string path = Paths[random.Next(Paths.Length)];
             switch (random.Next(12))
             {
                 case < 5:
-                    Add(who, path, random.Next(4));
+                    Add(watcher, path, random.Next(4));
                     break;
                 case 5:
-                    Remove(who, path, (WatcherType)(random.Next(5) + 1));
+                    Remove(watcher, path, (WatcherType)(random.Next(5) + 1));
                     break;
                 case 6 when random.Next(4) == 0:
-                    Forget(who);
+                    Forget(watcher);
                     break;
                 default:
                     Change(path, random.Next(3));
@@ -45,8 +45,8 @@ public sealed class WatchTableModelTests
             Assert.Equal(_data.Count + _child.Count, _table.Count);
             Assert.Equal(_data.Keys.Select(static key => key.Path).Distinct().Count(), _table.DataPathCount);
             Assert.Equal(
-                _data.Keys.Where(key => key.Who == who).Select(static key => key.Path).Order(StringComparer.Ordinal),
-                _table.DataEntriesOf(who).Select(entry => _table.DataPathAt(entry, who)!).Order(StringComparer.Ordinal));
+                _data.Keys.Where(key => key.Who == watcher).Select(static key => key.Path).Order(StringComparer.Ordinal),
+                _table.DataEntriesOf(watcher).Select(entry => _table.DataPathAt(entry, watcher)!).Order(StringComparer.Ordinal));
         }
     }
 
@@ -83,31 +83,31 @@ public sealed class WatchTableModelTests
         Assert.Equal(0, _table.Count);
     }
 
-    private void Add(Listener who, string path, int kind)
+    private void Add(Listener watcher, string path, int kind)
     {
         switch (kind)
         {
             case 0:
-                _table.AddData(who, path);
-                AddTo(_data, who, path, WatchModes.Standard);
+                _table.AddData(watcher, path);
+                AddTo(_data, watcher, path, WatchModes.Standard);
                 break;
             case 1:
-                _table.AddChild(who, path);
-                AddTo(_child, who, path, WatchModes.Standard);
+                _table.AddChild(watcher, path);
+                AddTo(_child, watcher, path, WatchModes.Standard);
                 break;
             case 2:
-                _table.AddPersistent(who, path);
-                AddTo(_data, who, path, WatchModes.Persistent);
-                AddTo(_child, who, path, WatchModes.Persistent);
+                _table.AddPersistent(watcher, path);
+                AddTo(_data, watcher, path, WatchModes.Persistent);
+                AddTo(_child, watcher, path, WatchModes.Persistent);
                 break;
             default:
-                _table.AddRecursive(who, path);
-                AddTo(_data, who, path, WatchModes.PersistentRecursive);
+                _table.AddRecursive(watcher, path);
+                AddTo(_data, watcher, path, WatchModes.PersistentRecursive);
                 break;
         }
     }
 
-    private void Remove(Listener who, string path, WatcherType type)
+    private void Remove(Listener watcher, string path, WatcherType type)
     {
         const WatchModes All = WatchModes.Standard | WatchModes.Persistent | WatchModes.PersistentRecursive;
         (WatchModes data, WatchModes child) = type switch
@@ -118,19 +118,19 @@ public sealed class WatchTableModelTests
             WatcherType.Persistent => (WatchModes.Persistent, WatchModes.Persistent),
             _ => (WatchModes.PersistentRecursive, WatchModes.None),
         };
-        bool expected = TakeFrom(_data, who, path, data) | TakeFrom(_child, who, path, child);
-        Assert.Equal(expected, _table.Contains(who, path, type));
-        Assert.Equal(expected, _table.Remove(who, path, type));
-        Assert.False(_table.Contains(who, path, type));
+        bool expected = TakeFrom(_data, watcher, path, data) | TakeFrom(_child, watcher, path, child);
+        Assert.Equal(expected, _table.Contains(watcher, path, type));
+        Assert.Equal(expected, _table.Remove(watcher, path, type));
+        Assert.False(_table.Contains(watcher, path, type));
     }
 
-    private void Forget(Listener who)
+    private void Forget(Listener watcher)
     {
-        _table.RemoveAll(who);
+        _table.RemoveAll(watcher);
         foreach (string path in Paths)
         {
-            _data.Remove((who, path));
-            _child.Remove((who, path));
+            _data.Remove((watcher, path));
+            _child.Remove((watcher, path));
         }
     }
 
@@ -168,19 +168,19 @@ public sealed class WatchTableModelTests
         string path,
         WatchEventType type)
     {
-        foreach (Listener who in _listeners)
+        foreach (Listener watcher in _listeners)
         {
-            bool hears = false;
+            bool isNotified = false;
             foreach (var (table, watched) in tables)
             {
-                hears |= table.ContainsKey((who, watched));
-                hears |= ReferenceEquals(table, _data) && Ancestors(watched).Any(
-                    above => (table.GetValueOrDefault((who, above)) & WatchModes.PersistentRecursive) != WatchModes.None);
-                TakeFrom(table, who, watched, WatchModes.Standard);
+                isNotified |= table.ContainsKey((watcher, watched));
+                isNotified |= ReferenceEquals(table, _data) && Ancestors(watched).Any(
+                    above => (table.GetValueOrDefault((watcher, above)) & WatchModes.PersistentRecursive) != WatchModes.None);
+                TakeFrom(table, watcher, watched, WatchModes.Standard);
             }
 
-            if (hears)
-                expected[who].Add($"{type} {path}");
+            if (isNotified)
+                expected[watcher].Add($"{type} {path}");
         }
     }
 
@@ -193,18 +193,18 @@ public sealed class WatchTableModelTests
         }
     }
 
-    private static void AddTo(Dictionary<(Listener, string), WatchModes> table, Listener who, string path, WatchModes mode) =>
-        table[(who, path)] = table.GetValueOrDefault((who, path)) | mode;
+    private static void AddTo(Dictionary<(Listener, string), WatchModes> table, Listener watcher, string path, WatchModes mode) =>
+        table[(watcher, path)] = table.GetValueOrDefault((watcher, path)) | mode;
 
-    private static bool TakeFrom(Dictionary<(Listener, string), WatchModes> table, Listener who, string path, WatchModes modes)
+    private static bool TakeFrom(Dictionary<(Listener, string), WatchModes> table, Listener watcher, string path, WatchModes modes)
     {
-        if (!table.TryGetValue((who, path), out WatchModes held) || (held & modes) == WatchModes.None)
+        if (!table.TryGetValue((watcher, path), out WatchModes held) || (held & modes) == WatchModes.None)
             return false;
 
         if ((held & ~modes) == WatchModes.None)
-            table.Remove((who, path));
+            table.Remove((watcher, path));
         else
-            table[(who, path)] = held & ~modes;
+            table[(watcher, path)] = held & ~modes;
         return true;
     }
 

@@ -50,7 +50,7 @@ internal sealed class ClientWatch(string path, WatchKind kind, long since)
 /// <summary>
 /// Checks a client's watches. Even across reconnects, each event must arrive once, and before any response that shows the change.
 /// </summary>
-internal sealed class ClientWatches(SimulatedCluster world, int number, long traceId)
+internal sealed class ClientWatches(SimulatedCluster cluster, int number, long traceId)
 {
     private readonly List<ClientWatch> _watches = [];
     private readonly HashSet<(long Zxid, string Path, NodeChange Change)> _notified = [];
@@ -102,21 +102,21 @@ internal sealed class ClientWatches(SimulatedCluster world, int number, long tra
             _ => true,
         });
         SimulatedClient.Same(request, header.Error, removed > 0 ? ErrorCode.Ok : ErrorCode.NoWatcher);
-        world.Probes.Hit(removed > 0 ? "watches-removed" : "no-watch-to-remove");
+        cluster.Probes.Hit(removed > 0 ? "watches-removed" : "no-watch-to-remove");
     }
 
-    public void ReceiveEvent(long zxid, in WatcherEvent told, long seen)
+    public void ReceiveEvent(long zxid, in WatcherEvent notification, long seen)
     {
-        string path = told.Path;
-        NodeChange change = told.Type switch
+        string path = notification.Path;
+        NodeChange change = notification.Type switch
         {
             WatchEventType.NodeCreated => NodeChange.Created,
             WatchEventType.NodeDeleted => NodeChange.Deleted,
             WatchEventType.NodeDataChanged => NodeChange.DataChanged,
             WatchEventType.NodeChildrenChanged => NodeChange.ChildrenChanged,
-            _ => throw new ViolationException("W1", $"client {number} received the unexpected event {told}"),
+            _ => throw new ViolationException("W1", $"client {number} received the unexpected event {notification}"),
         };
-        world.Trace.Add(world.Now, traceId, "is told", zxid, (long)change, path);
+        cluster.Trace.Add(cluster.Now, traceId, "is told", zxid, (long)change, path);
         if (zxid <= 0)
         {
             ReceiveMissed(path, change);
@@ -128,7 +128,7 @@ internal sealed class ClientWatches(SimulatedCluster world, int number, long tra
         if (zxid < seen)
             throw new ViolationException("W2", $"client {number} received an event at {new Zxid(zxid)} after a reply at {new Zxid(seen)}");
         _lastEvent = zxid;
-        ModelNode state = world.Model.Tree.History(path).At(zxid);
+        ModelNode state = cluster.Model.Tree.History(path).At(zxid);
         if (state.Zxid != zxid || (state.Change & change) == NodeChange.None)
             throw new ViolationException("W1", $"client {number} received {change} of {path} at {new Zxid(zxid)}, which made no such change");
         if (state.Visibility == Visibility.Hidden)
@@ -153,10 +153,10 @@ internal sealed class ClientWatches(SimulatedCluster world, int number, long tra
                 continue;
 
             _watches.RemoveAt(i);
-            long first = world.Model.Tree.History(path).FirstAfter(watch.Since, watch.Mask);
+            long first = cluster.Model.Tree.History(path).FirstAfter(watch.Since, watch.Mask);
             if (first != zxid)
                 throw new ViolationException("W3", $"client {number}: the watch on {path} fired at {new Zxid(zxid)} instead of {new Zxid(first)}");
-            world.Probes.Hit("watch-fired");
+            cluster.Probes.Hit("watch-fired");
         }
 
         return wanted;
@@ -167,7 +167,7 @@ internal sealed class ClientWatches(SimulatedCluster world, int number, long tra
     {
         if (AreSet)
             throw new ViolationException("W1", $"client {number} received a missed event while it was not restoring watches");
-        world.Probes.Hit("missed-event-told");
+        cluster.Probes.Hit("missed-event-told");
         int at = _watches.FindIndex(watch => watch.Path == path && watch.IsOnce && Fits(watch.Kind, change));
         if (at < 0)
             throw new ViolationException("W1", $"client {number} received {change} of {path} without a watch");
@@ -215,13 +215,13 @@ internal sealed class ClientWatches(SimulatedCluster world, int number, long tra
 
         _notified.Clear();
         AreSet = true;
-        world.Probes.Hit("watches-set-again");
+        cluster.Probes.Hit("watches-set-again");
     }
 
     /// <summary>The event that a watch must deliver immediately when it is restored after a reconnect.</summary>
     private NodeChange Due(ClientWatch watch, long zxid)
     {
-        ModelNode node = world.Model.Tree.History(watch.Path).At(zxid);
+        ModelNode node = cluster.Model.Tree.History(watch.Path).At(zxid);
         return watch.Kind switch
         {
             WatchKind.Absence => node.Exists ? NodeChange.Created : NodeChange.None,
@@ -241,7 +241,7 @@ internal sealed class ClientWatches(SimulatedCluster world, int number, long tra
         {
             if (watch.IsOnce)
             {
-                long first = world.Model.Tree.History(watch.Path).FirstAfter(watch.Since, watch.Mask);
+                long first = cluster.Model.Tree.History(watch.Path).FirstAfter(watch.Since, watch.Mask);
                 if (first != 0 && first <= zxid)
                     throw new ViolationException("W2", $"client {number} saw {new Zxid(zxid)} before the event at {new Zxid(first)} on {watch.Path}");
             }
@@ -252,28 +252,28 @@ internal sealed class ClientWatches(SimulatedCluster world, int number, long tra
             }
         }
 
-        _notified.RemoveWhere(told => told.Zxid <= zxid);
+        _notified.RemoveWhere(notification => notification.Zxid <= zxid);
     }
 
     /// <summary>Removes the one-time watches that fired without an event because the client may not read the znode.</summary>
     private void RemoveHiddenTriggers(long upTo)
     {
-        if (!world.Plan.HidesZnodes)
+        if (!cluster.Plan.HidesZnodes)
             return;
-        int spent = _watches.RemoveAll(watch => watch.IsOnce && world.Model.Tree.History(watch.Path) is var history
+        int spent = _watches.RemoveAll(watch => watch.IsOnce && cluster.Model.Tree.History(watch.Path) is var history
             && history.FirstAfter(watch.Since, watch.Mask) is var first && first != 0 && first <= upTo && history.At(first).Visibility != Visibility.Open);
         if (spent > 0)
-            world.Probes.Hit("watch-spent-in-silence");
+            cluster.Probes.Hit("watch-spent-in-silence");
     }
 
-    private bool IsHidden(ClientWatch watch, long zxid) => world.Model.Tree.History(watch.Path).At(zxid) is { Exists: true, IsHidden: true };
+    private bool IsHidden(ClientWatch watch, long zxid) => cluster.Model.Tree.History(watch.Path).At(zxid) is { Exists: true, IsHidden: true };
 
     private void CheckAll(ClientWatch watch, long zxid)
     {
-        foreach ((long at, string path, NodeChange change) in world.Model.Tree.ChangesBetween(watch.Since, zxid))
+        foreach ((long at, string path, NodeChange change) in cluster.Model.Tree.ChangesBetween(watch.Since, zxid))
         {
             if (watch.Covers(path) && (watch.Mask & change) != NodeChange.None && !_notified.Contains((at, path, change))
-                && world.Model.Tree.History(path).At(at).Visibility == Visibility.Open)
+                && cluster.Model.Tree.History(path).At(at).Visibility == Visibility.Open)
                 throw new ViolationException("W1", $"client {number} saw {new Zxid(zxid)} before the event for {change} of {path} at {new Zxid(at)}");
         }
     }

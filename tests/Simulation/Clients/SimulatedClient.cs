@@ -14,7 +14,7 @@ internal sealed class SimulatedClient
     private const int MaxWatches = 8;
     private const string MembersPath = "/zookeeper/config";
 
-    private readonly SimulatedCluster _world;
+    private readonly SimulatedCluster _cluster;
     private RandomSource _random;
     private readonly Queue<Request> _sent = new();
     private ClientWire? _wire;
@@ -23,7 +23,7 @@ internal sealed class SimulatedClient
     private long _seen;
     private int _lastXid;
     private int _timeout;
-    private long _lastHeard;
+    private long _lastReceivedAt;
     private long _lastSent;
     private long _mustSee;
     private long _server;
@@ -47,13 +47,13 @@ internal sealed class SimulatedClient
     private readonly ClientWatches _watches;
     private int _decisions;
 
-    public SimulatedClient(SimulatedCluster world, int number, RandomSource random)
+    public SimulatedClient(SimulatedCluster cluster, int number, RandomSource random)
     {
-        _world = world;
+        _cluster = cluster;
         Number = number;
-        _watches = new ClientWatches(world, number, Self);
+        _watches = new ClientWatches(cluster, number, Self);
         _random = random;
-        if (random.NextBool(world.Plan.Workload.Readers))
+        if (random.NextBool(cluster.Plan.Workload.Readers))
             Weights = WorkloadRates.Only(OperationKind.Exists, OperationKind.GetData, OperationKind.GetChildren, OperationKind.Sync, OperationKind.WatchPersistently);
     }
 
@@ -82,7 +82,7 @@ internal sealed class SimulatedClient
 
     private long Self => 100 + Number;
 
-    public void Start() => ActLater(_random.Exponential(_world.Plan.ThinkTime) + 1);
+    public void Start() => ActLater(_random.Exponential(_cluster.Plan.ThinkTime) + 1);
 
     public void ExpectProgress() => Progress = 0;
 
@@ -99,7 +99,7 @@ internal sealed class SimulatedClient
             return;
         _server = 0;
         if (_wire is not null)
-            Disconnect(tells: true);
+            Disconnect(notifiesServer: true);
     }
 
     /// <summary>Handles the client's timer: connects, times out or sends requests.</summary>
@@ -108,16 +108,16 @@ internal sealed class SimulatedClient
         if (number != _acts)
             return;
 
-        long pause = _random.Exponential(_world.Plan.ThinkTime) + 1;
+        long pause = _random.Exponential(_cluster.Plan.ThinkTime) + 1;
         if (IsSuspended)
             pause = long.MaxValue;
         else if (_wire is null)
-            pause += Connect() ? 0 : _world.Plan.Tick * 100L;
-        else if (_world.Now - _lastHeard > ReadTimeout)
+            pause += Connect() ? 0 : _cluster.Plan.Tick * 100L;
+        else if (_cluster.Now - _lastReceivedAt > ReadTimeout)
             GiveUp();
         else if (_isConnected)
             Ask();
-        ActLater(Math.Min(pause, _world.Plan.Tick * 500L));
+        ActLater(Math.Min(pause, _cluster.Plan.Tick * 500L));
     }
 
     /// <summary>Breaks the connection. The server may not notice for a long time.</summary>
@@ -130,15 +130,15 @@ internal sealed class SimulatedClient
         {
             // The connection becomes half-open, so neither end notices the loss.
             wire.IsDead = true;
-            _world.Probes.Hit("client-connection-half-open");
+            _cluster.Probes.Hit("client-connection-half-open");
             return;
         }
 
-        Disconnect(tells: _random.NextBool(700));
+        Disconnect(notifiesServer: _random.NextBool(700));
     }
 
     /// <summary>Handles the crash of a server.</summary>
-    public void ServerGone(SimulatedServer server)
+    public void OnServerStopped(SimulatedServer server)
     {
         if (_wire is not { } wire || wire.Server != server)
             return;
@@ -155,7 +155,7 @@ internal sealed class SimulatedClient
     {
         while (wire.Late.TryDequeue(out byte[]? frame))
         {
-            _world.Probes.Hit("client-heard-late");
+            _cluster.Probes.Hit("client-heard-late");
             Enqueue(wire, frame);
         }
     }
@@ -163,9 +163,9 @@ internal sealed class SimulatedClient
     /// <summary>Handles bytes from the server, or the end of the stream.</summary>
     public void Arrived(ClientWire wire)
     {
-        if (ReadsFrom > _world.Now)
+        if (ReadsFrom > _cluster.Now)
         {
-            _world.Events.Add(ReadsFrom, new SimulatedEvent(EventKind.ClientArrival, null, wire));
+            _cluster.Events.Add(ReadsFrom, new SimulatedEvent(EventKind.ClientArrival, null, wire));
             return;
         }
 
@@ -174,11 +174,11 @@ internal sealed class SimulatedClient
 
         if (bytes is null)
         {
-            Disconnect(tells: false);
+            Disconnect(notifiesServer: false);
             return;
         }
 
-        _lastHeard = _world.Now;
+        _lastReceivedAt = _cluster.Now;
         bytes.CopyTo(wire.Received.GetSpan(bytes.Length));
         wire.Received.Advance(bytes.Length);
         ReadOnlySpan<byte> rest = wire.Received.WrittenSpan;
@@ -202,17 +202,17 @@ internal sealed class SimulatedClient
         $"client {Number} of server {_server}, session 0x{Session:x}, {(_wire is null ? "no connection" : _isConnected ? "connected" : "connecting")}, "
         + $"{_sent.Count} sent, {Progress} answered{(_watches.AreSet ? "" : ", watches not set")}";
 
-    private long ReadTimeout => (_isConnected ? _timeout : _world.Plan.Tick * 10) * 1000L * 2 / 3;
+    private long ReadTimeout => (_isConnected ? _timeout : _cluster.Plan.Tick * 10) * 1000L * 2 / 3;
 
     private bool Connect()
     {
         // Retry the same server half of the time.
         if (_server == 0 || _random.NextBool(500))
-            _server = Home != 0 ? Home : 1 + _random.Below(_world.Servers.Length);
-        SimulatedServer server = _world.Server(_server);
+            _server = Home != 0 ? Home : 1 + _random.Below(_cluster.Servers.Length);
+        SimulatedServer server = _cluster.Server(_server);
 
         // In read-only mode, a member with foreign data serves a tree that the model does not know.
-        if (!server.IsUp || server.PausedUntil > _world.Now || (server.Condition.IsForeign && _world.Plan.LocalSessions))
+        if (!server.IsUp || server.PausedUntil > _cluster.Now || (server.Condition.IsForeign && _cluster.Plan.LocalSessions))
         {
             _server = 0;
             return false;
@@ -224,20 +224,20 @@ internal sealed class SimulatedClient
         _wire = wire;
         NoteReconnect(server);
         _isConnected = false;
-        _lastHeard = _world.Now;
+        _lastReceivedAt = _cluster.Now;
         _mustSee = 0;
         if (Session == 0)
         {
-            _timeout = _world.Plan.Tick * _random.Between(2, 20);
+            _timeout = _cluster.Plan.Tick * _random.Between(2, 20);
             _password = new byte[16];
             _lastXid = 0;
         }
 
-        _usesWrongPassword = Session != 0 && _world.Plan.Features.WrongPasswords is > 0 and var often && _random.NextBool(often);
+        _usesWrongPassword = Session != 0 && _cluster.Plan.Features.WrongPasswords is > 0 and var often && _random.NextBool(often);
         byte[] password = _usesWrongPassword ? WrongPassword() : _password;
         using FrameBuffer frame = new();
         var writer = new JuteWriter(frame);
-        new ConnectRequest(0, _seen, _timeout, Session, password, ReadOnly: _world.Plan.LocalSessions && _random.NextBool(500)).Write(ref writer);
+        new ConnectRequest(0, _seen, _timeout, Session, password, ReadOnly: _cluster.Plan.LocalSessions && _random.NextBool(500)).Write(ref writer);
         writer.Flush();
         Send(frame.WrittenSpan.ToArray());
         return true;
@@ -245,12 +245,12 @@ internal sealed class SimulatedClient
 
     private void GiveUp()
     {
-        _world.Probes.Hit("client-gave-up");
+        _cluster.Probes.Hit("client-gave-up");
         _server = 0;
-        Disconnect(tells: _random.NextBool(500));
+        Disconnect(notifiesServer: _random.NextBool(500));
     }
 
-    private void Disconnect(bool tells)
+    private void Disconnect(bool notifiesServer)
     {
         ClientWire wire = _wire!;
         _wire = null;
@@ -259,9 +259,9 @@ internal sealed class SimulatedClient
         _isConnected = _isReadOnly = false;
         wire.IsClosedAtClient = true;
         if (_sent.Count > 0)
-            _world.Probes.Hit("outcome-unknown");
+            _cluster.Probes.Hit("outcome-unknown");
         _sent.Clear();
-        if (tells)
+        if (notifiesServer)
             SendOver(wire, null);
     }
 
@@ -277,11 +277,11 @@ internal sealed class SimulatedClient
     }
 
     private void ActLater(long microseconds) =>
-        _world.Events.Add(_world.Now + microseconds, new SimulatedEvent(EventKind.ClientActs, null, this, ++_acts));
+        _cluster.Events.Add(_cluster.Now + microseconds, new SimulatedEvent(EventKind.ClientActs, null, this, ++_acts));
 
     private void Send(byte[] frame)
     {
-        _lastSent = _world.Now;
+        _lastSent = _cluster.Now;
         if (_wire is { } wire)
             SendOver(wire, frame);
     }
@@ -297,15 +297,15 @@ internal sealed class SimulatedClient
     private void Enqueue(ClientWire wire, byte[]? frame)
     {
         wire.ToServer.Enqueue(frame);
-        wire.LastAtServer = Math.Max(wire.LastAtServer + 1, _world.Now + _world.Network.Latency());
-        _world.Events.Add(wire.LastAtServer, new SimulatedEvent(EventKind.ServerArrival, wire.Server, wire));
+        wire.LastAtServer = Math.Max(wire.LastAtServer + 1, _cluster.Now + _cluster.Network.Latency());
+        _cluster.Events.Add(wire.LastAtServer, new SimulatedEvent(EventKind.ServerArrival, wire.Server, wire));
     }
 
     private void SendEndToSelf(ClientWire wire)
     {
         wire.ToClient.Enqueue(null);
-        wire.LastAtClient = Math.Max(wire.LastAtClient + 1, _world.Now + _world.Network.Latency());
-        _world.Events.Add(wire.LastAtClient, new SimulatedEvent(EventKind.ClientArrival, null, wire));
+        wire.LastAtClient = Math.Max(wire.LastAtClient + 1, _cluster.Now + _cluster.Network.Latency());
+        _cluster.Events.Add(wire.LastAtClient, new SimulatedEvent(EventKind.ClientArrival, null, wire));
     }
 
     private void ReceiveHandshake(ReadOnlySpan<byte> frame)
@@ -318,36 +318,36 @@ internal sealed class SimulatedClient
             return;
         }
 
-        ModelSession? known = _world.Model.Session(response.SessionId == 0 ? Session : response.SessionId);
+        ModelSession? known = _cluster.Model.Session(response.SessionId == 0 ? Session : response.SessionId);
         if (response.SessionId == 0)
         {
-            if (Session != 0 && known is { ClosedBy: 0 } && !_hasAskedToClose && !_world.Rules.Sessions.IsClosing(Session) && !HasLeftItsServer(known))
+            if (Session != 0 && known is { ClosedBy: 0 } && !_hasAskedToClose && !_cluster.Rules.Sessions.IsClosing(Session) && !HasLeftItsServer(known))
                 throw new ViolationException("N1", $"session 0x{Session:x} is refused, but was never closed");
-            _world.Probes.Hit("session-refused");
+            _cluster.Probes.Hit("session-refused");
             Forget();
-            Disconnect(tells: false);
+            Disconnect(notifiesServer: false);
             return;
         }
 
         if (Session != 0 && response.SessionId != Session)
             throw new ViolationException("N4", $"client {Number} resumed session 0x{Session:x}, but received 0x{response.SessionId:x}");
-        if (known is null && !_world.Plan.LocalSessions)
+        if (known is null && !_cluster.Plan.LocalSessions)
             throw new ViolationException("N1", $"session 0x{response.SessionId:x} was granted before it was committed");
         if (known is null)
         {
-            _world.Model.RegisterLocal(response.SessionId);
-            _localTo = _world.Server(_server).Replica;
+            _cluster.Model.RegisterLocal(response.SessionId);
+            _localTo = _cluster.Server(_server).Replica;
         }
 
         if (Session != 0)
-            _world.Probes.Hit(known is null ? "local-session-reattached" : "session-reattached");
+            _cluster.Probes.Hit(known is null ? "local-session-reattached" : "session-reattached");
         Session = response.SessionId;
         _password = response.Password!;
         _timeout = response.TimeoutMilliseconds;
         _isConnected = true;
         _isReadOnly = response.ReadOnly == true;
         _watches.Connected();
-        _world.Trace.Add(_world.Now, Self, "is connected", Session, _server, _isReadOnly ? "to read only" : null);
+        _cluster.Trace.Add(_cluster.Now, Self, "is connected", Session, _server, _isReadOnly ? "to read only" : null);
         if (!_isReadOnly)
             AuthenticateAsOperator();
         if (!_watches.AreSet && !_isReadOnly)
@@ -361,7 +361,7 @@ internal sealed class SimulatedClient
     /// </summary>
     public void CheckMovedDisconnect(ClientWire wire)
     {
-        if (wire == _wire && !_mayBeElsewhere && _world.Plan is { ObserverMasters: false, LocalSessions: false, Kinds.Apache: 0 })
+        if (wire == _wire && !_mayBeElsewhere && _cluster.Plan is { ObserverMasters: false, LocalSessions: false, Kinds.Apache: 0 })
             throw new ViolationException("L4", $"client {Number} is disconnected by server {_server} as if session 0x{Session:x} had moved");
     }
 
@@ -385,8 +385,8 @@ internal sealed class SimulatedClient
     {
         if (response.SessionId != 0)
             throw new ViolationException("N4", $"session 0x{Session:x} of client {Number} was resumed with a wrong password");
-        _world.Probes.Hit("wrong-password-refused");
-        Disconnect(tells: false);
+        _cluster.Probes.Hit("wrong-password-refused");
+        Disconnect(notifiesServer: false);
     }
 
     /// <summary>
@@ -394,7 +394,7 @@ internal sealed class SimulatedClient
     /// just upgraded to a global one, another server need not know that until the client has seen the upgrade's zxid.
     /// </summary>
     private bool HasLeftItsServer(ModelSession known) =>
-        _localTo is { } home && known.OpenedBy > _seen && !ReferenceEquals(_world.Server(_server).Replica, home);
+        _localTo is { } home && known.OpenedBy > _seen && !ReferenceEquals(_cluster.Server(_server).Replica, home);
 
     /// <summary>Sends a request to a read-only server, which serves reads and rejects writes.</summary>
     private void SendReadOnlyRequest()
@@ -422,12 +422,12 @@ internal sealed class SimulatedClient
         if (request.IsWrite)
         {
             Same(request, header.Error, ErrorCode.NotReadOnly);
-            _world.Probes.Hit("refused-without-leader");
+            _cluster.Probes.Hit("refused-without-leader");
             return;
         }
 
-        _world.Probes.Hit("read-without-leader");
-        if (_world.Server(_server).Record.Applied >= 0)
+        _cluster.Probes.Hit("read-without-leader");
+        if (_cluster.Server(_server).Record.Applied >= 0)
             CheckRead(request, header, ref reader);
     }
 
@@ -439,7 +439,7 @@ internal sealed class SimulatedClient
             return;
         }
 
-        if (_sent.Count >= _world.Plan.Workload.Depth || _isStopping || !_watches.AreSet)
+        if (_sent.Count >= _cluster.Plan.Workload.Depth || _isStopping || !_watches.AreSet)
         {
             Ping();
             return;
@@ -448,8 +448,8 @@ internal sealed class SimulatedClient
         AskForWanted();
 
         // Pipeline a random number of requests.
-        int count = _world.Plan.Workload.Depth > 1 ? 1 + _random.Below(_world.Plan.Workload.Depth) : 1;
-        for (; count > 0 && _wire is not null && _isConnected && _sent.Count < _world.Plan.Workload.Depth; count--)
+        int count = _cluster.Plan.Workload.Depth > 1 ? 1 + _random.Below(_cluster.Plan.Workload.Depth) : 1;
+        for (; count > 0 && _wire is not null && _isConnected && _sent.Count < _cluster.Plan.Workload.Depth; count--)
             Decide(Draw());
     }
 
@@ -458,21 +458,21 @@ internal sealed class SimulatedClient
         // Fork the random source, so that the draws for one request do not affect the next.
         RandomSource all = _random;
         _random = all.Fork();
-        if (_world.Decisions.Allow(new Decision(Number, ++_decisions, OperationKinds.Names[(int)operation])))
+        if (_cluster.Decisions.Allow(new Decision(Number, ++_decisions, OperationKinds.Names[(int)operation])))
             Do(operation);
         _random = all;
     }
 
     private void Ping()
     {
-        if (_world.Now - _lastSent < _timeout * 1000L / 3)
+        if (_cluster.Now - _lastSent < _timeout * 1000L / 3)
             return;
         Send(new RequestHeader(WellKnownXid.Ping, OpCode.Ping), default(EmptyRecord));
     }
 
     private OperationKind Draw()
     {
-        int[] weights = Weights ?? _world.Plan.Workload.Weights;
+        int[] weights = Weights ?? _cluster.Plan.Workload.Weights;
         int sum = 0;
         foreach (int weight in weights)
             sum += weight;
@@ -504,7 +504,7 @@ internal sealed class SimulatedClient
                 Write(New(OpCode.CreateContainer, CreateMode.Container));
                 break;
             case OperationKind.CreateTtl:
-                Write(New(OpCode.CreateTtl, CreateMode.PersistentWithTtl, _random.Between(1, _world.Plan.Tick * 10)));
+                Write(New(OpCode.CreateTtl, CreateMode.PersistentWithTtl, _random.Between(1, _cluster.Plan.Tick * 10)));
                 break;
             case OperationKind.SetData:
                 Write(NewRequest(OpCode.SetData, Path(), Value(), version: Version()));
@@ -513,7 +513,7 @@ internal sealed class SimulatedClient
                 Write(NewRequest(OpCode.Delete, Path(), version: Version()));
                 break;
             case OperationKind.SetAcl:
-                Write(NewRequest(OpCode.SetAcl, Path(), version: Version(), hides: _world.Plan.HidesZnodes && _random.NextBool(500)));
+                Write(NewRequest(OpCode.SetAcl, Path(), version: Version(), hides: _cluster.Plan.HidesZnodes && _random.NextBool(500)));
                 break;
             case OperationKind.Multi:
                 Write(NewRequest(OpCode.Multi, "/", parts: Parts()));
@@ -546,9 +546,9 @@ internal sealed class SimulatedClient
                 Write(NewRequest(OpCode.CloseSession, "/"));
                 break;
             case OperationKind.Move:
-                _world.Probes.Hit("client-moves");
+                _cluster.Probes.Hit("client-moves");
                 _server = 0;
-                Disconnect(tells: _random.NextBool(500));
+                Disconnect(notifiesServer: _random.NextBool(500));
                 break;
             case OperationKind.ChangeQuota:
                 ChangeQuota();
@@ -558,7 +558,7 @@ internal sealed class SimulatedClient
 
     private void Write(Request request)
     {
-        _world.Model.Register(request);
+        _cluster.Model.Register(request);
         Send(request);
     }
 
@@ -572,7 +572,7 @@ internal sealed class SimulatedClient
     public void Sync()
     {
         Send(NewRequest(OpCode.Sync, "/"));
-        if (_wire is not null && _sent.Count < _world.Plan.Workload.Depth)
+        if (_wire is not null && _sent.Count < _cluster.Plan.Workload.Depth)
             Read(_random.Of(OperationKind.Exists, OperationKind.GetData, OperationKind.GetChildren));
     }
 
@@ -608,8 +608,8 @@ internal sealed class SimulatedClient
             Parts = parts,
             Hides = hides,
             Change = change,
-            SentAt = _world.Now,
-            After = _world.Model.LastSeenZxid,
+            SentAt = _cluster.Now,
+            After = _cluster.Model.LastSeenZxid,
         };
 
     private MultiOperation[] Parts()
@@ -640,7 +640,7 @@ internal sealed class SimulatedClient
 
     private string Path()
     {
-        int names = _world.Plan.Workload.Names;
+        int names = _cluster.Plan.Workload.Names;
         string path = $"/{(char)('a' + _random.Below(names))}";
         while (_random.NextBool(400))
             path += $"/{(char)('a' + _random.Below(names))}";
@@ -649,7 +649,7 @@ internal sealed class SimulatedClient
 
     private byte[] Value()
     {
-        byte[] value = new byte[_random.NextBool(_world.Plan.Workload.LargeValues) ? _random.Below(3000) : 8 + _random.Below(24)];
+        byte[] value = new byte[_random.NextBool(_cluster.Plan.Workload.LargeValues) ? _random.Below(3000) : 8 + _random.Below(24)];
         for (int i = 0; i < value.Length; i += 8)
             BitConverter.TryWriteBytes(value.AsSpan(i), _random.Next());
         return value;
@@ -729,18 +729,18 @@ internal sealed class SimulatedClient
     /// <summary>A reconfiguration that the client requests repeatedly.</summary>
     public MemberChange? Wanted { get; set; }
 
-    private MemberHistory Members => _world.Rules.Members;
+    private MemberHistory Members => _cluster.Rules.Members;
 
     private void AuthenticateAsOperator()
     {
-        if (_world.Plan.Reconfigures)
+        if (_cluster.Plan.Reconfigures)
             Send(new RequestHeader(WellKnownXid.Auth, OpCode.Auth), new AuthPacket(0, "digest", Operator.ToArray()));
     }
 
     private void ChangeMembers()
     {
         // The final checks need a stable membership.
-        if (_world.Faults.IsOver || !_world.Plan.Reconfigures)
+        if (_cluster.Faults.HasEnded || !_cluster.Plan.Reconfigures)
             return;
 
         long expected = _random.Below(20) switch { 0 => 1, < 6 => Members.Present.Since.Value is not 0 and var known ? known : -1, _ => -1 };
@@ -756,7 +756,7 @@ internal sealed class SimulatedClient
     private MemberChange DrawChange()
     {
         MemberList present = Members.Present;
-        long sid = _random.NextBool(200) && _world.Leader is { } leader ? leader.Sid : 1 + _random.Below(_world.Servers.Length);
+        long sid = _random.NextBool(200) && _cluster.Leader is { } leader ? leader.Sid : 1 + _random.Below(_cluster.Servers.Length);
         QuorumRole role = _random.NextBool(700) ? QuorumRole.Participant : QuorumRole.Observer;
         bool isFew = present.Voters.Length < 3 && _random.NextBool(800);
         switch (_random.Below(10))
@@ -764,13 +764,13 @@ internal sealed class SimulatedClient
             case 0:
                 // Replace the whole member list, with random roles.
                 QuorumRole AnyRole() => isFew || _random.NextBool(700) ? QuorumRole.Participant : QuorumRole.Observer;
-                var chosen = _world.Servers.Where(_ => isFew || _random.NextBool(700)).Select(server => (server.Sid, AnyRole()));
+                var chosen = _cluster.Servers.Where(_ => isFew || _random.NextBool(700)).Select(server => (server.Sid, AnyRole()));
                 return new MemberChange([.. chosen], [], ReplacesAll: true, -1);
             case < 5 when !isFew && present.RoleOf(sid) is not null:
                 return new MemberChange([], [sid], ReplacesAll: false, -1);
             case 5 when !isFew:
                 // Swap one member for another.
-                return new MemberChange([(1 + _random.Below(_world.Servers.Length), role)], [sid], ReplacesAll: false, -1);
+                return new MemberChange([(1 + _random.Below(_cluster.Servers.Length), role)], [sid], ReplacesAll: false, -1);
             default:
                 return new MemberChange([(sid, isFew ? QuorumRole.Participant : role)], [], ReplacesAll: false, -1);
         }
@@ -796,7 +796,7 @@ internal sealed class SimulatedClient
         bool isSame = shown.HasSameMembers(expected) && (shown.Since == expected.Since || (expected.Since == Zxid.Zero && shown.Since.Counter == 0));
         if (!isSame)
             throw new ViolationException("D2", $"{request} at {new Zxid(zxid)} returned {shown}, but the members are {expected}");
-        _world.Probes.Hit("members-shown");
+        _cluster.Probes.Hit("members-shown");
     }
 
     /// <summary>
@@ -805,7 +805,7 @@ internal sealed class SimulatedClient
     /// </summary>
     private void ChangeQuota()
     {
-        string subtree = $"/{(char)('a' + _random.Below(_world.Plan.Workload.Names))}";
+        string subtree = $"/{(char)('a' + _random.Below(_cluster.Plan.Workload.Names))}";
         string limits = ModelQuotas.LimitsOf(subtree);
         string usage = ModelQuotas.UsageOf(subtree);
         byte[] text = ModelQuotas.ToText(_random.Between(2, 30), _random.Between(50, 2000));
@@ -846,7 +846,7 @@ internal sealed class SimulatedClient
             return;
         }
 
-        _world.Trace.Add(_world.Now, Self, "is answered", header.Xid, header.Zxid);
+        _cluster.Trace.Add(_cluster.Now, Self, "is answered", header.Xid, header.Zxid);
         if (header.Xid == WellKnownXid.Auth)
         {
             // As in Apache ZooKeeper, an auth response carries no zxid.
@@ -872,21 +872,21 @@ internal sealed class SimulatedClient
                 _watches.WatchesAreSet(header);
                 break;
             default:
-                ReceiveAnswer(header, ref reader);
+                ReceiveResponse(header, ref reader);
                 break;
         }
 
         _watches.CheckWatches(_seen);
     }
 
-    private void ReceiveAnswer(in ReplyHeader header, ref JuteReader reader)
+    private void ReceiveResponse(in ReplyHeader header, ref JuteReader reader)
     {
         if (!_sent.TryDequeue(out Request? request) || request.Xid != header.Xid)
             throw new ViolationException("N3", $"client {Number} received xid {header.Xid}, but expected a reply to {request}");
 
         // A disk-full rejection is not progress, because writes must succeed once space is free. A rejection for the memory limit is
         // progress, because the tree may stay full.
-        if (header.Error != ErrorCode.NotReadOnly || (request.Zxid != 0 && _world.Plan.Memory is not null))
+        if (header.Error != ErrorCode.NotReadOnly || (request.Zxid != 0 && _cluster.Plan.Memory is not null))
             Progress++;
         if (header.Zxid < request.MustSee || header.Zxid < _mustSee)
             throw new ViolationException("rule 5", $"{request} returned at {new Zxid(header.Zxid)}, but an earlier sync requires {new Zxid(_mustSee)}");
@@ -895,11 +895,11 @@ internal sealed class SimulatedClient
         else
             CheckRead(request, header, ref reader);
 
-        _world.Model.LastSeenZxid = Math.Max(_world.Model.LastSeenZxid, header.Zxid);
+        _cluster.Model.LastSeenZxid = Math.Max(_cluster.Model.LastSeenZxid, header.Zxid);
         if (request.Code == OpCode.CloseSession)
         {
             Forget();
-            Disconnect(tells: true);
+            Disconnect(notifiesServer: true);
         }
     }
 
@@ -907,15 +907,15 @@ internal sealed class SimulatedClient
     {
         if (request.Zxid == 0)
         {
-            if (header.Error == ErrorCode.NotReadOnly && _world.Faults.HaveFilledDisk)
+            if (header.Error == ErrorCode.NotReadOnly && _cluster.Faults.HaveFilledDisk)
             {
                 request.IsRefused = true;
-                _world.Probes.Hit("refused-where-it-arrived");
+                _cluster.Probes.Hit("refused-where-it-arrived");
                 return;
             }
 
             // A closing session's requests are rejected without a transaction. Closing a local session needs no transaction either.
-            if (header.Error is ErrorCode.SessionExpired || (request.Code == OpCode.CloseSession && _world.Model.Session(request.Session) is null))
+            if (header.Error is ErrorCode.SessionExpired || (request.Code == OpCode.CloseSession && _cluster.Model.Session(request.Session) is null))
                 return;
             throw new ViolationException("D1", $"{request} returned {header.Error} at {new Zxid(header.Zxid)} without a committed transaction");
         }
@@ -982,7 +982,7 @@ internal sealed class SimulatedClient
                 if (header.Zxid < request.After)
                     throw new ViolationException("rule 5", $"a sync returned at {new Zxid(header.Zxid)}, but a client had seen {new Zxid(request.After)}");
                 _mustSee = request.After;
-                _world.Probes.Hit("sync-answered");
+                _cluster.Probes.Hit("sync-answered");
                 return;
             case OpCode.AddWatch:
                 if (header.Error == ErrorCode.Ok)
@@ -1000,12 +1000,12 @@ internal sealed class SimulatedClient
                 return;
         }
 
-        ModelNode node = _world.Model.Tree.History(request.Path).At(header.Zxid);
+        ModelNode node = _cluster.Model.Tree.History(request.Path).At(header.Zxid);
         bool isRefused = node.Exists && node.IsHidden && request.Code != OpCode.GetAcl;
         Same(request, header.Error, isRefused ? ErrorCode.NoAuth : node.Exists ? ErrorCode.Ok : ErrorCode.NoNode);
         if (isRefused)
         {
-            _world.Probes.Hit("read-refused");
+            _cluster.Probes.Hit("read-refused");
             return;
         }
 
@@ -1032,7 +1032,7 @@ internal sealed class SimulatedClient
                 IReadOnlyList<Acl> expected = ModelNode.AclOf(node.IsHidden);
                 if (!reader.ReadAcls()!.SequenceEqual(expected))
                     throw new ViolationException("D2", $"{request} at {new Zxid(header.Zxid)} returned a different ACL than the model");
-                _world.Probes.Hit(node.IsHidden ? "hiding-list-shown" : "open-list-shown");
+                _cluster.Probes.Hit(node.IsHidden ? "hiding-list-shown" : "open-list-shown");
                 break;
         }
 
@@ -1047,7 +1047,7 @@ internal sealed class SimulatedClient
         Same(request, results.Count, request.Parts!.Length);
         for (int i = 0; i < results.Count; i++)
         {
-            ModelNode node = _world.Model.Tree.History(request.Parts[i].Path).At(header.Zxid);
+            ModelNode node = _cluster.Model.Tree.History(request.Parts[i].Path).At(header.Zxid);
             Same(request, results[i].Error, !node.Exists ? ErrorCode.NoNode : node.IsHidden ? ErrorCode.NoAuth : ErrorCode.Ok);
             if (results[i].Error != ErrorCode.Ok)
                 continue;
@@ -1058,7 +1058,7 @@ internal sealed class SimulatedClient
                 throw new ViolationException("D2", $"{request}: read {i} of {request.Parts[i].Path} at {new Zxid(header.Zxid)} differs from the model");
         }
 
-        _world.Probes.Hit("multi-read");
+        _cluster.Probes.Hit("multi-read");
     }
 
     private static void Same<T>(Request request, T answered, T expected)

@@ -51,8 +51,8 @@ internal static class BitRot
         content[offset] ^= (byte)(1 << bit);
         server.Disk.Put(path, content);
         server.Condition.IsDamaged = true;
-        server.World.Trace.Add(server.World.Now, server.Sid, "has a flipped bit", offset, bit, path);
-        server.World.Probes.Hit(path.StartsWith(SimulatedServer.LogFiles, StringComparison.Ordinal) ? "log-damaged" : "snapshot-damaged");
+        server.Cluster.Trace.Add(server.Cluster.Now, server.Sid, "has a flipped bit", offset, bit, path);
+        server.Cluster.Probes.Hit(path.StartsWith(SimulatedServer.LogFiles, StringComparison.Ordinal) ? "log-damaged" : "snapshot-damaged");
     }
 
     /// <summary>The snapshots or logs of a directory, oldest first.</summary>

@@ -16,13 +16,13 @@ internal static class ForeignDisk
     public static DiskCopy Create(RandomSource random, int epoch)
     {
         MemberKinds kinds = random.NextBool(300) ? new MemberKinds { Released = ~0 } : MemberKinds.Alike;
-        ScenarioContext stage = new(new SimulatedCluster(RunPlan.Calm(random.Next()) with { Clients = 1, Kinds = kinds }));
-        stage.Cast(0, 1, 0, OperationKind.Create, OperationKind.SetData);
-        stage.Begin();
+        ScenarioContext context = new(new SimulatedCluster(RunPlan.Calm(random.Next()) with { Clients = 1, Kinds = kinds }));
+        context.Cast(0, 1, 0, OperationKind.Create, OperationKind.SetData);
+        context.Begin();
         int wanted = Math.Min(HighestEpoch, random.NextBool(700) ? epoch + random.Between(1, 3) : random.Between(1, epoch));
-        while (stage.PromisedBy(stage.Leader) < wanted)
-            stage.RestartLeader();
-        stage.Commit(random.Between(3, 60));
-        return stage.CopyDisk(1);
+        while (context.PromisedBy(context.Leader) < wanted)
+            context.RestartLeader();
+        context.Commit(random.Between(3, 60));
+        return context.CopyDisk(1);
     }
 }

@@ -55,8 +55,8 @@ internal sealed class PagedBytes
         {
             int at = offset % PageSize;
             int count = Math.Min(PageSize - at, bytes.Length);
-            if (count == PageSize && !_pages[offset / PageSize].IsOwn)
-                _pages[offset / PageSize] = new Page { Bytes = bytes[..count].ToArray(), IsOwn = true };
+            if (count == PageSize && !_pages[offset / PageSize].IsUnshared)
+                _pages[offset / PageSize] = new Page { Bytes = bytes[..count].ToArray(), IsUnshared = true };
             else
                 bytes[..count].CopyTo(Own(offset / PageSize).AsSpan(at));
             bytes = bytes[count..];
@@ -102,7 +102,7 @@ internal sealed class PagedBytes
     /// <summary>Shares a page of another buffer.</summary>
     public void Share(PagedBytes source, int page)
     {
-        source._pages[page].IsOwn = false;
+        source._pages[page].IsUnshared = false;
         _pages[page] = source._pages[page];
     }
 
@@ -113,7 +113,7 @@ internal sealed class PagedBytes
     public PagedBytes Copy()
     {
         for (int i = 0; i < _pages.Length; i++)
-            _pages[i].IsOwn = false;
+            _pages[i].IsUnshared = false;
         return new PagedBytes(_pages.AsSpan().ToArray(), Length);
     }
 
@@ -131,9 +131,9 @@ internal sealed class PagedBytes
         ref Page known = ref _pages[page];
         if (known.Bytes is null)
             known.Bytes = new byte[PageSize];
-        else if (!known.IsOwn)
+        else if (!known.IsUnshared)
             known.Bytes = known.Bytes.AsSpan().ToArray();
-        known.IsOwn = true;
+        known.IsUnshared = true;
         return known.Bytes;
     }
 
@@ -142,6 +142,6 @@ internal sealed class PagedBytes
         public byte[]? Bytes;
 
         /// <summary>Whether the page is unshared and may be changed in place.</summary>
-        public bool IsOwn;
+        public bool IsUnshared;
     }
 }

@@ -34,7 +34,7 @@ internal sealed class SimulatedDisk : IDisk
     public int Writes { get; private set; }
 
     /// <summary>The disk space to report.</summary>
-    public DiskSpace Room { get; set; } = new(1L << 40, 1L << 40);
+    public DiskSpace Available { get; set; } = new(1L << 40, 1L << 40);
 
     /// <summary>Whether an fsync has failed. The server has seen the error and must stop.</summary>
     public bool HasFailedSync { get; private set; }
@@ -172,7 +172,7 @@ internal sealed class SimulatedDisk : IDisk
         _changes.RemoveRange(kept, _changes.Count - kept);
     }
 
-    public DiskSpace Space(string directory) => Room;
+    public DiskSpace Space(string directory) => Available;
 
     public IDisposable? TryLock(string path, string holder)
     {

@@ -6,7 +6,7 @@ using Coordination.Simulation.Clients;
 namespace Coordination.Simulation.Ensemble;
 
 /// <summary>A simulated server's client connections.</summary>
-internal sealed class ClientConnections(SimulatedServer server, SimulatedCluster world)
+internal sealed class ClientConnections(SimulatedServer server, SimulatedCluster cluster)
 {
     // A client that does not read is disconnected when its unsent output exceeds this many bytes.
     private const int MaxUnreadBytes = 1000;
@@ -20,7 +20,7 @@ internal sealed class ClientConnections(SimulatedServer server, SimulatedCluster
     private long _lastClient;
     private bool _slowsWriters;
 
-    private bool HasTooMuchInFlight => server.Replica!.BytesInFlight >= world.Plan.Memory?.InFlightBytes;
+    private bool HasTooMuchInFlight => server.Replica!.BytesInFlight >= cluster.Plan.Memory?.InFlightBytes;
 
     public ClientWire Accept(SimulatedClient client)
     {
@@ -61,7 +61,7 @@ internal sealed class ClientConnections(SimulatedServer server, SimulatedCluster
     {
         while (server.IsUp && _clients.Exists(CanTake))
         {
-            if (server.PausedUntil > world.Now)
+            if (server.PausedUntil > cluster.Now)
             {
                 server.Later(1, PumpClients);
                 return;
@@ -100,7 +100,7 @@ internal sealed class ClientConnections(SimulatedServer server, SimulatedCluster
     {
         if (_slowsWriters && !HasTooMuchInFlight)
         {
-            world.Probes.Hit("writer-slowed");
+            cluster.Probes.Hit("writer-slowed");
             server.Later(1, PumpClients);
         }
 
@@ -121,7 +121,7 @@ internal sealed class ClientConnections(SimulatedServer server, SimulatedCluster
 
             ClientWire wire = _clients[at];
             mayTake |= wire.Pipe.Count > 0;
-            bool isUnread = link is { Close: CloseReason.None, Output.Length: > 0 } && wire.Client.ReadsFrom > world.Now;
+            bool isUnread = link is { Close: CloseReason.None, Output.Length: > 0 } && wire.Client.ReadsFrom > cluster.Now;
             if (isUnread && link.Output.Length <= MaxUnreadBytes)
             {
                 SendWhenRead(wire);
@@ -129,14 +129,14 @@ internal sealed class ClientConnections(SimulatedServer server, SimulatedCluster
             }
 
             if (isUnread)
-                world.Probes.Hit("scenario-slow-reader-cut");
+                cluster.Probes.Hit("scenario-slow-reader-cut");
             else if (link.Output.Length > 0)
                 Send(wire, link.Output.WrittenSpan.ToArray());
             link.Output.Clear();
             if (link.Close == CloseReason.None && !isUnread)
                 continue;
 
-            world.Trace.Add(world.Now, server.Sid, "closes client", link.SessionId, 0, link.Close.ToString());
+            cluster.Trace.Add(cluster.Now, server.Sid, "closes client", link.SessionId, 0, link.Close.ToString());
             if (link.Close == CloseReason.SessionMovedAway)
                 wire.Client.CheckMovedDisconnect(wire);
             wire.IsClosedAtServer = true;
@@ -157,10 +157,10 @@ internal sealed class ClientConnections(SimulatedServer server, SimulatedCluster
             return;
 
         wire.IsStuck = true;
-        server.Later(wire.Client.ReadsFrom - world.Now, () =>
+        server.Later(wire.Client.ReadsFrom - cluster.Now, () =>
         {
             wire.IsStuck = false;
-            world.Probes.Hit("scenario-slow-reader-served");
+            cluster.Probes.Hit("scenario-slow-reader-served");
             server.RunIteration(replica => replica.Outbox.MarkDirty(wire.Link));
         });
     }
@@ -170,7 +170,7 @@ internal sealed class ClientConnections(SimulatedServer server, SimulatedCluster
         if (wire.IsDead || wire.IsClosedAtClient)
             return;
         wire.ToClient.Enqueue(bytes);
-        wire.LastAtClient = Math.Max(wire.LastAtClient + 1, world.Now + world.Network.Latency());
-        world.Events.Add(wire.LastAtClient, new SimulatedEvent(EventKind.ClientArrival, null, wire));
+        wire.LastAtClient = Math.Max(wire.LastAtClient + 1, cluster.Now + cluster.Network.Latency());
+        cluster.Events.Add(wire.LastAtClient, new SimulatedEvent(EventKind.ClientArrival, null, wire));
     }
 }

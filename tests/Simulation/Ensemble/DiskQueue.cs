@@ -30,7 +30,7 @@ internal sealed class DiskJob
 /// A server's queue of disk jobs. Like the real log thread, it runs jobs in order and batches those that have accumulated. A batch takes
 /// effect when its duration ends. A crash before then applies only some of its operations.
 /// </summary>
-internal sealed class DiskQueue(SimulatedServer server, SimulatedCluster world, RandomSource random)
+internal sealed class DiskQueue(SimulatedServer server, SimulatedCluster cluster, RandomSource random)
 {
     private readonly Queue<DiskJob> _completed = new();
     private List<DiskJob> _waiting = [];
@@ -83,7 +83,7 @@ internal sealed class DiskQueue(SimulatedServer server, SimulatedCluster world, 
     }
 
     /// <summary>Stalls the disk.</summary>
-    public void Delay(long microseconds) => _busyUntil = world.Now + microseconds;
+    public void Delay(long microseconds) => _busyUntil = cluster.Now + microseconds;
 
     /// <summary>Executes the running batch when its duration ends, and reports each completion to the server.</summary>
     public void Done(long number)
@@ -113,11 +113,11 @@ internal sealed class DiskQueue(SimulatedServer server, SimulatedCluster world, 
         }
         catch (SimulatedCrashException)
         {
-            world.Probes.Hit("crash-in-disk-operation");
+            cluster.Probes.Hit("crash-in-disk-operation");
         }
         catch (DiskException)
         {
-            world.Probes.Hit("sync-failed-at-the-end");
+            cluster.Probes.Hit("sync-failed-at-the-end");
             return true;
         }
 
@@ -142,9 +142,9 @@ internal sealed class DiskQueue(SimulatedServer server, SimulatedCluster world, 
 
         (_waiting, _running) = (_running, _waiting);
         _isRunning = true;
-        long duration = (world.Plan.SyncLatency / 2) + random.Exponential(world.Plan.SyncLatency);
-        _runningUntil = Math.Max(world.Now, _busyUntil) + duration;
-        world.Events.Add(_runningUntil, new SimulatedEvent(EventKind.DiskDone, server, null, ++_number));
+        long duration = (cluster.Plan.SyncLatency / 2) + random.Exponential(cluster.Plan.SyncLatency);
+        _runningUntil = Math.Max(cluster.Now, _busyUntil) + duration;
+        cluster.Events.Add(_runningUntil, new SimulatedEvent(EventKind.DiskDone, server, null, ++_number));
         if (!IsPowerLossScheduled)
             return;
 
@@ -154,9 +154,9 @@ internal sealed class DiskQueue(SimulatedServer server, SimulatedCluster world, 
         Action stop = () =>
         {
             if (incarnation == server.Incarnation)
-                world.Faults.ExecutePowerLoss(server);
+                cluster.Faults.ExecutePowerLoss(server);
         };
-        world.Events.Add(world.Now + random.Below((int)duration), new SimulatedEvent(EventKind.Call, null, stop));
+        cluster.Events.Add(cluster.Now + random.Below((int)duration), new SimulatedEvent(EventKind.Call, null, stop));
     }
 
     private void Run(List<DiskJob> jobs, bool hasCompletions)
@@ -187,7 +187,7 @@ internal sealed class DiskQueue(SimulatedServer server, SimulatedCluster world, 
 
         server.Store!.AppendAndFlush(batch);
         if (hasCompletions)
-            world.Rules.Persisted(server, batch.Entries[^1].Zxid);
+            cluster.Rules.Persisted(server, batch.Entries[^1].Zxid);
         RollIfDue();
         return last;
     }
@@ -202,37 +202,37 @@ internal sealed class DiskQueue(SimulatedServer server, SimulatedCluster world, 
 
     private void Execute(DiskJob job, bool hasCompletions)
     {
-        DiskCommand order = job.Order;
-        switch (order.Kind)
+        DiskCommand command = job.Order;
+        switch (command.Kind)
         {
             case DiskCommandKind.SaveEpochs:
-                server.Store!.SaveEpochs(order.AcceptedEpoch, order.CurrentEpoch);
+                server.Store!.SaveEpochs(command.AcceptedEpoch, command.CurrentEpoch);
                 if (hasCompletions)
-                    world.Rules.EpochsSaved(server);
+                    cluster.Rules.EpochsSaved(server);
                 break;
             case DiskCommandKind.Truncate:
-                job.IsDone = server.Store!.TryTruncate(order.Zxid, job.MustRebuild, out RecoveredState? rebuilt);
+                job.IsDone = server.Store!.TryTruncate(command.Zxid, job.MustRebuild, out RecoveredState? rebuilt);
                 job.Rebuilt = rebuilt;
-                world.Probes.Hit(job.IsDone ? "log-cut" : "log-cut-failed");
+                cluster.Probes.Hit(job.IsDone ? "log-cut" : "log-cut-failed");
                 if (hasCompletions && job.IsDone)
-                    world.Rules.Truncated(server, order.Zxid);
+                    cluster.Rules.Truncated(server, command.Zxid);
                 break;
             case DiskCommandKind.KeepProposed:
-                server.Configurations?.KeepProposed(order.Configuration!);
+                server.Configurations?.KeepProposed(command.Configuration!);
                 break;
             case DiskCommandKind.KeepCommitted:
-                server.Configurations?.KeepCommitted(order.Configuration!);
+                server.Configurations?.KeepCommitted(command.Configuration!);
                 break;
             case DiskCommandKind.ForgetProposed:
                 server.Configurations?.ForgetProposed();
                 break;
             case DiskCommandKind.Suspect:
-                server.Store!.MarkUnusable(order.Reason!);
+                server.Store!.MarkUnusable(command.Reason!);
                 break;
             default:
                 Install(job);
                 if (hasCompletions)
-                    world.Rules.Installed(server, order.Zxid);
+                    cluster.Rules.Installed(server, command.Zxid);
                 break;
         }
     }
@@ -245,6 +245,6 @@ internal sealed class DiskQueue(SimulatedServer server, SimulatedCluster world, 
         if (job.Received!.LastZxid != job.Order.Zxid)
             throw new ViolationException("Z10", $"{server}: a snapshot and its following entries end at {job.Received.LastZxid}, not at {job.Order.Zxid}");
         server.Store!.Install(job.Received);
-        world.Probes.Hit("snapshot-installed");
+        cluster.Probes.Hit("snapshot-installed");
     }
 }

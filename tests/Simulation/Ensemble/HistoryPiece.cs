@@ -38,7 +38,7 @@ internal sealed class HistoryPiece(StorageEngine engine, Zxid after, Zxid upTo) 
         }
     }
 
-    public void Tell(ZabPeer peer, PeerLink link) => peer.HistorySent(link, upTo);
+    public void ReportSent(ZabPeer peer, PeerLink link) => peer.HistorySent(link, upTo);
 
     public void Dispose() => _reader?.Dispose();
 }

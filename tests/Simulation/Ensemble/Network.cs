@@ -8,7 +8,7 @@ namespace Coordination.Simulation.Ensemble;
 /// </summary>
 internal sealed class Network
 {
-    private readonly SimulatedCluster _world;
+    private readonly SimulatedCluster _cluster;
     private readonly RandomSource _random;
     private readonly bool[,] _cuts;
     private readonly HashSet<long> _blockedQuorumPorts = [];
@@ -17,9 +17,9 @@ internal sealed class Network
     private long _lastWire;
     private int _heals;
 
-    public Network(SimulatedCluster world, int servers, RandomSource random)
+    public Network(SimulatedCluster cluster, int servers, RandomSource random)
     {
-        _world = world;
+        _cluster = cluster;
         _random = random;
         _cuts = new bool[servers + 1, servers + 1];
         _pairs = new ElectionPair[servers + 1, servers + 1];
@@ -45,7 +45,7 @@ internal sealed class Network
     /// <summary>Drops the traffic of every connection to a server's quorum port. The server can still follow another leader.</summary>
     public void BlockQuorumPort(long sid)
     {
-        _world.Probes.Hit("quorum-port-blocked");
+        _cluster.Probes.Hit("quorum-port-blocked");
         _blockedQuorumPorts.Add(sid);
     }
 
@@ -54,8 +54,8 @@ internal sealed class Network
     /// <param name="alsoOutgoing">Whether the server's own connections to election ports are blocked too.</param>
     public void BlockElectionPort(long sid, bool alsoOutgoing)
     {
-        _world.Probes.Hit("election-port-blocked");
-        for (long other = alsoOutgoing ? 1 : sid + 1; other <= _world.Servers.Length; other++)
+        _cluster.Probes.Hit("election-port-blocked");
+        for (long other = alsoOutgoing ? 1 : sid + 1; other <= _cluster.Servers.Length; other++)
         {
             if (other == sid)
                 continue;
@@ -68,12 +68,12 @@ internal sealed class Network
     /// <summary>Draws the latency of one packet.</summary>
     public long Latency()
     {
-        int typical = _world.Plan.LinkLatency;
+        int typical = _cluster.Plan.LinkLatency;
         long latency = (typical / 2) + _random.Exponential(typical / 2);
         long delay = _random.NextBool(20) ? _random.Exponential(typical * 20) : 0;
 
         // A healed network must not delay a packet beyond syncLimit.
-        return latency + (_world.Faults.IsOver ? Math.Min(delay, _world.Plan.Tick * 1000L) : delay);
+        return latency + (_cluster.Faults.HasEnded ? Math.Min(delay, _cluster.Plan.Tick * 1000L) : delay);
     }
 
     /// <summary>Cuts one direction.</summary>
@@ -98,7 +98,7 @@ internal sealed class Network
         foreach (PeerWire wire in _wires.ToArray())
         {
             // A long partition can break a connection that has undelivered data.
-            bool breaks = _world.Plan.Script is null && _random.NextBool(200)
+            bool breaks = _cluster.Plan.Script is null && _random.NextBool(200)
                 && (wire.AtLearner.Incoming.Count > 0 || wire.AtLeader.Incoming.Count > 0);
             if (breaks)
                 Break(wire);
@@ -116,14 +116,14 @@ internal sealed class Network
             NoticeLater(pair.From, pair.To);
         }
 
-        foreach (SimulatedServer server in _world.Servers)
+        foreach (SimulatedServer server in _cluster.Servers)
             server.Connections.DeliverLateFrames();
     }
 
     /// <summary>Resets the election connections of a server that has started, and notifies both ends of their reachability.</summary>
     public void Started(SimulatedServer server)
     {
-        foreach (SimulatedServer other in _world.Servers)
+        foreach (SimulatedServer other in _cluster.Servers)
         {
             if (other == server)
                 continue;
@@ -141,10 +141,10 @@ internal sealed class Network
         foreach (PeerWire wire in _wires)
         {
             PeerEnd? own = wire.AtLearner.Server == server ? wire.AtLearner : wire.AtLeader.Server == server ? wire.AtLeader : null;
-            if (own is null || own.IsOver)
+            if (own is null || own.HasEnded)
                 continue;
 
-            own.IsOver = true;
+            own.HasEnded = true;
             own.Transfer?.Dispose();
             own.Incoming.Clear();
             if (isSilent)
@@ -159,7 +159,7 @@ internal sealed class Network
             SendEnd(own.Other);
         }
 
-        foreach (SimulatedServer other in _world.Servers)
+        foreach (SimulatedServer other in _cluster.Servers)
         {
             if (other != server)
                 NoticeLater(other.Sid, server.Sid);
@@ -170,7 +170,7 @@ internal sealed class Network
     public void Connect(SimulatedServer learner, SimulatedServer leader, bool asObserver)
     {
         PeerWire wire = new(learner, leader, ++_lastWire, asObserver);
-        _wires.RemoveAll(static known => known.IsOver);
+        _wires.RemoveAll(static known => known.HasEnded);
         _wires.Add(wire);
         leader.Accept(wire.AtLeader);
         learner.Reach(wire.AtLearner);
@@ -179,14 +179,14 @@ internal sealed class Network
     /// <summary>Breaks a connection. Each end notices after its own delay, or never.</summary>
     public void Break(PeerWire wire)
     {
-        _world.Probes.Hit("connection-broken");
+        _cluster.Probes.Hit("connection-broken");
         wire.AtLeader.Incoming.Clear();
         wire.AtLearner.Incoming.Clear();
         if (_random.NextBool(800))
             SendEnd(wire.AtLeader);
         if (_random.NextBool(800))
             SendEnd(wire.AtLearner);
-        wire.AtLeader.LastArrival = wire.AtLearner.LastArrival = _world.Now;
+        wire.AtLeader.LastArrival = wire.AtLearner.LastArrival = _cluster.Now;
         wire.IsDead = true;
     }
 
@@ -210,16 +210,16 @@ internal sealed class Network
 
     public void Send(PeerEnd to, ReadOnlySpan<byte> bytes)
     {
-        if (to.IsOver && to.Server.IsUp)
+        if (to.HasEnded && to.Server.IsUp)
         {
             // The receiving end is closed, so its machine resets the connection.
             SendEnd(to.Other);
             return;
         }
 
-        if (to.Wire.IsDead || to.IsOver)
+        if (to.Wire.IsDead || to.HasEnded)
             return;
-        if (_world.Plan.CutsPieces && bytes.Length > 1 && _random.NextBool(300))
+        if (_cluster.Plan.CutsPieces && bytes.Length > 1 && _random.NextBool(300))
         {
             int at = 1 + _random.Below(bytes.Length - 1);
             Enqueue(to, bytes[..at].ToArray());
@@ -233,14 +233,14 @@ internal sealed class Network
     /// <summary>Sends the end of the stream.</summary>
     public void SendEnd(PeerEnd to)
     {
-        if (!to.IsOver && !to.Wire.IsDead)
+        if (!to.HasEnded && !to.Wire.IsDead)
             Enqueue(to, null);
     }
 
     /// <summary>Delivers the data that is due, unless a partition blocks it.</summary>
     public void Arrive(PeerEnd end)
     {
-        while (end.Incoming.TryPeek(out Piece piece) && piece.ArrivesAt <= _world.Now && end.Server.IsUp && !end.IsOver)
+        while (end.Incoming.TryPeek(out Piece piece) && piece.ArrivesAt <= _cluster.Now && end.Server.IsUp && !end.HasEnded)
         {
             if (IsCut(end.Other.Server.Sid, end.Server.Sid) || _blockedQuorumPorts.Contains(end.Wire.AtLeader.Server.Sid))
                 return;
@@ -267,9 +267,9 @@ internal sealed class Network
         Schedule(pair, message);
 
         // After a reconnect, the real transport resends its last notification, even if it was delivered.
-        if (_world.Plan.Features.DuplicateVotes is > 0 and var often && _random.NextBool(often))
+        if (_cluster.Plan.Features.DuplicateVotes is > 0 and var often && _random.NextBool(often))
         {
-            _world.Probes.Hit("vote-doubled");
+            _cluster.Probes.Hit("vote-doubled");
             Schedule(pair, message);
         }
     }
@@ -279,12 +279,12 @@ internal sealed class Network
     {
         // Deliver all messages that are due, not one per event. If a server was killed while paused, the events of the old process fire
         // long after those of the new one.
-        while (pair.InFlight.TryPeek(out Notice next) && next.ArrivesAt <= _world.Now)
+        while (pair.InFlight.TryPeek(out Notice next) && next.ArrivesAt <= _cluster.Now)
         {
             pair.InFlight.Dequeue();
             if (IsCut(pair.From, pair.To) || pair.IsBlocked)
                 pair.Held.Enqueue(next.Message);
-            else if (_world.Server(pair.To) is { IsUp: true } to)
+            else if (_cluster.Server(pair.To) is { IsUp: true } to)
                 Deliver(to, pair.From, next.Message);
         }
     }
@@ -297,16 +297,16 @@ internal sealed class Network
         to.RunIteration(replica => replica.Ensemble!.Receive(from, notification));
     }
 
-    private bool CanConnect(ElectionPair pair) => _world.Server(pair.To).IsUp && IsConnected(pair.From, pair.To) && !pair.IsBlocked;
+    private bool CanConnect(ElectionPair pair) => _cluster.Server(pair.To).IsUp && IsConnected(pair.From, pair.To) && !pair.IsBlocked;
 
     /// <summary>Notifies a server, after a delay, whether its election connection to another server is up.</summary>
     private void NoticeLater(long observer, long target)
     {
         ElectionPair pair = _pairs[observer, target];
-        SimulatedServer server = _world.Server(observer);
+        SimulatedServer server = _cluster.Server(observer);
         int heals = _heals;
         long delay = CanConnect(pair) ? Latency() * 4
-            : _world.Plan.Script is not null ? 1
+            : _cluster.Plan.Script is not null ? 1
             : _random.NextBool(500) ? Latency() : _random.Exponential(2_000_000);
         server.Later(delay, () =>
         {
@@ -337,16 +337,16 @@ internal sealed class Network
 
     private void Schedule(ElectionPair pair, byte[] message)
     {
-        pair.LastArrival = Math.Max(pair.LastArrival + 1, _world.Now + Latency());
+        pair.LastArrival = Math.Max(pair.LastArrival + 1, _cluster.Now + Latency());
         pair.InFlight.Enqueue(new Notice(pair.LastArrival, message));
-        _world.Events.Add(pair.LastArrival, new SimulatedEvent(EventKind.Notification, _world.Server(pair.To), pair));
+        _cluster.Events.Add(pair.LastArrival, new SimulatedEvent(EventKind.Notification, _cluster.Server(pair.To), pair));
     }
 
     private void Enqueue(PeerEnd to, byte[]? bytes)
     {
-        to.LastArrival = Math.Max(to.LastArrival + 1, _world.Now + Latency());
+        to.LastArrival = Math.Max(to.LastArrival + 1, _cluster.Now + Latency());
         to.Incoming.Enqueue(new Piece(to.LastArrival, bytes));
-        _world.Events.Add(to.LastArrival, new SimulatedEvent(EventKind.PeerArrival, to.Server, to));
+        _cluster.Events.Add(to.LastArrival, new SimulatedEvent(EventKind.PeerArrival, to.Server, to));
     }
 
     private void Resume(PeerWire wire)
@@ -358,7 +358,7 @@ internal sealed class Network
     private void Resume(PeerEnd end)
     {
         if (end.Incoming.Count > 0)
-            _world.Events.Add(Math.Max(end.LastArrival, _world.Now + Latency()), new SimulatedEvent(EventKind.PeerArrival, end.Server, end));
+            _cluster.Events.Add(Math.Max(end.LastArrival, _cluster.Now + Latency()), new SimulatedEvent(EventKind.PeerArrival, end.Server, end));
     }
 }
 

@@ -33,7 +33,7 @@ internal sealed class PeerWire
     public bool IsDead { get; set; }
 
     /// <summary>Whether both ends are closed.</summary>
-    public bool IsOver => AtLearner.IsOver && AtLeader.IsOver;
+    public bool HasEnded => AtLearner.HasEnded && AtLeader.HasEnded;
 
     /// <inheritdoc/>
     public override string ToString() => $"{AtLearner} <- {AtLeader}{(IsDead ? ", dead" : "")}";
@@ -74,7 +74,7 @@ internal sealed class PeerEnd
     public bool IsOpen { get; set; }
 
     /// <summary>Whether this end is closed or its server has stopped.</summary>
-    public bool IsOver { get; set; }
+    public bool HasEnded { get; set; }
 
     /// <summary>The snapshot that is being received.</summary>
     public SnapshotReception? Reception { get; set; }
@@ -85,7 +85,7 @@ internal sealed class PeerEnd
     public PeerEnd Other => Wire.Other(this);
 
     /// <inheritdoc/>
-    public override string ToString() => $"{Server.Sid}{(IsOver ? " over" : "")}: {Incoming.Count} in flight, {Received.Length} bytes unprocessed"
+    public override string ToString() => $"{Server.Sid}{(HasEnded ? " over" : "")}: {Incoming.Count} in flight, {Received.Length} bytes unprocessed"
         + $"{(Reception is null ? "" : Reception.HasAll ? ", has a snapshot" : ", receiving a snapshot")}{(Transfer is null ? "" : ", transfers")}";
 }
 

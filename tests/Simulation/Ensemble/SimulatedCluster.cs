@@ -137,10 +137,10 @@ internal sealed class SimulatedCluster
     /// <summary>Processes events until a time or a step count, whichever comes first.</summary>
     public void RunUntil(long time, long lastStep = long.MaxValue)
     {
-        bool isOver = false;
-        Action end = () => isOver = true;
+        bool hasEnded = false;
+        Action end = () => hasEnded = true;
         Events.Add(time, new SimulatedEvent(EventKind.Call, null, end));
-        while (!isOver && Steps < lastStep)
+        while (!hasEnded && Steps < lastStep)
             Step();
     }
 

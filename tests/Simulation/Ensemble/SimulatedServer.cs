@@ -46,35 +46,35 @@ internal sealed class SimulatedServer : IMemberState
     private const int RecordDelay = 5000;
     private const string ConfigurationFile = "/conf/zoo.cfg";
 
-    private readonly SimulatedCluster _world;
+    private readonly SimulatedCluster _cluster;
     private readonly double _rate;
     private readonly RandomSource _random;
     private long _wallOffset;
     private int _lastTimer;
     private long _timerAt = long.MaxValue;
     private PauseGrace _grace = new();
-    private bool _isInTurn;
-    private bool _isAnswerDue;
+    private bool _isInIteration;
+    private bool _isResponseDue;
     private readonly DiskQueue _orders;
     private PeerEnd? _received;
     private int _connecting;
-    private bool _isBarred;
+    private bool _areSnapshotsSuspended;
     private PendingSnapshot? _snapshot;
     private CommitRecord _record;
     private (Guid Id, HistoryTraits Traits) _synced;
     private bool _isRecordDue;
 
-    public SimulatedServer(SimulatedCluster world, long sid, RandomSource random)
+    public SimulatedServer(SimulatedCluster cluster, long sid, RandomSource random)
     {
-        _world = world;
+        _cluster = cluster;
         Sid = sid;
         _random = random;
-        _rate = 1 + ((random.Fraction() - 0.5) * 2 * world.Plan.Drift / 1000);
-        _orders = new DiskQueue(this, world, random.Fork());
-        Connections = new ClientConnections(this, world);
+        _rate = 1 + ((random.Fraction() - 0.5) * 2 * cluster.Plan.Drift / 1000);
+        _orders = new DiskQueue(this, cluster, random.Fork());
+        Connections = new ClientConnections(this, cluster);
     }
 
-    public SimulatedCluster World => _world;
+    public SimulatedCluster Cluster => _cluster;
 
     public long Sid { get; }
 
@@ -122,27 +122,27 @@ internal sealed class SimulatedServer : IMemberState
     public bool IsLeading => Replica is { IsServing: true, Status.State: PeerState.Leading };
 
     /// <summary>The server's monotonic clock.</summary>
-    public long LocalTime => 1000 + (long)(_world.Now * _rate / 1000);
+    public long LocalTime => 1000 + (long)(_cluster.Now * _rate / 1000);
 
     Zxid IMemberState.LastProcessed => Replica!.LastProcessed;
 
-    private bool IsCurrent => _world.Plan.Kinds.IsCurrent(Sid);
+    private bool IsCurrent => _cluster.Plan.Kinds.IsCurrent(Sid);
 
-    private bool HasHeartbeats => IsCurrent && _world.Plan.HasHeartbeats;
+    private bool HasHeartbeats => IsCurrent && _cluster.Plan.HasHeartbeats;
 
-    private ReplicaTime Time => new(LocalTime, SimulatedCluster.Epoch + (_world.Now / 1000) + _wallOffset);
+    private ReplicaTime Time => new(LocalTime, SimulatedCluster.Epoch + (_cluster.Now / 1000) + _wallOffset);
 
     private StorageOptions StorageOptions => new()
     {
         DataDirectory = Data,
         DataLogDirectory = Log,
-        PreAllocSizeKiB = _world.Plan.PreAllocKiB,
-        SnapCount = _world.Plan.SnapCount,
-        SnapRetainCount = _world.Plan.SnapRetain,
-        SnapshotSizeFactor = _world.Plan.SnapshotSizeFactor,
+        PreAllocSizeKiB = _cluster.Plan.PreAllocKiB,
+        SnapCount = _cluster.Plan.SnapCount,
+        SnapRetainCount = _cluster.Plan.SnapRetain,
+        SnapshotSizeFactor = _cluster.Plan.SnapshotSizeFactor,
 
         // The limit is small, so that runs exceed it.
-        MaxLaggingLogBytes = _world.Plan.SnapshotSizeFactor > 1 ? 1 << 16 : 0,
+        MaxLaggingLogBytes = _cluster.Plan.SnapshotSizeFactor > 1 ? 1 << 16 : 0,
         TrustsEmpty = !Condition.IsWiped,
         RepairsDamage = IsCurrent,
         QuarantineLimit = QuarantineLimit,
@@ -159,22 +159,22 @@ internal sealed class SimulatedServer : IMemberState
         Incarnation++;
         MemberStore store = Open();
         if (store.Engine.Recovery.Notes.Any(static note => note.StartsWith("Truncated '", StringComparison.Ordinal)))
-            _world.Probes.Hit("torn-tail-cut");
-        RecoveredMember member = store.Recover(_world.Plan.HistoryBytes);
+            _cluster.Probes.Hit("torn-tail-cut");
+        RecoveredMember member = store.Recover(_cluster.Plan.HistoryBytes);
         if (store.Engine.Unusable is { } reason)
             StartWithoutFiles(reason, hasAcceptedLoss: store.AcceptedLoss is not null);
         else
-            _world.Rules.Recovered(this, ReadBack(store), member.State, hasAcceptedLoss: store.AcceptedLoss is not null);
+            _cluster.Rules.Recovered(this, ReadBack(store), member.State, hasAcceptedLoss: store.AcceptedLoss is not null);
         Store = store;
         if (store.IsTrusted)
             RegainVote();
-        MemoryBudget? budget = _world.Plan.Memory;
-        ZabOptions consensus = _world.Plan.Script?.Consensus(ZabOptions()) ?? ZabOptions();
-        ReplicaOptions options = _world.Plan.Script?.Replica(ReplicaOptions()) ?? ReplicaOptions();
+        MemoryBudget? budget = _cluster.Plan.Memory;
+        ZabOptions consensus = _cluster.Plan.Script?.Consensus(ZabOptions()) ?? ZabOptions();
+        ReplicaOptions options = _cluster.Plan.Script?.Replica(ReplicaOptions()) ?? ReplicaOptions();
         EnsembleMembership membership = new(budget?.Apply(consensus) ?? consensus, StartFrom(member));
         Replica = new Replica(budget?.Apply(options) ?? options, member.State, membership);
         (_record, _synced, _isRecordDue) = (Replica.Ensemble!.Guard.Record, default, false);
-        _world.Network.Started(this);
+        _cluster.Network.Started(this);
         Begin();
         End();
         if (IsDiskFull)
@@ -185,7 +185,7 @@ internal sealed class SimulatedServer : IMemberState
     public void Kill()
     {
         bool hasFailed = _random.NextBool(400) && _orders.BreakOff(_random.Below(12));
-        Gone();
+        OnStopped();
         Disk.ProcessEnded();
 
         // After a failed fsync, the page cache still shows the dropped data, so the machine must reboot.
@@ -202,7 +202,7 @@ internal sealed class SimulatedServer : IMemberState
             _orders.BreakOff(_random.Below(_random.Of(2, 12)));
         else if (loss is { Operations: { } operations } && IsUp)
             _orders.BreakOff(operations);
-        Gone();
+        OnStopped();
         Disk = Disk.AfterCrash(_random.ToRandom(), loss?.Survival ?? _random.Of(0, 1, 0.5, 0.5, 0.9, 0.1));
     }
 
@@ -238,11 +238,11 @@ internal sealed class SimulatedServer : IMemberState
     /// <summary>Begins a loop iteration.</summary>
     public Replica Begin()
     {
-        if (_isInTurn)
+        if (_isInIteration)
             throw new ViolationException("host", "loop iterations are nested");
-        _isInTurn = true;
+        _isInIteration = true;
         Record.TreeBefore = Replica!.LastProcessed.Value;
-        Replica.BeginTurn(Time);
+        Replica.BeginIteration(Time);
         return Replica;
     }
 
@@ -254,20 +254,20 @@ internal sealed class SimulatedServer : IMemberState
             replica.Tick();
         else if (LocalTime >= replica.NextTickAt)
             replica.Ensemble?.Awake();
-        replica.CompleteTurn();
-        TurnCompleted?.Invoke(replica);
+        replica.CompleteIteration();
+        IterationCompleted?.Invoke(replica);
         CarryOut(replica);
-        _isInTurn = false;
+        _isInIteration = false;
 
         // If a test has set a response budget, the test also resumes the waiting responses.
-        if (replica.HasWaitingAnswers && !_isAnswerDue && replica.AnswerShare is null)
+        if (replica.HasWaitingResponses && !_isResponseDue && replica.ResponseBudget is null)
         {
-            _isAnswerDue = true;
-            Later(1, AnswerWaiting);
+            _isResponseDue = true;
+            Later(1, ProcessWaiting);
         }
 
         Connections.ResumeWriters();
-        _world.Rules.AfterTurn(this);
+        _cluster.Rules.AfterIteration(this);
         SetTimer(replica);
     }
 
@@ -292,7 +292,7 @@ internal sealed class SimulatedServer : IMemberState
     public void Later(long microseconds, Action action)
     {
         int incarnation = Incarnation;
-        _world.Events.Add(_world.Now + microseconds, new SimulatedEvent(EventKind.Call, this, () =>
+        _cluster.Events.Add(_cluster.Now + microseconds, new SimulatedEvent(EventKind.Call, this, () =>
         {
             if (incarnation == Incarnation && Replica is not null)
                 action();
@@ -304,7 +304,7 @@ internal sealed class SimulatedServer : IMemberState
         ? $"{Sid} down, log {Shadow}"
         : $"{Sid} {Replica.Status.State} of {Replica.Status.Leader} in {Replica.Status.Epoch}, {(IsServing ? "serving" : "not serving")}, "
             + $"tree {Replica.LastProcessed}, log {Shadow}, epochs {Store!.AcceptedEpoch} {Store.CurrentEpoch}"
-            + (HeldUpUntil > _world.Now ? $", held up until {HeldUpUntil / 1000} ms" : "")
+            + (HeldUpUntil > _cluster.Now ? $", held up until {HeldUpUntil / 1000} ms" : "")
             + DescribeMembers() + (Replica.Status.State == PeerState.Looking ? $", {Replica.Ensemble!.Election}" : "");
 
     /// <summary>The durable value of an epoch file; -1 if it is missing or invalid.</summary>
@@ -339,22 +339,22 @@ internal sealed class SimulatedServer : IMemberState
         return new ShadowLog.Recovered(found.Snapshot?.Last ?? Zxid.Zero, entries);
     }
 
-    private void Gone()
+    private void OnStopped()
     {
         Replica = null;
         Configurations = null;
         Store?.Dispose();
         Store = null;
         Incarnation++;
-        _isInTurn = false;
-        _isAnswerDue = false;
+        _isInIteration = false;
+        _isResponseDue = false;
         _timerAt = long.MaxValue;
         _grace = new PauseGrace();
         _received = null;
         _connecting = 0;
         PausedUntil = 0;
         _snapshot = null;
-        _isBarred = false;
+        _areSnapshotsSuspended = false;
         _orders.Clear();
         Connections.Clear();
         Record.Stopped();
@@ -362,42 +362,42 @@ internal sealed class SimulatedServer : IMemberState
 
     private ReplicaOptions ReplicaOptions() => new()
     {
-        TickMilliseconds = _world.Plan.Tick,
+        TickMilliseconds = _cluster.Plan.Tick,
         ServerId = (byte)Sid,
-        SessionIdSeedMilliseconds = SimulatedCluster.Epoch + (_world.Now / 1000),
-        ContainerCheckIntervalMilliseconds = _world.Plan.Tick * 5,
+        SessionIdSeedMilliseconds = SimulatedCluster.Epoch + (_cluster.Now / 1000),
+        ContainerCheckIntervalMilliseconds = _cluster.Plan.Tick * 5,
         Rules = new Server.Operations.WriteRules
         {
             ExtendedTypes = true,
-            EnforceQuota = _world.Plan.Features.HasQuotas,
-            ReconfigEnabled = _world.Plan.Reconfigures,
+            EnforceQuota = _cluster.Plan.Features.HasQuotas,
+            ReconfigEnabled = _cluster.Plan.Reconfigures,
             MinVoters = 1,
         },
-        Access = _world.Plan.Reconfigures ? Operator : Server.Operations.AccessRules.Default,
-        MaxEphemeralBytes = _world.Plan.Features.MaxEphemeralBytes,
-        StopOnDigestMismatch = !_world.Plan.Features.Diverges,
-        NewEnsembleId = IsCurrent ? new Guid(Incarnation, (short)Sid, 1, BitConverter.GetBytes(_world.Plan.Seed)) : null,
-        LocalSessions = _world.Plan.LocalSessions,
-        UpgradesLocalSessions = _world.Plan.LocalSessions,
-        ReadOnlyMode = _world.Plan.LocalSessions,
+        Access = _cluster.Plan.Reconfigures ? Operator : Server.Operations.AccessRules.Default,
+        MaxEphemeralBytes = _cluster.Plan.Features.MaxEphemeralBytes,
+        StopOnDigestMismatch = !_cluster.Plan.Features.Diverges,
+        NewEnsembleId = IsCurrent ? new Guid(Incarnation, (short)Sid, 1, BitConverter.GetBytes(_cluster.Plan.Seed)) : null,
+        LocalSessions = _cluster.Plan.LocalSessions,
+        UpgradesLocalSessions = _cluster.Plan.LocalSessions,
+        ReadOnlyMode = _cluster.Plan.LocalSessions,
     };
 
     private ZabOptions ZabOptions() => new()
     {
         Sid = Sid,
-        ProtocolVersion = _world.Plan.Kinds.VersionOf(Sid),
-        Tick = _world.Plan.Tick,
+        ProtocolVersion = _cluster.Plan.Kinds.VersionOf(Sid),
+        Tick = _cluster.Plan.Tick,
         InitLimit = RunPlan.InitLimit,
-        SyncLimit = _world.Plan.SyncLimit,
+        SyncLimit = _cluster.Plan.SyncLimit,
 
         // These are the default timeouts, shortened for short ticks so that they still expire before syncLimit and initLimit.
-        HeartbeatTimeout = HasHeartbeats ? Math.Min(1500, _world.Plan.Tick * 5 / 2) : 0,
-        ElectionTimeout = IsCurrent ? Math.Min(2000, _world.Plan.Tick * 5) : 0,
-        ReconfigEnabled = _world.Plan.Reconfigures,
-        HasObserverMasters = _world.Plan.ObserverMasters,
-        MaxHistoryBytes = _world.Plan.HistoryBytes,
-        CounterLimit = _world.Plan.CounterLimit,
-        ForceSnapshot = _world.Plan.ForceSnapshot,
+        HeartbeatTimeout = HasHeartbeats ? Math.Min(1500, _cluster.Plan.Tick * 5 / 2) : 0,
+        ElectionTimeout = IsCurrent ? Math.Min(2000, _cluster.Plan.Tick * 5) : 0,
+        ReconfigEnabled = _cluster.Plan.Reconfigures,
+        HasObserverMasters = _cluster.Plan.ObserverMasters,
+        MaxHistoryBytes = _cluster.Plan.HistoryBytes,
+        CounterLimit = _cluster.Plan.CounterLimit,
+        ForceSnapshot = _cluster.Plan.ForceSnapshot,
     };
 
     private void SetTimer(Replica replica)
@@ -406,18 +406,18 @@ internal sealed class SimulatedServer : IMemberState
         if (due == long.MaxValue)
             return;
 
-        long at = Math.Max(_world.Now + 1, (long)((due - 1000) * 1000 / _rate) + 1000);
-        if (at >= _timerAt && _timerAt > _world.Now)
+        long at = Math.Max(_cluster.Now + 1, (long)((due - 1000) * 1000 / _rate) + 1000);
+        if (at >= _timerAt && _timerAt > _cluster.Now)
             return;
 
         _timerAt = at;
-        _world.Events.Add(at, new SimulatedEvent(EventKind.Timer, this, null, ++_lastTimer));
+        _cluster.Events.Add(at, new SimulatedEvent(EventKind.Timer, this, null, ++_lastTimer));
     }
 
-    private void AnswerWaiting()
+    private void ProcessWaiting()
     {
-        _isAnswerDue = false;
-        RunIteration(static replica => replica.AnswerWaiting());
+        _isResponseDue = false;
+        RunIteration(static replica => replica.ProcessWaiting());
     }
 
     /// <summary>Completes the disk's running batch. A disk error stops the server.</summary>
@@ -433,9 +433,9 @@ internal sealed class SimulatedServer : IMemberState
         }
         catch (StorageException) when (Condition.IsDamaged)
         {
-            _world.Probes.Hit("stopped-by-damage");
+            _cluster.Probes.Hit("stopped-by-damage");
             _orders.Clear();
-            _world.Faults.Stop(this, isPower: false);
+            _cluster.Faults.Stop(this, isPower: false);
             Start();
         }
     }
@@ -486,24 +486,24 @@ internal sealed class SimulatedServer : IMemberState
     public void BeginSnapshot()
     {
         // Never snapshot a tree whose data may be lost: the next start would trust that snapshot.
-        if (_isBarred || HasLostData || Condition.IsForeign || _snapshot is not null || Replica!.State.Tree.HasSnapshot)
+        if (_areSnapshotsSuspended || HasLostData || Condition.IsForeign || _snapshot is not null || Replica!.State.Tree.HasSnapshot)
             return;
 
         TreeSnapshot snapshot = Replica.BeginSnapshot();
         _snapshot = new PendingSnapshot(snapshot, Store!.Engine.BeginSnapshot(snapshot.Zxid));
-        Later(_world.Plan.SyncLatency, ContinueSnapshot);
+        Later(_cluster.Plan.SyncLatency, ContinueSnapshot);
     }
 
     /// <inheritdoc/>
-    public void BarSnapshots()
+    public void SuspendSnapshots()
     {
-        _isBarred = true;
+        _areSnapshotsSuspended = true;
         _snapshot?.Abandon();
         _snapshot = null;
     }
 
     /// <inheritdoc/>
-    public void AllowSnapshots() => _isBarred = false;
+    public void AllowSnapshots() => _areSnapshotsSuspended = false;
 
     private void ContinueSnapshot()
     {
@@ -513,14 +513,14 @@ internal sealed class SimulatedServer : IMemberState
                 return;
             if (snapshot.Continue())
             {
-                Later(_world.Plan.SyncLatency, ContinueSnapshot);
+                Later(_cluster.Plan.SyncLatency, ContinueSnapshot);
                 return;
             }
 
             _snapshot = null;
-            _world.Probes.Hit("snapshot-written");
+            _cluster.Probes.Hit("snapshot-written");
             if (Store!.Engine.Purge().Count > 0)
-                _world.Probes.Hit("files-purged");
+                _cluster.Probes.Hit("files-purged");
         }
         catch (DiskException failed)
         {
@@ -531,30 +531,30 @@ internal sealed class SimulatedServer : IMemberState
     /// <summary>Stops the server after a disk error. The machine reboots too, because its page cache can no longer be trusted.</summary>
     private void DiskFailed(DiskException failed)
     {
-        if (!_world.Faults.MayFail(this))
+        if (!_cluster.Faults.MayFail(this))
             throw new ViolationException("disk", $"{this}: {failed.Message}", failed);
-        _world.Probes.Hit("stopped-by-its-disk");
+        _cluster.Probes.Hit("stopped-by-its-disk");
         _orders.Clear();
-        _world.Faults.Stop(this, isPower: true);
+        _cluster.Faults.Stop(this, isPower: true);
     }
 
     /// <summary>Whether the loop may fsync inline: no other input is waiting, and the disk is usually fast.</summary>
-    private bool MaySyncInPlace => _world.Plan.SyncInPlace && Waiting == 0 && _orders.IsQuiet
-        && _world.Plan.SyncLatency * TimeSpan.TicksPerMicrosecond <= LogPipeline.SlowForInPlace;
+    private bool MaySyncInPlace => _cluster.Plan.SyncInPlace && Waiting == 0 && _orders.IsQuiet
+        && _cluster.Plan.SyncLatency * TimeSpan.TicksPerMicrosecond <= LogPipeline.SlowForInPlace;
 
     private void CarryOut(Replica replica)
     {
         ZabOutbox outbox = replica.Ensemble!.Outbox;
         bool inPlace = outbox.Log.Entries.Count > 0 && outbox.Disk.Count == 0 && MaySyncInPlace;
         if (outbox.Trace.Exists(static trace => trace.Kind == PeerTraceKind.Established))
-            _world.Rules.Established(this);
-        _world.Rules.Submitted(this, outbox);
+            _cluster.Rules.Established(this);
+        _cluster.Rules.Submitted(this, outbox);
         Submit(outbox);
         RecordCommits(replica.Ensemble.Guard.Record);
         foreach (PeerTrace trace in outbox.Trace)
         {
             Note(trace.Kind.ToString(), trace.Sid, trace.Detail);
-            if (_world.Faults.IsOver && trace is { Kind: PeerTraceKind.RoleChanged, Sid: -1 })
+            if (_cluster.Faults.HasEnded && trace is { Kind: PeerTraceKind.RoleChanged, Sid: -1 })
                 Record.Searches++;
         }
 
@@ -562,10 +562,10 @@ internal sealed class SimulatedServer : IMemberState
             Note(trace.Kind.ToString(), trace.Id, trace.Detail);
         foreach (PeerLink link in outbox.Dirty)
             Flush((PeerEnd)link.Owner!);
-        foreach (TransferCommand order in outbox.Transfers)
-            BeginTransfer(order);
-        foreach (NetworkCommand order in outbox.Network)
-            CarryOut(order);
+        foreach (TransferCommand command in outbox.Transfers)
+            BeginTransfer(command);
+        foreach (NetworkCommand command in outbox.Network)
+            CarryOut(command);
         Connections.FlushClients(replica);
         outbox.Clear();
         replica.Outbox.Clear();
@@ -576,32 +576,32 @@ internal sealed class SimulatedServer : IMemberState
     /// <summary>Pauses the server during an inline fsync. If the fsync takes too long, the server resumes without it.</summary>
     private void PauseForInlineSync()
     {
-        long limit = _world.Now + LongestInPlace;
+        long limit = _cluster.Now + LongestInPlace;
         if (_orders.BusyUntil > limit)
-            _world.Probes.Hit("left-a-hanging-sync");
+            _cluster.Probes.Hit("left-a-hanging-sync");
         Pause(Math.Min(_orders.BusyUntil, limit));
     }
 
     private void Note(string kind, long id, string detail)
     {
-        _world.Trace.Add(_world.Now, Sid, kind, id, 0, detail);
-        _world.Probes.Hit(kind);
+        _cluster.Trace.Add(_cluster.Now, Sid, kind, id, 0, detail);
+        _cluster.Probes.Hit(kind);
     }
 
     private void Submit(ZabOutbox outbox)
     {
         int done = 0;
-        foreach (DiskCommand order in outbox.Disk)
+        foreach (DiskCommand command in outbox.Disk)
         {
-            SubmitEntries(outbox.Log, done, order.AfterEntries);
-            done = order.AfterEntries;
-            if (order.Kind is DiskCommandKind.Truncate or DiskCommandKind.InstallSnapshot)
-                BarSnapshots();
+            SubmitEntries(outbox.Log, done, command.AfterEntries);
+            done = command.AfterEntries;
+            if (command.Kind is DiskCommandKind.Truncate or DiskCommandKind.InstallSnapshot)
+                SuspendSnapshots();
             _orders.Submit(new DiskJob
             {
-                Order = order,
-                MustRebuild = order.Kind == DiskCommandKind.Truncate && order.Zxid < Replica!.LastProcessed,
-                Received = order.Kind == DiskCommandKind.InstallSnapshot ? TakeReceived() : null,
+                Order = command,
+                MustRebuild = command.Kind == DiskCommandKind.Truncate && command.Zxid < Replica!.LastProcessed,
+                Received = command.Kind == DiskCommandKind.InstallSnapshot ? TakeReceived() : null,
             });
         }
 
@@ -627,20 +627,20 @@ internal sealed class SimulatedServer : IMemberState
         return state;
     }
 
-    private void BeginTransfer(TransferCommand order)
+    private void BeginTransfer(TransferCommand command)
     {
-        var end = (PeerEnd)order.Link.Owner!;
-        switch (order.Kind)
+        var end = (PeerEnd)command.Link.Owner!;
+        switch (command.Kind)
         {
             case TransferKind.LocateHistory:
-                _world.Probes.Hit("history-looked-for");
-                Later(_world.Plan.SyncLatency, () => RunIteration(replica => replica.Ensemble!.HistoryLocated(order.Link, Locate(order))));
+                _cluster.Probes.Hit("history-looked-for");
+                Later(_cluster.Plan.SyncLatency, () => RunIteration(replica => replica.Ensemble!.HistoryLocated(command.Link, Locate(command))));
                 break;
-            case TransferKind.SendHistory or TransferKind.SendSnapshot when !end.IsOver:
-                _world.Probes.Hit(order.Kind.ToString());
-                end.Transfer = order.Kind == TransferKind.SendSnapshot
+            case TransferKind.SendHistory or TransferKind.SendSnapshot when !end.HasEnded:
+                _cluster.Probes.Hit(command.Kind.ToString());
+                end.Transfer = command.Kind == TransferKind.SendSnapshot
                     ? new SnapshotTransfer(this)
-                    : new HistoryPiece(Store!.Engine, order.After, order.UpTo);
+                    : new HistoryPiece(Store!.Engine, command.After, command.UpTo);
                 Later(10, () => Continue(end));
                 break;
             case TransferKind.DiscardSnapshot:
@@ -653,11 +653,11 @@ internal sealed class SimulatedServer : IMemberState
         }
     }
 
-    private Zxid? Locate(in TransferCommand order)
+    private Zxid? Locate(in TransferCommand command)
     {
         try
         {
-            return Store!.Locate(order.After, order.UpTo);
+            return Store!.Locate(command.After, command.UpTo);
         }
         catch (StorageException)
         {
@@ -667,11 +667,11 @@ internal sealed class SimulatedServer : IMemberState
 
     private void Continue(PeerEnd end)
     {
-        if (end.IsOver || end.Transfer is not { } transfer)
+        if (end.HasEnded || end.Transfer is not { } transfer)
             return;
 
         Replica replica = Begin();
-        TransferStep step = transfer.Fill(end.Link.Output, _world.Plan.CutsPieces ? 2000 : 16_000);
+        TransferStep step = transfer.Fill(end.Link.Output, _cluster.Plan.CutsPieces ? 2000 : 16_000);
         Send(end);
         switch (step)
         {
@@ -683,11 +683,11 @@ internal sealed class SimulatedServer : IMemberState
                 break;
             case TransferStep.Done:
                 end.Transfer = null;
-                transfer.Tell(replica.Ensemble!, end.Link);
+                transfer.ReportSent(replica.Ensemble!, end.Link);
                 transfer.Dispose();
                 break;
             case TransferStep.Failed when Condition.IsDamaged:
-                _world.Probes.Hit("history-unreadable");
+                _cluster.Probes.Hit("history-unreadable");
                 End(end);
                 break;
             default:
@@ -760,7 +760,7 @@ internal sealed class SimulatedServer : IMemberState
     /// <summary>Reports a lost connection to the replica.</summary>
     public void Lose(PeerEnd end)
     {
-        if (end.IsOver)
+        if (end.HasEnded)
             return;
         Forget(end);
         RunIteration(replica => replica.Ensemble!.Lost(end.Link));
@@ -770,29 +770,29 @@ internal sealed class SimulatedServer : IMemberState
     private void TakeAll(PeerEnd end, ZabPeer peer)
     {
         ReadOnlySpan<byte> rest = end.Received.WrittenSpan;
-        while (!end.IsOver && end.Link.Close == LinkCloseReason.None && !rest.IsEmpty)
+        while (!end.HasEnded && end.Link.Close == LinkCloseReason.None && !rest.IsEmpty)
         {
             if (end.Reception is { HasAll: false } reception)
             {
                 rest = rest[reception.Take(rest)..];
-                reception.ProgressAt = _world.Now;
+                reception.ProgressAt = _cluster.Now;
                 if (reception.HasAll)
-                    Later(1 + _random.Below(_world.Plan.SyncLatency), () => Load(end, reception));
+                    Later(1 + _random.Below(_cluster.Plan.SyncLatency), () => Load(end, reception));
                 continue;
             }
 
             if (!QuorumPacketReader.TryRead(rest, QuorumPacket.DefaultMaxData, out QuorumPacketView packet))
                 break;
 
-            _world.Rules.Packets.PacketReceived(this, packet);
+            _cluster.Rules.Packets.PacketReceived(this, packet);
             if (packet.Type != QuorumPacketType.Ping)
                 PacketReceived?.Invoke(packet.Type, packet.Zxid);
             peer.Receive(end.Link, packet);
             if (packet.Type == QuorumPacketType.Snapshot && peer.Outbox.Transfers.Exists(
-                order => order.Kind == TransferKind.LoadSnapshot && ReferenceEquals(order.Link, end.Link)))
+                command => command.Kind == TransferKind.LoadSnapshot && ReferenceEquals(command.Link, end.Link)))
             {
                 _received = end;
-                end.Reception = new SnapshotReception(packet.Zxid) { ProgressAt = _world.Now };
+                end.Reception = new SnapshotReception(packet.Zxid) { ProgressAt = _cluster.Now };
                 Watch(end, end.Reception);
             }
 
@@ -809,25 +809,25 @@ internal sealed class SimulatedServer : IMemberState
     /// <summary>Closes the connection if the snapshot transfer stalls.</summary>
     private void Watch(PeerEnd end, SnapshotReception reception)
     {
-        long limit = _world.Plan.Tick * 10_000L;
+        long limit = _cluster.Plan.Tick * 10_000L;
         Later(limit, () =>
         {
-            if (end.IsOver || reception.HasAll || !ReferenceEquals(end.Reception, reception))
+            if (end.HasEnded || reception.HasAll || !ReferenceEquals(end.Reception, reception))
                 return;
-            if (_world.Now - reception.ProgressAt < limit)
+            if (_cluster.Now - reception.ProgressAt < limit)
             {
                 Watch(end, reception);
                 return;
             }
 
-            _world.Probes.Hit("snapshot-stopped-coming");
+            _cluster.Probes.Hit("snapshot-stopped-coming");
             End(end);
         });
     }
 
     private void Load(PeerEnd end, SnapshotReception reception)
     {
-        if (end.IsOver || end.Link.Close != LinkCloseReason.None || !ReferenceEquals(end.Reception, reception))
+        if (end.HasEnded || end.Link.Close != LinkCloseReason.None || !ReferenceEquals(end.Reception, reception))
             return;
         reception.Load();
         RunIteration(replica => replica.Ensemble!.SnapshotLoaded(end.Link, reception.Identity));
@@ -836,8 +836,8 @@ internal sealed class SimulatedServer : IMemberState
     private void Flush(PeerEnd end)
     {
         Send(end);
-        if (end.Link is { Close: LinkCloseReason.TooSlow, Unsent: > 0 } && !end.IsOver)
-            _world.Probes.Hit("slow-learner-dropped");
+        if (end.Link is { Close: LinkCloseReason.TooSlow, Unsent: > 0 } && !end.HasEnded)
+            _cluster.Probes.Hit("slow-learner-dropped");
         if (end.Link.Close != LinkCloseReason.None)
             End(end);
     }
@@ -845,13 +845,13 @@ internal sealed class SimulatedServer : IMemberState
     private void Send(PeerEnd end)
     {
         FrameBuffer output = end.Link.Output;
-        if (output.Length > 0 && !end.IsOver)
+        if (output.Length > 0 && !end.HasEnded)
         {
             if (end.Transfer is null)
-                _world.Rules.Packets.PacketsSent(this, end);
+                _cluster.Rules.Packets.PacketsSent(this, end);
             else
-                _world.Rules.Packets.TransferSent(this, end);
-            _world.Network.Send(end.Other, output.WrittenSpan);
+                _cluster.Rules.Packets.TransferSent(this, end);
+            _cluster.Network.Send(end.Other, output.WrittenSpan);
             if (end.Transfer is not null)
                 end.Other.TransferArrivesAt = end.Other.LastArrival;
             ReportUnsent(end);
@@ -867,23 +867,23 @@ internal sealed class SimulatedServer : IMemberState
     private void ReportUnsent(PeerEnd sender)
     {
         PeerEnd receiver = sender.Other;
-        if (_world.Plan.Memory is not null && !sender.IsOver)
+        if (_cluster.Plan.Memory is not null && !sender.HasEnded)
             sender.Link.Unsent = receiver.Incoming.Sum(piece => piece.ArrivesAt > receiver.TransferArrivesAt ? piece.Bytes?.Length ?? 0 : 0);
     }
 
     /// <summary>Closes this end. The core is notified in a later iteration, because one may be running now.</summary>
     private void End(PeerEnd end)
     {
-        if (end.IsOver)
+        if (end.HasEnded)
             return;
         Forget(end);
-        _world.Network.SendEnd(end.Other);
+        _cluster.Network.SendEnd(end.Other);
         Later(1, () => RunIteration(replica => replica.Ensemble!.Lost(end.Link)));
     }
 
     private void Forget(PeerEnd end)
     {
-        end.IsOver = true;
+        end.HasEnded = true;
         end.Transfer?.Dispose();
         end.Transfer = null;
         end.Link.Output.Clear();
@@ -891,16 +891,16 @@ internal sealed class SimulatedServer : IMemberState
             end.Reception = null;
     }
 
-    private void CarryOut(in NetworkCommand order)
+    private void CarryOut(in NetworkCommand command)
     {
-        if (order.Kind == NetworkCommandKind.Notify)
+        if (command.Kind == NetworkCommandKind.Notify)
         {
-            _world.Rules.Packets.VoteSent(this, order.Notification);
-            _world.Network.Notify(this, order.Sid, order.Notification);
+            _cluster.Rules.Packets.VoteSent(this, command.Notification);
+            _cluster.Network.Notify(this, command.Sid, command.Notification);
             return;
         }
 
-        TryConnect(order.Sid, ++_connecting, 0, order.Kind == NetworkCommandKind.ConnectAsObserver);
+        TryConnect(command.Sid, ++_connecting, 0, command.Kind == NetworkCommandKind.ConnectAsObserver);
     }
 
     /// <summary>Whether the committed or the latest configuration has a server's address.</summary>
@@ -913,16 +913,16 @@ internal sealed class SimulatedServer : IMemberState
     private void TryConnect(long sid, int attempt, int tries, bool asObserver)
     {
         const int Tries = 4;
-        Later(2 * _world.Network.Latency(), () =>
+        Later(2 * _cluster.Network.Latency(), () =>
         {
             if (attempt != _connecting)
                 return;
 
-            SimulatedServer leader = _world.Server(sid);
-            if (leader.IsUp && _world.Network.ReachesQuorumPort(Sid, sid) && Knows(sid))
-                _world.Network.Connect(this, leader, asObserver);
+            SimulatedServer leader = _cluster.Server(sid);
+            if (leader.IsUp && _cluster.Network.ReachesQuorumPort(Sid, sid) && Knows(sid))
+                _cluster.Network.Connect(this, leader, asObserver);
             else if (tries < Tries)
-                Later(_world.Plan.Tick * 200L, () => TryConnect(sid, attempt, tries + 1, asObserver));
+                Later(_cluster.Plan.Tick * 200L, () => TryConnect(sid, attempt, tries + 1, asObserver));
             else
                 RunIteration(replica => replica.Ensemble!.LeaderUnreachable(sid));
         });
@@ -947,12 +947,12 @@ internal sealed class SimulatedServer : IMemberState
     public bool KnowsIdentity => Store?.Commits.TryRead() is { } record && record.Id != Guid.Empty;
 
     /// <summary>Whether the quarantine folder has space for another set of files.</summary>
-    public bool HasQuarantineRoom => new Quarantine(Disk, StorageOptions).Room > 0;
+    public bool HasQuarantineSlot => new Quarantine(Disk, StorageOptions).Available > 0;
 
     /// <summary>Copies the disk. No write may be in flight.</summary>
     public DiskCopy CopyDisk()
     {
-        _world.Probes.Hit("disk-copied");
+        _cluster.Probes.Hit("disk-copied");
         return new DiskCopy(Disk.Copy(), Shadow.Copy());
     }
 
@@ -986,10 +986,10 @@ internal sealed class SimulatedServer : IMemberState
 
     private void Exchange(string probe, DiskCopy copy, DiskCondition condition)
     {
-        _world.Probes.Hit(probe);
+        _cluster.Probes.Hit(probe);
         (Disk, Shadow, Condition) = (copy.Disk, copy.Shadow, condition);
-        _world.Trace.Add(_world.Now, Sid, "has another disk", Shadow.DurableCount);
-        _world.Rules.DiskExchanged(this);
+        _cluster.Trace.Add(_cluster.Now, Sid, "has another disk", Shadow.DurableCount);
+        _cluster.Rules.DiskExchanged(this);
     }
 
     private void StartWithoutFiles(string reason, bool hasAcceptedLoss)
@@ -997,7 +997,7 @@ internal sealed class SimulatedServer : IMemberState
         // The member has discarded its foreign history, so it is no longer foreign. Its old files must still be quarantined.
         if (hasAcceptedLoss && Condition.IsForeign)
             (Shadow, Condition) = (new ShadowLog(), new DiskCondition { IsSuspect = true });
-        _world.Rules.StartedWithoutFiles(this, reason);
+        _cluster.Rules.StartedWithoutFiles(this, reason);
     }
 
     private void RegainVote()
@@ -1005,7 +1005,7 @@ internal sealed class SimulatedServer : IMemberState
         if (!Condition.IsWiped)
             return;
         Condition.IsWiped = false;
-        _world.Probes.Hit("vote-regained");
+        _cluster.Probes.Hit("vote-regained");
     }
 
     /// <summary>Writes the commit record a moment after it changes, as the real host does on a timer thread.</summary>
@@ -1034,7 +1034,7 @@ internal sealed class SimulatedServer : IMemberState
         }
         catch (DiskException)
         {
-            _world.Probes.Hit("commit-record-torn");
+            _cluster.Probes.Hit("commit-record-torn");
         }
     }
 
@@ -1042,12 +1042,12 @@ internal sealed class SimulatedServer : IMemberState
     public IConfigurationStore? Configurations { get; private set; }
 
     // The role that an operator writes into the configuration of a non-member.
-    private QuorumRole RoleOfNonMember => _world.Plan.Script is not null || _random.NextBool(700) ? QuorumRole.Participant : QuorumRole.Observer;
+    private QuorumRole RoleOfNonMember => _cluster.Plan.Script is not null || _random.NextBool(700) ? QuorumRole.Participant : QuorumRole.Observer;
 
     private ZabStart StartFrom(RecoveredMember member)
     {
-        if (!_world.Plan.Reconfigures)
-            return Store!.StartOf(member, _world.Configuration, null);
+        if (!_cluster.Plan.Reconfigures)
+            return Store!.StartOf(member, _cluster.Configuration, null);
 
         DynamicConfigurationFiles files = new(Disk, ConfigurationFile);
         QuorumConfiguration? next = files.ReadNext();
@@ -1074,7 +1074,7 @@ internal sealed class SimulatedServer : IMemberState
 
     private string DescribeMembers()
     {
-        if (!_world.Plan.Reconfigures)
+        if (!_cluster.Plan.Reconfigures)
             return "";
         Membership known = Replica!.Ensemble!.Membership;
         return $", members {MemberList.Of(known.Committed)}{(known.Proposed is { } next ? $", next {MemberList.Of(next)}" : "")}";
@@ -1095,10 +1095,10 @@ internal sealed class SimulatedServer : IMemberState
     /// <summary>Configures a new or removed server as the manual instructs: with the current members and the server itself.</summary>
     private QuorumConfiguration WriteMembers()
     {
-        MemberList present = _world.Rules.Members.Present;
+        MemberList present = _cluster.Rules.Members.Present;
         List<QuorumMember> members = [.. present.Roles.Where(member => member.Key != Sid).Select(static member => SimulatedCluster.MemberOf(member.Key, member.Value))];
         if (present.RoleOf(Sid) is null)
-            _world.Probes.Hit("stranger-started");
+            _cluster.Probes.Hit("stranger-started");
         members.Add(SimulatedCluster.MemberOf(Sid, present.RoleOf(Sid) ?? RoleOfNonMember));
         QuorumConfiguration written = new(members, 0);
         Disk.CreateDirectory(Path.GetDirectoryName(ConfigurationFile)!);
@@ -1107,7 +1107,7 @@ internal sealed class SimulatedServer : IMemberState
     }
 
     /// <summary>Called before the output of a loop iteration is executed.</summary>
-    public Action<Replica>? TurnCompleted { get; set; }
+    public Action<Replica>? IterationCompleted { get; set; }
 
     /// <summary>Called for each quorum packet except pings.</summary>
     public Action<QuorumPacketType, Zxid>? PacketReceived { get; set; }
@@ -1128,13 +1128,13 @@ internal sealed class SimulatedServer : IMemberState
         batch.Add(zxid, entry);
         using (MemberStore store = Open())
         {
-            store.Recover(_world.Plan.HistoryBytes);
+            store.Recover(_cluster.Plan.HistoryBytes);
             store.SaveEpochs(zxid.Epoch, zxid.Epoch);
             store.AppendAndFlush(batch);
         }
 
         Shadow.Add(new ShadowEntry(zxid, ShadowLog.HashOf(entry)));
         Shadow.Persist(zxid);
-        _world.Rules.Proposals.Preload(zxid, entry);
+        _cluster.Rules.Proposals.Preload(zxid, entry);
     }
 }

@@ -24,10 +24,10 @@ internal sealed class StepTrace
     }
 
     /// <summary>Formats the last steps, one per line.</summary>
-    public string Dump(int most = Kept)
+    public string Dump(int max = Kept)
     {
         StringBuilder text = new();
-        for (long i = Math.Max(0, _count - Math.Min(most, Kept)); i < _count; i++)
+        for (long i = Math.Max(0, _count - Math.Min(max, Kept)); i < _count; i++)
             text.AppendLine(Text(_steps[i % Kept]));
         return text.ToString();
     }

@@ -19,44 +19,44 @@ internal static class DiskEpisodes
         CoverageProbes = ["started-without-files", "member-repaired"],
     };
 
-    private static void StartOnForeignDisk(ScenarioContext stage, RandomSource random)
+    private static void StartOnForeignDisk(ScenarioContext context, RandomSource random)
     {
-        SimulatedCluster world = stage.World;
-        SimulatedServer victim = random.Of<SimulatedServer>(world.Servers);
-        if (!stage.TryUntil(() => world.Faults.Disks.TryUseForeignDisk(victim, random), ticks: 10))
+        SimulatedCluster cluster = context.Cluster;
+        SimulatedServer victim = random.Of<SimulatedServer>(cluster.Servers);
+        if (!context.TryUntil(() => cluster.Faults.Disks.TryUseForeignDisk(victim, random), ticks: 10))
             return;
 
-        stage.Start(victim.Sid);
+        context.Start(victim.Sid);
         for (int elections = random.Between(1, 3); elections > 0; elections--)
         {
-            stage.Pass(random.Between(1, 15));
-            stage.RequireAllToServe();
-            long leader = stage.Leader;
-            stage.LosePower(leader);
-            stage.Pass(random.Below(5));
-            stage.Start(leader);
-            stage.RequireAllToServe();
-            world.Probes.Hit("elected-beside-stranger");
+            context.Pass(random.Between(1, 15));
+            context.RequireAllToServe();
+            long leader = context.Leader;
+            context.LosePower(leader);
+            context.Pass(random.Below(5));
+            context.Start(leader);
+            context.RequireAllToServe();
+            cluster.Probes.Hit("elected-beside-stranger");
         }
 
-        world.Faults.Disks.Wipe(victim);
-        stage.Start(victim.Sid);
+        cluster.Faults.Disks.Wipe(victim);
+        context.Start(victim.Sid);
     }
 
-    private static void Damage(ScenarioContext stage, RandomSource random)
+    private static void Damage(ScenarioContext context, RandomSource random)
     {
-        SimulatedCluster world = stage.World;
-        SimulatedServer victim = random.Of<SimulatedServer>(world.Servers);
-        if (!world.Faults.Disks.TryDamage(victim, random))
+        SimulatedCluster cluster = context.Cluster;
+        SimulatedServer victim = random.Of<SimulatedServer>(cluster.Servers);
+        if (!cluster.Faults.Disks.TryDamage(victim, random))
             return;
 
-        stage.Start(victim.Sid);
-        if (stage.TryUntil(() => victim.Shadow.Installing is not null, ticks: 5))
+        context.Start(victim.Sid);
+        if (context.TryUntil(() => victim.Shadow.Installing is not null, ticks: 5))
         {
-            stage.LosePower(victim.Sid, random.Below(30));
-            stage.Start(victim.Sid);
+            context.LosePower(victim.Sid, random.Below(30));
+            context.Start(victim.Sid);
         }
 
-        stage.RequireAllToServe();
+        context.RequireAllToServe();
     }
 }

@@ -7,8 +7,8 @@ namespace Coordination.Simulation.Episodes;
 /// Unlike a scenario, an episode works with any plan, so random runs play episodes before their random faults begin.
 /// </summary>
 /// <param name="Name">A one-sentence description.</param>
-/// <param name="Play">The script. It starts with every member serving.</param>
-internal sealed record Episode(string Name, Action<ScenarioContext, RandomSource> Play)
+/// <param name="Execute">The script. It starts with every member serving.</param>
+internal sealed record Episode(string Name, Action<ScenarioContext, RandomSource> Execute)
 {
     private const ulong Purpose = 0xE915;
 
@@ -38,11 +38,11 @@ internal sealed record Episode(string Name, Action<ScenarioContext, RandomSource
     }
 
     /// <summary>Creates a scenario that runs only this episode, without random faults.</summary>
-    public Scenario ToScenario() => new(Name, stage =>
+    public Scenario ToScenario() => new(Name, context =>
     {
-        stage.Begin();
-        stage.Commit(5);
-        Play(stage, new RandomSource(stage.World.Plan.Seed));
+        context.Begin();
+        context.Commit(5);
+        Execute(context, new RandomSource(context.Cluster.Plan.Seed));
     })
     {
         CoverageProbes = CoverageProbes,

@@ -24,34 +24,34 @@ internal static class LeaderEpisodes
         CoverageProbes = ["entry-stranded", "later-epoch-with-shorter-log"],
     };
 
-    private static void Suspend(ScenarioContext stage, RandomSource random)
+    private static void Suspend(ScenarioContext context, RandomSource random)
     {
-        SimulatedCluster world = stage.World;
-        SimulatedServer leader = world.Leader!;
-        if (!stage.IsQuorumWithout(leader.Sid))
+        SimulatedCluster cluster = context.Cluster;
+        SimulatedServer leader = cluster.Leader!;
+        if (!context.IsQuorumWithout(leader.Sid))
             return;
 
-        SimulatedClient reader = world.Clients[0];
-        foreach (SimulatedClient client in world.Clients)
-            client.MoveTo(client == reader ? leader.Sid : 1 + ((leader.Sid + random.Below(world.Plan.Voters - 1)) % world.Plan.Voters));
-        if (stage.TryUntil(() => reader.IsServedBy(leader) && reader.IsQuiet, ticks: 20) && leader.IsLeading)
-            SuspendWith(stage, leader, reader);
-        foreach (SimulatedClient client in world.Clients)
+        SimulatedClient reader = cluster.Clients[0];
+        foreach (SimulatedClient client in cluster.Clients)
+            client.MoveTo(client == reader ? leader.Sid : 1 + ((leader.Sid + random.Below(cluster.Plan.Voters - 1)) % cluster.Plan.Voters));
+        if (context.TryUntil(() => reader.IsServedBy(leader) && reader.IsQuiet, ticks: 20) && leader.IsLeading)
+            SuspendWith(context, leader, reader);
+        foreach (SimulatedClient client in cluster.Clients)
             client.Home = 0;
     }
 
     /// <summary>
     /// Suspends the leader together with a client on the same machine. Both resume after another client has seen a newer write.
     /// </summary>
-    private static void SuspendWith(ScenarioContext stage, SimulatedServer leader, SimulatedClient reader)
+    private static void SuspendWith(ScenarioContext context, SimulatedServer leader, SimulatedClient reader)
     {
-        SimulatedCluster world = stage.World;
+        SimulatedCluster cluster = context.Cluster;
         int epoch = leader.Replica!.Status.Epoch;
-        bool IsReplaced() => new Zxid(world.Model.LastSeenZxid).Epoch > epoch;
+        bool IsReplaced() => new Zxid(cluster.Model.LastSeenZxid).Epoch > epoch;
         void PassSuspended()
         {
-            leader.Pause(world.Now + (world.Plan.Tick * 1001L), readsClientsFirst: true);
-            stage.Pass(1);
+            leader.Pause(cluster.Now + (cluster.Plan.Tick * 1001L), readsClientsFirst: true);
+            context.Pass(1);
         }
 
         reader.IsSuspended = true;
@@ -60,58 +60,58 @@ internal static class LeaderEpisodes
         if (IsReplaced() && reader.IsServedBy(leader))
         {
             reader.Sync();
-            world.Probes.Hit("sync-at-replaced-leader");
+            cluster.Probes.Hit("sync-at-replaced-leader");
             PassSuspended();
         }
 
-        stage.Pass(1);
+        context.Pass(1);
         reader.IsSuspended = false;
     }
 
-    private static void Strand(ScenarioContext stage, RandomSource random)
+    private static void Strand(ScenarioContext context, RandomSource random)
     {
-        SimulatedCluster world = stage.World;
+        SimulatedCluster cluster = context.Cluster;
         Queue<long> down = [];
-        SimulatedServer leader = world.Leader!;
-        for (int rounds = random.Between(4, 6) + world.Plan.Voters - 3; rounds > 0; rounds--)
+        SimulatedServer leader = cluster.Leader!;
+        for (int rounds = random.Between(4, 6) + cluster.Plan.Voters - 3; rounds > 0; rounds--)
         {
-            int leaders = world.Rules.Leaders;
-            LogAlone(stage, leader, leaders);
-            stage.Kill(leader.Sid);
+            int leaders = cluster.Rules.Leaders;
+            LogAlone(context, leader, leaders);
+            context.Kill(leader.Sid);
             down.Enqueue(leader.Sid);
-            stage.Heal();
-            while (!stage.IsQuorumWithout([.. down]))
-                stage.Start(down.Dequeue());
-            if (HasLaterEpochWithShorterLog(world))
-                world.Probes.Hit("later-epoch-with-shorter-log");
-            leader = stage.RequireLeaderAfter(leaders);
+            context.Heal();
+            while (!context.IsQuorumWithout([.. down]))
+                context.Start(down.Dequeue());
+            if (HasLaterEpochWithShorterLog(cluster))
+                cluster.Probes.Hit("later-epoch-with-shorter-log");
+            leader = context.RequireLeaderAfter(leaders);
         }
 
         while (down.TryDequeue(out long sid))
-            stage.Start(sid);
+            context.Start(sid);
     }
 
-    private static void LogAlone(ScenarioContext stage, SimulatedServer leader, int leaders)
+    private static void LogAlone(ScenarioContext context, SimulatedServer leader, int leaders)
     {
-        SimulatedCluster world = stage.World;
-        stage.Isolate(leader.Sid);
-        foreach (PeerWire wire in world.Network.Wires.Where(wire => wire.AtLeader.Server == leader))
-            world.Network.Break(wire);
+        SimulatedCluster cluster = context.Cluster;
+        context.Isolate(leader.Sid);
+        foreach (PeerWire wire in cluster.Network.Wires.Where(wire => wire.AtLeader.Server == leader))
+            cluster.Network.Break(wire);
 
         // Opening a session and moving a session both write a log entry.
         Zxid shared = leader.Shadow.Last;
-        foreach (SimulatedClient client in world.Clients)
+        foreach (SimulatedClient client in cluster.Clients)
             client.MoveTo(leader.Sid);
-        stage.TryUntil(() => leader.Shadow.Durable > shared || world.Rules.Leaders > leaders, world.Plan.SyncLimit);
+        context.TryUntil(() => leader.Shadow.Durable > shared || cluster.Rules.Leaders > leaders, cluster.Plan.SyncLimit);
         if (leader.Shadow.Durable > shared)
-            world.Probes.Hit("entry-stranded");
-        foreach (SimulatedClient client in world.Clients)
+            cluster.Probes.Hit("entry-stranded");
+        foreach (SimulatedClient client in cluster.Clients)
             client.Home = 0;
     }
 
-    private static bool HasLaterEpochWithShorterLog(SimulatedCluster world)
+    private static bool HasLaterEpochWithShorterLog(SimulatedCluster cluster)
     {
-        SimulatedServer[] up = Array.FindAll(world.Servers, static server => server.IsUp);
+        SimulatedServer[] up = Array.FindAll(cluster.Servers, static server => server.IsUp);
         return up.Any(one => up.Any(other => one.Record.CurrentEpoch > other.Record.CurrentEpoch && one.Shadow.Last < other.Shadow.Last));
     }
 }

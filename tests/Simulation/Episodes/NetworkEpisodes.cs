@@ -13,31 +13,31 @@ internal static class NetworkEpisodes
         CoverageProbes = ["served-despite-blocked-quorum-port", "served-despite-blocked-election-port"],
     };
 
-    private static void Block(ScenarioContext stage, RandomSource random)
+    private static void Block(ScenarioContext context, RandomSource random)
     {
-        SimulatedCluster world = stage.World;
-        long victim = stage.Leader;
-        if (!stage.IsQuorumWithout(victim))
+        SimulatedCluster cluster = context.Cluster;
+        long victim = context.Leader;
+        if (!context.IsQuorumWithout(victim))
             return;
 
         if (random.NextBool(500))
         {
             // The blocked server has the longest log, so it wins the election again. It can still follow another leader.
-            world.Network.BlockQuorumPort(victim);
-            stage.Require("another member leads", () => stage.Leader != 0 && stage.Leader != victim);
-            stage.RequireAllToServe();
-            world.Probes.Hit("served-despite-blocked-quorum-port");
+            cluster.Network.BlockQuorumPort(victim);
+            context.Require("another member leads", () => context.Leader != 0 && context.Leader != victim);
+            context.RequireAllToServe();
+            cluster.Probes.Hit("served-despite-blocked-quorum-port");
         }
         else
         {
-            world.Network.BlockElectionPort(victim, alsoOutgoing: random.NextBool(500));
-            stage.Kill(victim);
-            stage.Start(victim);
-            stage.RequireNextLeader();
-            world.Probes.Hit("served-despite-blocked-election-port");
+            cluster.Network.BlockElectionPort(victim, alsoOutgoing: random.NextBool(500));
+            context.Kill(victim);
+            context.Start(victim);
+            context.RequireNextLeader();
+            cluster.Probes.Hit("served-despite-blocked-election-port");
         }
 
-        stage.Pass(random.Between(1, 10));
-        stage.Heal();
+        context.Pass(random.Between(1, 10));
+        context.Heal();
     }
 }

@@ -14,7 +14,7 @@ internal readonly record struct CommittedEntry(Zxid Zxid, ulong Hash, ulong? Dig
 /// The committed history, of which every server must serve a prefix. An entry is appended when a server first serves it or becomes leader
 /// with it, and must then be durable on a quorum.
 /// </summary>
-internal sealed class CommittedSequence(SimulatedCluster world)
+internal sealed class CommittedSequence(SimulatedCluster cluster)
 {
     private readonly List<CommittedEntry> _entries = [];
 
@@ -119,21 +119,21 @@ internal sealed class CommittedSequence(SimulatedCluster world)
 
     private void Append(SimulatedServer server, ShadowEntry entry, int epoch)
     {
-        if (!world.Rules.Members.IsCommittable(server, entry, epoch))
-            throw new ViolationException("Z5", $"{server} commits {entry.Zxid}, which is not durable on a quorum: {world.Describe()}");
+        if (!cluster.Rules.Members.IsCommittable(server, entry, epoch))
+            throw new ViolationException("Z5", $"{server} commits {entry.Zxid}, which is not durable on a quorum: {cluster.Describe()}");
 
-        byte[] bytes = world.Rules.Proposals.Take(entry.Zxid);
+        byte[] bytes = cluster.Rules.Proposals.Take(entry.Zxid);
         Transaction transaction = TransactionCodec.Read(bytes);
 
         // A leader whose tree has diverged writes wrong digests.
-        bool isDigestKnown = !Array.Exists(world.Servers, static other => other.Condition.HasDiverged);
+        bool isDigestKnown = !Array.Exists(cluster.Servers, static other => other.Condition.HasDiverged);
         _entries.Add(new CommittedEntry(entry.Zxid, entry.Hash, isDigestKnown ? transaction.Digest : null));
-        world.Commits++;
-        world.Rules.Recovery.Committed(entry.Zxid);
-        if (world.Plan.Script is null)
-            world.Model.Apply(transaction);
-        world.Model.Tree.Quotas?.Follow(entry.Zxid.Value);
-        world.Rules.Members.Committed(entry.Zxid);
+        cluster.Commits++;
+        cluster.Rules.Recovery.Committed(entry.Zxid);
+        if (cluster.Plan.Script is null)
+            cluster.Model.Apply(transaction);
+        cluster.Model.Tree.Quotas?.Follow(entry.Zxid.Value);
+        cluster.Rules.Members.Committed(entry.Zxid);
     }
 
     private void CheckDigest(SimulatedServer server, Zxid last)

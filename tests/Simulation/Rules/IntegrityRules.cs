@@ -6,7 +6,7 @@ using Coordination.Simulation.Ensemble;
 namespace Coordination.Simulation.Rules;
 
 /// <summary>The rules for members with foreign, damaged or diverged data.</summary>
-internal sealed class IntegrityRules(SimulatedCluster world)
+internal sealed class IntegrityRules(SimulatedCluster cluster)
 {
     private Zxid? _identityChosenAt;
     private bool _hasHadForeignDisk;
@@ -17,7 +17,7 @@ internal sealed class IntegrityRules(SimulatedCluster world)
         if (_identityChosenAt is { } earlier)
             throw new ViolationException("I1", $"{zxid} sets the ensemble identity, which {earlier} has already set");
         _identityChosenAt = zxid;
-        world.Probes.Hit("identity-chosen");
+        cluster.Probes.Hit("identity-chosen");
     }
 
     /// <summary>Checks a member that has started without using its files.</summary>
@@ -32,7 +32,7 @@ internal sealed class IntegrityRules(SimulatedCluster world)
             (condition.IsSetAside, condition.SetAsideFiles) = (true, files);
         else if (condition.SetAsideFiles.Except(files).ToArray() is [var gone, ..])
             throw new ViolationException("I4", $"server {server.Sid} has changed or removed {gone.Name} before it had a replacement");
-        world.Probes.Hit("started-without-files");
+        cluster.Probes.Hit("started-without-files");
         server.Shadow.SetAside();
     }
 
@@ -51,7 +51,7 @@ internal sealed class IntegrityRules(SimulatedCluster world)
     {
         DiskCondition condition = server.Condition;
         if (condition.IsSetAside)
-            world.Probes.Hit("member-repaired");
+            cluster.Probes.Hit("member-repaired");
         condition.Quarantined.AddRange(condition.SetAsideFiles);
         condition.SetAsideFiles = [];
         condition.IsDamaged = condition.HasDiverged = condition.IsSuspect = condition.IsSetAside = false;
@@ -67,22 +67,22 @@ internal sealed class IntegrityRules(SimulatedCluster world)
             throw new ViolationException("I2", $"{server} has committed data that the ensemble lacks, but still joins");
         foreach (PeerTrace trace in outbox.Trace)
         {
-            bool mayDiffer = trace.Kind == PeerTraceKind.Diverged ? condition.HasDiverged : world.Plan.Features.Diverges;
+            bool mayDiffer = trace.Kind == PeerTraceKind.Diverged ? condition.HasDiverged : cluster.Plan.Features.Diverges;
             if (trace.Kind is PeerTraceKind.Diverged or PeerTraceKind.DigestsDisagree && !mayDiffer)
                 throw new ViolationException("I3", $"{server} reports a healthy tree as diverged: {trace.Detail}");
-            if (!_hasHadForeignDisk && IsRefusal(trace))
+            if (!_hasHadForeignDisk && IsRejection(trace))
                 throw new ViolationException("I3", $"{server} refuses the healthy server {trace.Sid}: {trace.Detail}");
             condition.IsSetAside |= trace.Kind == PeerTraceKind.Diverged;
         }
 
-        condition.IsSuspect |= outbox.Disk.Exists(static order => order.Kind == DiskCommandKind.Suspect);
+        condition.IsSuspect |= outbox.Disk.Exists(static command => command.Kind == DiskCommandKind.Suspect);
     }
 
     // Ignore epoch mismatches: a leader that was just deposed and a member of the next epoch report each other as foreign.
-    private static bool IsRefusal(PeerTrace trace) => trace.Kind == PeerTraceKind.LeaderRefused
+    private static bool IsRejection(PeerTrace trace) => trace.Kind == PeerTraceKind.LeaderRefused
         || (trace.Kind == PeerTraceKind.ForeignMember && !trace.Detail.Contains("epoch", StringComparison.Ordinal));
 
-    private static bool ChangesHistory(DiskCommand order) => order.Kind is DiskCommandKind.Truncate or DiskCommandKind.InstallSnapshot;
+    private static bool ChangesHistory(DiskCommand command) => command.Kind is DiskCommandKind.Truncate or DiskCommandKind.InstallSnapshot;
 
     private static void CheckQuarantine(SimulatedServer server)
     {

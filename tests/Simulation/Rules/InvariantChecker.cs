@@ -10,25 +10,25 @@ namespace Coordination.Simulation.Rules;
 /// Checks the invariants after every step by inspecting disks, trees and the traffic between servers. docs/internals/simulation.md lists the
 /// invariants by name.
 /// </summary>
-internal sealed class InvariantChecker(SimulatedCluster world)
+internal sealed class InvariantChecker(SimulatedCluster cluster)
 {
     private readonly Dictionary<int, long> _leaders = [];
 
     public Proposals Proposals { get; } = new();
 
-    public PacketRules Packets { get; } = new(world);
+    public PacketRules Packets { get; } = new(cluster);
 
-    public SessionRules Sessions { get; } = new(world);
+    public SessionRules Sessions { get; } = new(cluster);
 
-    public RecoveryMeter Recovery { get; } = new(world);
+    public RecoveryMeter Recovery { get; } = new(cluster);
 
-    public MemberHistory Members { get; } = new(world);
+    public MemberHistory Members { get; } = new(cluster);
 
     /// <summary>The rules for a memory limit; null if the run has none.</summary>
-    public MemoryRules? Memory { get; } = world.Plan.Memory is { } budget ? new MemoryRules(world, budget) : null;
+    public MemoryRules? Memory { get; } = cluster.Plan.Memory is { } budget ? new MemoryRules(cluster, budget) : null;
 
     /// <summary>The rules for members with bad data.</summary>
-    public IntegrityRules Integrity { get; } = new(world);
+    public IntegrityRules Integrity { get; } = new(cluster);
 
     /// <summary>The number of established leaders so far.</summary>
     public int Leaders => _leaders.Count;
@@ -50,7 +50,7 @@ internal sealed class InvariantChecker(SimulatedCluster world)
             throw new ViolationException("D1", $"server {server.Sid} recovered a different history than it wrote: {wrong}");
         if (state.LastZxid != server.Shadow.Last)
             throw new ViolationException("D2", $"server {server.Sid} has a tree at {state.LastZxid}, but a log up to {server.Shadow.Last}");
-        if (state.DigestMismatches > 0 && !world.Plan.Features.Diverges)
+        if (state.DigestMismatches > 0 && !cluster.Plan.Features.Diverges)
             throw new ViolationException("Z11", $"server {server.Sid} started with a tree whose digest does not match its log");
 
         CheckRemoved(server, [.. before.Where(entry => entry.Zxid > server.Shadow.Last)]);
@@ -88,17 +88,17 @@ internal sealed class InvariantChecker(SimulatedCluster world)
             server.Shadow.Add(new ShadowEntry(zxid, hash));
         }
 
-        foreach (DiskCommand order in outbox.Disk)
+        foreach (DiskCommand command in outbox.Disk)
         {
-            if (order.Kind == DiskCommandKind.Truncate)
-                server.Shadow.Cutting = order.Zxid;
-            else if (order.Kind == DiskCommandKind.InstallSnapshot)
-                server.Shadow.BeginInstallation(order.Zxid, FindLogWith(order.Zxid));
+            if (command.Kind == DiskCommandKind.Truncate)
+                server.Shadow.Cutting = command.Zxid;
+            else if (command.Kind == DiskCommandKind.InstallSnapshot)
+                server.Shadow.BeginInstallation(command.Zxid, FindLogWith(command.Zxid));
         }
     }
 
     private ShadowLog? FindLogWith(Zxid zxid) =>
-        Array.Find(world.Servers, other => !other.Condition.IsForeign && other.Shadow.Knows(zxid))?.Shadow;
+        Array.Find(cluster.Servers, other => !other.Condition.IsForeign && other.Shadow.Knows(zxid))?.Shadow;
 
     /// <summary>Records that the log is durable up to a zxid.</summary>
     public void Persisted(SimulatedServer server, Zxid zxid)
@@ -140,19 +140,19 @@ internal sealed class InvariantChecker(SimulatedCluster world)
     {
         foreach (ShadowEntry entry in removed)
         {
-            if (world.Committed.Contains(entry) && !Members.IsOnQuorum(Members.Present, entry, 0))
+            if (cluster.Committed.Contains(entry) && !Members.IsOnQuorum(Members.Present, entry, 0))
                 throw new ViolationException("Z10", $"{server} has lost {entry.Zxid}, which is committed and no longer durable on a quorum");
         }
     }
 
     /// <summary>Checks a server after a loop iteration.</summary>
-    public void AfterTurn(SimulatedServer server)
+    public void AfterIteration(SimulatedServer server)
     {
         // A server that has served its tree may apply only committed entries, even after it stops serving.
         if (server.Replica!.IsServing || server.Record.Applied >= 0)
-            world.Committed.Served(server);
-        Memory?.AfterTurn(server);
-        if (world.Plan.LocalSessions)
+            cluster.Committed.Served(server);
+        Memory?.AfterIteration(server);
+        if (cluster.Plan.LocalSessions)
             SessionRules.CheckTables(server);
     }
 
@@ -166,14 +166,14 @@ internal sealed class InvariantChecker(SimulatedCluster world)
         if (server.Condition.IsForeign || server.HasLostData)
             throw new ViolationException(server.HasLostData ? "I4" : "I2", $"{server} leads with data that must not be used");
         server.Record.LedEpoch = epoch;
-        server.Record.LeadsSince = world.Now;
-        world.Trace.Add(world.Now, server.Sid, "established", epoch);
+        server.Record.LeadsSince = cluster.Now;
+        cluster.Trace.Add(cluster.Now, server.Sid, "established", epoch);
         Recovery.EndOutage();
         if (!_leaders.TryAdd(epoch, server.Sid))
             throw new ViolationException("Z1", $"{server}: epoch {epoch} already had leader {_leaders[epoch]}");
         if (server.DurableEpoch(EpochFiles.CurrentName) != epoch)
             throw new ViolationException("Z4", $"{server} leads epoch {epoch}, which is not durable on its own disk");
-        world.Committed.Established(server, epoch);
+        cluster.Committed.Established(server, epoch);
     }
 
     private static void CheckEpochs(SimulatedServer server)

@@ -9,11 +9,11 @@ namespace Coordination.Simulation.Rules;
 /// The history of the membership. A reconfiguration needs a quorum of both the old and the new members. Later entries need a quorum of the
 /// new members.
 /// </summary>
-internal sealed class MemberHistory(SimulatedCluster world)
+internal sealed class MemberHistory(SimulatedCluster cluster)
 {
     // Every proposed reconfiguration, committed or not.
     private readonly SortedList<long, MemberList> _proposed = [];
-    private readonly List<MemberList> _committed = [MemberList.Of(world.Configuration)];
+    private readonly List<MemberList> _committed = [MemberList.Of(cluster.Configuration)];
 
     /// <summary>The members as of the last committed transaction.</summary>
     public MemberList Present => _committed[^1];
@@ -57,7 +57,7 @@ internal sealed class MemberHistory(SimulatedCluster world)
         VoterSet holders = default;
         foreach (long sid in members.Voters)
         {
-            SimulatedServer server = world.Server(sid);
+            SimulatedServer server = cluster.Server(sid);
             if (!server.Condition.IsForeign && server.Record.CurrentEpoch >= epoch && server.Shadow.IsDurable(entry.Zxid, entry.Hash))
                 holders = holders.Union(members.Quorum.Only(sid));
         }

@@ -8,7 +8,7 @@ using Coordination.Simulation.Ensemble;
 namespace Coordination.Simulation.Rules;
 
 /// <summary>The rules of a run with a memory limit: the tree stays within its budget, and only writes that do not fit are refused.</summary>
-internal sealed class MemoryRules(SimulatedCluster world, MemoryBudget budget)
+internal sealed class MemoryRules(SimulatedCluster cluster, MemoryBudget budget)
 {
     private const int IdentityBytes = 41;
 
@@ -28,18 +28,18 @@ internal sealed class MemoryRules(SimulatedCluster world, MemoryBudget budget)
     /// <param name="bytesBefore">The size of the model's tree before the request.</param>
     public void Refused(Request request, long bytesBefore)
     {
-        long bytes = world.Model.Tree.MemoryBytes;
+        long bytes = cluster.Model.Tree.MemoryBytes;
         if (request.Outcome.Error != ErrorCode.Ok)
             throw new ViolationException("M2", $"{request} is refused for lack of memory instead of {request.Outcome.Error}");
         if (bytes <= bytesBefore && request.Code != OpCode.SetAcl)
             throw new ViolationException("M2", $"{request} is refused for lack of memory, but does not grow the tree");
-        if (_emptyTreeBytes + bytes + IdentityBytes + (world.Plan.HidesZnodes ? AclBytes : 0) <= budget.TreeBytes)
+        if (_emptyTreeBytes + bytes + IdentityBytes + (cluster.Plan.HidesZnodes ? AclBytes : 0) <= budget.TreeBytes)
             throw new ViolationException("M2", $"{request} is refused, but needs only {_emptyTreeBytes + bytes} of {budget.TreeBytes} bytes");
-        world.Probes.Hit(request.Parts is null ? "growth-refused" : "multi-growth-refused");
+        cluster.Probes.Hit(request.Parts is null ? "growth-refused" : "multi-growth-refused");
     }
 
     /// <summary>Checks the size of a server's tree.</summary>
-    public void AfterTurn(SimulatedServer server)
+    public void AfterIteration(SimulatedServer server)
     {
         DataTree tree = server.Replica!.State.Tree;
         if (server.Replica.LastProcessed == Zxid.Zero)

@@ -9,7 +9,7 @@ namespace Coordination.Simulation.Rules;
 /// The reference model for responses and trees. It applies client requests in commit order and compares each result with the leader's
 /// transaction.
 /// </summary>
-internal sealed class Model(SimulatedCluster world)
+internal sealed class Model(SimulatedCluster cluster)
 {
     private readonly Dictionary<(long Session, int Xid), Request> _requests = [];
     private readonly Dictionary<long, ModelSession> _sessions = [];
@@ -18,7 +18,7 @@ internal sealed class Model(SimulatedCluster world)
     // The last applied request of each session.
     private readonly Dictionary<long, Request> _latest = [];
 
-    public ModelTree Tree { get; } = new(world.Plan.Features, world.Probes);
+    public ModelTree Tree { get; } = new(cluster.Plan.Features, cluster.Probes);
 
     /// <summary>The highest zxid that any client has seen in a response.</summary>
     public long LastSeenZxid { get; set; }
@@ -50,11 +50,11 @@ internal sealed class Model(SimulatedCluster world)
         {
             case CreateSessionTransaction when _sessions.ContainsKey(header.SessionId) && _localSessions.Contains(header.SessionId):
                 // A server repeats an upgrade if it cannot know whether an earlier leader committed it.
-                world.Probes.Hit("session-upgraded-twice");
+                cluster.Probes.Hit("session-upgraded-twice");
                 return;
             case CreateSessionTransaction create:
                 if (_localSessions.Contains(header.SessionId))
-                    world.Probes.Hit("session-upgraded");
+                    cluster.Probes.Hit("session-upgraded");
                 if (!_sessions.TryAdd(header.SessionId, new ModelSession(header.Zxid.Value, create.TimeoutMilliseconds)))
                     throw new ViolationException("N4", $"{header.Zxid} opens session 0x{header.SessionId:x} again");
                 return;
@@ -65,12 +65,12 @@ internal sealed class Model(SimulatedCluster world)
                 Reap(header, reaped.Path);
                 return;
             case SetDataTransaction { Path: "/zookeeper" } when header.SessionId == 0:
-                world.Rules.Integrity.IdentityChosen(header.Zxid);
+                cluster.Rules.Integrity.IdentityChosen(header.Zxid);
                 return;
             case ErrorTransaction when header.SessionId == 0:
                 return;
             case ErrorTransaction { Code: ErrorCode.SessionMoved } when header.Cxid == WellKnownXid.Notification:
-                world.Probes.Hit("session-moved");
+                cluster.Probes.Hit("session-moved");
                 return;
         }
 
@@ -85,7 +85,7 @@ internal sealed class Model(SimulatedCluster world)
         if (request.Zxid <= request.After)
             throw new ViolationException("D1", $"{request} got zxid {header.Zxid}, but was sent after a client saw {new Zxid(request.After)}");
         if (transaction.Record is ErrorTransaction { Code: ErrorCode.SessionExpired or ErrorCode.SessionMoved or ErrorCode.NotReadOnly } refused
-            && (refused.Code != ErrorCode.NotReadOnly || world.Faults.HaveFilledDisk))
+            && (refused.Code != ErrorCode.NotReadOnly || cluster.Faults.HaveFilledDisk))
         {
             Refuse(request, refused.Code);
             return;
@@ -93,7 +93,7 @@ internal sealed class Model(SimulatedCluster world)
 
         // Under an Apache leader, an observer master rejects late writes of a moved session with this error. The write can even come from
         // the client's current server, because a late handshake may have moved the session back to an earlier one.
-        if (transaction.Record is ErrorTransaction { Code: ErrorCode.BadArguments } && world.Plan.ObserverMasters && world.Plan.Kinds.Apache != 0)
+        if (transaction.Record is ErrorTransaction { Code: ErrorCode.BadArguments } && cluster.Plan.ObserverMasters && cluster.Plan.Kinds.Apache != 0)
         {
             Refuse(request, ErrorCode.BadArguments);
             return;
@@ -108,7 +108,7 @@ internal sealed class Model(SimulatedCluster world)
             request.Outcome = ChangeMembers(change, header.Zxid, transaction.Record);
         else
             CarryOut(request, header.Zxid.Value, header.Time);
-        if (world.Rules.Memory is { } memory && MemoryRules.RefusedPart(transaction.Record) is >= 0 and var part)
+        if (cluster.Rules.Memory is { } memory && MemoryRules.RefusedPart(transaction.Record) is >= 0 and var part)
         {
             memory.Refused(request, bytesBefore);
             TakeBack(request, part);
@@ -146,7 +146,7 @@ internal sealed class Model(SimulatedCluster world)
 
     private void Refuse(Request request, ErrorCode code)
     {
-        world.Probes.Hit($"refused-{code}");
+        cluster.Probes.Hit($"refused-{code}");
         request.Outcome = new Outcome(code);
     }
 
@@ -161,8 +161,8 @@ internal sealed class Model(SimulatedCluster world)
         }
         else if (session.ClosedBy == 0)
         {
-            world.Probes.Hit("session-expired");
-            world.Rules.Sessions.Expired(header.Zxid, header.SessionId, session);
+            cluster.Probes.Hit("session-expired");
+            cluster.Rules.Sessions.Expired(header.Zxid, header.SessionId, session);
         }
 
         string[] owned = Tree.EphemeralsOf(header.SessionId);
@@ -171,11 +171,11 @@ internal sealed class Model(SimulatedCluster world)
         foreach (string path in owned)
             Tree.Delete(header.Zxid.Value, path, -1);
         if (owned.Length > 0)
-            world.Probes.Hit("ephemerals-went");
+            cluster.Probes.Hit("ephemerals-went");
         if (session.ClosedBy == 0)
             session.ClosedBy = header.Zxid.Value;
         else
-            world.Probes.Hit("session-closed-twice");
+            cluster.Probes.Hit("session-closed-twice");
     }
 
     private void Reap(in TransactionHeader header, string path)
@@ -185,7 +185,7 @@ internal sealed class Model(SimulatedCluster world)
         Outcome outcome = Tree.Delete(header.Zxid.Value, path, -1);
         if (outcome.Error != ErrorCode.Ok)
             throw new ViolationException("D3", $"{header.Zxid} removes {path}: {outcome.Error}");
-        world.Probes.Hit("znode-reaped");
+        cluster.Probes.Hit("znode-reaped");
     }
 
     private void CarryOut(Request request, long zxid, long time)
@@ -210,13 +210,13 @@ internal sealed class Model(SimulatedCluster world)
         if (failed >= 0)
         {
             Tree.RollBack();
-            world.Probes.Hit(failed > 0 ? "multi-failed-behind-a-change" : "multi-failed-at-first");
+            cluster.Probes.Hit(failed > 0 ? "multi-failed-behind-a-change" : "multi-failed-at-first");
             for (int i = 0; i < failed; i++)
                 outcomes[i] = new Outcome(ErrorCode.Ok);
         }
         else
         {
-            world.Probes.Hit("multi-done");
+            cluster.Probes.Hit("multi-done");
         }
 
         request.PartOutcomes = outcomes;
@@ -229,17 +229,17 @@ internal sealed class Model(SimulatedCluster world)
     /// </summary>
     private Outcome ChangeMembers(MemberChange change, Zxid zxid, TransactionRecord record)
     {
-        MemberHistory members = world.Rules.Members;
-        ErrorCode made = record is ErrorTransaction error ? error.Code : ErrorCode.Ok;
-        world.Probes.Hit($"reconfig-{made}");
-        if (made == ErrorCode.ReconfigInProgress && members.Present.Since.Epoch == zxid.Epoch)
-            return new Outcome(made);
+        MemberHistory members = cluster.Rules.Members;
+        ErrorCode actualCode = record is ErrorTransaction error ? error.Code : ErrorCode.Ok;
+        cluster.Probes.Hit($"reconfig-{actualCode}");
+        if (actualCode == ErrorCode.ReconfigInProgress && members.Present.Since.Epoch == zxid.Epoch)
+            return new Outcome(actualCode);
         if (change.Expected != -1 && change.Expected != members.Present.Since.Value)
             return new Outcome(ErrorCode.BadVersion);
         MemberList next = members.Present.After(change, zxid);
         if (next.Voters.Length == 0)
             return new Outcome(ErrorCode.BadArguments);
-        if (made != ErrorCode.Ok)
+        if (actualCode != ErrorCode.Ok)
             return new Outcome(ErrorCode.NewConfigNoQuorum);
         if (members.ChangeAt(zxid) is not { } changed || !changed.HasSameMembers(next) || changed.Since != zxid)
             throw new ViolationException("D3", $"{zxid} sets the members to {members.ChangeAt(zxid)} instead of {next}");
@@ -268,15 +268,15 @@ internal sealed class Model(SimulatedCluster world)
     /// <summary>Compares the leader's transaction with the model's result.</summary>
     private static void Compare(Request request, TransactionRecord record)
     {
-        ErrorCode made = record switch
+        ErrorCode actualCode = record switch
         {
             ErrorTransaction error => error.Code,
             MultiTransaction multi => multi.Records.FirstOrDefault(static part => part is ErrorTransaction { Code: not ErrorCode.Ok }) is ErrorTransaction first
                 ? first.Code : ErrorCode.Ok,
             _ => ErrorCode.Ok,
         };
-        if (made != request.Outcome.Error)
-            throw new ViolationException("D1", $"{request} resulted in {made} instead of {request.Outcome.Error}");
+        if (actualCode != request.Outcome.Error)
+            throw new ViolationException("D1", $"{request} resulted in {actualCode} instead of {request.Outcome.Error}");
         if (record is CreateTransaction create && create.Path != request.Outcome.Path)
             throw new ViolationException("D3", $"{request} created {create.Path} instead of {request.Outcome.Path}");
     }

@@ -17,7 +17,7 @@ internal sealed class ModelQuotas(ModelTree tree, Probes probes)
 
     private readonly Dictionary<string, (int Count, long Bytes)> _subtrees = new(StringComparer.Ordinal);
     private readonly SortedSet<string> _followed = new(StringComparer.Ordinal);
-    private readonly Dictionary<long, long> _judgedAt = [];
+    private readonly Dictionary<long, long> _checkedAt = [];
     private long _from;
     private int _refused;
 
@@ -32,7 +32,7 @@ internal sealed class ModelQuotas(ModelTree tree, Probes probes)
         Encoding.ASCII.GetBytes(string.Create(CultureInfo.InvariantCulture, $"count=-1,bytes=-1=;byteHardLimit={bytes};countHardLimit={count}"));
 
     /// <summary>Records the oldest tree state against which the leader may have validated a proposal.</summary>
-    public void Judged(long zxid, long at) => _judgedAt[zxid] = at;
+    public void RecordCheck(long zxid, long at) => _checkedAt[zxid] = at;
 
     /// <summary>Adds a znode's state to the usage (sign 1) or subtracts it (sign -1).</summary>
     public void Count(string path, ModelNode state, int sign)
@@ -58,7 +58,7 @@ internal sealed class ModelQuotas(ModelTree tree, Probes probes)
     /// <summary>Prepares to apply a request, and records which operation the leader rejected for exceeding a quota.</summary>
     public void Begin(long zxid, TransactionRecord record)
     {
-        _judgedAt.Remove(zxid, out _from);
+        _checkedAt.Remove(zxid, out _from);
         IReadOnlyList<TransactionRecord> parts = record is MultiTransaction multi ? multi.Records : [record];
         _refused = parts.ToList().FindIndex(static part => part is ErrorTransaction { Code: ErrorCode.QuotaExceeded });
     }
@@ -109,9 +109,9 @@ internal sealed class ModelQuotas(ModelTree tree, Probes probes)
     {
         if (!limits.Exists || !usage.Exists)
             return true;
-        long[] most = Read(limits);
+        long[] max = Read(limits);
         long[] used = Read(usage);
-        return (count == 0 || used[0] + count <= most[^1]) && (bytes == 0 || used[1] + bytes <= most[^2]);
+        return (count == 0 || used[0] + count <= max[^1]) && (bytes == 0 || used[1] + bytes <= max[^2]);
     }
 
     /// <summary>Parses the numbers in a quota znode's data, in order.</summary>

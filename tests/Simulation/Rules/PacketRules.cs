@@ -7,7 +7,7 @@ using Coordination.Simulation.Ensemble;
 namespace Coordination.Simulation.Rules;
 
 /// <summary>Checks the packets and votes that servers send against their disks.</summary>
-internal sealed class PacketRules(SimulatedCluster world)
+internal sealed class PacketRules(SimulatedCluster cluster)
 {
     private readonly HashSet<(long Sid, Zxid Last, long Epoch)> _candidacies = [];
     private readonly HashSet<(long Sid, int Epoch)> _promises = [];
@@ -40,7 +40,7 @@ internal sealed class PacketRules(SimulatedCluster world)
     public void PacketReceived(SimulatedServer server, in QuorumPacketView packet)
     {
         if (packet.Type != QuorumPacketType.Ping)
-            world.Trace.Add(world.Now, server.Sid, "receives", packet.Zxid.Value, 0, Name(packet.Type));
+            cluster.Trace.Add(cluster.Now, server.Sid, "receives", packet.Zxid.Value, 0, Name(packet.Type));
     }
 
     /// <summary>Checks the complete packets that a server sends.</summary>
@@ -96,16 +96,16 @@ internal sealed class PacketRules(SimulatedCluster world)
                 SentAck(server, sent, packet.Zxid);
                 break;
             case QuorumPacketType.Diff:
-                world.Probes.Hit("sync-diff");
+                cluster.Probes.Hit("sync-diff");
                 sent.Given = sent.LearnerLast;
                 break;
             case QuorumPacketType.Truncate:
-                world.Probes.Hit("sync-trunc");
+                cluster.Probes.Hit("sync-trunc");
                 sent.Given = packet.Zxid;
                 sent.CutAt = packet.Zxid;
                 break;
             case QuorumPacketType.Snapshot:
-                world.Probes.Hit("sync-snap");
+                cluster.Probes.Hit("sync-snap");
                 sent.Given = packet.Zxid;
                 break;
             case QuorumPacketType.Proposal:
@@ -122,8 +122,8 @@ internal sealed class PacketRules(SimulatedCluster world)
                     throw new ViolationException("Z8", $"{server}: INFORM {packet.Zxid} follows {sent.Given} on a link");
                 sent.Given = packet.Zxid;
                 MustBeOnQuorum(server, sent, packet.Zxid);
-                if (server.Sid != world.Leader?.Sid)
-                    world.Probes.Hit("inform-by-follower");
+                if (server.Sid != cluster.Leader?.Sid)
+                    cluster.Probes.Hit("inform-by-follower");
                 break;
             case QuorumPacketType.NewLeader:
                 if (sent.Open.Count > 0)
@@ -131,7 +131,7 @@ internal sealed class PacketRules(SimulatedCluster world)
                 sent.IsNewLeaderSent = true;
                 sent.History = sent.Given;
                 if (sent.CutAt is { } cut)
-                    world.Probes.Hit(sent.History > cut ? "sync-trunc-diff" : "sync-trunc-alone");
+                    cluster.Probes.Hit(sent.History > cut ? "sync-trunc-diff" : "sync-trunc-alone");
                 break;
             default:
                 break;
@@ -148,7 +148,7 @@ internal sealed class PacketRules(SimulatedCluster world)
         server.Record.Promised = sent.Epoch;
         EpochPromise promise = packet.ReadData<EpochPromise>();
         if (promise == EpochPromise.MadeBefore)
-            world.Probes.Hit("epoch-promised-before");
+            cluster.Probes.Hit("epoch-promised-before");
         else if (promise.CurrentEpoch != server.DurableEpoch(EpochFiles.CurrentName))
             throw new ViolationException("Z2", $"{server} reports current epoch {promise.CurrentEpoch}, which does not match its disk");
         else if (!_promises.Add((server.Sid, sent.Epoch)))
@@ -188,7 +188,7 @@ internal sealed class PacketRules(SimulatedCluster world)
     private void MustBeOnQuorum(SimulatedServer server, SentPackets sent, Zxid zxid)
     {
         int index = server.Shadow.CountUpTo(zxid) - 1;
-        if (index >= 0 && !world.Rules.Members.IsCommittable(server, server.Shadow.Entries[index], sent.Epoch))
-            throw new ViolationException("Z5", $"{server}: {zxid} is committed but not durable on a quorum: {world.Describe()}");
+        if (index >= 0 && !cluster.Rules.Members.IsCommittable(server, server.Shadow.Entries[index], sent.Epoch))
+            throw new ViolationException("Z5", $"{server}: {zxid} is committed but not durable on a quorum: {cluster.Describe()}");
     }
 }

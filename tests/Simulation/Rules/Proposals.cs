@@ -46,15 +46,15 @@ internal sealed class Proposals
             server.Record.ProposedEpoch = zxid.Epoch;
         }
 
-        server.World.Model.Tree.Quotas?.Judged(zxid.Value, server.Record.TreeBefore);
+        server.Cluster.Model.Tree.Quotas?.RecordCheck(zxid.Value, server.Record.TreeBefore);
         _known.Add(zxid.Value, (hash, bytes.ToArray()));
         Last = zxid > Last ? zxid : Last;
         var reader = new JuteReader(bytes);
         long session = reader.ReadInt64();
         int xid = reader.ReadInt32();
         if (type == (int)OpCode.Reconfig)
-            server.World.Rules.Members.Proposed(zxid, bytes);
-        server.World.Rules.Sessions.Proposed(server, zxid, (session, xid), isClose: type == (int)OpCode.CloseSession);
+            server.Cluster.Rules.Members.Proposed(zxid, bytes);
+        server.Cluster.Rules.Sessions.Proposed(server, zxid, (session, xid), isClose: type == (int)OpCode.CloseSession);
     }
 
     /// <summary>
@@ -65,7 +65,7 @@ internal sealed class Proposals
     {
         if (type != (int)OpCode.Error || server.Replica!.Status.State != PeerState.Leading || server.Record.CurrentEpoch != zxid.Epoch)
             return false;
-        server.World.Probes.Hit("empty-entry-first");
+        server.Cluster.Probes.Hit("empty-entry-first");
         return true;
     }
 

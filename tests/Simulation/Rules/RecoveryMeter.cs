@@ -4,7 +4,7 @@ using Coordination.Simulation.Ensemble;
 namespace Coordination.Simulation.Rules;
 
 /// <summary>Measures how long the ensemble takes to recover after the faults end.</summary>
-internal sealed class RecoveryMeter(SimulatedCluster world)
+internal sealed class RecoveryMeter(SimulatedCluster cluster)
 {
     private long _healedAt;
     private Zxid _proposedBefore;
@@ -17,14 +17,14 @@ internal sealed class RecoveryMeter(SimulatedCluster world)
     public long? Outage { get; private set; }
 
     /// <summary>The highest number of elections that one server has entered since the run healed.</summary>
-    public int Searches => world.Servers.Max(static server => server.Record.Searches);
+    public int Searches => cluster.Servers.Max(static server => server.Record.Searches);
 
     /// <summary>Records that all faults have healed.</summary>
     /// <param name="at">The time at which the last paused server resumes.</param>
     public void Healed(long at)
     {
         _healedAt = at;
-        _proposedBefore = world.Rules.Proposals.Last;
+        _proposedBefore = cluster.Rules.Proposals.Last;
         _isBack = false;
     }
 
@@ -38,6 +38,6 @@ internal sealed class RecoveryMeter(SimulatedCluster world)
         if (_isBack)
             return;
         _isBack = true;
-        Outage = Math.Max(0, world.Now - _healedAt);
+        Outage = Math.Max(0, cluster.Now - _healedAt);
     }
 }

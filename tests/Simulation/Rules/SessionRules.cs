@@ -6,7 +6,7 @@ using Coordination.Simulation.Ensemble;
 namespace Coordination.Simulation.Rules;
 
 /// <summary>Checks that sessions do not expire early, and that each is either local or global.</summary>
-internal sealed class SessionRules(SimulatedCluster world)
+internal sealed class SessionRules(SimulatedCluster cluster)
 {
     private readonly Dictionary<long, (int Epoch, long At)> _touched = [];
     private readonly Dictionary<long, long> _silences = [];
@@ -28,11 +28,11 @@ internal sealed class SessionRules(SimulatedCluster world)
         {
             _isClosing.Add(session);
             long since = epoch == zxid.Epoch ? Math.Max(leader.Record.LeadsSince, touchedAt) : leader.Record.LeadsSince;
-            _silences[zxid.Value] = world.Now - since;
+            _silences[zxid.Value] = cluster.Now - since;
         }
         else if (epoch <= zxid.Epoch)
         {
-            _touched[session] = (zxid.Epoch, Math.Max(epoch == zxid.Epoch ? touchedAt : 0, world.Model.SentAt(request) ?? world.Now));
+            _touched[session] = (zxid.Epoch, Math.Max(epoch == zxid.Epoch ? touchedAt : 0, cluster.Model.SentAt(request) ?? cluster.Now));
         }
     }
 
@@ -41,7 +41,7 @@ internal sealed class SessionRules(SimulatedCluster world)
     /// </summary>
     public void Expired(Zxid zxid, long session, ModelSession known)
     {
-        long silence = _silences[zxid.Value] / 1000 * (1000 + world.Plan.Drift) / 1000;
+        long silence = _silences[zxid.Value] / 1000 * (1000 + cluster.Plan.Drift) / 1000;
         if (silence + 1 < known.Timeout)
             throw new ViolationException("N1", $"{zxid} expires session 0x{session:x} after {silence} ms, but its timeout is {known.Timeout} ms");
     }

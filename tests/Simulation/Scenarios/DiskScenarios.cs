@@ -8,18 +8,18 @@ namespace Coordination.Simulation.Scenarios;
 internal static class DiskScenarios
 {
     /// <summary>Fails if a server cannot start from a partly initialized directory that lacks a header, snapshot or epoch file.</summary>
-    public static readonly Scenario FirstStart = new("Power fails at every operation of the first start, and of later ones", static stage =>
+    public static readonly Scenario FirstStart = new("Power fails at every operation of the first start, and of later ones", static context =>
     {
         for (long sid = 1; sid <= 3; sid++)
-            StartAtLast(stage, sid);
-        stage.Begin([0]);
-        stage.Commit(10);
+            StartAtLast(context, sid);
+        context.Begin([0]);
+        context.Commit(10);
         for (long sid = 1; sid <= 3; sid++)
         {
-            stage.Until("the server's disk is busy", () => stage.Server(sid).IsDiskBusy);
-            stage.LosePower(sid, 1);
-            StartAtLast(stage, sid);
-            stage.UntilAllServe();
+            context.Until("the server's disk is busy", () => context.Server(sid).IsDiskBusy);
+            context.LosePower(sid, 1);
+            StartAtLast(context, sid);
+            context.UntilAllServe();
         }
     })
     {
@@ -40,19 +40,19 @@ internal static class DiskScenarios
     };
 
     /// <summary>Fails if a snapshot contains part of a transaction, or a session without its znodes.</summary>
-    public static readonly Scenario SnapshotsUnderLoad = new("Members start from snapshots that were written under load", static stage =>
+    public static readonly Scenario SnapshotsUnderLoad = new("Members start from snapshots that were written under load", static context =>
     {
-        stage.Cast(0, 4, 0, OperationKind.Multi, OperationKind.CreateEphemeral, OperationKind.CreateSequential, OperationKind.SetData, OperationKind.Delete, OperationKind.CloseSession);
-        stage.Begin();
+        context.Cast(0, 4, 0, OperationKind.Multi, OperationKind.CreateEphemeral, OperationKind.CreateSequential, OperationKind.SetData, OperationKind.Delete, OperationKind.CloseSession);
+        context.Begin();
         for (int i = 0; i < 12; i++)
         {
             long sid = 1 + (i % 3);
-            SimulatedServer server = stage.Server(sid);
+            SimulatedServer server = context.Server(sid);
             server.BeginSnapshot();
-            stage.Commit(10 + i);
-            stage.LosePower(sid, i % 4);
-            stage.Start(sid);
-            stage.UntilAllServe();
+            context.Commit(10 + i);
+            context.LosePower(sid, i % 4);
+            context.Start(sid);
+            context.UntilAllServe();
         }
     })
     {
@@ -61,28 +61,28 @@ internal static class DiskScenarios
     };
 
     /// <summary>Fails if a member that lost its disk helps elect an outdated member while the only up-to-date member is down.</summary>
-    public static readonly Scenario LostDisk = new("A member loses its disk while the only other copy is down", static stage =>
+    public static readonly Scenario LostDisk = new("A member loses its disk while the only other copy is down", static context =>
     {
-        stage.Begin();
+        context.Begin();
         for (long intact = 1; intact <= 3; intact++)
         {
             long away = 1 + (intact % 3);
             long lost = 1 + (away % 3);
-            stage.Kill(away);
-            stage.Until("the other members elect a leader", () => stage.Leader != 0);
-            stage.Commit(40);
-            stage.Kill(intact);
-            stage.Kill(lost);
-            stage.Server(lost).LoseDisk();
-            InvariantChecker rules = stage.World.Rules;
+            context.Kill(away);
+            context.Until("the other members elect a leader", () => context.Leader != 0);
+            context.Commit(40);
+            context.Kill(intact);
+            context.Kill(lost);
+            context.Server(lost).LoseDisk();
+            InvariantChecker rules = context.Cluster.Rules;
             int leaders = rules.Leaders;
-            stage.Start(lost);
-            stage.Start(away);
-            stage.Pass(60);
+            context.Start(lost);
+            context.Start(away);
+            context.Pass(60);
             if (rules.Leaders > leaders)
-                throw new ViolationException("Z6", $"a leader was elected without {intact}, the only up-to-date member: {stage.World.Describe()}");
-            stage.Start(intact);
-            stage.UntilAllServe();
+                throw new ViolationException("Z6", $"a leader was elected without {intact}, the only up-to-date member: {context.Cluster.Describe()}");
+            context.Start(intact);
+            context.UntilAllServe();
         }
     })
     {
@@ -90,19 +90,19 @@ internal static class DiskScenarios
     };
 
     /// <summary>Fails if a member counts toward a quorum for entries that it has lost, or does not rejoin.</summary>
-    public static readonly Scenario LostInTurn = new("Members restart with empty or older disks, one at a time", static stage =>
+    public static readonly Scenario DisksLostOneByOne = new("Members restart with empty or older disks, one at a time", static context =>
     {
-        stage.Begin();
-        DiskLosses disks = stage.World.Faults.Disks;
+        context.Begin();
+        DiskLosses disks = context.Cluster.Faults.Disks;
         for (int i = 0; i < 12; i++)
         {
-            SimulatedServer server = stage.Server(1 + (i % 3));
-            stage.Until("the server's disk is copied", () => disks.TryCopy(server));
-            stage.Commit(1 + (3 * i));
-            stage.Until("no other member needs the server's data", () => i % 2 == 0 ? disks.TryLose(server) : disks.TrySetBack(server));
-            stage.Start(server.Sid);
-            stage.Commit(1 + i);
-            stage.UntilAllServe();
+            SimulatedServer server = context.Server(1 + (i % 3));
+            context.Until("the server's disk is copied", () => disks.TryCopy(server));
+            context.Commit(1 + (3 * i));
+            context.Until("no other member needs the server's data", () => i % 2 == 0 ? disks.TryLose(server) : disks.TrySetBack(server));
+            context.Start(server.Sid);
+            context.Commit(1 + i);
+            context.UntilAllServe();
         }
     })
     {
@@ -111,15 +111,15 @@ internal static class DiskScenarios
     };
 
     /// <summary>Fails if a leader's hanging disk blocks commits.</summary>
-    public static readonly Scenario HangingLeader = new("The leader's inline fsync hangs, and followers' clients keep writing", static stage =>
+    public static readonly Scenario HangingLeader = new("The leader's inline fsync hangs, and followers' clients keep writing", static context =>
     {
-        stage.Cast(0, 4, 1, OperationKind.Create, OperationKind.SetData);
-        stage.Begin();
-        stage.MakeLead(3);
-        SimulatedServer leader = stage.Server(3);
-        leader.DelayDisk(stage.World.Plan.Tick * 4000L);
-        stage.Commit(20);
-        if (leader.HeldUpUntil <= stage.World.Now)
+        context.Cast(0, 4, 1, OperationKind.Create, OperationKind.SetData);
+        context.Begin();
+        context.MakeLead(3);
+        SimulatedServer leader = context.Server(3);
+        leader.DelayDisk(context.Cluster.Plan.Tick * 4000L);
+        context.Commit(20);
+        if (leader.HeldUpUntil <= context.Cluster.Now)
             throw new ViolationException("scenario", "20 commits waited for the leader's hanging disk");
     })
     {
@@ -127,25 +127,25 @@ internal static class DiskScenarios
         CoverageProbes = ["left-a-hanging-sync"],
     };
 
-    private static void StartAtLast(ScenarioContext stage, long sid)
+    private static void StartAtLast(ScenarioContext context, long sid)
     {
-        for (int operation = 1; stage.TryStartUntil(sid, operation, 0.5); operation++)
-            stage.World.Probes.Hit("scenario-power-lost-at-start");
+        for (int operation = 1; context.TryStartUntil(sid, operation, 0.5); operation++)
+            context.Cluster.Probes.Hit("scenario-power-lost-at-start");
     }
 
-    private static void TearRecords(ScenarioContext stage)
+    private static void TearRecords(ScenarioContext context)
     {
-        stage.Cast(0, 4, 0, OperationKind.Create, OperationKind.SetData);
-        stage.Begin();
+        context.Cast(0, 4, 0, OperationKind.Create, OperationKind.SetData);
+        context.Begin();
         for (int i = 0; i < 30; i++)
         {
             long sid = 1 + (i % 3);
-            stage.Until("the server's disk is busy", () => stage.Server(sid).IsDiskBusy);
+            context.Until("the server's disk is busy", () => context.Server(sid).IsDiskBusy);
 
             // Lose power after the write and before the fsync.
-            stage.LosePower(sid, 0);
-            stage.Start(sid);
-            stage.UntilAllServe();
+            context.LosePower(sid, 0);
+            context.Start(sid);
+            context.UntilAllServe();
         }
     }
 }

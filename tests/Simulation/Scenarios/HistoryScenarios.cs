@@ -7,46 +7,46 @@ namespace Coordination.Simulation.Scenarios;
 internal static class HistoryScenarios
 {
     /// <summary>Synchronizes from the leader's in-memory history.</summary>
-    public static readonly Scenario SyncFromMemory = new("A member loses power while it synchronizes from memory", LosePowerWhileSynchronising)
+    public static readonly Scenario SyncFromMemory = new("A member loses power while it synchronizes from memory", LosePowerWhileSynchronizing)
     {
         CoverageProbes = ["sync-diff", "scenario-lost-while-synchronising"],
     };
 
     /// <summary>Synchronizes from the leader's log files.</summary>
     public static readonly Scenario SyncFromFiles = new(
-        "A member loses power while it synchronizes from log files", LosePowerWhileSynchronising)
+        "A member loses power while it synchronizes from log files", LosePowerWhileSynchronizing)
     {
         Adapt = static plan => plan with { HistoryBytes = 1, SnapshotSizeFactor = 1000 },
         CoverageProbes = ["SendHistory", "scenario-lost-while-synchronising"],
     };
 
     /// <summary>Synchronizes from a snapshot.</summary>
-    public static readonly Scenario SyncFromSnapshot = new("A member loses power while it receives a snapshot", LosePowerWhileSynchronising)
+    public static readonly Scenario SyncFromSnapshot = new("A member loses power while it receives a snapshot", LosePowerWhileSynchronizing)
     {
         Adapt = static plan => plan with { ForceSnapshot = true },
         CoverageProbes = ["sync-snap", "scenario-lost-while-synchronising"],
     };
 
     /// <summary>Fails if recovery after the crash finds neither the old log nor the snapshot, or mixes both.</summary>
-    public static readonly Scenario GivenLess = new("A member loses power while a snapshot replaces its longer log", static stage =>
+    public static readonly Scenario GivenLess = new("A member loses power while a snapshot replaces its longer log", static context =>
     {
-        stage.Begin();
-        stage.MakeLead(3);
+        context.Begin();
+        context.MakeLead(3);
         for (int i = 0; i < 8; i++)
         {
-            stage.Commit(3);
-            SimulatedServer server = stage.Server(2);
-            stage.Server(1).DelayDisk(stage.World.Plan.Tick * 15_000L);
-            stage.Server(3).DelayDisk(stage.World.Plan.Tick * 15_000L);
-            stage.Until("the server has logged uncommitted entries", () => server.Shadow.Durable > stage.World.Committed.Last);
-            stage.Kill(2);
-            stage.Start(2);
-            stage.Until("a snapshot is installed", () => server.Shadow.Installing is not null || server.IsServing);
+            context.Commit(3);
+            SimulatedServer server = context.Server(2);
+            context.Server(1).DelayDisk(context.Cluster.Plan.Tick * 15_000L);
+            context.Server(3).DelayDisk(context.Cluster.Plan.Tick * 15_000L);
+            context.Until("the server has logged uncommitted entries", () => server.Shadow.Durable > context.Cluster.Committed.Last);
+            context.Kill(2);
+            context.Start(2);
+            context.Until("a snapshot is installed", () => server.Shadow.Installing is not null || server.IsServing);
             if (server.Shadow.Installing < server.Shadow.Durable)
-                stage.World.Probes.Hit("scenario-snapshot-of-less");
-            stage.LosePower(2, i * 4);
-            stage.Start(2);
-            stage.UntilAllServe();
+                context.Cluster.Probes.Hit("scenario-snapshot-of-less");
+            context.LosePower(2, i * 4);
+            context.Start(2);
+            context.UntilAllServe();
         }
     })
     {
@@ -58,22 +58,22 @@ internal static class HistoryScenarios
     /// Fails if an Apache server keeps entries that it must truncate. The leader prevents that by proposing a no-op entry before it is
     /// established.
     /// </summary>
-    public static readonly Scenario CutForApache = new("An Apache server must truncate before a leader is established", static stage =>
+    public static readonly Scenario CutForApache = new("An Apache server must truncate before a leader is established", static context =>
     {
-        stage.Cast(0, 4, 3, OperationKind.Create, OperationKind.SetData);
-        stage.Begin();
+        context.Cast(0, 4, 3, OperationKind.Create, OperationKind.SetData);
+        context.Begin();
         for (int i = 0; i < 6; i++)
         {
-            stage.MakeLead(3);
-            stage.Commit(3);
-            stage.Isolate(3);
-            stage.Until("the other members elect a leader", () => stage.Server(1).IsLeading || stage.Server(2).IsLeading);
+            context.MakeLead(3);
+            context.Commit(3);
+            context.Isolate(3);
+            context.Until("the other members elect a leader", () => context.Server(1).IsLeading || context.Server(2).IsLeading);
             for (long sid = 1; sid <= 3; sid++)
-                stage.Kill(sid);
-            stage.Heal();
+                context.Kill(sid);
+            context.Heal();
             for (long sid = 3; sid >= 1; sid--)
-                stage.Start(sid);
-            stage.UntilAllServe();
+                context.Start(sid);
+            context.UntilAllServe();
         }
     })
     {
@@ -82,35 +82,35 @@ internal static class HistoryScenarios
     };
 
     /// <summary>Fails if a truncation leaves a newer snapshot, or if truncated entries reappear.</summary>
-    public static readonly Scenario NeverCommitted = new("An isolated leader's uncommitted entries and snapshot are truncated", static stage =>
+    public static readonly Scenario NeverCommitted = new("An isolated leader's uncommitted entries and snapshot are truncated", static context =>
     {
-        stage.Begin();
+        context.Begin();
         for (int i = 0; i < 8; i++)
         {
             long lonely = 1 + (i % 3);
-            stage.MakeLead(lonely);
-            SimulatedServer server = stage.Server(lonely);
-            stage.Isolate(lonely);
-            long committed = stage.World.Committed.Last.Value;
-            stage.Until("the isolated leader has logged proposals", () => server.Shadow.Durable.Value > committed + 2 || !server.IsServing);
-            stage.Until("the isolated leader steps down", () => !server.IsServing);
+            context.MakeLead(lonely);
+            SimulatedServer server = context.Server(lonely);
+            context.Isolate(lonely);
+            long committed = context.Cluster.Committed.Last.Value;
+            context.Until("the isolated leader has logged proposals", () => server.Shadow.Durable.Value > committed + 2 || !server.IsServing);
+            context.Until("the isolated leader steps down", () => !server.IsServing);
 
             // After a restart, the server's tree includes the uncommitted entries, and so does the snapshot.
-            stage.Kill(lonely);
-            stage.Start(lonely);
+            context.Kill(lonely);
+            context.Start(lonely);
             server.BeginSnapshot();
-            stage.Pass(1);
-            stage.Until("the other members elect a leader", () => stage.Leader != 0);
-            stage.Commit(1 + i);
-            stage.Heal();
+            context.Pass(1);
+            context.Until("the other members elect a leader", () => context.Leader != 0);
+            context.Commit(1 + i);
+            context.Heal();
             if (i % 2 == 1)
             {
-                stage.Until("the server's disk is busy", () => server.IsDiskBusy || server.IsServing);
-                stage.LosePower(lonely, i);
-                stage.Start(lonely);
+                context.Until("the server's disk is busy", () => server.IsDiskBusy || server.IsServing);
+                context.LosePower(lonely, i);
+                context.Start(lonely);
             }
 
-            stage.UntilAllServe();
+            context.UntilAllServe();
         }
     })
     {
@@ -118,17 +118,17 @@ internal static class HistoryScenarios
     };
 
     /// <summary>Fails if a leader's in-memory history has a gap, even in the entries that it received while it was a follower.</summary>
-    public static readonly Scenario EveryPlaceInMemory = new("Members rejoin with histories of every length and then lead", static stage =>
+    public static readonly Scenario EveryPlaceInMemory = new("Members rejoin with histories of every length and then lead", static context =>
     {
-        stage.Begin();
+        context.Begin();
         for (int i = 0; i < 12; i++)
         {
             long away = 1 + (i % 3);
-            stage.Kill(away);
-            stage.Until("the other members elect a leader", () => stage.Leader != 0);
-            stage.Commit(1 + (i * i / 2));
-            stage.Start(away);
-            stage.MakeLead(away);
+            context.Kill(away);
+            context.Until("the other members elect a leader", () => context.Leader != 0);
+            context.Commit(1 + (i * i / 2));
+            context.Start(away);
+            context.MakeLead(away);
         }
     })
     {
@@ -137,20 +137,20 @@ internal static class HistoryScenarios
     };
 
     /// <summary>Fails if a member waits forever for the rest of a snapshot.</summary>
-    public static readonly Scenario HalfASnapshot = new("A snapshot transfer stalls halfway", static stage =>
+    public static readonly Scenario HalfASnapshot = new("A snapshot transfer stalls halfway", static context =>
     {
-        stage.Begin();
-        stage.Commit(200);
+        context.Begin();
+        context.Commit(200);
         for (int i = 0; i < 4; i++)
         {
-            stage.MakeLead(3);
-            stage.Kill(1);
-            stage.Start(1);
-            stage.Until("part of a snapshot has arrived", () => stage.Server(1).IsTakingSnapshot || stage.Server(1).IsServing);
-            stage.World.Network.Cut(3, 1);
-            stage.Pass(25);
-            stage.Heal();
-            stage.UntilAllServe();
+            context.MakeLead(3);
+            context.Kill(1);
+            context.Start(1);
+            context.Until("part of a snapshot has arrived", () => context.Server(1).IsTakingSnapshot || context.Server(1).IsServing);
+            context.Cluster.Network.Cut(3, 1);
+            context.Pass(25);
+            context.Heal();
+            context.UntilAllServe();
         }
     })
     {
@@ -159,25 +159,25 @@ internal static class HistoryScenarios
         CoverageProbes = ["snapshot-stopped-coming"],
     };
 
-    private static void LosePowerWhileSynchronising(ScenarioContext stage)
+    private static void LosePowerWhileSynchronizing(ScenarioContext context)
     {
-        stage.Cast(0, 3, 0, OperationKind.Create, OperationKind.CreateSequential, OperationKind.SetData, OperationKind.Multi, OperationKind.CreateEphemeral);
-        stage.Begin();
+        context.Cast(0, 3, 0, OperationKind.Create, OperationKind.CreateSequential, OperationKind.SetData, OperationKind.Multi, OperationKind.CreateEphemeral);
+        context.Begin();
         for (int i = 0; i < 16; i++)
         {
             long away = 1 + (i % 3);
-            SimulatedServer server = stage.Server(away);
-            stage.Kill(away);
-            stage.Until("the other members elect a leader", () => stage.Leader != 0);
-            stage.Commit(4);
-            stage.Start(away);
-            stage.Until("the member has received part of the leader's history", () => server.Shadow.Last.Value > server.Shadow.Durable.Value
+            SimulatedServer server = context.Server(away);
+            context.Kill(away);
+            context.Until("the other members elect a leader", () => context.Leader != 0);
+            context.Commit(4);
+            context.Start(away);
+            context.Until("the member has received part of the leader's history", () => server.Shadow.Last.Value > server.Shadow.Durable.Value
                 || server.Shadow.Installing is not null || server.IsServing);
             if (server.IsDiskBusy && !server.IsServing)
-                stage.World.Probes.Hit("scenario-lost-while-synchronising");
-            stage.LosePower(away, i / 2);
-            stage.Start(away);
-            stage.UntilAllServe();
+                context.Cluster.Probes.Hit("scenario-lost-while-synchronising");
+            context.LosePower(away, i / 2);
+            context.Start(away);
+            context.UntilAllServe();
         }
     }
 }

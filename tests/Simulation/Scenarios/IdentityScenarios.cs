@@ -10,26 +10,26 @@ internal static class IdentityScenarios
     /// <summary>
     /// Fails if members use an ensemble identity before it is committed. They would then refuse the first leader as foreign.
     /// </summary>
-    public static readonly Scenario UncommittedIdentity = new("The first leader's ensemble identity is never committed", static stage =>
+    public static readonly Scenario UncommittedIdentity = new("The first leader's ensemble identity is never committed", static context =>
     {
-        SimulatedCluster world = stage.World;
-        foreach (SimulatedServer server in world.Servers)
+        SimulatedCluster cluster = context.Cluster;
+        foreach (SimulatedServer server in cluster.Servers)
             server.Start();
-        SimulatedServer first = stage.RequireNextLeader();
-        stage.Isolate(first.Sid);
-        foreach (PeerWire wire in world.Network.Wires.Where(wire => wire.AtLeader.Server == first))
-            world.Network.Break(wire);
-        stage.Until("the leader has logged its identity", () => first.Shadow.Durable.Counter > 0);
-        if (Array.TrueForAll(world.Servers, server => server == first || server.Shadow.Last.Counter == 0))
-            world.Probes.Hit("scenario-identity-stranded");
+        SimulatedServer first = context.RequireNextLeader();
+        context.Isolate(first.Sid);
+        foreach (PeerWire wire in cluster.Network.Wires.Where(wire => wire.AtLeader.Server == first))
+            cluster.Network.Break(wire);
+        context.Until("the leader has logged its identity", () => first.Shadow.Durable.Counter > 0);
+        if (Array.TrueForAll(cluster.Servers, server => server == first || server.Shadow.Last.Counter == 0))
+            cluster.Probes.Hit("scenario-identity-stranded");
 
-        stage.Kill(first.Sid);
-        stage.Heal();
-        foreach (SimulatedClient client in world.Clients)
+        context.Kill(first.Sid);
+        context.Heal();
+        foreach (SimulatedClient client in cluster.Clients)
             client.Start();
-        stage.Commit(10);
-        stage.Start(first.Sid);
-        stage.RequireAllToServe();
+        context.Commit(10);
+        context.Start(first.Sid);
+        context.RequireAllToServe();
     })
     {
         CoverageProbes = ["scenario-identity-stranded"],
@@ -40,10 +40,10 @@ internal static class IdentityScenarios
     /// transaction, and begin the second epoch at different times. The second run commits fewer entries, so its zxids look like a prefix of
     /// the first run's.
     /// </summary>
-    public static readonly Scenario ReusedEpoch = new("A restored majority uses an epoch number again", static stage =>
+    public static readonly Scenario ReusedEpoch = new("A restored majority uses an epoch number again", static context =>
     {
-        ScenarioContext twin = new(new SimulatedCluster(stage.World.Plan));
-        foreach ((ScenarioContext each, int downTicks) in ((ScenarioContext, int)[])[(stage, 3), (twin, 1)])
+        ScenarioContext twin = new(new SimulatedCluster(context.Cluster.Plan));
+        foreach ((ScenarioContext each, int downTicks) in ((ScenarioContext, int)[])[(context, 3), (twin, 1)])
         {
             each.Begin();
             each.Commit(20);
@@ -61,14 +61,14 @@ internal static class IdentityScenarios
         twin.Pass(1);
         DiskCopy disk = twin.CopyDisk(1);
         Zxid last = disk.Shadow.Last;
-        stage.Until("the ensemble is ahead of the second run", () => stage.World.Committed.Last > last);
-        if (stage.World.Committed.Last.Epoch == last.Epoch)
-            stage.World.Probes.Hit("scenario-epoch-reused");
+        context.Until("the ensemble is ahead of the second run", () => context.Cluster.Committed.Last > last);
+        if (context.Cluster.Committed.Last.Epoch == last.Epoch)
+            context.Cluster.Probes.Hit("scenario-epoch-reused");
 
-        stage.Server(1).UseForeignDisk(disk);
-        stage.Start(1);
-        stage.Pass(20);
-        stage.Commit(5);
+        context.Server(1).UseForeignDisk(disk);
+        context.Start(1);
+        context.Pass(20);
+        context.Commit(5);
     })
     {
         CoverageProbes = ["scenario-epoch-reused", "LeaderRefused"],

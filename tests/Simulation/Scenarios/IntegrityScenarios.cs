@@ -9,17 +9,17 @@ namespace Coordination.Simulation.Scenarios;
 internal static class IntegrityScenarios
 {
     /// <summary>Fails if a leader with a live quorum steps down because a member starts on an old volume with a higher epoch.</summary>
-    public static readonly Scenario LeftoverVolume = new("A leftover volume does not disturb the leader", static stage =>
+    public static readonly Scenario LeftoverVolume = new("A leftover volume does not disturb the leader", static context =>
     {
-        stage.Begin(2, 3);
-        stage.Commit(20);
-        int leaders = stage.World.Rules.Leaders;
-        stage.Server(1).UseForeignDisk(ForeignDisk.Create(new RandomSource(stage.World.Plan.Seed), epoch: 3));
-        stage.Start(1);
-        stage.Pass(40);
-        stage.Commit(5);
-        if (stage.World.Rules.Leaders != leaders)
-            throw new ViolationException("I2", $"the foreign member has caused an election: {stage.World.Describe()}");
+        context.Begin(2, 3);
+        context.Commit(20);
+        int leaders = context.Cluster.Rules.Leaders;
+        context.Server(1).UseForeignDisk(ForeignDisk.Create(new RandomSource(context.Cluster.Plan.Seed), epoch: 3));
+        context.Start(1);
+        context.Pass(40);
+        context.Commit(5);
+        if (context.Cluster.Rules.Leaders != leaders)
+            throw new ViolationException("I2", $"the foreign member has caused an election: {context.Cluster.Describe()}");
     })
     {
         CoverageProbes = ["ForeignMember"],
@@ -29,35 +29,35 @@ internal static class IntegrityScenarios
     /// Fails if a member discards committed writes because the majority was restored from older disks. A second run with the same seed
     /// starts identically and then commits the writes that the majority never sees.
     /// </summary>
-    public static readonly Scenario RestoredMajority = new("Two members are restored from backups, and the third has newer writes", static stage =>
+    public static readonly Scenario RestoredMajority = new("Two members are restored from backups, and the third has newer writes", static context =>
     {
-        ScenarioContext twin = new(new SimulatedCluster(stage.World.Plan));
-        foreach (ScenarioContext each in (ScenarioContext[])[stage, twin])
+        ScenarioContext twin = new(new SimulatedCluster(context.Cluster.Plan));
+        foreach (ScenarioContext each in (ScenarioContext[])[context, twin])
         {
             each.Begin();
             each.Commit(30);
         }
 
-        RandomSource random = new(stage.World.Plan.Seed);
+        RandomSource random = new(context.Cluster.Plan.Seed);
         twin.Commit(40);
-        for (ulong elections = stage.World.Plan.Seed % 3; elections > 0; elections--)
+        for (ulong elections = context.Cluster.Plan.Seed % 3; elections > 0; elections--)
         {
             twin.RestartLeader();
             twin.Commit(20);
         }
 
         for (long sid = 1; sid <= 3; sid++)
-            stage.Kill(sid);
-        stage.Start(2);
-        stage.Start(3);
-        stage.Commit(random.Of(15, 100));
-        stage.Server(1).UseForeignDisk(twin.CopyDisk(1));
-        stage.Start(1);
+            context.Kill(sid);
+        context.Start(2);
+        context.Start(3);
+        context.Commit(random.Of(15, 100));
+        context.Server(1).UseForeignDisk(twin.CopyDisk(1));
+        context.Start(1);
         for (int i = 0; i < 3; i++)
         {
-            stage.Pass(20);
-            stage.Commit(5);
-            stage.RestartLeader();
+            context.Pass(20);
+            context.Commit(5);
+            context.RestartLeader();
         }
     })
     {
@@ -66,19 +66,19 @@ internal static class IntegrityScenarios
     };
 
     /// <summary>Fails if a member votes again before an interrupted repair is complete, or if it loses the damaged files.</summary>
-    public static readonly Scenario RepairCutShort = new("Power fails at every operation of a repair", static stage =>
+    public static readonly Scenario RepairCutShort = new("Power fails at every operation of a repair", static context =>
     {
-        stage.Begin();
-        SimulatedServer server = stage.Server(1);
+        context.Begin();
+        SimulatedServer server = context.Server(1);
         for (int operations = 0; operations < 30; operations++)
         {
-            StopAndDamage(stage, 1);
+            StopAndDamage(context, 1);
             server.EmptyQuarantine();
-            stage.Start(1);
-            stage.Until("the member installs a snapshot", () => server.Shadow.Installing is not null);
-            stage.LosePower(1, operations);
-            stage.Start(1);
-            stage.UntilAllServe();
+            context.Start(1);
+            context.Until("the member installs a snapshot", () => server.Shadow.Installing is not null);
+            context.LosePower(1, operations);
+            context.Start(1);
+            context.UntilAllServe();
         }
     })
     {
@@ -86,63 +86,63 @@ internal static class IntegrityScenarios
     };
 
     /// <summary>Fails if a member deletes files from its full quarantine folder.</summary>
-    public static readonly Scenario FullQuarantine = new("A member does not rejoin while its quarantine folder is full", static stage =>
+    public static readonly Scenario FullQuarantine = new("A member does not rejoin while its quarantine folder is full", static context =>
     {
-        stage.Begin();
+        context.Begin();
         for (int i = 0; i <= SimulatedServer.QuarantineLimit; i++)
         {
-            stage.UntilAllServe();
-            StopAndDamage(stage, 1);
-            stage.Start(1);
+            context.UntilAllServe();
+            StopAndDamage(context, 1);
+            context.Start(1);
         }
 
-        if (stage.TryUntil(() => stage.Server(1).IsServing, ticks: 30))
-            throw new ViolationException("I5", $"{stage.Server(1)} has replaced its files, although its quarantine folder is full");
-        stage.Commit(5);
-        stage.Kill(1);
-        stage.Server(1).EmptyQuarantine();
+        if (context.TryUntil(() => context.Server(1).IsServing, ticks: 30))
+            throw new ViolationException("I5", $"{context.Server(1)} has replaced its files, although its quarantine folder is full");
+        context.Commit(5);
+        context.Kill(1);
+        context.Server(1).EmptyQuarantine();
     })
     {
         CoverageProbes = ["QuarantineFull"],
     };
 
     /// <summary>Fails if damaged members count in a quorum before an operator has accepted the loss.</summary>
-    public static readonly Scenario TwoDamaged = new("Two of three members are damaged, and an operator accepts the loss on one", static stage =>
+    public static readonly Scenario TwoDamaged = new("Two of three members are damaged, and an operator accepts the loss on one", static context =>
     {
-        stage.Begin();
-        stage.MakeLead(3);
-        StopAndDamage(stage, 1);
-        StopAndDamage(stage, 2);
-        int leaders = stage.World.Rules.Leaders;
-        stage.Until("the leader steps down", () => stage.Leader == 0);
-        stage.Start(1);
-        stage.Start(2);
-        if (stage.TryUntil(() => stage.World.Rules.Leaders > leaders, ticks: 60))
-            throw new ViolationException("I4", $"a damaged member has voted: {stage.World.Describe()}");
-        stage.Kill(2);
-        stage.Server(2).AcceptDataLoss();
-        stage.Start(2);
-        stage.RequireAllToServe();
+        context.Begin();
+        context.MakeLead(3);
+        StopAndDamage(context, 1);
+        StopAndDamage(context, 2);
+        int leaders = context.Cluster.Rules.Leaders;
+        context.Until("the leader steps down", () => context.Leader == 0);
+        context.Start(1);
+        context.Start(2);
+        if (context.TryUntil(() => context.Cluster.Rules.Leaders > leaders, ticks: 60))
+            throw new ViolationException("I4", $"a damaged member has voted: {context.Cluster.Describe()}");
+        context.Kill(2);
+        context.Server(2).AcceptDataLoss();
+        context.Start(2);
+        context.RequireAllToServe();
     })
     {
         CoverageProbes = ["started-without-files", "member-repaired"],
     };
 
     /// <summary>Fails if a diverged tree stays in service, or if a healthy member discards its tree.</summary>
-    public static readonly Scenario Diverged = new("The tree of a follower diverges, and then that of the leader", static stage =>
+    public static readonly Scenario Diverged = new("The tree of a follower diverges, and then that of the leader", static context =>
     {
-        stage.Cast(0, 4, 0, OperationKind.Create, OperationKind.SetData, OperationKind.Delete);
-        stage.Begin();
-        stage.MakeLead(3);
-        foreach (SimulatedServer server in (SimulatedServer[])[stage.Server(1), stage.Server(3)])
+        context.Cast(0, 4, 0, OperationKind.Create, OperationKind.SetData, OperationKind.Delete);
+        context.Begin();
+        context.MakeLead(3);
+        foreach (SimulatedServer server in (SimulatedServer[])[context.Server(1), context.Server(3)])
         {
             // No client reads the root, so only the digest shows the change.
-            stage.Commit(20);
+            context.Commit(20);
             DataTree tree = server.Replica!.State.Tree;
             tree.Overwrite(tree.Find("")!.Value, [1]);
             server.Condition.HasDiverged = true;
-            stage.Require("the diverged member installs a snapshot", () => !server.Condition.HasDiverged);
-            stage.RequireAllToServe();
+            context.Require("the diverged member installs a snapshot", () => !server.Condition.HasDiverged);
+            context.RequireAllToServe();
         }
     })
     {
@@ -150,10 +150,10 @@ internal static class IntegrityScenarios
         CoverageProbes = ["Diverged", "member-repaired"],
     };
 
-    private static void StopAndDamage(ScenarioContext stage, long sid)
+    private static void StopAndDamage(ScenarioContext context, long sid)
     {
-        stage.Commit(10);
-        stage.LosePower(sid);
-        BitRot.FlipFirstRecord(stage.Server(sid));
+        context.Commit(10);
+        context.LosePower(sid);
+        BitRot.FlipFirstRecord(context.Server(sid));
     }
 }

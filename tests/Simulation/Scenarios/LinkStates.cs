@@ -16,25 +16,25 @@ internal static class LinkStates
     {
         int cuts = number % 64;
         long leader = 1 + (number / 64);
-        return new Scenario($"{leader} leads, and {Describe(cuts)}", stage => Play(stage, leader, cuts));
+        return new Scenario($"{leader} leads, and {Describe(cuts)}", context => Execute(context, leader, cuts));
     }
 
-    private static void Play(ScenarioContext stage, long leader, int cuts)
+    private static void Execute(ScenarioContext context, long leader, int cuts)
     {
-        stage.Begin();
-        stage.MakeLead(leader);
+        context.Begin();
+        context.MakeLead(leader);
         for (int i = 0; i < Directions.Length; i++)
         {
             if ((cuts >> i & 1) != 0)
-                stage.World.Network.Cut(Directions[i].From, Directions[i].To);
+                context.Cluster.Network.Cut(Directions[i].From, Directions[i].To);
         }
 
-        stage.Pass(40);
+        context.Pass(40);
         if (!HasMajority(cuts))
             return;
 
-        stage.Commit(10);
-        stage.World.Probes.Hit("scenario-majority-goes-on");
+        context.Commit(10);
+        context.Cluster.Probes.Hit("scenario-majority-goes-on");
     }
 
     private static bool HasMajority(int cuts) => (cuts & 0b11) == 0 || (cuts & 0b1100) == 0 || (cuts & 0b11_0000) == 0;

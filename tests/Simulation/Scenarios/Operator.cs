@@ -3,30 +3,30 @@ using Coordination.Simulation.Ensemble;
 namespace Coordination.Simulation.Scenarios;
 
 /// <summary>The steps of the procedures in docs/server/repair.md, for an ensemble of three.</summary>
-internal sealed class Operator(ScenarioContext stage)
+internal sealed class Operator(ScenarioContext context)
 {
     /// <summary>The number of start orders. Consecutive seeds cover them all.</summary>
     public const int Orders = 6;
 
     private static readonly long[][] StartOrders = [[1, 2, 3], [1, 3, 2], [2, 1, 3], [2, 3, 1], [3, 1, 2], [3, 2, 1]];
 
-    private readonly RandomSource _random = new(stage.World.Plan.Seed ^ 0x0BE7);
+    private readonly RandomSource _random = new(context.Cluster.Plan.Seed ^ 0x0BE7);
 
     /// <summary>Stops all members once every serving member has the whole history, so that any member's data can be kept.</summary>
     public void StopAll()
     {
-        SimulatedServer[] serving = [.. stage.World.Servers.Where(static server => server.IsServing)];
-        stage.Until("no write is in flight", () => Array.TrueForAll(
+        SimulatedServer[] serving = [.. context.Cluster.Servers.Where(static server => server.IsServing)];
+        context.Until("no write is in flight", () => Array.TrueForAll(
             serving, server => !server.IsDiskBusy && Array.TrueForAll(serving, other => other.Shadow.Last == server.Shadow.Durable)));
-        foreach (SimulatedServer server in stage.World.Servers.Where(static server => server.IsUp))
-            stage.Kill(server.Sid);
+        foreach (SimulatedServer server in context.Cluster.Servers.Where(static server => server.IsUp))
+            context.Kill(server.Sid);
     }
 
     /// <summary>Stops all members, and creates <c>accept-data-loss</c> on one.</summary>
     public void AcceptDataLoss(long sid)
     {
         StopAll();
-        stage.Server(sid).AcceptDataLoss();
+        context.Server(sid).AcceptDataLoss();
     }
 
     /// <summary>
@@ -35,7 +35,7 @@ internal sealed class Operator(ScenarioContext stage)
     public void KeepHistoryOf(long sid)
     {
         StopAll();
-        SimulatedServer[] others = [.. stage.World.Servers.Where(server => server.Sid != sid)];
+        SimulatedServer[] others = [.. context.Cluster.Servers.Where(server => server.Sid != sid)];
         int initialized = _random.Below(others.Length);
         others[initialized].Initialize();
         others[1 - initialized].LoseDisk();
@@ -44,24 +44,24 @@ internal sealed class Operator(ScenarioContext stage)
     /// <summary>Starts the members in the seed's order, with pauses and restarts in between, and requires that all of them serve.</summary>
     public void StartAll()
     {
-        foreach (long sid in StartOrders[(stage.World.Plan.Seed + Orders - 1) % Orders])
+        foreach (long sid in StartOrders[(context.Cluster.Plan.Seed + Orders - 1) % Orders])
         {
-            stage.Start(sid);
-            stage.Pass(_random.Of(1, 3, 12));
+            context.Start(sid);
+            context.Pass(_random.Of(1, 3, 12));
             if (_random.NextBool(500))
-                Restart(_random.Of<SimulatedServer>([.. stage.World.Servers.Where(static server => server.IsUp)]).Sid);
+                Restart(_random.Of<SimulatedServer>([.. context.Cluster.Servers.Where(static server => server.IsUp)]).Sid);
         }
 
-        stage.RequireAllToServe();
+        context.RequireAllToServe();
     }
 
     /// <summary>Restarts a member's process or its machine.</summary>
     public void Restart(long sid)
     {
         if (_random.NextBool(500))
-            stage.Kill(sid);
+            context.Kill(sid);
         else
-            stage.LosePower(sid);
-        stage.Start(sid);
+            context.LosePower(sid);
+        context.Start(sid);
     }
 }

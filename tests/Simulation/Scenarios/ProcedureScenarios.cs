@@ -11,25 +11,25 @@ namespace Coordination.Simulation.Scenarios;
 internal static class ProcedureScenarios
 {
     /// <summary>Fails if the member with the discarded history leads, or if that history is mixed with the leader's.</summary>
-    public static readonly Scenario KeepLeadersHistory = new("An operator keeps the leader's history", static stage =>
+    public static readonly Scenario KeepLeadersHistory = new("An operator keeps the leader's history", static context =>
     {
-        Operator user = new(stage);
-        StartOnFork(stage);
+        Operator user = new(context);
+        StartOnFork(context);
         user.AcceptDataLoss(1);
         user.StartAll();
-        if (stage.Server(1).Condition.IsForeign)
-            throw new ViolationException("I2", $"{stage.Server(1)} has not discarded its history");
+        if (context.Server(1).Condition.IsForeign)
+            throw new ViolationException("I2", $"{context.Server(1)} has not discarded its history");
     })
     {
         CoverageProbes = ["LeaderRefused", "member-repaired"],
     };
 
     /// <summary>Fails if the emptied members form an ensemble without the member that has the data.</summary>
-    public static readonly Scenario KeepOneHistory = new("An operator keeps the history of one member", static stage =>
+    public static readonly Scenario KeepOneHistory = new("An operator keeps the history of one member", static context =>
     {
-        Operator user = new(stage);
-        stage.Begin();
-        stage.Commit(20);
+        Operator user = new(context);
+        context.Begin();
+        context.Commit(20);
         user.KeepHistoryOf(1);
         user.StartAll();
     })
@@ -38,17 +38,17 @@ internal static class ProcedureScenarios
     };
 
     /// <summary>Fails if a salvaged prefix replaces the complete history.</summary>
-    public static readonly Scenario TooManyDamaged = new("An operator accepts the loss on one of two damaged members", static stage =>
+    public static readonly Scenario TooManyDamaged = new("An operator accepts the loss on one of two damaged members", static context =>
     {
-        Operator user = new(stage);
-        stage.Begin();
-        stage.Commit(20);
+        Operator user = new(context);
+        context.Begin();
+        context.Commit(20);
         user.StopAll();
         foreach (long sid in (long[])[1, 2])
         {
-            stage.Server(sid).LosePower(new PowerLoss(null, Survival: 1));
-            BitRot.FlipFirstRecord(stage.Server(sid));
-            stage.Start(sid);
+            context.Server(sid).LosePower(new PowerLoss(null, Survival: 1));
+            BitRot.FlipFirstRecord(context.Server(sid));
+            context.Start(sid);
         }
 
         user.AcceptDataLoss(1);
@@ -59,16 +59,16 @@ internal static class ProcedureScenarios
     };
 
     /// <summary>Fails if a member whose tree contradicts its log becomes the leader and copies that tree to the empty member.</summary>
-    public static readonly Scenario WrongTreeOnDisk = new("An operator starts an empty member beside one with a wrong tree", static stage =>
+    public static readonly Scenario WrongTreeOnDisk = new("An operator starts an empty member beside one with a wrong tree", static context =>
     {
-        Operator user = new(stage);
-        stage.Begin();
-        stage.Commit(20);
-        SimulatedServer wrong = stage.Server(stage.Leader);
+        Operator user = new(context);
+        context.Begin();
+        context.Commit(20);
+        SimulatedServer wrong = context.Server(context.Leader);
         user.StopAll();
         wrong.LosePower(new PowerLoss(null, Survival: 1));
         BitRot.ChangeFirstRecord(wrong);
-        stage.Server(wrong.Sid == 1 ? 2 : 1).Initialize();
+        context.Server(wrong.Sid == 1 ? 2 : 1).Initialize();
         user.StartAll();
     })
     {
@@ -78,32 +78,32 @@ internal static class ProcedureScenarios
     /// <summary>
     /// Fails if a wrong tree and its copy outvote the correct tree, or if the member with the correct tree loses its vote.
     /// </summary>
-    public static readonly Scenario CopyOfWrongTree = new("An operator decides between two trees after one was copied", static stage =>
+    public static readonly Scenario CopyOfWrongTree = new("An operator decides between two trees after one was copied", static context =>
     {
-        Operator user = new(stage);
-        stage.Cast(0, 4, 0, OperationKind.Create, OperationKind.SetData, OperationKind.Delete);
-        stage.Begin();
-        stage.MakeLead(3);
-        stage.Commit(20);
-        stage.Kill(1);
-        stage.Server(1).LoseDisk();
-        stage.Commit(20);
+        Operator user = new(context);
+        context.Cast(0, 4, 0, OperationKind.Create, OperationKind.SetData, OperationKind.Delete);
+        context.Begin();
+        context.MakeLead(3);
+        context.Commit(20);
+        context.Kill(1);
+        context.Server(1).LoseDisk();
+        context.Commit(20);
 
         // No client reads the root, so only the digest shows the change.
-        DataTree tree = stage.Server(3).Replica!.State.Tree;
+        DataTree tree = context.Server(3).Replica!.State.Tree;
         tree.Overwrite(tree.Find("")!.Value, [1]);
-        stage.Server(3).Condition.HasDiverged = true;
-        stage.Commit(20);
-        stage.Start(1);
+        context.Server(3).Condition.HasDiverged = true;
+        context.Commit(20);
+        context.Start(1);
         foreach (long sid in (long[])[1, 2])
         {
-            stage.RequireAllToServe();
-            stage.Pass(3);
+            context.RequireAllToServe();
+            context.Pass(3);
             user.Restart(sid);
         }
 
-        stage.RequireAllToServe();
-        stage.Pass(3);
+        context.RequireAllToServe();
+        context.Pass(3);
         user.KeepHistoryOf(2);
         user.StartAll();
     })
@@ -115,58 +115,58 @@ internal static class ProcedureScenarios
     /// <summary>
     /// Fails if empty members elect a leader without the only member that has data, even while the operator restarts that member.
     /// </summary>
-    public static readonly Scenario OnlyCopy = new("An operator starts two empty members beside the only copy", static stage =>
+    public static readonly Scenario OnlyCopy = new("An operator starts two empty members beside the only copy", static context =>
     {
-        Operator user = new(stage);
-        stage.Begin();
-        stage.Commit(20);
+        Operator user = new(context);
+        context.Begin();
+        context.Commit(20);
         user.StopAll();
-        SimulatedServer keeper = stage.Server(1 + (long)(stage.World.Plan.Seed % 3));
+        SimulatedServer keeper = context.Server(1 + (long)(context.Cluster.Plan.Seed % 3));
         keeper.LosePower(new PowerLoss(null, Survival: 1));
         DiskCopy intact = keeper.CopyDisk();
         BitRot.FlipFirstRecord(keeper);
         keeper.Start();
-        foreach (SimulatedServer other in stage.World.Servers.Where(server => server != keeper))
+        foreach (SimulatedServer other in context.Cluster.Servers.Where(server => server != keeper))
         {
             other.Initialize();
             other.Start();
         }
 
-        stage.Pass(20);
-        stage.Kill(keeper.Sid);
-        stage.Pass(20);
+        context.Pass(20);
+        context.Kill(keeper.Sid);
+        context.Pass(20);
         keeper.SetBack(intact);
         keeper.Start();
-        stage.RequireAllToServe();
+        context.RequireAllToServe();
     })
     {
         CoverageProbes = ["HistoryElsewhere"],
     };
 
     /// <summary>Fails if an excluded member serves the data that caused its exclusion, even after it restarts while partitioned.</summary>
-    public static readonly Scenario KeptOut = new("An operator leaves an excluded member running with read-only mode on", static stage =>
+    public static readonly Scenario KeptOut = new("An operator leaves an excluded member running with read-only mode on", static context =>
     {
-        if (stage.World.Plan.Seed % 2 == 0)
+        if (context.Cluster.Plan.Seed % 2 == 0)
         {
-            StartOnFork(stage);
+            StartOnFork(context);
         }
         else
         {
-            stage.Begin(2, 3);
-            stage.Commit(20);
-            stage.Server(1).UseForeignDisk(ForeignDisk.Create(new RandomSource(stage.World.Plan.Seed), epoch: 1));
-            stage.Start(1);
+            context.Begin(2, 3);
+            context.Commit(20);
+            context.Server(1).UseForeignDisk(ForeignDisk.Create(new RandomSource(context.Cluster.Plan.Seed), epoch: 1));
+            context.Start(1);
         }
 
         RequireNoReads(ticks: 40);
-        stage.Isolate(1);
-        new Operator(stage).Restart(1);
+        context.Isolate(1);
+        new Operator(context).Restart(1);
         RequireNoReads(ticks: 15);
 
         void RequireNoReads(int ticks)
         {
-            if (stage.TryUntil(() => stage.Server(1).Replica!.IsReadOnly, ticks))
-                throw new ViolationException("I2", $"{stage.Server(1)} is excluded, but serves read-only clients");
+            if (context.TryUntil(() => context.Server(1).Replica!.IsReadOnly, ticks))
+                throw new ViolationException("I2", $"{context.Server(1)} is excluded, but serves read-only clients");
         }
     })
     {
@@ -181,30 +181,30 @@ internal static class ProcedureScenarios
     /// Starts server 1 with a history that has diverged from the ensemble's and would win an election against it. A second run with the
     /// same seed writes that history. Its last epoch number equals or exceeds the ensemble's.
     /// </summary>
-    private static void StartOnFork(ScenarioContext stage)
+    private static void StartOnFork(ScenarioContext context)
     {
-        ScenarioContext twin = new(new SimulatedCluster(stage.World.Plan));
-        foreach (ScenarioContext each in (ScenarioContext[])[stage, twin])
+        ScenarioContext twin = new(new SimulatedCluster(context.Cluster.Plan));
+        foreach (ScenarioContext each in (ScenarioContext[])[context, twin])
         {
             each.Begin();
             each.Commit(10);
         }
 
         twin.Commit(10);
-        for (ulong elections = 1 + (stage.World.Plan.Seed / Operator.Orders % 2); elections > 0; elections--)
+        for (ulong elections = 1 + (context.Cluster.Plan.Seed / Operator.Orders % 2); elections > 0; elections--)
         {
             twin.RestartLeader();
             twin.Commit(80);
         }
 
         for (long sid = 1; sid <= 3; sid++)
-            stage.Kill(sid);
-        stage.Start(2);
-        stage.Start(3);
-        stage.Commit(5);
-        stage.Server(1).UseForeignDisk(twin.CopyDisk(1));
-        stage.Start(1);
-        stage.Until("the member refuses the leader", () => stage.World.Probes.Hits.ContainsKey("LeaderRefused"));
-        stage.Pass(1);
+            context.Kill(sid);
+        context.Start(2);
+        context.Start(3);
+        context.Commit(5);
+        context.Server(1).UseForeignDisk(twin.CopyDisk(1));
+        context.Start(1);
+        context.Until("the member refuses the leader", () => context.Cluster.Probes.Hits.ContainsKey("LeaderRefused"));
+        context.Pass(1);
     }
 }

@@ -9,16 +9,16 @@ using Coordination.Simulation.Rules;
 namespace Coordination.Simulation.Scenarios;
 
 /// <summary>The actions available to a scenario. A wait that times out throws a violation.</summary>
-internal sealed class ScenarioContext(SimulatedCluster world)
+internal sealed class ScenarioContext(SimulatedCluster cluster)
 {
-    public SimulatedCluster World { get; } = WithWriter(world);
+    public SimulatedCluster Cluster { get; } = WithWriter(cluster);
 
     /// <summary>The leader's id; 0 if there is none.</summary>
-    public long Leader => World.Leader?.Sid ?? 0;
+    public long Leader => Cluster.Leader?.Sid ?? 0;
 
-    private long Tick => World.Plan.Tick * 1000L;
+    private long Tick => Cluster.Plan.Tick * 1000L;
 
-    public SimulatedServer Server(long sid) => World.Server(sid);
+    public SimulatedServer Server(long sid) => Cluster.Server(sid);
 
     /// <summary>A server's durable accepted epoch.</summary>
     public int PromisedBy(long sid) => Server(sid).DurableEpoch(EpochFiles.AcceptedName);
@@ -26,36 +26,36 @@ internal sealed class ScenarioContext(SimulatedCluster world)
     /// <summary>Starts the given servers (all members by default) and the clients, and waits until the servers serve.</summary>
     public void Begin(params ReadOnlySpan<long> sids)
     {
-        foreach (SimulatedServer server in World.Servers)
+        foreach (SimulatedServer server in Cluster.Servers)
         {
-            if (sids.IsEmpty ? World.Configuration.Find(server.Sid) is not null : sids.Contains(server.Sid))
+            if (sids.IsEmpty ? Cluster.Configuration.Find(server.Sid) is not null : sids.Contains(server.Sid))
                 server.Start();
         }
 
-        foreach (SimulatedClient client in World.Clients)
+        foreach (SimulatedClient client in Cluster.Clients)
             client.Start();
         UntilAllServe();
     }
 
-    public void Pass(int ticks) => World.RunUntil(World.Now + (Tick * ticks));
+    public void Pass(int ticks) => Cluster.RunUntil(Cluster.Now + (Tick * ticks));
 
     /// <summary>Runs step by step until a condition holds. Throws a violation with the description after the given ticks.</summary>
     public void Until(string what, Func<bool> isSo, int ticks = 150)
     {
         if (!TryUntil(isSo, ticks))
-            throw new ViolationException("scenario", $"timed out waiting until {what}\n  {World.Describe()}");
+            throw new ViolationException("scenario", $"timed out waiting until {what}\n  {Cluster.Describe()}");
     }
 
     /// <summary>Runs step by step until a condition holds or the ticks have passed.</summary>
     /// <returns>Whether the condition holds.</returns>
     public bool TryUntil(Func<bool> isSo, int ticks)
     {
-        long limit = World.Now + (Tick * ticks);
+        long limit = Cluster.Now + (Tick * ticks);
         while (!isSo())
         {
-            if (World.Now > limit)
+            if (Cluster.Now > limit)
                 return false;
-            World.Step();
+            Cluster.Step();
         }
 
         return true;
@@ -64,27 +64,27 @@ internal sealed class ScenarioContext(SimulatedCluster world)
     /// <summary>Waits for progress that the ensemble must make while a fault lasts. The limit allows for the slowest plan.</summary>
     public void Require(string what, Func<bool> isSo)
     {
-        if (!TryUntil(isSo, 60 + (int)(World.Plan.Slowness / Tick)))
-            throw new ViolationException("L5", $"timed out waiting until {what}\n  {World.Describe()}");
+        if (!TryUntil(isSo, 60 + (int)(Cluster.Plan.Slowness / Tick)))
+            throw new ViolationException("L5", $"timed out waiting until {what}\n  {Cluster.Describe()}");
     }
 
     /// <summary>Requires that every running server serves under one leader.</summary>
     public void RequireAllToServe() => Require("every running member serves", AllServe);
 
     /// <summary>Requires a new leader, and stops at the step in which it is established.</summary>
-    public SimulatedServer RequireNextLeader() => RequireLeaderAfter(World.Rules.Leaders);
+    public SimulatedServer RequireNextLeader() => RequireLeaderAfter(Cluster.Rules.Leaders);
 
     /// <summary>Requires that more than this many leaders have been established, and returns the latest.</summary>
     public SimulatedServer RequireLeaderAfter(int leaders)
     {
-        Require("a quorum that can communicate elects a leader", () => World.Rules.Leaders > leaders);
-        return World.Servers.MaxBy(static server => server.Record.LedEpoch)!;
+        Require("a quorum that can communicate elects a leader", () => Cluster.Rules.Leaders > leaders);
+        return Cluster.Servers.MaxBy(static server => server.Record.LedEpoch)!;
     }
 
     /// <summary>Whether the other voters form a quorum.</summary>
     public bool IsQuorumWithout(params long[] sids)
     {
-        Quorum quorum = World.Rules.Members.Present.Quorum;
+        Quorum quorum = Cluster.Rules.Members.Present.Quorum;
         VoterSet others = default;
         foreach (long sid in quorum.Voters)
             others = sids.Contains(sid) ? others : others.Union(quorum.Only(sid));
@@ -97,8 +97,8 @@ internal sealed class ScenarioContext(SimulatedCluster world)
     /// <summary>Waits until this many more entries are committed.</summary>
     public void Commit(int count)
     {
-        long wanted = World.Commits + count;
-        Until($"{count} more entries are committed", () => World.Commits >= wanted, 150 + count);
+        long wanted = Cluster.Commits + count;
+        Until($"{count} more entries are committed", () => Cluster.Commits >= wanted, 150 + count);
     }
 
     /// <summary>Transfers leadership until this server leads.</summary>
@@ -107,7 +107,7 @@ internal sealed class ScenarioContext(SimulatedCluster world)
         UntilAllServe();
         while (Leader != sid)
         {
-            World.Leader!.RunIteration(replica => replica.Ensemble!.HandOverTo(sid));
+            Cluster.Leader!.RunIteration(replica => replica.Ensemble!.TransferLeadershipTo(sid));
             Pass(5);
             UntilAllServe();
         }
@@ -146,75 +146,75 @@ internal sealed class ScenarioContext(SimulatedCluster world)
         }
         catch (SimulatedCrashException)
         {
-            World.Faults.Stop(server, isPower: true, new PowerLoss(null, survival));
+            Cluster.Faults.Stop(server, isPower: true, new PowerLoss(null, survival));
             return true;
         }
     }
 
-    public void Kill(long sid) => World.Faults.Stop(Server(sid), isPower: false);
+    public void Kill(long sid) => Cluster.Faults.Stop(Server(sid), isPower: false);
 
     /// <summary>Cuts a machine's power. See <see cref="PowerLoss"/> for the parameters.</summary>
     public void LosePower(long sid, int? operations = null, double survival = 0.5) =>
-        World.Faults.Stop(Server(sid), isPower: true, new PowerLoss(operations, survival));
+        Cluster.Faults.Stop(Server(sid), isPower: true, new PowerLoss(operations, survival));
 
     /// <summary>Cuts both directions between two servers.</summary>
     public void Cut(long one, long other)
     {
-        World.Network.Cut(one, other);
-        World.Network.Cut(other, one);
+        Cluster.Network.Cut(one, other);
+        Cluster.Network.Cut(other, one);
     }
 
     /// <summary>Partitions a server from all other servers. Clients can still reach it.</summary>
     public void Isolate(long sid)
     {
-        foreach (SimulatedServer other in World.Servers)
+        foreach (SimulatedServer other in Cluster.Servers)
             Cut(sid, other.Sid);
     }
 
-    public void Heal() => World.Network.Heal();
+    public void Heal() => Cluster.Network.Heal();
 
     /// <summary>
     /// Adds a voter, removes a member, or both (0 for none). The first client retries until all serving members have the change.
     /// </summary>
     public void ChangeMembers(long joining = 0, long leaving = 0)
     {
-        MemberHistory members = World.Rules.Members;
+        MemberHistory members = Cluster.Rules.Members;
         if (joining != 0 && !Server(joining).IsUp)
             Start(joining);
         AskForMembers(joining == 0 ? [] : [(joining, QuorumRole.Participant)], leaving == 0 ? [] : [leaving]);
         Until("the members have changed", () => (joining == 0 || members.Present.RoleOf(joining) == QuorumRole.Participant)
             && (leaving == 0 || members.Present.RoleOf(leaving) is null)
-            && Array.TrueForAll(World.Servers, server => server.Replica is not { IsServing: true, Ensemble.Membership.Committed.Version: var known }
+            && Array.TrueForAll(Cluster.Servers, server => server.Replica is not { IsServing: true, Ensemble.Membership.Committed.Version: var known }
                 || known == members.Present.Since.Value));
         AskForNothing();
     }
 
     /// <summary>Makes the first client request a reconfiguration repeatedly.</summary>
     public void AskForMembers((long Sid, QuorumRole Role)[] joining, long[] leaving) =>
-        World.Clients[0].Wanted = new MemberChange(joining, leaving, ReplacesAll: false, -1);
+        Cluster.Clients[0].Wanted = new MemberChange(joining, leaving, ReplacesAll: false, -1);
 
     /// <summary>Stops the first client's reconfiguration requests.</summary>
-    public void AskForNothing() => World.Clients[0].Wanted = null;
+    public void AskForNothing() => Cluster.Clients[0].Wanted = null;
 
     /// <summary>Restricts a range of clients to the given operations and to one server (0 for any).</summary>
-    public void Cast(int from, int count, long home, params ReadOnlySpan<OperationKind> deeds)
+    public void Cast(int from, int count, long home, params ReadOnlySpan<OperationKind> kinds)
     {
-        foreach (SimulatedClient client in World.Clients.AsSpan(from, count))
+        foreach (SimulatedClient client in Cluster.Clients.AsSpan(from, count))
         {
             client.Home = home;
-            client.Weights = WorkloadRates.Only(deeds);
+            client.Weights = WorkloadRates.Only(kinds);
         }
     }
 
-    private bool AllServe() => World.Leader is { } leader && Array.TrueForAll(
-        World.Servers,
+    private bool AllServe() => Cluster.Leader is { } leader && Array.TrueForAll(
+        Cluster.Servers,
         server => !server.IsUp || server.Condition.IsForeign || (server.IsServing && server.Replica!.Status.Epoch == leader.Replica!.Status.Epoch));
 
     /// <summary>Ensures that one client writes: scripts wait for commits, and a seed may draw only readers.</summary>
-    private static SimulatedCluster WithWriter(SimulatedCluster world)
+    private static SimulatedCluster WithWriter(SimulatedCluster cluster)
     {
-        if (Array.TrueForAll(world.Clients, static client => client.Weights is not null))
-            world.Clients[^1].Weights = null;
-        return world;
+        if (Array.TrueForAll(cluster.Clients, static client => client.Weights is not null))
+            cluster.Clients[^1].Weights = null;
+        return cluster;
     }
 }

@@ -7,7 +7,7 @@ internal static class ScenarioRunner
 {
     /// <summary>Runs each scenario with several seeds and prints the results.</summary>
     /// <returns>How many runs failed.</returns>
-    public static int Play(IEnumerable<Scenario> scenarios, ulong firstSeed, int runs, bool trace)
+    public static int Execute(IEnumerable<Scenario> scenarios, ulong firstSeed, int runs, bool trace)
     {
         int failed = 0;
         foreach (Scenario scenario in scenarios)
@@ -20,9 +20,9 @@ internal static class ScenarioRunner
             for (int i = 0; i < runs; i++)
             {
                 RunResult result = scenario.Run(firstSeed + (ulong)i, trace ? Console.Out : null);
-                missing.ExceptWith(result.World.Probes.Hits.Keys);
-                rare.UnionWith(result.World.Probes.Hits.Keys.Intersect(CoverageProbes.Rare, StringComparer.Ordinal));
-                commits += result.World.Commits;
+                missing.ExceptWith(result.Cluster.Probes.Hits.Keys);
+                rare.UnionWith(result.Cluster.Probes.Hits.Keys.Intersect(CoverageProbes.Rare, StringComparer.Ordinal));
+                commits += result.Cluster.Commits;
                 if (result.Failure is null)
                     continue;
                 if (bad++ == 0)

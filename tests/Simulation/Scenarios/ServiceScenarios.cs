@@ -9,22 +9,22 @@ namespace Coordination.Simulation.Scenarios;
 internal static class ServiceScenarios
 {
     /// <summary>Fails if a deposed leader answers a sync without confirming its quorum.</summary>
-    public static readonly Scenario DeposedLeader = new("A partitioned leader answers no sync", static stage =>
+    public static readonly Scenario DeposedLeader = new("A partitioned leader answers no sync", static context =>
     {
-        stage.Cast(0, 3, 3, OperationKind.Sync, OperationKind.GetData);
-        stage.Cast(3, 3, 1, OperationKind.Create, OperationKind.SetData);
-        stage.Begin();
+        context.Cast(0, 3, 3, OperationKind.Sync, OperationKind.GetData);
+        context.Cast(3, 3, 1, OperationKind.Create, OperationKind.SetData);
+        context.Begin();
         for (int i = 0; i < 4; i++)
         {
-            stage.MakeLead(3);
-            stage.Commit(5);
-            stage.Isolate(3);
-            stage.Until("the other members elect a leader", () => stage.Server(1).IsLeading || stage.Server(2).IsLeading);
-            if (stage.Server(3).IsLeading)
-                stage.World.Probes.Hit("scenario-two-lead");
-            stage.Commit(5);
-            stage.Pass(3);
-            stage.Heal();
+            context.MakeLead(3);
+            context.Commit(5);
+            context.Isolate(3);
+            context.Until("the other members elect a leader", () => context.Server(1).IsLeading || context.Server(2).IsLeading);
+            if (context.Server(3).IsLeading)
+                context.Cluster.Probes.Hit("scenario-two-lead");
+            context.Commit(5);
+            context.Pass(3);
+            context.Heal();
         }
     })
     {
@@ -33,27 +33,27 @@ internal static class ServiceScenarios
     };
 
     /// <summary>Fails if a deposed leader reports a session as expired that the new leader has opened.</summary>
-    public static readonly Scenario YoungSession = new("A partitioned leader expires no session that its successor opened", static stage =>
+    public static readonly Scenario YoungSession = new("A partitioned leader expires no session that its successor opened", static context =>
     {
         // Server 5 is down, so the clients that connect only to it have no session yet.
-        stage.Cast(0, 8, 5, OperationKind.GetData);
-        stage.Cast(8, 4, 4, OperationKind.GetData);
-        stage.Begin(1, 2, 3, 4);
-        stage.MakeLead(3);
-        stage.Isolate(3);
-        stage.Until("another member leads", () => Array.Exists(stage.World.Servers, static server => server.Sid != 3 && server.IsLeading));
-        foreach (SimulatedClient client in stage.World.Clients.AsSpan(0, 8))
-            client.Home = Array.Find(stage.World.Servers, static server => server.Sid != 3 && server.IsLeading)!.Sid;
-        if (stage.Server(3).IsLeading)
-            stage.World.Probes.Hit("scenario-two-lead");
-        foreach (SimulatedClient client in stage.World.Clients.AsSpan(0, 8))
+        context.Cast(0, 8, 5, OperationKind.GetData);
+        context.Cast(8, 4, 4, OperationKind.GetData);
+        context.Begin(1, 2, 3, 4);
+        context.MakeLead(3);
+        context.Isolate(3);
+        context.Until("another member leads", () => Array.Exists(context.Cluster.Servers, static server => server.Sid != 3 && server.IsLeading));
+        foreach (SimulatedClient client in context.Cluster.Clients.AsSpan(0, 8))
+            client.Home = Array.Find(context.Cluster.Servers, static server => server.Sid != 3 && server.IsLeading)!.Sid;
+        if (context.Server(3).IsLeading)
+            context.Cluster.Probes.Hit("scenario-two-lead");
+        foreach (SimulatedClient client in context.Cluster.Clients.AsSpan(0, 8))
         {
-            stage.Until("the client has a session", () => client.Session != 0);
+            context.Until("the client has a session", () => client.Session != 0);
             client.Home = 3;
             client.LoseConnection();
         }
 
-        stage.Pass(3);
+        context.Pass(3);
     })
     {
         Adapt = static plan => plan with { Voters = 5, Observers = 0, Clients = 12, Tick = 2000, SyncLimit = 3, ThinkTime = 20_000, LocalSessions = false },
@@ -61,23 +61,23 @@ internal static class ServiceScenarios
     };
 
     /// <summary>Fails if the leader expires the sessions of clients that only read from other servers.</summary>
-    public static readonly Scenario ReadersStay = new("Readers on followers keep sessions across leadership transfers", static stage =>
+    public static readonly Scenario ReadersStay = new("Readers on followers keep sessions across leadership transfers", static context =>
     {
         for (int sid = 1; sid <= 3; sid++)
-            stage.Cast((sid - 1) * 3, 3, sid, OperationKind.Exists, OperationKind.GetData, OperationKind.GetChildren);
-        stage.Begin();
-        stage.Until("all clients have sessions", () => Array.TrueForAll(stage.World.Clients, static client => client.Session != 0));
+            context.Cast((sid - 1) * 3, 3, sid, OperationKind.Exists, OperationKind.GetData, OperationKind.GetChildren);
+        context.Begin();
+        context.Until("all clients have sessions", () => Array.TrueForAll(context.Cluster.Clients, static client => client.Session != 0));
 
         // Sessions with shorter timeouts may expire if a leadership transfer falls back to an election.
-        int least = stage.World.Plan.Tick * 8;
-        Model model = stage.World.Model;
-        long[] sessions = [.. stage.World.Clients.Select(static client => client.Session).Where(id => model.Session(id)!.Timeout >= least)];
+        int min = context.Cluster.Plan.Tick * 8;
+        Model model = context.Cluster.Model;
+        long[] sessions = [.. context.Cluster.Clients.Select(static client => client.Session).Where(id => model.Session(id)!.Timeout >= min)];
         for (int i = 0; i < 4; i++)
         {
-            stage.MakeLead(1 + (i % 3));
+            context.MakeLead(1 + (i % 3));
 
             // Wait longer than any session timeout.
-            stage.Pass(25);
+            context.Pass(25);
             foreach (long id in sessions)
             {
                 if (model.Session(id) is { ClosedBy: not 0 } ended)
@@ -90,16 +90,16 @@ internal static class ServiceScenarios
     };
 
     /// <summary>Fails if a client reads stale data from a server that was paused, or receives watch events out of order.</summary>
-    public static readonly Scenario PausedServer = new("Clients move between servers that pause one at a time", static stage =>
+    public static readonly Scenario PausedServer = new("Clients move between servers that pause one at a time", static context =>
     {
-        stage.Cast(0, 4, 0, OperationKind.GetData, OperationKind.GetChildren, OperationKind.Exists, OperationKind.WatchPersistently, OperationKind.WatchRecursively, OperationKind.Sync, OperationKind.Move);
-        stage.Cast(4, 2, 0, OperationKind.Create, OperationKind.SetData, OperationKind.Delete);
-        stage.Begin();
+        context.Cast(0, 4, 0, OperationKind.GetData, OperationKind.GetChildren, OperationKind.Exists, OperationKind.WatchPersistently, OperationKind.WatchRecursively, OperationKind.Sync, OperationKind.Move);
+        context.Cast(4, 2, 0, OperationKind.Create, OperationKind.SetData, OperationKind.Delete);
+        context.Begin();
         for (int i = 0; i < 20; i++)
         {
-            SimulatedServer server = stage.Server(1 + (i % 3));
-            server.Pause(stage.World.Now + (stage.World.Plan.Tick * (200L + (i * 400))));
-            stage.Pass(1 + (i / 2));
+            SimulatedServer server = context.Server(1 + (i % 3));
+            server.Pause(context.Cluster.Now + (context.Cluster.Plan.Tick * (200L + (i * 400))));
+            context.Pass(1 + (i / 2));
         }
     })
     {
@@ -111,15 +111,15 @@ internal static class ServiceScenarios
     /// Fails if a follower that lags accepts a client that has seen a later zxid. Opening a local session needs no transaction, so it does
     /// not make the follower catch up.
     /// </summary>
-    public static readonly Scenario LaggingFollower = new("Clients open local sessions on a follower whose disk lags", static stage =>
+    public static readonly Scenario LaggingFollower = new("Clients open local sessions on a follower whose disk lags", static context =>
     {
-        stage.Cast(0, 4, 0, OperationKind.Create, OperationKind.SetData, OperationKind.GetData, OperationKind.Move);
-        stage.Begin();
-        stage.MakeLead(3);
+        context.Cast(0, 4, 0, OperationKind.Create, OperationKind.SetData, OperationKind.GetData, OperationKind.Move);
+        context.Begin();
+        context.MakeLead(3);
         for (int i = 0; i < 6; i++)
         {
-            stage.Server(1 + (i % 2)).DelayDisk(stage.World.Plan.Tick * 4000L);
-            stage.Pass(5);
+            context.Server(1 + (i % 2)).DelayDisk(context.Cluster.Plan.Tick * 4000L);
+            context.Pass(5);
         }
     })
     {
@@ -127,19 +127,19 @@ internal static class ServiceScenarios
     };
 
     /// <summary>Fails if a watch event is lost during a partition or a move to another server.</summary>
-    public static readonly Scenario WatchedOverCuts = new("Watches survive a partition of each server", static stage =>
+    public static readonly Scenario WatchedOverCuts = new("Watches survive a partition of each server", static context =>
     {
-        stage.Cast(0, 4, 0, OperationKind.GetData, OperationKind.GetChildren, OperationKind.Exists, OperationKind.WatchPersistently, OperationKind.WatchRecursively);
-        stage.Cast(4, 2, 0, OperationKind.Create, OperationKind.SetData, OperationKind.Delete, OperationKind.CreateEphemeral, OperationKind.CloseSession);
-        stage.Begin();
+        context.Cast(0, 4, 0, OperationKind.GetData, OperationKind.GetChildren, OperationKind.Exists, OperationKind.WatchPersistently, OperationKind.WatchRecursively);
+        context.Cast(4, 2, 0, OperationKind.Create, OperationKind.SetData, OperationKind.Delete, OperationKind.CreateEphemeral, OperationKind.CloseSession);
+        context.Begin();
         for (int i = 0; i < 9; i++)
         {
-            stage.Isolate(1 + (i % 3));
-            foreach (SimulatedClient client in stage.World.Clients)
+            context.Isolate(1 + (i % 3));
+            foreach (SimulatedClient client in context.Cluster.Clients)
                 client.LoseConnection();
-            stage.Pass(2 + (i * 2));
-            stage.Heal();
-            stage.UntilAllServe();
+            context.Pass(2 + (i * 2));
+            context.Heal();
+            context.UntilAllServe();
         }
     })
     {
@@ -150,23 +150,23 @@ internal static class ServiceScenarios
     /// <summary>
     /// Fails if a new leader applies a late request from a client's previous server, because it does not know that the session has moved.
     /// </summary>
-    public static readonly Scenario MovedAway = new("Late requests on old connections reach the next leader", static stage =>
+    public static readonly Scenario MovedAway = new("Late requests on old connections reach the next leader", static context =>
     {
-        stage.Cast(0, 8, 0, OperationKind.SetData, OperationKind.Create);
-        stage.Begin();
+        context.Cast(0, 8, 0, OperationKind.SetData, OperationKind.Create);
+        context.Begin();
         for (int i = 0; i < 12; i++)
         {
-            foreach (SimulatedClient client in stage.World.Clients)
+            foreach (SimulatedClient client in context.Cluster.Clients)
                 client.LoseConnection();
 
             // Wait longer than any client's read timeout, so that all clients have reconnected by then.
-            stage.Pass(15);
-            stage.UntilAllServe();
-            long former = stage.Leader;
-            stage.Server(former).RunIteration(static replica => replica.Ensemble!.HandOverTo(null));
-            stage.Until("another member leads", () => stage.Leader != 0 && stage.Leader != former);
-            stage.Heal();
-            stage.Pass(3);
+            context.Pass(15);
+            context.UntilAllServe();
+            long former = context.Leader;
+            context.Server(former).RunIteration(static replica => replica.Ensemble!.TransferLeadershipTo(null));
+            context.Until("another member leads", () => context.Leader != 0 && context.Leader != former);
+            context.Heal();
+            context.Pass(3);
         }
     })
     {
@@ -175,15 +175,15 @@ internal static class ServiceScenarios
     };
 
     /// <summary>Fails if a write is applied after its session has closed.</summary>
-    public static readonly Scenario LateWrites = new("Formerly local sessions end while their writes are queued", static stage =>
+    public static readonly Scenario LateWrites = new("Formerly local sessions end while their writes are queued", static context =>
     {
-        stage.Cast(0, 8, 1, OperationKind.CreateEphemeral, OperationKind.SetData);
-        stage.Begin();
-        stage.MakeLead(3);
+        context.Cast(0, 8, 1, OperationKind.CreateEphemeral, OperationKind.SetData);
+        context.Begin();
+        context.MakeLead(3);
         for (int i = 0; i < 30; i++)
         {
-            stage.Server(1).Pause(stage.World.Now + (stage.World.Plan.Tick * 4500L));
-            stage.Pass(7);
+            context.Server(1).Pause(context.Cluster.Now + (context.Cluster.Plan.Tick * 4500L));
+            context.Pass(7);
         }
     })
     {
@@ -192,11 +192,11 @@ internal static class ServiceScenarios
     };
 
     /// <summary>Fails if a request is proposed after its session's upgrade has used the last zxid of the epoch.</summary>
-    public static readonly Scenario LastNumber = new("Local sessions are upgraded at the last zxid of an epoch", static stage =>
+    public static readonly Scenario LastNumber = new("Local sessions are upgraded at the last zxid of an epoch", static context =>
     {
-        stage.Cast(0, 8, 0, OperationKind.CreateEphemeral, OperationKind.CloseSession, OperationKind.SetData);
-        stage.Begin();
-        stage.Commit(1500);
+        context.Cast(0, 8, 0, OperationKind.CreateEphemeral, OperationKind.CloseSession, OperationKind.SetData);
+        context.Begin();
+        context.Commit(1500);
     })
     {
         Adapt = static plan => plan with { Clients = 8, LocalSessions = true, CounterLimit = 15 },
@@ -204,16 +204,16 @@ internal static class ServiceScenarios
     };
 
     /// <summary>Fails if a server continues after a failed fsync.</summary>
-    public static readonly Scenario FailedSyncs = new("An fsync fails on the leader and on other members", static stage =>
+    public static readonly Scenario FailedSyncs = new("An fsync fails on the leader and on other members", static context =>
     {
-        stage.Begin();
+        context.Begin();
         for (int i = 0; i < 9; i++)
         {
-            long sid = i % 2 == 0 ? stage.Leader : 1 + (i % 3);
-            stage.World.Faults.FailSync(stage.Server(sid));
-            stage.Until("the server stops", () => !stage.Server(sid).IsUp);
-            stage.Start(sid);
-            stage.UntilAllServe();
+            long sid = i % 2 == 0 ? context.Leader : 1 + (i % 3);
+            context.Cluster.Faults.FailSync(context.Server(sid));
+            context.Until("the server stops", () => !context.Server(sid).IsUp);
+            context.Start(sid);
+            context.UntilAllServe();
         }
     })
     {
@@ -221,18 +221,18 @@ internal static class ServiceScenarios
     };
 
     /// <summary>Fails if quota usage counts uncommitted writes or differs between servers.</summary>
-    public static readonly Scenario Quotas = new("Quotas change under load, and members start from snapshots", static stage =>
+    public static readonly Scenario Quotas = new("Quotas change under load, and members start from snapshots", static context =>
     {
-        stage.Cast(0, 4, 0, OperationKind.ChangeQuota, OperationKind.Create, OperationKind.CreateEphemeral, OperationKind.SetData, OperationKind.Delete, OperationKind.Multi, OperationKind.CloseSession);
-        stage.Begin();
+        context.Cast(0, 4, 0, OperationKind.ChangeQuota, OperationKind.Create, OperationKind.CreateEphemeral, OperationKind.SetData, OperationKind.Delete, OperationKind.Multi, OperationKind.CloseSession);
+        context.Begin();
         for (int i = 0; i < 9; i++)
         {
             long sid = 1 + (i % 3);
-            stage.Server(sid).BeginSnapshot();
-            stage.Commit(60);
-            stage.LosePower(sid, i % 4);
-            stage.Start(sid);
-            stage.UntilAllServe();
+            context.Server(sid).BeginSnapshot();
+            context.Commit(60);
+            context.LosePower(sid, i % 4);
+            context.Start(sid);
+            context.UntilAllServe();
         }
     })
     {
@@ -244,26 +244,26 @@ internal static class ServiceScenarios
     /// Fails if the final checks require progress from servers that are still paused. The seed chooses whether the leader, all servers or
     /// all disks pause.
     /// </summary>
-    public static readonly Scenario PausedDuringFinalChecks = new("Faults heal during a long pause of servers or disks", static stage =>
+    public static readonly Scenario PausedDuringFinalChecks = new("Faults heal during a long pause of servers or disks", static context =>
     {
-        stage.Begin();
-        stage.Commit(5);
-        long duration = stage.World.Plan.Tick * 300_000L;
-        switch (stage.World.Plan.Seed % 3)
+        context.Begin();
+        context.Commit(5);
+        long duration = context.Cluster.Plan.Tick * 300_000L;
+        switch (context.Cluster.Plan.Seed % 3)
         {
             case 0:
-                stage.Server(stage.Leader).Pause(stage.World.Now + duration);
-                stage.World.Probes.Hit("scenario-leader-stands-still");
+                context.Server(context.Leader).Pause(context.Cluster.Now + duration);
+                context.Cluster.Probes.Hit("scenario-leader-stands-still");
                 break;
             case 1:
-                foreach (SimulatedServer server in stage.World.Servers)
-                    server.Pause(stage.World.Now + duration);
-                stage.World.Probes.Hit("scenario-all-stand-still");
+                foreach (SimulatedServer server in context.Cluster.Servers)
+                    server.Pause(context.Cluster.Now + duration);
+                context.Cluster.Probes.Hit("scenario-all-stand-still");
                 break;
             default:
-                foreach (SimulatedServer server in stage.World.Servers)
+                foreach (SimulatedServer server in context.Cluster.Servers)
                     server.DelayDisk(duration);
-                stage.World.Probes.Hit("scenario-disks-stand-still");
+                context.Cluster.Probes.Hit("scenario-disks-stand-still");
                 break;
         }
     })

@@ -10,20 +10,20 @@ internal static class SessionScenarios
     /// Fails if a session can own more ephemerals than its close transaction can list. No follower could read that entry, so the leader
     /// would lose all its followers (ZOOKEEPER-4306).
     /// </summary>
-    public static readonly Scenario FullSessions = new("Sessions close with the maximum size of ephemerals", static stage =>
+    public static readonly Scenario FullSessions = new("Sessions close with the maximum size of ephemerals", static context =>
     {
-        stage.Begin();
+        context.Begin();
         for (int i = 0; i < 6; i++)
         {
-            stage.Cast(0, 4, 0, OperationKind.CreateEphemeral, OperationKind.CreateSequential, OperationKind.Multi);
-            stage.Commit(60);
-            stage.MakeLead(1 + (i % 3));
-            stage.Commit(20);
-            stage.Cast(0, 4, 0, OperationKind.CloseSession);
-            stage.Commit(8);
+            context.Cast(0, 4, 0, OperationKind.CreateEphemeral, OperationKind.CreateSequential, OperationKind.Multi);
+            context.Commit(60);
+            context.MakeLead(1 + (i % 3));
+            context.Commit(20);
+            context.Cast(0, 4, 0, OperationKind.CloseSession);
+            context.Commit(8);
         }
 
-        stage.Cast(0, 4, 0, OperationKind.Create, OperationKind.SetData);
+        context.Cast(0, 4, 0, OperationKind.Create, OperationKind.SetData);
     })
     {
         Adapt = static plan => plan with { Features = new RareFeatures { MaxEphemeralBytes = 60 } },
@@ -33,22 +33,22 @@ internal static class SessionScenarios
     /// <summary>
     /// Fails if a slow watcher loses events with its connection, or receives them after a response that shows the change.
     /// </summary>
-    public static readonly Scenario SlowWatchers = new("Watchers stop reading, and some are disconnected", static stage =>
+    public static readonly Scenario SlowWatchers = new("Watchers stop reading, and some are disconnected", static context =>
     {
-        stage.Cast(0, 2, 0, OperationKind.GetData, OperationKind.GetChildren, OperationKind.Exists);
-        stage.Cast(2, 2, 0, OperationKind.GetData, OperationKind.WatchPersistently, OperationKind.WatchRecursively);
-        stage.Cast(4, 4, 0, OperationKind.Create, OperationKind.SetData, OperationKind.Delete);
-        stage.Begin();
+        context.Cast(0, 2, 0, OperationKind.GetData, OperationKind.GetChildren, OperationKind.Exists);
+        context.Cast(2, 2, 0, OperationKind.GetData, OperationKind.WatchPersistently, OperationKind.WatchRecursively);
+        context.Cast(4, 4, 0, OperationKind.Create, OperationKind.SetData, OperationKind.Delete);
+        context.Begin();
         for (int i = 0; i < 12; i++)
         {
-            stage.Pass(2);
-            long until = stage.World.Now + (stage.World.Plan.Tick * (2500L - (i * 200)));
-            foreach (SimulatedClient watcher in stage.World.Clients.AsSpan(0, 4))
+            context.Pass(2);
+            long until = context.Cluster.Now + (context.Cluster.Plan.Tick * (2500L - (i * 200)));
+            foreach (SimulatedClient watcher in context.Cluster.Clients.AsSpan(0, 4))
                 watcher.ReadsFrom = until;
-            stage.World.RunUntil(until - 1);
+            context.Cluster.RunUntil(until - 1);
 
             // The watchers' unsent output is lost with their connections.
-            foreach (SimulatedClient watcher in stage.World.Clients.AsSpan(0, i % 3 == 0 ? 4 : 0))
+            foreach (SimulatedClient watcher in context.Cluster.Clients.AsSpan(0, i % 3 == 0 ? 4 : 0))
                 watcher.LoseConnection();
         }
     })
@@ -58,14 +58,14 @@ internal static class SessionScenarios
     };
 
     /// <summary>Fails if a session id without its password is enough to take over or close the session.</summary>
-    public static readonly Scenario Strangers = new("Clients try to resume sessions with wrong passwords", static stage =>
+    public static readonly Scenario WrongSessionPasswords = new("Clients try to resume sessions with wrong passwords", static context =>
     {
-        stage.Begin();
+        context.Begin();
         for (int i = 0; i < 20; i++)
         {
-            foreach (SimulatedClient client in stage.World.Clients)
+            foreach (SimulatedClient client in context.Cluster.Clients)
                 client.LoseConnection();
-            stage.Pass(2);
+            context.Pass(2);
         }
     })
     {
@@ -74,21 +74,21 @@ internal static class SessionScenarios
     };
 
     /// <summary>Fails if a server treats a session as moved because its client has reconnected to the same server several times.</summary>
-    public static readonly Scenario RepeatedReconnects = new("Clients keep reconnecting to one server while all disks hang", static stage =>
+    public static readonly Scenario RepeatedReconnects = new("Clients keep reconnecting to one server while all disks hang", static context =>
     {
-        stage.Cast(0, 4, 1, OperationKind.SetData, OperationKind.GetData);
-        stage.Cast(4, 4, 2, OperationKind.SetData, OperationKind.GetData);
-        stage.Begin();
-        stage.Until("all clients have sessions", () => Array.TrueForAll(stage.World.Clients, static client => client.Session != 0));
+        context.Cast(0, 4, 1, OperationKind.SetData, OperationKind.GetData);
+        context.Cast(4, 4, 2, OperationKind.SetData, OperationKind.GetData);
+        context.Begin();
+        context.Until("all clients have sessions", () => Array.TrueForAll(context.Cluster.Clients, static client => client.Session != 0));
         for (int i = 0; i < 8; i++)
         {
             // The delay is longer than a client waits for a handshake response, so that its next handshake is logged in a later batch.
-            HangDisks(stage, 5);
-            foreach (SimulatedClient client in stage.World.Clients)
+            HangDisks(context, 5);
+            foreach (SimulatedClient client in context.Cluster.Clients)
                 client.LoseConnection();
-            stage.Pass(4);
-            HangDisks(stage, 6);
-            stage.Pass(21);
+            context.Pass(4);
+            HangDisks(context, 6);
+            context.Pass(21);
         }
     })
     {
@@ -100,15 +100,15 @@ internal static class SessionScenarios
     /// Fails if a session's revalidation overtakes its upgrade. An Apache server has sent the upgrade first, but the upgrade is queued
     /// after a sync.
     /// </summary>
-    public static readonly Scenario BehindSyncs = new("Clients reconnect while their session upgrades wait for syncs", static stage =>
+    public static readonly Scenario BehindSyncs = new("Clients reconnect while their session upgrades wait for syncs", static context =>
     {
-        stage.Cast(0, 12, 1, OperationKind.CreateEphemeral, OperationKind.Sync, OperationKind.Sync, OperationKind.CloseSession);
-        stage.Begin();
-        stage.MakeLead(3);
+        context.Cast(0, 12, 1, OperationKind.CreateEphemeral, OperationKind.Sync, OperationKind.Sync, OperationKind.CloseSession);
+        context.Begin();
+        context.MakeLead(3);
         for (int i = 0; i < 200; i++)
         {
-            stage.Pass(1);
-            foreach (SimulatedClient client in stage.World.Clients)
+            context.Pass(1);
+            foreach (SimulatedClient client in context.Cluster.Clients)
                 client.LoseConnection();
         }
     })
@@ -125,9 +125,9 @@ internal static class SessionScenarios
         CoverageProbes = ["session-upgraded", "session-reattached"],
     };
 
-    private static void HangDisks(ScenarioContext stage, int ticks)
+    private static void HangDisks(ScenarioContext context, int ticks)
     {
-        foreach (SimulatedServer server in stage.World.Servers)
-            server.DelayDisk(stage.World.Plan.Tick * 1000L * ticks);
+        foreach (SimulatedServer server in context.Cluster.Servers)
+            server.DelayDisk(context.Cluster.Plan.Tick * 1000L * ticks);
     }
 }

@@ -11,15 +11,15 @@ namespace Coordination.Simulation.Scenarios;
 internal static class StandaloneScenarios
 {
     /// <summary>Fails if delaying a create reorders the log, exceeds the delay limit or loses a write.</summary>
-    public static readonly Scenario BusyLock = new("A standalone server delays the creates of a busy lock, and stops during a delay", static stage =>
+    public static readonly Scenario BusyLock = new("A standalone server delays the creates of a busy lock, and stops during a delay", static context =>
     {
-        RandomSource random = new(stage.World.Plan.Seed);
+        RandomSource random = new(context.Cluster.Plan.Seed);
         SimulatedDisk disk = new();
         Zxid required = Zxid.Zero;
         int lastClient = 0;
         for (int start = 0; start < 6; start++)
         {
-            using (StandaloneServer server = new(stage.World, disk, random.Fork()))
+            using (StandaloneServer server = new(context.Cluster, disk, random.Fork()))
             {
                 if (server.Durable < required)
                     throw new ViolationException("Z6", $"the server recovered {server.Durable}, but had written {required}");
@@ -27,9 +27,9 @@ internal static class StandaloneScenarios
                 Queue<LockClient> queue = [];
                 LockClient[] clients =
                     [.. Enumerable.Range(0, random.Between(2, LockClient.MaxCount)).Select(_ => new LockClient(server, ++lastClient, queue, random.Fork()))];
-                stage.World.RunUntil(stage.World.Now + random.Between(10_000, 60_000));
-                if (stage.TryUntil(() => server.IsDelaying, ticks: 1))
-                    stage.World.Probes.Hit("scenario-ended-during-delay");
+                context.Cluster.RunUntil(context.Cluster.Now + random.Between(10_000, 60_000));
+                if (context.TryUntil(() => server.IsDelaying, ticks: 1))
+                    context.Cluster.Probes.Hit("scenario-ended-during-delay");
 
                 bool isGraceful = start % 2 == 0;
                 if (isGraceful)
@@ -40,7 +40,7 @@ internal static class StandaloneScenarios
             disk = disk.AfterCrash(random.ToRandom(), random.Of(0, 0.5));
         }
 
-        stage.Begin();
+        context.Begin();
     })
     {
         CoverageProbes = ["scenario-fsync-shared", "scenario-delay-expired", "scenario-ended-during-delay"],

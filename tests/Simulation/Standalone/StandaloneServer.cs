@@ -16,7 +16,7 @@ internal sealed class StandaloneServer : IDisposable
     /// <summary>The longest fsync, in microseconds.</summary>
     public const int MaxSyncTime = 400;
 
-    private readonly SimulatedCluster _world;
+    private readonly SimulatedCluster _cluster;
     private readonly RandomSource _random;
     private readonly MonotonicClock _clock;
     private readonly CommitDelay _delay;
@@ -27,10 +27,10 @@ internal sealed class StandaloneServer : IDisposable
     private bool _isUp = true;
 
     /// <summary>Recovers from the disk.</summary>
-    public StandaloneServer(SimulatedCluster world, SimulatedDisk disk, RandomSource random)
+    public StandaloneServer(SimulatedCluster cluster, SimulatedDisk disk, RandomSource random)
     {
-        (_world, _random) = (world, random);
-        _clock = new MonotonicClock(new SimulatedTime(world));
+        (_cluster, _random) = (cluster, random);
+        _clock = new MonotonicClock(new SimulatedTime(cluster));
         _delay = new CommitDelay(_clock);
         _storage = StorageEngine.Open(disk, new StorageOptions { DataDirectory = "/data", PreAllocSizeKiB = 0, Random = random.ToRandom() });
         RecoveredState state = StateRebuild.Run(_storage.Recovery, out _);
@@ -54,7 +54,7 @@ internal sealed class StandaloneServer : IDisposable
     public bool IsDelaying => _delay.DueAt != long.MaxValue;
 
     /// <summary>Runs an action after some microseconds, unless the process has ended by then.</summary>
-    public void Later(long microseconds, Action action) => _world.Events.Add(_world.Now + microseconds, new SimulatedEvent(EventKind.Call, null, () =>
+    public void Later(long microseconds, Action action) => _cluster.Events.Add(_cluster.Now + microseconds, new SimulatedEvent(EventKind.Call, null, () =>
     {
         if (_isUp)
             action();
@@ -63,9 +63,9 @@ internal sealed class StandaloneServer : IDisposable
     /// <summary>Passes an input to the replica and executes its effects.</summary>
     public void RunIteration(Action<Replica> input, bool isStopping = false)
     {
-        _replica.BeginTurn(_clock.Now);
+        _replica.BeginIteration(_clock.Now);
         input(_replica);
-        _replica.CompleteTurn();
+        _replica.CompleteIteration();
         ReplicaOutbox outbox = _replica.Outbox;
         if (outbox.Log.Entries is [.., var last])
             Proposed = last.Zxid;
@@ -73,9 +73,9 @@ internal sealed class StandaloneServer : IDisposable
         bool wasDelaying = IsDelaying;
         _delay.Apply(outbox.Log, outbox.JoinsQueue, isStopping);
         if (IsDelaying && !wasDelaying)
-            Later((_delay.DueAt * 1000) - _world.Now, () => RunIteration(static _ => { }));
+            Later((_delay.DueAt * 1000) - _cluster.Now, () => RunIteration(static _ => { }));
         if (wasDelaying && !IsDelaying)
-            _world.Probes.Hit(outbox.Log.Entries.Count > 1 ? "scenario-fsync-shared" : "scenario-delay-expired");
+            _cluster.Probes.Hit(outbox.Log.Entries.Count > 1 ? "scenario-fsync-shared" : "scenario-delay-expired");
         if (outbox.Log.Entries.Count > 0)
             Submit(outbox.Log);
         foreach (ClientLink link in outbox.Dirty)
@@ -105,8 +105,8 @@ internal sealed class StandaloneServer : IDisposable
         for (int i = 0; i < log.Entries.Count; i++)
             batch.Add(log.Entries[i].Zxid, log[i]);
         _unsynced.Enqueue(batch);
-        _diskIdleAt = Math.Max(_diskIdleAt, _world.Now) + _random.Between(20, _random.Of(100, MaxSyncTime));
-        Later(_diskIdleAt - _world.Now, Sync);
+        _diskIdleAt = Math.Max(_diskIdleAt, _cluster.Now) + _random.Between(20, _random.Of(100, MaxSyncTime));
+        Later(_diskIdleAt - _cluster.Now, Sync);
     }
 
     private void Sync()
@@ -118,16 +118,16 @@ internal sealed class StandaloneServer : IDisposable
             last = entry.Zxid == last.Next ? entry.Zxid : throw new ViolationException("Z8", $"the log continues with {entry.Zxid} after {last}");
         _storage.AppendAndFlush(batch);
         Durable = last;
-        _world.Mix((ulong)last.Value);
+        _cluster.Mix((ulong)last.Value);
         RunIteration(replica => replica.LogPersisted(last));
     }
 
-    private sealed class SimulatedTime(SimulatedCluster world) : TimeProvider
+    private sealed class SimulatedTime(SimulatedCluster cluster) : TimeProvider
     {
         public override long TimestampFrequency => 1_000_000;
 
-        public override long GetTimestamp() => world.Now;
+        public override long GetTimestamp() => cluster.Now;
 
-        public override DateTimeOffset GetUtcNow() => DateTimeOffset.FromUnixTimeMilliseconds(SimulatedCluster.Epoch + (world.Now / 1000));
+        public override DateTimeOffset GetUtcNow() => DateTimeOffset.FromUnixTimeMilliseconds(SimulatedCluster.Epoch + (cluster.Now / 1000));
     }
 }

@@ -82,13 +82,13 @@ public sealed class LayeringTests
     public void A_server_file_uses_the_namespace_of_its_folder(string folder, string allowed)
     {
         _ = allowed;
-        var strangers =
+        var outsiders =
             from file in ServerCompilation.Folder(folder)
             from declaration in file.Root.DescendantNodes().OfType<BaseNamespaceDeclarationSyntax>()
             let name = declaration.Name.ToString()
             where !IsHome(name, folder) && !name.StartsWith("Microsoft.Extensions.", StringComparison.Ordinal)
             select $"{file.File}: {name}";
-        Rule.HasNoViolations(strangers);
+        Rule.HasNoViolations(outsiders);
     }
 
     private static bool IsHome(string name, string folder) =>

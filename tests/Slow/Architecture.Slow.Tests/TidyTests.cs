@@ -12,9 +12,9 @@ public sealed class TidyTests
     private const string Allowances = "tests/Slow/Architecture.Slow.Tests/Allowances.txt";
     private const int LongestMethod = 70;
     private const int LongestType = 600;
-    private const int MostFields = 20;
+    private const int MaxFields = 20;
     private const int MaxConstructorParameters = 8;
-    private const int MostFilesInFolder = 30;
+    private const int MaxFilesInFolder = 30;
     private const int LongestLine = 200;
 
     private static readonly string[] Everything = ["src", "tests", "samples", "bench"];
@@ -29,7 +29,7 @@ public sealed class TidyTests
     public void Types_stay_within_the_field_limit_counting_auto_properties_and_captured_parameters() => Assert.Equal(
         Allowed("fields"),
         Types().Select(static type => (type.Key, Fields: type.Sum(FieldsOf) + HiddenFieldsOf([.. type])))
-            .Where(static type => type.Fields > MostFields).ToDictionary(StringComparer.Ordinal));
+            .Where(static type => type.Fields > MaxFields).ToDictionary(StringComparer.Ordinal));
 
     [Fact]
     public void Constructors_stay_within_the_parameter_limit()
@@ -49,7 +49,7 @@ public sealed class TidyTests
         var violations =
             from file in Repository.Sources("src")
             group file by file[..file.LastIndexOf('/')] into folder
-            where folder.Count() > MostFilesInFolder && folder.Key is not ("src/Server/Operations" or "src/Protocol/Records")
+            where folder.Count() > MaxFilesInFolder && folder.Key is not ("src/Server/Operations" or "src/Protocol/Records")
             select $"{folder.Key}: {folder.Count()} files";
         Rule.HasNoViolations(violations);
     }

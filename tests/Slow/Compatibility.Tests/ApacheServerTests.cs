@@ -28,7 +28,7 @@ public sealed class ApacheServerTests
         Assert.Equal("imok", await FourLetterWord.SendCommandAsync(proxy.Port, "ruok", cancellationToken));
 
         proxy.RefusesConnections = true;
-        Exception? refusal = await Record.ExceptionAsync(() => FourLetterWord.SendCommandAsync(proxy.Port, "ruok", cancellationToken));
-        Assert.True(refusal is IOException or SocketException, $"{refusal}");
+        Exception? rejection = await Record.ExceptionAsync(() => FourLetterWord.SendCommandAsync(proxy.Port, "ruok", cancellationToken));
+        Assert.True(rejection is IOException or SocketException, $"{rejection}");
     }
 }

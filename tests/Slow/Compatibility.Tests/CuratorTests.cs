@@ -27,17 +27,17 @@ public sealed class CuratorTests
     {
         Peers.Require(Peer.Curator);
         await using PeerServer server = await PeerServer.StartAsync(apache);
-        await using ILeaderLatch ours = server.Client.CreateLeaderLatch("/leaders/shared", "dotnet");
-        LeaderTerm first = await ours.WaitForLeadershipAsync();
+        await using ILeaderLatch coordination = server.Client.CreateLeaderLatch("/leaders/shared", "dotnet");
+        LeaderTerm first = await coordination.WaitForLeadershipAsync();
         await using RunningProcess java = Curator(server, "latch", "/leaders/shared", "java");
-        await Exclusion.HearAsync(java, "started");
+        await Exclusion.ExpectLineAsync(java, "started");
         await Exclusion.BothQueueAsync(server, "/leaders/shared");
 
-        Assert.Equal([("dotnet", true), ("java", false)], (await ours.GetParticipantsAsync()).Select(static p => (p.Id, p.IsLeader)));
+        Assert.Equal([("dotnet", true), ("java", false)], (await coordination.GetParticipantsAsync()).Select(static p => (p.Id, p.IsLeader)));
         Assert.DoesNotContain("leader", java.Output, StringComparison.Ordinal);
         await first.DisposeAsync();
-        await Exclusion.HearAsync(java, "leader java");
-        Task<LeaderTerm> second = ours.WaitForLeadershipAsync().AsTask();
+        await Exclusion.ExpectLineAsync(java, "leader java");
+        Task<LeaderTerm> second = coordination.WaitForLeadershipAsync().AsTask();
         await Exclusion.BothQueueAsync(server, "/leaders/shared");
         Assert.False(second.IsCompleted);
         await java.WriteInputAsync("\n");
@@ -54,7 +54,7 @@ public sealed class CuratorTests
         Peers.Require(Peer.Curator);
         await using PeerServer server = await PeerServer.StartAsync(apache);
         IServiceDirectory directory = server.Client.CreateServiceDirectory();
-        await using IServiceRegistration ours = server.Client.RegisterService(new()
+        await using IServiceRegistration coordination = server.Client.RegisterService(new()
         {
             Name = "stock",
             Id = "dotnet",
@@ -63,19 +63,19 @@ public sealed class CuratorTests
             Payload = ServicePayload.FromText("from .NET"),
             UriSpec = UriSpec.Parse("{scheme}://{address}:{port}"),
         });
-        await ours.Status.FirstAsync(static s => s.State == RegistrationState.Registered).Timeout(Hang.Limit).ToTask();
+        await coordination.Status.FirstAsync(static s => s.State == RegistrationState.Registered).Timeout(Hang.Limit).ToTask();
 
         await using RunningProcess query = Curator(server, "query", "/services", "stock");
-        await Exclusion.HearAsync(query, "found stock dotnet 10.0.0.1 80 DYNAMIC http://10.0.0.1:80 from .NET");
+        await Exclusion.ExpectLineAsync(query, "found stock dotnet 10.0.0.1 80 DYNAMIC http://10.0.0.1:80 from .NET");
         await using RunningProcess java = Curator(server, "register", "/services", "stock", "java");
-        await Exclusion.HearAsync(java, "registered");
-        ServiceInstance theirs = (await directory.GetInstancesAsync("stock")).Single(static i => i.Id == "java");
+        await Exclusion.ExpectLineAsync(java, "registered");
+        ServiceInstance foreign = (await directory.GetInstancesAsync("stock")).Single(static i => i.Id == "java");
         await java.WriteInputAsync("\n");
-        await Exclusion.HearAsync(java, "unregistered");
+        await Exclusion.ExpectLineAsync(java, "unregistered");
 
-        Assert.Equal(("10.9.8.7", (int?)8080, (int?)8443), (theirs.Address, theirs.Port, theirs.SslPort));
-        Assert.Equal("\"from Java\"", theirs.Payload!.Json);
-        Assert.Equal("https://10.9.8.7:8443/", theirs.ToUri()!.AbsoluteUri);
+        Assert.Equal(("10.9.8.7", (int?)8080, (int?)8443), (foreign.Address, foreign.Port, foreign.SslPort));
+        Assert.Equal("\"from Java\"", foreign.Payload!.Json);
+        Assert.Equal("https://10.9.8.7:8443/", foreign.ToUri()!.AbsoluteUri);
         Assert.Equal(["dotnet"], (await directory.GetInstancesAsync("stock")).Select(static i => i.Id));
     }
 
@@ -84,18 +84,18 @@ public sealed class CuratorTests
     {
         Peers.Require(Peer.Curator);
         await using PeerServer server = await PeerServer.StartAsync(apache: false);
-        IDistributedLock ours = server.Client.CreateLock("/locks/shared");
+        IDistributedLock coordination = server.Client.CreateLock("/locks/shared");
         await using RunningProcess java = Java(server, "CuratorRevocation", "/locks/shared");
-        await Exclusion.HearAsync(java, "acquired");
+        await Exclusion.ExpectLineAsync(java, "acquired");
 
-        Assert.True(await ours.RequestReleaseAsync());
-        await Exclusion.HearAsync(java, "asked");
-        await using IDistributedLockHandle handle = await ours.AcquireAsync(Hang.Limit);
+        Assert.True(await coordination.RequestReleaseAsync());
+        await Exclusion.ExpectLineAsync(java, "asked");
+        await using IDistributedLockHandle handle = await coordination.AcquireAsync(Hang.Limit);
         CancellationToken asked = handle.ReleaseRequestedToken;
         Assert.False(asked.IsCancellationRequested);
         await java.WriteInputAsync("\n");
 
-        await Exclusion.HearAsync(java, "done");
+        await Exclusion.ExpectLineAsync(java, "done");
         await Eventually.HoldsAsync(
             () => asked.IsCancellationRequested, static () => "the holder did not receive Curator's revocation request");
     }

@@ -12,8 +12,8 @@ internal static class Exclusion
     /// <summary>Asserts that a Coordination lock and a peer's lock exclude each other.</summary>
     public static Task IsMutualAsync(PeerServer server, string path, Func<RunningProcess> startPeer)
     {
-        IDistributedLock ours = server.Client.CreateLock(path);
-        return IsMutualAsync(server, path, wait => ours.TryAcquireAsync(wait).AsTask(), startPeer);
+        IDistributedLock coordination = server.Client.CreateLock(path);
+        return IsMutualAsync(server, path, wait => coordination.TryAcquireAsync(wait).AsTask(), startPeer);
     }
 
     /// <summary>
@@ -25,12 +25,12 @@ internal static class Exclusion
     {
         IDistributedLockHandle held = (await acquireAsync(Hang.Limit))!;
         await using RunningProcess peer = startPeer();
-        await HearAsync(peer, "at-once false");
+        await ExpectLineAsync(peer, "at-once false");
         await BothQueueAsync(server, path);
         Assert.DoesNotContain("acquired", peer.Output, StringComparison.Ordinal);
 
         await held.DisposeAsync();
-        await HearAsync(peer, "acquired");
+        await ExpectLineAsync(peer, "acquired");
         Assert.Null(await acquireAsync(TimeSpan.Zero));
         Task<IDistributedLockHandle?> waiting = acquireAsync(Hang.Limit);
         await BothQueueAsync(server, path);
@@ -42,7 +42,7 @@ internal static class Exclusion
     }
 
     /// <summary>Waits until a peer prints a line.</summary>
-    public static Task<string> HearAsync(RunningProcess peer, string line) =>
+    public static Task<string> ExpectLineAsync(RunningProcess peer, string line) =>
         peer.WaitForLineAsync(text => text.Equals("> " + line, StringComparison.Ordinal), Hang.Limit, TestContext.Current.CancellationToken);
 
     /// <summary>Waits until two contenders are queued for the lock.</summary>

@@ -38,11 +38,11 @@ public sealed class InheritedDirectoryTests
             await FillAsync(apache);
         Delete(data.Path, "snapshot.*");
 
-        InvalidOperationException refusal = await Assert.ThrowsAsync<InvalidOperationException>(async () =>
+        InvalidOperationException rejection = await Assert.ThrowsAsync<InvalidOperationException>(async () =>
         {
             await using CoordinationProcess server = await CoordinationProcess.StartAsync(Options(data.Path, "snapshot.trust.empty", "false"), Cancellation);
         });
-        Assert.Contains("snapshot.trust.empty=true", refusal.Message, StringComparison.Ordinal);
+        Assert.Contains("snapshot.trust.empty=true", rejection.Message, StringComparison.Ordinal);
 
         // A start with snapshot.trust.empty writes a snapshot, so the next start does not need the setting.
         foreach (string trusts in (string[])["true", "false"])

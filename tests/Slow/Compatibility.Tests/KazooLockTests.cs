@@ -49,7 +49,7 @@ public sealed class KazooLockTests
 
         await using RunningProcess peer = Kazoo(server, "lock");
 
-        await Exclusion.HearAsync(peer, "at-once true");
+        await Exclusion.ExpectLineAsync(peer, "at-once true");
         Assert.True(await held.ConfirmAsync());
         await peer.WriteInputAsync("\n");
     }

@@ -17,9 +17,9 @@ public sealed class KerberosServerTests
         Peers.Require(Peer.Apache);
         await using KerberosRealm realm = await KerberosRealm.StartAsync(Cancellation);
         using TempDirectory home = new();
-        string keyTable = await realm.AddAsync("zookeeper/localhost", cancellationToken: Cancellation);
+        string keytab = await realm.AddAsync("zookeeper/localhost", cancellationToken: Cancellation);
         await realm.AddAsync("other/localhost", cancellationToken: Cancellation);
-        string jaas = KerberosRealm.JaasSection("Server", "zookeeper/localhost", keyTable)
+        string jaas = KerberosRealm.JaasSection("Server", "zookeeper/localhost", keytab)
             + $"Password {{ org.apache.zookeeper.server.auth.DigestLoginModule required username=\"alice\" password=\"{Canary}\"; }};\n";
         foreach ((string section, string principal) in ((string, string)[])[("Alice", "alice"), ("Broker", "kafka/b1"), ("Admin", "admin")])
             jaas += KerberosRealm.JaasSection(section, principal, await realm.AddAsync(principal, cancellationToken: Cancellation));
@@ -51,7 +51,7 @@ public sealed class KerberosServerTests
             """;
         Assert.True(clients.Output == expected, $"{clients.Everything}\n{server.Process.Output}");
         if (own)
-            await RejectsWithoutLeakingAsync(server, keyTable);
+            await RejectsWithoutLeakingAsync(server, keytab);
     }
 
     [Theory]
@@ -61,8 +61,8 @@ public sealed class KerberosServerTests
     {
         await using KerberosRealm realm = await KerberosRealm.StartAsync(Cancellation);
         using TempDirectory home = new();
-        string keyTable = await realm.AddAsync("zookeeper/localhost", cancellationToken: Cancellation);
-        await File.WriteAllTextAsync(home.Combine("jaas"), KerberosRealm.JaasSection("Server", principal, keyTable + suffix), Cancellation);
+        string keytab = await realm.AddAsync("zookeeper/localhost", cancellationToken: Cancellation);
+        await File.WriteAllTextAsync(home.Combine("jaas"), KerberosRealm.JaasSection("Server", principal, keytab + suffix), Cancellation);
 
         InvalidOperationException failure = await Assert.ThrowsAsync<InvalidOperationException>(async () =>
         {
@@ -91,7 +91,7 @@ public sealed class KerberosServerTests
         },
     };
 
-    private static async Task RejectsWithoutLeakingAsync(ServerProcess server, string keyTable)
+    private static async Task RejectsWithoutLeakingAsync(ServerProcess server, string keytab)
     {
         IPEndPoint endpoint = new(IPAddress.Loopback, server.Port);
         using (RawClient anonymous = await RawClient.ConnectAsync(endpoint, 60_000))
@@ -113,7 +113,7 @@ public sealed class KerberosServerTests
         shown += process.Output + process.Error;
 
         // A keytab entry ends with the key and a four-byte version.
-        byte[] key = (await File.ReadAllBytesAsync(keyTable, Cancellation))[^20..^4];
+        byte[] key = (await File.ReadAllBytesAsync(keytab, Cancellation))[^20..^4];
         Assert.All(
             [Canary, Convert.ToHexString(key), Convert.ToBase64String(key)],
             secret => Assert.DoesNotContain(secret, shown, StringComparison.OrdinalIgnoreCase));

@@ -13,8 +13,8 @@ public sealed class LockParentTests
     [Fact]
     public async Task Curator_and_kazoo_share_locks_whose_parents_are_deleted_and_recreated()
     {
-        await using RecipeScene scene = await RecipeScene.SetAsync(apache: true, Peer.Curator, Peer.Kazoo);
-        (CoordinationClient client, RecipePeer curator, RecipePeer kazoo) = (scene.Client, scene[0], scene[1]);
+        await using MixedRecipeFixture fixture = await MixedRecipeFixture.SetAsync(apache: true, Peer.Curator, Peer.Kazoo);
+        (CoordinationClient client, RecipePeer curator, RecipePeer kazoo) = (fixture.Client, fixture[0], fixture[1]);
 
         // The peers create two lock parents. The Coordination client creates two more, under which the peers then queue.
         foreach ((RecipePeer peer, string name) in new[] { (curator, "curator"), (kazoo, "kazoo") })

@@ -15,12 +15,12 @@ internal sealed class MixedHistory(string root, int seed)
 {
     private const int Places = 40;
     private const long Ttl = 50_000_000;
-    private const int ChangesPerLook = 10;
+    private const int ChangesPerCheck = 10;
     private const int ChangesPerLeftover = 7;
     private readonly Random _random = new(seed);
     private readonly Dictionary<string, Expected> _expected = new(StringComparer.Ordinal);
     private readonly HashSet<string> _leftovers = new(StringComparer.Ordinal);
-    private Attempt? _doubtful;
+    private Attempt? _unknown;
     private long _lastZxid;
 
     /// <summary>Changes acknowledged so far.</summary>
@@ -49,7 +49,7 @@ internal sealed class MixedHistory(string root, int seed)
             {
                 await ChangeAsync(client, $"{root}/p{_random.Next(Places)}");
                 Acknowledged++;
-                if (Acknowledged % ChangesPerLook == 0)
+                if (Acknowledged % ChangesPerCheck == 0)
                     await RequireUsageAsync(client, $"after {Acknowledged} changes, seed {seed}");
                 if (Acknowledged % ChangesPerLeftover == 0)
                     await LeaveAsync(client, $"{Acknowledged:D8}");
@@ -71,8 +71,8 @@ internal sealed class MixedHistory(string root, int seed)
             Expected? expected = _expected.GetValueOrDefault(path);
             if (found != expected)
             {
-                Assert.True(path == _doubtful?.Path, $"{where}: {path} is {found}, was acknowledged as {expected}");
-                Expected? other = _doubtful!.Outcome(found?.Mzxid ?? 0);
+                Assert.True(path == _unknown?.Path, $"{where}: {path} is {found}, was acknowledged as {expected}");
+                Expected? other = _unknown!.Outcome(found?.Mzxid ?? 0);
                 Assert.True(found == other, $"{where}: {path} is {found}, neither {expected} nor {other}");
                 Assert.True(found is null || found.Mzxid == expected?.Mzxid || found.Mzxid > _lastZxid, $"{where}: {path} was changed by {found?.Mzxid:x}, before {_lastZxid:x}");
             }
@@ -80,7 +80,7 @@ internal sealed class MixedHistory(string root, int seed)
             Settle(path, found);
         }
 
-        _doubtful = null;
+        _unknown = null;
         RawReply children = await client.CallAsync(OpCode.GetChildren, new GetChildrenRequest(root, Watch: false));
         Assert.Equal(_expected.Count, children.As<GetChildrenResponse>().Children!.Count);
         await RequireUsageAsync(client, where);
@@ -165,11 +165,11 @@ internal sealed class MixedHistory(string root, int seed)
     private async Task TryAsync<TRequest>(RawClient client, OpCode operation, TRequest request, Attempt attempt)
         where TRequest : IJuteRecord<TRequest>
     {
-        _doubtful = attempt;
+        _unknown = attempt;
         RawReply reply = await MustAsync(client, operation, request);
         _lastZxid = reply.Header.Zxid;
         Settle(attempt.Path, attempt.Outcome(_lastZxid));
-        _doubtful = null;
+        _unknown = null;
     }
 
     private void Settle(string path, Expected? state)

@@ -44,8 +44,8 @@ internal sealed class PeerServer : IAsyncDisposable
     {
         if (kind == PeerServerKind.Embedded)
         {
-            EmbeddedServer ours = await EmbeddedServer.StartAsync();
-            return new(ours, ours.ConnectionString);
+            EmbeddedServer coordination = await EmbeddedServer.StartAsync();
+            return new(coordination, coordination.ConnectionString);
         }
 
         ServerProcess server = kind == PeerServerKind.Apache ? await ApacheServer.StartAsync() : await CoordinationProcess.StartAsync();

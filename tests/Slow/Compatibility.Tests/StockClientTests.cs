@@ -75,25 +75,25 @@ public sealed class StockClientTests
         await using RunningProcess shell = RunningProcess.Start(Peers.CClient, [server.ConnectionString]);
 
         // This shell prints results from callbacks, so each command is sent only after the previous result.
-        await AnswersAsync(shell, "", "Watcher SESSION_EVENT state = CONNECTED_STATE");
-        await AnswersAsync(shell, "create /c\n", "Creating [/c] node", "[/c]: rc = 0");
-        await AnswersAsync(shell, "create +e /c/ephemeral\n", "[/c/ephemeral]: rc = 0");
-        await AnswersAsync(shell, "create +s /c/s-\n", "[/c/s-]: rc = 0", "name = /c/s-0000000001");
-        await AnswersAsync(shell, "set /c data\n", "/c: rc = 0 Stat:");
-        await AnswersAsync(shell, "get /c\n", "value_len = 4");
-        await AnswersAsync(shell, "ls /c\n", "s-0000000001");
-        await AnswersAsync(shell, "exists /nowhere\n", "Error -101 for /nowhere");
-        await AnswersAsync(shell, "delete /c\n", "/c: rc = -111");
+        await AssertResponseAsync(shell, "", "Watcher SESSION_EVENT state = CONNECTED_STATE");
+        await AssertResponseAsync(shell, "create /c\n", "Creating [/c] node", "[/c]: rc = 0");
+        await AssertResponseAsync(shell, "create +e /c/ephemeral\n", "[/c/ephemeral]: rc = 0");
+        await AssertResponseAsync(shell, "create +s /c/s-\n", "[/c/s-]: rc = 0", "name = /c/s-0000000001");
+        await AssertResponseAsync(shell, "set /c data\n", "/c: rc = 0 Stat:");
+        await AssertResponseAsync(shell, "get /c\n", "value_len = 4");
+        await AssertResponseAsync(shell, "ls /c\n", "s-0000000001");
+        await AssertResponseAsync(shell, "exists /nowhere\n", "Error -101 for /nowhere");
+        await AssertResponseAsync(shell, "delete /c\n", "/c: rc = -111");
         await shell.WriteInputAsync("quit\n");
         await shell.WaitForExitAsync(Cancellation);
         Assert.Equal(0, shell.ExitCode);
     }
 
-    private static async Task AnswersAsync(RunningProcess shell, string command, params string[] answers)
+    private static async Task AssertResponseAsync(RunningProcess shell, string command, params string[] responses)
     {
         await shell.WriteInputAsync(command);
-        foreach (string answer in answers)
-            await shell.WaitForTextAsync(answer, Hang.Limit, Cancellation);
+        foreach (string response in responses)
+            await shell.WaitForTextAsync(response, Hang.Limit, Cancellation);
     }
 
     internal static async Task<string> ShellAsync(ServerProcess server, params string[] commands)

@@ -10,7 +10,7 @@ namespace Coordination.Compatibility.Tests;
 /// </summary>
 internal static partial class Transcript
 {
-    private const int MostMilliseconds = 10_000;
+    private const int MaxMilliseconds = 10_000;
 
     public static string Normalize(string output, int port)
     {
@@ -24,8 +24,8 @@ internal static partial class Transcript
         // The shell prints "WATCHER::" and the event separately, so another thread's output can come between them.
         text = Events().Replace(text, "").Replace("WATCHER::", "", StringComparison.Ordinal);
         text = BlankLines().Replace(text, "\n");
-        IEnumerable<string> told = events.Select(static found => found.Groups["event"].Value).Where(static line => !OwnEvent().IsMatch(line));
-        return $"{text.Trim()}\n--- events\n{string.Join('\n', told)}";
+        IEnumerable<string> reported = events.Select(static found => found.Groups["event"].Value).Where(static line => !OwnEvent().IsMatch(line));
+        return $"{text.Trim()}\n--- events\n{string.Join('\n', reported)}";
     }
 
     /// <summary>Replaces an identifier with a stable name. Zero is kept.</summary>
@@ -40,25 +40,25 @@ internal static partial class Transcript
     [GeneratedRegex(
         "^(SLF4J|Connecting to|Welcome to|JLine|[0-9-]+ [0-9:,]+.*ZOO_[A-Z]+|ZooKeeper CLI version).*\n",
         RegexOptions.Multiline | RegexOptions.ExplicitCapture,
-        MostMilliseconds)]
+        MaxMilliseconds)]
     private static partial Regex Noise();
 
     [GeneratedRegex(
-        "(Mon|Tue|Wed|Thu|Fri|Sat|Sun) [A-Z][a-z]{2} +[0-9]+ [0-9:]+ ([A-Z]+ )?[0-9]{4}|time = -?[0-9]+ msec", RegexOptions.ExplicitCapture, MostMilliseconds)]
+        "(Mon|Tue|Wed|Thu|Fri|Sat|Sun) [A-Z][a-z]{2} +[0-9]+ [0-9:]+ ([A-Z]+ )?[0-9]{4}|time = -?[0-9]+ msec", RegexOptions.ExplicitCapture, MaxMilliseconds)]
     private static partial Regex Times();
 
     [GeneratedRegex(
         "(?<key>(Zxid|ephemeralOwner|session id) *= *|owner=|session id: )(?<value>(0x)?[0-9a-f]+)",
         RegexOptions.IgnoreCase | RegexOptions.ExplicitCapture,
-        MostMilliseconds)]
+        MaxMilliseconds)]
     private static partial Regex Identifiers();
 
-    [GeneratedRegex("(?<event>WatchedEvent .*)", RegexOptions.ExplicitCapture, MostMilliseconds)]
+    [GeneratedRegex("(?<event>WatchedEvent .*)", RegexOptions.ExplicitCapture, MaxMilliseconds)]
     private static partial Regex Events();
 
-    [GeneratedRegex("state:(Closed|Disconnected) ", RegexOptions.ExplicitCapture, MostMilliseconds)]
+    [GeneratedRegex("state:(Closed|Disconnected) ", RegexOptions.ExplicitCapture, MaxMilliseconds)]
     private static partial Regex OwnEvent();
 
-    [GeneratedRegex("\n\\s*\n", RegexOptions.None, MostMilliseconds)]
+    [GeneratedRegex("\n\\s*\n", RegexOptions.None, MaxMilliseconds)]
     private static partial Regex BlankLines();
 }

@@ -120,7 +120,7 @@ public sealed class TranscriptTests
             from = end;
         }
 
-        Assert.Contains(transcript, static answer => answer.Contains("rc = 0", StringComparison.Ordinal));
+        Assert.Contains(transcript, static response => response.Contains("rc = 0", StringComparison.Ordinal));
         await shell.WriteInputAsync("quit\n");
         await shell.WaitForExitAsync(Cancellation);
         transcript.Add(Transcript.Normalize(shell.Output, server.Port));

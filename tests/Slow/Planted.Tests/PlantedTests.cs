@@ -26,7 +26,7 @@ public sealed class PlantedTests
         [37] = ServiceScenarios.ReadersStay,
         [41] = DiskScenarios.LostDisk,
         [42] = ServiceScenarios.MovedAway,
-        [45] = SessionScenarios.Strangers,
+        [45] = SessionScenarios.WrongSessionPasswords,
         [46] = ServiceScenarios.Quotas,
         [47] = SessionScenarios.FullSessions,
         [48] = SessionScenarios.RepeatedReconnects,
@@ -91,7 +91,7 @@ public sealed class PlantedTests
             RunResult whole = new SimulationRun(seed).Run();
             RunResult smallest = new Shrinker(RunPlan.Draw(seed), TimeSpan.FromMinutes(1)).Shrink();
             Assert.Equal(whole.Failure!.Rule, smallest.Failure?.Rule);
-            Assert.InRange(smallest.World.Decisions.Made.Count, 0, 60);
+            Assert.InRange(smallest.Cluster.Decisions.Executed.Count, 0, 60);
         }
         finally
         {

@@ -83,9 +83,9 @@ public sealed class ServerTests(Launcher launcher) : IDisposable
         Directory.CreateDirectory(_directory.Combine("version-2"));
         await ProcessRunner.CheckAsync("mkfifo", [_directory.Combine("version-2/snapshot.1")]);
 
-        string refusal = await launcher.RunAsync(Target.LinuxWithoutStatx, Refused, "serve", _directory.Path);
+        string rejection = await launcher.RunAsync(Target.LinuxWithoutStatx, Refused, "serve", _directory.Path);
 
-        Assert.Contains("not a regular file", refusal, StringComparison.Ordinal);
+        Assert.Contains("not a regular file", rejection, StringComparison.Ordinal);
     }
 
     [Theory]

@@ -25,9 +25,9 @@ public sealed class CutOffServerTests
     private const int SyncLimit = 300;
 
     /// <summary>The maximum number of setup attempts. An attempt fails if a holder loses its lock before the partition starts.</summary>
-    private const int MostScenes = 5;
+    private const int MaxAttempts = 5;
 
-    private static readonly TimeSpan RivalTimeout = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan CompetitorTimeout = TimeSpan.FromSeconds(60);
 
     [Theory]
     [InlineData(MemberKind.Current, false)]
@@ -60,22 +60,22 @@ public sealed class CutOffServerTests
         MemberProcess leader = await ensemble.ServesAsync(Cancellation);
         MemberProcess home = leads ? leader : ensemble.Members.First(member => member != leader);
         string others = string.Join(',', ensemble.Members.Where(member => member != home).Select(static member => member.ConnectionString));
-        await using CoordinationClient rival = await Clients.ConnectAsync(others, RivalTimeout, Cancellation);
-        await using Trial trial = await PrepareTrialAsync(rival, home.ConnectionString);
+        await using CoordinationClient competitor = await Clients.ConnectAsync(others, CompetitorTimeout, Cancellation);
+        await using Trial trial = await PrepareTrialAsync(competitor, home.ConnectionString);
         await network.SeparateAsync(home.Id);
 
         // Otherwise the followers would notice the partition no sooner than the leader does.
         if (leads)
             await network.CloseConnectionsToAsync(home.Id);
 
-        TimeSpan[] acquired = await Task.WhenAll(trial.Rivals).WaitAsync(Hang.Limit, Cancellation);
-        await trial.NaiveRival.WaitAsync(Hang.Limit, Cancellation);
-        await trial.Naive.AnswerAsync(Cancellation).WaitAsync(Hang.Limit, Cancellation);
+        TimeSpan[] acquired = await Task.WhenAll(trial.Competitors).WaitAsync(Hang.Limit, Cancellation);
+        await trial.NaiveCompetitor.WaitAsync(Hang.Limit, Cancellation);
+        await trial.Naive.WaitForResponseAsync(Cancellation).WaitAsync(Hang.Limit, Cancellation);
         bool naiveBelieved = trial.Naive.SafeFor > TimeSpan.Zero;
 
         // A lost token that fires late is already a violation. The test waits only to report the delay.
         await Task.WhenAll(trial.Holders.Select(static one => one.FiresAsync()));
-        (Held[] held, TimeSpan cutOff) = (trial.Holders, trial.LookedAt);
+        (Held[] held, TimeSpan cutOff) = (trial.Holders, trial.CheckedAt);
         TimeSpan?[] margins = [.. held.Zip(acquired, static (one, at) => at - one.Fired)];
         TestReport.Line(
             $"local deadline on a {(leads ? "leader" : "follower")} of {kind} without its quorum: {held.Length} holders,"
@@ -90,12 +90,12 @@ public sealed class CutOffServerTests
     }
 
     /// <summary>Retries the setup, because a half-second stall can legitimately end these short sessions before the test begins.</summary>
-    private static async Task<Trial> PrepareTrialAsync(CoordinationClient rival, string server)
+    private static async Task<Trial> PrepareTrialAsync(CoordinationClient competitor, string server)
     {
         for (int number = 1; ; number++)
         {
-            Trial trial = await Trial.SetAsync(rival, server, number);
-            if (trial.IsWhole() || number == MostScenes)
+            Trial trial = await Trial.SetAsync(competitor, server, number);
+            if (trial.IsWhole() || number == MaxAttempts)
                 return trial;
             await trial.DisposeAsync();
         }
@@ -112,53 +112,53 @@ public sealed class CutOffServerTests
         return held;
     }
 
-    private static async Task<TimeSpan> AcquireAsync(CoordinationClient rival, ZnodePath path, bool isTerm)
+    private static async Task<TimeSpan> AcquireAsync(CoordinationClient competitor, ZnodePath path, bool isTerm)
     {
         if (isTerm)
-            await rival.CreateLeaderLatch(path).WaitForLeadershipAsync(Cancellation);
+            await competitor.CreateLeaderLatch(path).WaitForLeadershipAsync(Cancellation);
         else
-            await rival.CreateLock(path).AcquireAsync(cancellationToken: Cancellation);
+            await competitor.CreateLock(path).AcquireAsync(cancellationToken: Cancellation);
         return BootClock.Now;
     }
 
-    private static Task AwaitQueueAsync(CoordinationClient rival, ZnodePath path, CancellationToken cancellationToken) =>
-        rival.WaitForChildrenAsync(path, static names => names?.Count == 2, cancellationToken);
+    private static Task AwaitQueueAsync(CoordinationClient competitor, ZnodePath path, CancellationToken cancellationToken) =>
+        competitor.WaitForChildrenAsync(path, static names => names?.Count == 2, cancellationToken);
 
     /// <summary>
     /// The lock holders on the server that will be partitioned. For each lock, a second client waits on one of the other servers.
     /// </summary>
-    private sealed record Trial(NaiveHolder Naive, Task<TimeSpan> NaiveRival, Held[] Holders, Task<TimeSpan>[] Rivals) : IAsyncDisposable
+    private sealed record Trial(NaiveHolder Naive, Task<TimeSpan> NaiveCompetitor, Held[] Holders, Task<TimeSpan>[] Competitors) : IAsyncDisposable
     {
         /// <summary>The time of the last check that no holder has lost its lock.</summary>
-        public TimeSpan LookedAt { get; private set; }
+        public TimeSpan CheckedAt { get; private set; }
 
-        public static async Task<Trial> SetAsync(CoordinationClient rival, string server, int number)
+        public static async Task<Trial> SetAsync(CoordinationClient competitor, string server, int number)
         {
             Random random = new(TestSeed.Value + number);
             ZnodePath naivePath = $"/naive-{number}";
-            await rival.CreateAsync(naivePath, cancellationToken: Cancellation);
+            await competitor.CreateAsync(naivePath, cancellationToken: Cancellation);
             NaiveHolder naive = await NaiveHolder.AcquireAsync(server, naivePath, TimeSpan.FromSeconds(4));
-            Held[] held = await Task.WhenAll(Enumerable.Range(0, ProofCounts.CutOffHolders)
+            Held[] held = await Task.WhenAll(Enumerable.Range(0, WorkloadSizes.CutOffHolders)
                 .Select(index => HoldAsync(
                     server, $"/cut-off-{number}-{index}", isTerm: index % 2 == 1, TimeSpan.FromSeconds(2 + (2 * random.NextDouble())))));
-            Task<TimeSpan>[] rivals = [.. held.Select(one => AcquireAsync(rival, one.Path, one.IsTerm))];
-            Task<TimeSpan> naiveRival = AcquireAsync(rival, naivePath, isTerm: false);
+            Task<TimeSpan>[] competitors = [.. held.Select(one => AcquireAsync(competitor, one.Path, one.IsTerm))];
+            Task<TimeSpan> naiveCompetitor = AcquireAsync(competitor, naivePath, isTerm: false);
             using (var queued = CancellationTokenSource.CreateLinkedTokenSource(Cancellation))
             {
                 // If the holder has already lost its session, the waiter acquires at once and the queue never has two entries.
-                await Task.WhenAll(held.Zip(rivals, (one, other) => Task.WhenAny(other, AwaitQueueAsync(rival, one.Path, queued.Token)).Unwrap()));
+                await Task.WhenAll(held.Zip(competitors, (one, other) => Task.WhenAny(other, AwaitQueueAsync(competitor, one.Path, queued.Token)).Unwrap()));
                 await queued.CancelAsync();
             }
 
             await Task.Delay(random.Next(1000), Cancellation);
-            return new Trial(naive, naiveRival, held, rivals);
+            return new Trial(naive, naiveCompetitor, held, competitors);
         }
 
         /// <summary>Returns whether every holder still has its lock.</summary>
         public bool IsWhole()
         {
-            LookedAt = BootClock.Now;
-            return !NaiveRival.IsCompleted && Array.TrueForAll(Holders, static one => one.Fired is null);
+            CheckedAt = BootClock.Now;
+            return !NaiveCompetitor.IsCompleted && Array.TrueForAll(Holders, static one => one.Fired is null);
         }
 
         public async ValueTask DisposeAsync()

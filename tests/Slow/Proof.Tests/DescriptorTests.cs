@@ -20,11 +20,11 @@ public sealed class DescriptorTests
 
         int limit = server.Descriptors() + Spare;
         await LimitAsync(server, $"{limit}:20000");
-        List<RawClient> crowd = [];
+        List<RawClient> load = [];
         try
         {
             for (int i = 0; i < 10 * Spare; i++)
-                crowd.Add(await RawClient.DialAsync(endpoint));
+                load.Add(await RawClient.DialAsync(endpoint));
             await Eventually.HoldsAsync(
                 () => server.LogLines().Any(static line => line.Contains("Out of file descriptors", StringComparison.Ordinal)),
                 () => server.Describe());
@@ -37,13 +37,13 @@ public sealed class DescriptorTests
 
             // Once descriptors are available, the waiting connections are served without reconnecting.
             await LimitAsync(server, "20000:20000");
-            ConnectResponse late = await crowd[^1].HandshakeAsync(new ConnectRequest(0, 0, 10_000, 0, new byte[16], false));
+            ConnectResponse late = await load[^1].HandshakeAsync(new ConnectRequest(0, 0, 10_000, 0, new byte[16], false));
             Assert.NotEqual(0, late.SessionId);
             TestReport.Line($"descriptors: {10 * Spare} connections for {Spare} descriptors; 50 writes served meanwhile, {used.TotalMilliseconds:f0} ms of processor time");
         }
         finally
         {
-            crowd.ForEach(static client => client.Dispose());
+            load.ForEach(static client => client.Dispose());
         }
     }
 

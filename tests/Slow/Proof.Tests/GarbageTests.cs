@@ -26,7 +26,7 @@ public sealed class GarbageTests
     /// The log lines allowed per wave of connections. Each kind of problem is logged when it starts and summarized when it ends, and some
     /// span two log intervals.
     /// </summary>
-    private const int MostLogLines = 40;
+    private const int MaxLogLines = 40;
 
     private static readonly TimeSpan SilenceLimit = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(3);
@@ -44,20 +44,20 @@ public sealed class GarbageTests
         int descriptorsBefore = server.Descriptors();
 
         var waves = new List<GarbageWave>();
-        for (int wave = 0; wave < ProofCounts.GarbageWaves; wave++)
+        for (int wave = 0; wave < WorkloadSizes.GarbageWaves; wave++)
             waves.Add(await WaveAsync(server, gauge, descriptorsBefore, before));
-        ClientFigures figures = await client.StopAsync();
+        ClientStatistics statistics = await client.StopAsync();
 
         string[] lines = server.LogLines()[linesBefore..];
         foreach (GarbageWave wave in waves)
             TestReport.Line($"garbage: {string.Join("; ", wave.Reports)}; memory {MemoryGauge.MiB(wave.Peak):f0} MiB peak, {MemoryGauge.MiB(wave.After):f0} after");
-        TestReport.Line($"garbage: client {figures}; server memory {MemoryGauge.MiB(before):f0} MiB before all; {lines.Length} log lines in {waves.Count} waves");
+        TestReport.Line($"garbage: client {statistics}; server memory {MemoryGauge.MiB(before):f0} MiB before all; {lines.Length} log lines in {waves.Count} waves");
         TimeSpan stalled = 2 * machine.Longest;
         Assert.All(waves, wave => AssertCut(wave, stalled));
-        AssertClientWasServed(figures, stalled);
-        AssertMemory(before, waves.Max(wave => wave.Peak), waves[^1].After, ProofCounts.SilentSockets + (3 * ProofCounts.GarbagePeers) + ProofCounts.DrippingPeers);
+        AssertClientWasServed(statistics, stalled);
+        AssertMemory(before, waves.Max(wave => wave.Peak), waves[^1].After, WorkloadSizes.SilentSockets + (3 * WorkloadSizes.GarbagePeers) + WorkloadSizes.DrippingPeers);
         Assert.True(waves[^1].After <= waves[0].After + GrowthPerWaves, "The server's memory grows with each wave.");
-        AssertSaidOnce(lines, waves.Count);
+        AssertLoggedOnce(lines, waves.Count);
     }
 
     [Fact]
@@ -72,70 +72,70 @@ public sealed class GarbageTests
         int descriptorsBefore = server.Descriptors();
         int sessionsBefore = await SessionsAsync(server);
 
-        await using var crowd = WorkerProcess.Start(
-            "idle", $"server={server.ConnectionString}", $"count={ProofCounts.IdleSessions}", $"session-timeout={ProofCounts.IdleSessionTimeout}");
-        await crowd.Process.WaitForLineAsync(line => string.Equals(line.TrimEnd(), IdleSessions.ReadyLine, StringComparison.Ordinal), Hang.Limit, Cancellation);
-        string alive = await crowd.Process.WaitForLineAsync(
+        await using var load = WorkerProcess.Start(
+            "idle", $"server={server.ConnectionString}", $"count={WorkloadSizes.IdleSessions}", $"session-timeout={WorkloadSizes.IdleSessionTimeout}");
+        await load.Process.WaitForLineAsync(line => string.Equals(line.TrimEnd(), IdleSessions.ReadyLine, StringComparison.Ordinal), Hang.Limit, Cancellation);
+        string alive = await load.Process.WaitForLineAsync(
             static line => line.Split(' ') is ["alive", _, "replies", var replies]
-                && long.Parse(replies, CultureInfo.InvariantCulture) >= (long)ProofCounts.IdleSessions * ProofCounts.IdlePings,
+                && long.Parse(replies, CultureInfo.InvariantCulture) >= (long)WorkloadSizes.IdleSessions * WorkloadSizes.IdlePings,
             Hang.Limit,
             Cancellation);
-        Assert.StartsWith($"alive {ProofCounts.IdleSessions} ", alive, StringComparison.Ordinal);
+        Assert.StartsWith($"alive {WorkloadSizes.IdleSessions} ", alive, StringComparison.Ordinal);
         long peak = gauge.TakePeak();
 
         // The process is killed, so its sessions all expire at once instead of being closed.
-        await crowd.DisposeAsync();
+        await load.DisposeAsync();
         await Eventually.HoldsAsync(() => server.Descriptors() <= descriptorsBefore + 8, () => $"{server.Descriptors()} descriptors");
         await Eventually.HoldsAsync(async () => await SessionsAsync(server) <= sessionsBefore, server.Describe);
         long stormPeak = gauge.TakePeak();
         long after = await SettledMemoryAsync(server, before + SlackBytes);
-        ClientFigures figures = await client.StopAsync();
+        ClientStatistics statistics = await client.StopAsync();
 
         TestReport.Line(
-            $"idle sessions: {alive.Trim()}; client {figures}; server memory {MemoryGauge.MiB(before):f0} MiB before, {MemoryGauge.MiB(peak):f0} with"
-            + $" {ProofCounts.IdleSessions} sessions, {MemoryGauge.MiB(stormPeak):f0} while they expired, {MemoryGauge.MiB(after):f0} after");
-        AssertClientWasServed(figures, 2 * machine.Longest);
-        AssertMemory(before, Math.Max(peak, stormPeak), after, ProofCounts.IdleSessions);
+            $"idle sessions: {alive.Trim()}; client {statistics}; server memory {MemoryGauge.MiB(before):f0} MiB before, {MemoryGauge.MiB(peak):f0} with"
+            + $" {WorkloadSizes.IdleSessions} sessions, {MemoryGauge.MiB(stormPeak):f0} while they expired, {MemoryGauge.MiB(after):f0} after");
+        AssertClientWasServed(statistics, 2 * machine.Longest);
+        AssertMemory(before, Math.Max(peak, stormPeak), after, WorkloadSizes.IdleSessions);
     }
 
     private static async Task<int> SessionsAsync(CoordinationProcess server)
     {
-        string figures = await FourLetterWord.SendCommandAsync(server.Port, "mntr", Cancellation);
-        return figures.Split('\n').Select(static line => line.Split('\t')).Where(static line => line[0] == "zk_global_sessions")
+        string statistics = await FourLetterWord.SendCommandAsync(server.Port, "mntr", Cancellation);
+        return statistics.Split('\n').Select(static line => line.Split('\t')).Where(static line => line[0] == "zk_global_sessions")
             .Select(static line => int.Parse(line[1], CultureInfo.InvariantCulture)).Single();
     }
 
     private static async Task<GarbageWave> WaveAsync(CoordinationProcess server, MemoryGauge gauge, int descriptorsBefore, long before)
     {
-        await using var silent = WorkerProcess.Start("silent", $"server={server.ConnectionString}", $"count={ProofCounts.SilentSockets}");
+        await using var silent = WorkerProcess.Start("silent", $"server={server.ConnectionString}", $"count={WorkloadSizes.SilentSockets}");
         await using var garbage = WorkerProcess.Start(
-            "garbage", $"server={server.ConnectionString}", $"count={ProofCounts.GarbagePeers}", $"dripping={ProofCounts.DrippingPeers}",
+            "garbage", $"server={server.ConnectionString}", $"count={WorkloadSizes.GarbagePeers}", $"dripping={WorkloadSizes.DrippingPeers}",
             $"seed={TestSeed.Value}", $"max-frame={MaxFrame}");
-        CrowdReport[] reports = [.. await ReportsAsync(silent, 1), .. await ReportsAsync(garbage, 4)];
+        LoadReport[] reports = [.. await ReportsAsync(silent, 1), .. await ReportsAsync(garbage, 4)];
         long peak = gauge.TakePeak();
         await Eventually.HoldsAsync(() => server.Descriptors() <= descriptorsBefore + 8, () => $"{server.Descriptors()} descriptors");
         return new GarbageWave(reports, peak, await SettledMemoryAsync(server, before + SlackBytes));
     }
 
-    private static async Task<CrowdReport[]> ReportsAsync(WorkerProcess crowd, int count)
+    private static async Task<LoadReport[]> ReportsAsync(WorkerProcess load, int count)
     {
-        await crowd.Process.WaitForExitAsync(Cancellation);
-        CrowdReport[] reports =
+        await load.Process.WaitForExitAsync(Cancellation);
+        LoadReport[] reports =
         [
-            .. crowd.Process.Output.Split('\n')
-                .Where(line => line.StartsWith(CrowdReport.Prefix, StringComparison.Ordinal))
-                .Select(CrowdReport.FromLine),
+            .. load.Process.Output.Split('\n')
+                .Where(line => line.StartsWith(LoadReport.Prefix, StringComparison.Ordinal))
+                .Select(LoadReport.FromLine),
         ];
-        Assert.True(reports.Length == count, $"{crowd.Process.Output}\n{crowd.Process.Error}");
+        Assert.True(reports.Length == count, $"{load.Process.Output}\n{load.Process.Error}");
         return reports;
     }
 
     /// <summary>Returns the server's memory after giving it time to shrink. An idle runtime collects only when it next allocates.</summary>
     private static async Task<long> SettledMemoryAsync(CoordinationProcess server, long goal)
     {
-        using var looks = new PeriodicTimer(TimeSpan.FromMilliseconds(500));
+        using var checks = new PeriodicTimer(TimeSpan.FromMilliseconds(500));
         for (int i = 0; i < 60 && server.ResidentBytes() > goal; i++)
-            await looks.WaitForNextTickAsync(Cancellation);
+            await checks.WaitForNextTickAsync(Cancellation);
         return server.ResidentBytes();
     }
 
@@ -145,18 +145,18 @@ public sealed class GarbageTests
     private static void AssertCut(GarbageWave wave, TimeSpan stalled)
     {
         Assert.All(wave.Reports, report => Assert.True(report.Left == 0 && report.Unopened == 0, $"{report}"));
-        TimeSpan least = SilenceLimit - TimeSpan.FromSeconds(1) - stalled;
-        Assert.InRange(wave.Reports[0].Shortest, least, SilenceLimit + TimeSpan.FromSeconds(4) + stalled);
-        Assert.InRange(wave.Reports[0].Longest, least, SilenceLimit + TimeSpan.FromSeconds(6) + stalled);
+        TimeSpan min = SilenceLimit - TimeSpan.FromSeconds(1) - stalled;
+        Assert.InRange(wave.Reports[0].Shortest, min, SilenceLimit + TimeSpan.FromSeconds(4) + stalled);
+        Assert.InRange(wave.Reports[0].Longest, min, SilenceLimit + TimeSpan.FromSeconds(6) + stalled);
     }
 
-    private static void AssertClientWasServed(ClientFigures figures, TimeSpan stalled)
+    private static void AssertClientWasServed(ClientStatistics statistics, TimeSpan stalled)
     {
-        Assert.True(figures.Operations.Count > 100, $"{figures}");
-        double longest = Math.Max(figures.Operations.Longest, figures.Watches.Longest);
+        Assert.True(statistics.Operations.Count > 100, $"{statistics}");
+        double longest = Math.Max(statistics.Operations.Longest, statistics.Watches.Longest);
         Assert.True(
             longest < (LongestWait + stalled).TotalMilliseconds,
-            $"{figures}, {stalled.TotalMilliseconds:f0} ms allowed for machine stalls");
+            $"{statistics}, {stalled.TotalMilliseconds:f0} ms allowed for machine stalls");
     }
 
     private static void AssertMemory(long before, long peak, long after, int connections)
@@ -165,14 +165,14 @@ public sealed class GarbageTests
         Assert.True(after <= before + SlackBytes, $"{MemoryGauge.MiB(before)} MiB before, {MemoryGauge.MiB(after)} after.");
     }
 
-    private static void AssertSaidOnce(string[] lines, int waves)
+    private static void AssertLoggedOnce(string[] lines, int waves)
     {
         // Each session that ends logs exactly one line. All other messages are rate-limited.
         ILookup<bool, string> byKind = lines.ToLookup(static line => line.Contains("[301] Session 0x", StringComparison.Ordinal));
         Assert.Distinct(byKind[true].Select(static line => line.Split("Session ")[1].Split(' ')[0]));
         lines = [.. byKind[false]];
         Assert.NotEmpty(lines);
-        Assert.True(lines.Length <= MostLogLines * waves, $"{lines.Length} lines, starting with: {string.Join('\n', lines.Take(60))}");
+        Assert.True(lines.Length <= MaxLogLines * waves, $"{lines.Length} lines, starting with: {string.Join('\n', lines.Take(60))}");
     }
 }
 
@@ -180,4 +180,4 @@ public sealed class GarbageTests
 /// <param name="Reports">The result of each group of connections, with the silent ones first.</param>
 /// <param name="Peak">The server's peak memory.</param>
 /// <param name="After">The server's memory afterwards.</param>
-internal sealed record GarbageWave(IReadOnlyList<CrowdReport> Reports, long Peak, long After);
+internal sealed record GarbageWave(IReadOnlyList<LoadReport> Reports, long Peak, long After);

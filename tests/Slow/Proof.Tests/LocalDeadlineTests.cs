@@ -19,7 +19,7 @@ public sealed class LocalDeadlineTests
     /// <summary>
     /// The maximum number of attempts per trial. A trial is repeated if the lost token fires before the network fault begins.
     /// </summary>
-    private const int MostTrials = 4;
+    private const int MaxTrials = 4;
 
     /// <summary>
     /// The safety margin is max(1 s, a quarter of the timeout), so a timeout under 2 s would leave too little usable time.
@@ -68,15 +68,15 @@ public sealed class LocalDeadlineTests
         var outcomes = new ConcurrentBag<DeadlineOutcome>();
         using var machine = new StallGauge();
         await Parallel.ForEachAsync(
-            Enumerable.Range(0, ProofCounts.BlackHoles),
-            new ParallelOptions { MaxDegreeOfParallelism = ProofCounts.BlackHolesAtOnce, CancellationToken = Cancellation },
+            Enumerable.Range(0, WorkloadSizes.BlackHoles),
+            new ParallelOptions { MaxDegreeOfParallelism = WorkloadSizes.BlackHolesAtOnce, CancellationToken = Cancellation },
             async (number, cancel) =>
             {
                 var plan = DeadlinePlan.Draw(new Random(seed + number), Timeouts);
 
                 // A half-second stall can legitimately fire the lost token before the network fault. Such a trial is inconclusive and is
                 // repeated.
-                for (int trial = 1; trial <= MostTrials; trial++)
+                for (int trial = 1; trial <= MaxTrials; trial++)
                 {
                     DeadlineOutcome outcome = await new DeadlineTrial(server, $"/deadline-{number}-{trial}", plan).RunAsync(cancel);
                     outcomes.Add(outcome);
@@ -95,7 +95,7 @@ public sealed class LocalDeadlineTests
             + $" the machine stalls up to {machine.Longest.TotalMilliseconds:f0} ms");
 
         Assert.All(ordered, static outcome => Assert.True(outcome.Lead >= TimeSpan.Zero, $"{outcome}"));
-        Assert.True(useful.Length * 10 >= ProofCounts.BlackHoles * 9, $"{useful.Length} of {ordered.Length} trials were conclusive.");
+        Assert.True(useful.Length * 10 >= WorkloadSizes.BlackHoles * 9, $"{useful.Length} of {ordered.Length} trials were conclusive.");
         Assert.True(
             useful.Length * 10 >= ordered.Length * TestScale.Of(quick: 3, middle: 5, full: 9),
             $"{ordered.Length - useful.Length} of {ordered.Length} lost tokens fired before the network fault.");

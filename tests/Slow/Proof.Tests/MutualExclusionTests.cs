@@ -13,7 +13,7 @@ namespace Coordination.Proof.Tests;
 public sealed class MutualExclusionTests : IAsyncLifetime
 {
     private const int TickTime = 200;
-    private const int LeastSectionsPerSecond = 2;
+    private const int MinSectionsPerSecond = 2;
     private static readonly TimeSpan SessionTimeout = TimeSpan.FromSeconds(2);
 
     /// <summary>
@@ -39,15 +39,15 @@ public sealed class MutualExclusionTests : IAsyncLifetime
         await using var fleet = new WorkerFleet(Options(server) with { Linger = TimeSpan.FromSeconds(2), LingersOneIn = 40 }, _recorder);
         using var machine = new StallGauge();
         await Eventually.HoldsAsync(
-            () => _recorder.Count(ProofEventKind.Enter) > 0, () => $"{fleet.Describe(_recorder)}\n{server.Describe()}");
+            () => _recorder.Count(WorkerEventKind.Enter) > 0, () => $"{fleet.Describe(_recorder)}\n{server.Describe()}");
 
         TimeSpan begun = BootClock.Now;
         int faults = 0;
-        double leastSections = LeastSectionsPerSecond * ProofCounts.MutualExclusion.TotalSeconds;
+        double minSections = MinSectionsPerSecond * WorkloadSizes.MutualExclusion.TotalSeconds;
 
         // If restarts are slow, the faults continue until enough critical sections have run.
         while (BootClock.Now - begun is var lasted
-            && (lasted < ProofCounts.MutualExclusion || (_recorder.Count(ProofEventKind.Enter) < leastSections && lasted < ProofCounts.MutualExclusion + Hang.Limit)))
+            && (lasted < WorkloadSizes.MutualExclusion || (_recorder.Count(WorkerEventKind.Enter) < minSections && lasted < WorkloadSizes.MutualExclusion + Hang.Limit)))
         {
             await Task.Delay(_random.Next(800, 3500), Cancellation);
             if (faults++ % 2 == 0)
@@ -58,7 +58,7 @@ public sealed class MutualExclusionTests : IAsyncLifetime
 
         // Liveness: after the faults end, every contender acquires the lock.
         TimeSpan quiet = BootClock.Now;
-        await Eventually.HoldsAsync(() => EverybodyEnteredAfter(quiet, fleet), () => $"{fleet.Describe(_recorder)}\n{server.Describe()}");
+        await Eventually.HoldsAsync(() => AllEnteredAfter(quiet, fleet), () => $"{fleet.Describe(_recorder)}\n{server.Describe()}");
 
         TimeSpan end = BootClock.Now;
         IReadOnlyList<GuardedSection> sections = SectionHistory.Sections(_recorder.Events, end);
@@ -70,7 +70,7 @@ public sealed class MutualExclusionTests : IAsyncLifetime
             + $" {violations.Count} violations; the machine stalls up to {machine.Longest.TotalMilliseconds:f0} ms");
         Assert.Empty(violations);
         Assert.Empty(fleet.Obituaries());
-        Assert.True(sections.Count >= leastSections, $"Only {sections.Count} sections.");
+        Assert.True(sections.Count >= minSections, $"Only {sections.Count} sections.");
     }
 
     /// <summary>
@@ -94,14 +94,14 @@ public sealed class MutualExclusionTests : IAsyncLifetime
         };
         await using var fleet = new WorkerFleet(options, _recorder);
         await Eventually.HoldsAsync(
-            () => _recorder.Count(ProofEventKind.Enter) == 1, () => $"{fleet.Describe(_recorder)}\n{server.Describe()}");
+            () => _recorder.Count(WorkerEventKind.Enter) == 1, () => $"{fleet.Describe(_recorder)}\n{server.Describe()}");
 
         await server.KillAsync();
         await Eventually.HoldsAsync(
-            () => _recorder.Count(ProofEventKind.Lost) == 1, () => $"{fleet.Describe(_recorder)}\n{server.Describe()}");
+            () => _recorder.Count(WorkerEventKind.Lost) == 1, () => $"{fleet.Describe(_recorder)}\n{server.Describe()}");
         await server.RestartAsync(Cancellation);
         await Eventually.HoldsAsync(
-            () => _recorder.Count(ProofEventKind.Enter) == 2, () => $"{fleet.Describe(_recorder)}\n{server.Describe()}");
+            () => _recorder.Count(WorkerEventKind.Enter) == 2, () => $"{fleet.Describe(_recorder)}\n{server.Describe()}");
 
         IReadOnlyList<string> violations = SectionHistory.Violations(SectionHistory.Sections(_recorder.Events, BootClock.Now));
         Assert.Equal(ignoresToken ? 1 : 0, violations.Count);
@@ -135,25 +135,25 @@ public sealed class MutualExclusionTests : IAsyncLifetime
         // Every third outage begins during a long critical section, and lasts until the clients presume that their sessions are lost.
         bool isLong = _killedServers++ % 3 == 0;
         TimeSpan begun = BootClock.Now;
-        while (isLong && !SomebodyStays() && BootClock.Now - begun < SessionTimeout * 3)
+        while (isLong && !IsHeldTooLong() && BootClock.Now - begun < SessionTimeout * 3)
             await Task.Delay(1, Cancellation);
 
-        if (isLong && SomebodyStays())
+        if (isLong && IsHeldTooLong())
             _outagesInside++;
         await server.KillAsync();
         await Task.Delay(isLong ? (int)SessionTimeout.TotalMilliseconds : _random.Next(300), Cancellation);
         await server.RestartAsync(Cancellation);
     }
 
-    private bool SomebodyStays() => _recorder.Inside is { } inside && BootClock.Now - inside.At > ShortStay;
+    private bool IsHeldTooLong() => _recorder.Inside is { } inside && BootClock.Now - inside.At > ShortStay;
 
-    private bool EverybodyEnteredAfter(TimeSpan instant, WorkerFleet fleet)
+    private bool AllEnteredAfter(TimeSpan instant, WorkerFleet fleet)
     {
         var entered = _recorder.Events
-            .Where(fact => fact.Kind == ProofEventKind.Enter && fact.At > instant)
-            .Select(fact => (fact.Process, fact.Contender))
+            .Where(report => report.Kind == WorkerEventKind.Enter && report.At > instant)
+            .Select(report => (report.Process, report.Contender))
             .ToHashSet();
         return fleet.Workers.All(worker =>
-            Enumerable.Range(1, ProofCounts.ContendersPerWorker).All(contender => entered.Contains((worker.Process.Id, contender))));
+            Enumerable.Range(1, WorkloadSizes.ContendersPerWorker).All(contender => entered.Contains((worker.Process.Id, contender))));
     }
 }

@@ -22,18 +22,18 @@ public sealed class PauseTests
     [Fact]
     public async Task A_resource_that_checks_fencing_tokens_rejects_a_paused_holders_stale_writes()
     {
-        FencingHistory history = await RunAsync(ProofCounts.Pauses, fences: true);
+        FencingHistory history = await RunAsync(WorkloadSizes.Pauses, fences: true);
 
         TestReport.Line(
             $"pauses: {_pauses.Count} ({_pauses.Count(pause => pause.Length > SessionTimeout)} longer than the session), {history.Accepted.Count} operations"
-            + $" accepted, {history.Refused.Count} refused ({history.Refused.Count(fact => fact.SessionAlive)} of them with the session alive),"
-            + $" {history.LooksAfterLongPauses.Count} first checks after long pauses,"
-            + $" {history.LooksAfterShortPauses.Count(fact => fact.Look!.Confirmed)} of {history.LooksAfterShortPauses.Count} locks survived a short one,"
+            + $" accepted, {history.Refused.Count} refused ({history.Refused.Count(report => report.SessionAlive)} of them with the session alive),"
+            + $" {history.ChecksAfterLongPauses.Count} first checks after long pauses,"
+            + $" {history.ChecksAfterShortPauses.Count(report => report.Look!.Confirmed)} of {history.ChecksAfterShortPauses.Count} locks survived a short one,"
             + $" {history.Violations().Count} violations");
         Assert.Empty(history.Violations());
         Assert.NotEmpty(history.Accepted);
         Assert.NotEmpty(history.Refused);
-        Assert.InRange(history.LooksAfterLongPauses.Count, ProofCounts.LooksAfterLongPauses, int.MaxValue);
+        Assert.InRange(history.ChecksAfterLongPauses.Count, WorkloadSizes.ChecksAfterLongPauses, int.MaxValue);
     }
 
     [Fact]
@@ -79,33 +79,33 @@ public sealed class PauseTests
         return new FencingHistory(recorder.Events, _pauses, SessionTimeout);
     }
 
-    private async Task PauseHolderAsync(WorkerFleet fleet, EventRecorder recorder, bool isLong, Func<string> excuse)
+    private async Task PauseHolderAsync(WorkerFleet fleet, EventRecorder recorder, bool isLong, Func<string> explain)
     {
         TimeSpan length = SessionTimeout * (isLong ? 1.3 + (0.7 * _random.NextDouble()) : 0.1 + (0.7 * _random.NextDouble()));
         TimeSpan begun = BootClock.Now;
         while (true)
         {
-            Assert.True(BootClock.Now - begun < Hang.Limit, $"No holder was paused in its critical section. {excuse()}");
-            ProofEvent? inside = recorder.Inside;
+            Assert.True(BootClock.Now - begun < Hang.Limit, $"No holder was paused in its critical section. {explain()}");
+            WorkerEvent? inside = recorder.Inside;
             if (inside is not null
                 && fleet.Find(inside.Process) is { } holder
                 && await holder.PauseAsync(() => StandAsync(inside), () => recorder.Inside == inside, Cancellation) is { } pause)
             {
                 _pauses.Add(pause);
-                await Eventually.HoldsAsync(() => recorder.HasLeft(inside.Section), excuse);
+                await Eventually.HoldsAsync(() => recorder.HasLeft(inside.Section), explain);
                 return;
             }
 
             await Task.Delay(1, Cancellation);
         }
 
-        async Task StandAsync(ProofEvent inside)
+        async Task StandAsync(WorkerEvent inside)
         {
             await Task.Delay(length, Cancellation);
 
             // A busy machine can delay the next holder. Until that holder writes, the resource has no newer fencing token to compare with.
             if (isLong)
-                await Eventually.HoldsAsync(() => recorder.WasOvertaken(inside), excuse);
+                await Eventually.HoldsAsync(() => recorder.WasOvertaken(inside), explain);
         }
     }
 }

@@ -40,7 +40,7 @@ public sealed class ScheduledJobTests
             DateTimeOffset launched = DateTimeOffset.UtcNow;
             _workers.AddRange(Enumerable.Range(0, 3).Select(index => StartWorker(ensemble, index)));
             await RecoverAsync(launched);
-            DateTimeOffset end = DateTimeOffset.UtcNow + ProofCounts.ScheduledJobs;
+            DateTimeOffset end = DateTimeOffset.UtcNow + WorkloadSizes.ScheduledJobs;
             for (int round = 0; round < 3 || DateTimeOffset.UtcNow < end; round++)
             {
                 // Without a fault, no occurrence may be missed.
@@ -60,7 +60,7 @@ public sealed class ScheduledJobTests
         Check(kind, (await client.GetChildrenAsync(JobProcess.MarksPath, Cancellation)).Names);
     }
 
-    private void Check(MemberKind kind, IReadOnlyList<string> marks)
+    private void Check(MemberKind kind, IReadOnlyList<string> markers)
     {
         ScheduledJobRun[] runs = [.. _runs.Values];
         int missed = 0;
@@ -82,7 +82,7 @@ public sealed class ScheduledJobTests
                 Assert.True(_faults.Exists(fault => gap + Period > fault.From && gap < fault.To), $"Missed {gap:O} without a fault:{pair}");
         }
 
-        long[] writers = [.. marks.Select(static name => name.Split('-')).OrderBy(static parts => parts[1], StringComparer.Ordinal)
+        long[] writers = [.. markers.Select(static name => name.Split('-')).OrderBy(static parts => parts[1], StringComparer.Ordinal)
             .Select(static parts => long.Parse(parts[0], CultureInfo.InvariantCulture))];
         ScheduledJobRun[] succeeded = [.. runs.Where(static run => run.Outcome == ScheduledJobOutcome.Succeeded)];
         Assert.Equal(writers.Order(), writers);

@@ -17,55 +17,55 @@ public sealed class StormTests
     public async Task Each_change_reaches_every_watcher_while_another_client_keeps_writing()
     {
         await using CoordinationProcess server = await ServerVitals.StartAsync(tickTime: 2000, Cancellation);
-        await using var crowd = WorkerProcess.Start(
-            "watch", $"server={server.ConnectionString}", $"count={ProofCounts.StormSessions}", $"session-timeout={SessionTimeout}", "path=/storm");
-        await crowd.Process.WaitForLineAsync(static line => line.TrimEnd() == Storms.ReadyLine, Hang.Limit, Cancellation);
+        await using var load = WorkerProcess.Start(
+            "watch", $"server={server.ConnectionString}", $"count={WorkloadSizes.StormSessions}", $"session-timeout={SessionTimeout}", "path=/storm");
+        await load.Process.WaitForLineAsync(static line => line.TrimEnd() == Storms.ReadyLine, Hang.Limit, Cancellation);
 
         using RawClient writer = await RawClient.ConnectAsync(Endpoint(server), SessionTimeout);
         await writer.CallAsync(OpCode.Create, new CreateRequest("/storm", [1], Acl.Open, CreateMode.Persistent));
-        await Eventually.HoldsAsync(() => Delivered(crowd).Length >= 1, () => crowd.Process.Error);
+        await Eventually.HoldsAsync(() => Delivered(load).Length >= 1, () => load.Process.Error);
         Summary alone = await WriteAsync(server, TimeSpan.FromSeconds(1), Cancellation);
         using var machine = new StallGauge();
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(Cancellation);
         Task<Summary> others = WriteAsync(server, Timeout.InfiniteTimeSpan, stop.Token);
         List<double> deliveries = [];
-        for (int storm = 1; storm <= ProofCounts.Storms; storm++)
+        for (int storm = 1; storm <= WorkloadSizes.Storms; storm++)
         {
             TimeSpan started = BootClock.Now;
             await writer.CallAsync(OpCode.SetData, new SetDataRequest("/storm", [2], -1));
             int number = storm;
-            await Eventually.HoldsAsync(() => Delivered(crowd).Length > number, () => crowd.Process.Error);
-            deliveries.Add((Delivered(crowd)[storm] - started).TotalMilliseconds);
+            await Eventually.HoldsAsync(() => Delivered(load).Length > number, () => load.Process.Error);
+            deliveries.Add((Delivered(load)[storm] - started).TotalMilliseconds);
             await Task.Delay(TimeSpan.FromMilliseconds(500), Cancellation);
         }
 
         await stop.CancelAsync();
         Summary writes = await others;
         TestReport.Line(
-            $"watch storm: {ProofCounts.StormSessions} watchers, the last notified after {Summary.Of(deliveries)}; writes of others {writes}, before that {alone};"
+            $"watch storm: {WorkloadSizes.StormSessions} watchers, the last notified after {Summary.Of(deliveries)}; writes of others {writes}, before that {alone};"
             + $" the machine stalls up to {machine.Longest.TotalMilliseconds:f0} ms");
-        Assert.Equal(ProofCounts.Storms + 1, Delivered(crowd).Length);
-        Assert.True(writes.Count >= ProofCounts.Storms, $"{writes}");
+        Assert.Equal(WorkloadSizes.Storms + 1, Delivered(load).Length);
+        Assert.True(writes.Count >= WorkloadSizes.Storms, $"{writes}");
     }
 
     [Fact]
     public async Task All_sessions_reconnect_after_a_restart_and_none_is_lost()
     {
         await using CoordinationProcess server = await ServerVitals.StartAsync(tickTime: 2000, Cancellation);
-        await using var crowd = WorkerProcess.Start(
-            "return", $"server={server.ConnectionString}", $"count={ProofCounts.StormSessions}", $"session-timeout={SessionTimeout}");
-        await crowd.Process.WaitForLineAsync(static line => line.TrimEnd() == Storms.ReadyLine, Hang.Limit, Cancellation);
+        await using var load = WorkerProcess.Start(
+            "return", $"server={server.ConnectionString}", $"count={WorkloadSizes.StormSessions}", $"session-timeout={SessionTimeout}");
+        await load.Process.WaitForLineAsync(static line => line.TrimEnd() == Storms.ReadyLine, Hang.Limit, Cancellation);
 
         await server.KillAsync();
         await server.RestartAsync(Cancellation);
         TimeSpan serving = BootClock.Now;
-        await crowd.Process.WaitForLineAsync(
+        await load.Process.WaitForLineAsync(
             static line => line.StartsWith(Storms.ReturnedPrefix, StringComparison.Ordinal), Hang.Limit, Cancellation);
-        long[] returned = Numbers(crowd, Storms.ReturnedPrefix).Single();
+        long[] returned = Numbers(load, Storms.ReturnedPrefix).Single();
         TimeSpan took = TimeSpan.FromTicks(returned[2]) - serving;
 
         TestReport.Line($"session storm: {returned[0]} sessions reconnected within {took.TotalSeconds:f2} s, {returned[1]} were lost");
-        Assert.Equal((ProofCounts.StormSessions, 0), (returned[0], returned[1]));
+        Assert.Equal((WorkloadSizes.StormSessions, 0), (returned[0], returned[1]));
         await Task.Delay(TimeSpan.FromSeconds(3), Cancellation);
         Assert.DoesNotContain(server.LogLines(), static line => line.Contains("expired", StringComparison.Ordinal));
     }
@@ -87,12 +87,12 @@ public sealed class StormTests
         return Summary.Of(latencies);
     }
 
-    private static TimeSpan[] Delivered(WorkerProcess crowd) =>
-        [.. Numbers(crowd, Storms.DeliveredPrefix).Select(static numbers => TimeSpan.FromTicks(numbers[0]))];
+    private static TimeSpan[] Delivered(WorkerProcess load) =>
+        [.. Numbers(load, Storms.DeliveredPrefix).Select(static numbers => TimeSpan.FromTicks(numbers[0]))];
 
-    private static IEnumerable<long[]> Numbers(WorkerProcess crowd, string prefix)
+    private static IEnumerable<long[]> Numbers(WorkerProcess load, string prefix)
     {
-        string output = crowd.Process.Output;
+        string output = load.Process.Output;
         return output[..(output.LastIndexOf('\n') + 1)].Split('\n')
             .Where(line => line.StartsWith(prefix, StringComparison.Ordinal))
             .Select(line => Array.ConvertAll(line[prefix.Length..].Trim().Split(' '), long.Parse));

@@ -14,7 +14,7 @@ namespace Coordination.Proof.Tests;
 internal sealed class WellBehavedClient : IAsyncDisposable
 {
     private static readonly ZnodePath Beacon = "/beacon";
-    private const int WarmTurns = 100;
+    private const int WarmUpIterations = 100;
     private static readonly TimeSpan Pace = TimeSpan.FromMilliseconds(5);
 
     private readonly CoordinationClient _client;
@@ -50,12 +50,12 @@ internal sealed class WellBehavedClient : IAsyncDisposable
 
     /// <summary>Stops the workload, and returns its latencies in milliseconds.</summary>
     /// <exception cref="Exception">The first failure of the workload.</exception>
-    public async Task<ClientFigures> StopAsync()
+    public async Task<ClientStatistics> StopAsync()
     {
         await _stopping.CancelAsync();
         await _work;
         Assert.DoesNotContain(_states, state => state is SessionState.Suspended or SessionState.Lost);
-        return new ClientFigures(Summary.Of(_latencies), Summary.Of(_watchLatencies));
+        return new ClientStatistics(Summary.Of(_latencies), Summary.Of(_watchLatencies));
     }
 
     public async ValueTask DisposeAsync()
@@ -74,11 +74,11 @@ internal sealed class WellBehavedClient : IAsyncDisposable
         try
         {
             Assert.True(await beacon.MoveNextAsync());
-            for (int turn = 1; ; turn++)
+            for (int iteration = 1; ; iteration++)
             {
-                await LiveOfAZnodeAsync(turn);
-                await LightTheBeaconAsync(turn, beacon);
-                if (turn == WarmTurns)
+                await LiveOfAZnodeAsync(iteration);
+                await LightTheBeaconAsync(iteration, beacon);
+                if (iteration == WarmUpIterations)
                     _isWarm.SetResult();
                 await pace.WaitForNextTickAsync(_stopping.Token);
             }
@@ -89,12 +89,12 @@ internal sealed class WellBehavedClient : IAsyncDisposable
         }
     }
 
-    private async Task LiveOfAZnodeAsync(int turn)
+    private async Task LiveOfAZnodeAsync(int iteration)
     {
         CoordinationClient client = _client;
-        ZnodePath path = $"/work-{turn}";
-        byte[] first = Payload(turn, 0);
-        byte[] second = Payload(turn, 1);
+        ZnodePath path = $"/work-{iteration}";
+        byte[] first = Payload(iteration, 0);
+        byte[] second = Payload(iteration, 1);
 
         Znode created = await Measured(client.CreateAsync(path, first, new CreateOptions { Kind = CreateKind.Ephemeral }));
         Assert.Equal(client.Session.Id, created.Stat.EphemeralOwner);
@@ -109,11 +109,11 @@ internal sealed class WellBehavedClient : IAsyncDisposable
         await gone.WaitAsync(Hang.Limit);
     }
 
-    private async Task LightTheBeaconAsync(int turn, IAsyncEnumerator<ZnodeView> beacon)
+    private async Task LightTheBeaconAsync(int iteration, IAsyncEnumerator<ZnodeView> beacon)
     {
         TimeSpan begun = BootClock.Now;
-        await Measured(_client.SetAsync(Beacon, Payload(turn, 2)));
-        while (beacon.Current.Current is not { } seen || seen.Data.Length != 8 || BinaryPrimitives.ReadInt32BigEndian(seen.Data.Span) != turn)
+        await Measured(_client.SetAsync(Beacon, Payload(iteration, 2)));
+        while (beacon.Current.Current is not { } seen || seen.Data.Length != 8 || BinaryPrimitives.ReadInt32BigEndian(seen.Data.Span) != iteration)
         {
             Assert.True(await beacon.MoveNextAsync());
             Assert.NotEqual(Freshness.Suspended, beacon.Current.Freshness);
@@ -130,10 +130,10 @@ internal sealed class WellBehavedClient : IAsyncDisposable
         return result;
     }
 
-    private static byte[] Payload(int turn, int step)
+    private static byte[] Payload(int iteration, int step)
     {
         byte[] payload = new byte[8];
-        BinaryPrimitives.WriteInt32BigEndian(payload, turn);
+        BinaryPrimitives.WriteInt32BigEndian(payload, iteration);
         BinaryPrimitives.WriteInt32BigEndian(payload.AsSpan(4), step);
         return payload;
     }
@@ -141,7 +141,7 @@ internal sealed class WellBehavedClient : IAsyncDisposable
 
 /// <summary>The latencies that a well-behaved client measured.</summary>
 /// <param name="Watches">The time from the start of a write until a watch stream delivers the change.</param>
-internal sealed record ClientFigures(Summary Operations, Summary Watches)
+internal sealed record ClientStatistics(Summary Operations, Summary Watches)
 {
     public override string ToString() => $"operations {Operations}, watches {Watches}";
 }

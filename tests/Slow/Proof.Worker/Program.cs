@@ -20,7 +20,7 @@ internal static class Program
             await (arguments[0] switch
             {
                 "contend" => ContendingProcess.RunAsync(settings, stop.Token),
-                "visit" => VisitingProcess.RunAsync(settings, stop.Token),
+                "visit" => RecipeProcess.RunAsync(settings, stop.Token),
                 "jobs" => JobProcess.RunAsync(settings, stop.Token),
                 "resource" => FencedResource.RunAsync(settings, stop.Token),
                 "silent" => SilentSockets.RunAsync(settings, stop.Token),

@@ -25,11 +25,11 @@ internal static class TlsDiagnosis
             return null;
 
         bool usesTls = ClientSettings.UsesTls(settings);
-        Reply plain = await AskAsync(address, withTls: false, cancellationToken);
+        Reply plain = await ProbeAsync(address, withTls: false, cancellationToken);
         if (plain.HasAnswered && !usesTls)
             return null;
 
-        Reply secure = await AskAsync(address, withTls: true, cancellationToken);
+        Reply secure = await ProbeAsync(address, withTls: true, cancellationToken);
         bool lacksCertificate = secure is { AsksForCertificate: true, HasAnswered: false } && settings.TlsCert is null;
         const string Certificate = "--tls-cert FILE, and --tls-key FILE if the key is in another file";
         return (usesTls, secure.SpeaksTls) switch
@@ -43,7 +43,7 @@ internal static class TlsDiagnosis
         };
     }
 
-    private static async Task<Reply> AskAsync(Uri address, bool withTls, CancellationToken cancellationToken)
+    private static async Task<Reply> ProbeAsync(Uri address, bool withTls, CancellationToken cancellationToken)
     {
         var reply = new Reply();
         try

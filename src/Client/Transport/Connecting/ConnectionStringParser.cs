@@ -37,10 +37,10 @@ internal static class ConnectionStringParser
             throw Error("The connection string does not contain a server.");
         if (chroot.Length > 0 && ZnodePath.Violation(chroot) is { } reason)
             throw Error($"The chroot '{Visible(chroot)}' in the connection string is not a valid path: {reason}.");
-        if (!allowUnusualChroot && Doubt(chroot) is { } doubt)
+        if (!allowUnusualChroot && WarningFor(chroot) is { } warning)
         {
             throw Error(
-                $"The chroot '{Visible(chroot)}' looks like a mistake: {doubt}. Clients that used this connection string keep their data "
+                $"The chroot '{Visible(chroot)}' looks like a mistake: {warning}. Clients that used this connection string keep their data "
                 + "and locks under exactly that path, so stop them all and move the data before you correct it. To keep the path, set "
                 + $"{nameof(CoordinationOptions.AllowUnusualChroot)}.");
         }
@@ -52,7 +52,7 @@ internal static class ConnectionStringParser
     private static bool HasPassword(string text) =>
         text.Contains("password=", StringComparison.OrdinalIgnoreCase) || text.Contains("pwd=", StringComparison.OrdinalIgnoreCase);
 
-    private static string? Doubt(string chroot)
+    private static string? WarningFor(string chroot)
     {
         foreach (string segment in chroot.Split('/', StringSplitOptions.RemoveEmptyEntries))
         {

@@ -88,9 +88,9 @@ internal sealed class ReadWriteSearch(HostAddresses hosts, TlsSettings? tls, Tim
             await socket.ConnectAsync(endPoint, limit.Token);
             await using Stream stream = await StreamAsync(socket, host, limit.Token);
             await stream.WriteAsync("isro"u8.ToArray(), limit.Token);
-            byte[] answer = new byte[3];
-            int length = await stream.ReadAtLeastAsync(answer, answer.Length, throwOnEndOfStream: false, limit.Token);
-            return answer.AsSpan(0, length).SequenceEqual("rw"u8);
+            byte[] response = new byte[3];
+            int length = await stream.ReadAtLeastAsync(response, response.Length, throwOnEndOfStream: false, limit.Token);
+            return response.AsSpan(0, length).SequenceEqual("rw"u8);
         }
         catch (Exception e) when (e is not OperationCanceledException || !cancellationToken.IsCancellationRequested)
         {

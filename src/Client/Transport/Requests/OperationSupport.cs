@@ -37,7 +37,7 @@ internal sealed class OperationSupport
         _unanswered.TryGetValue(operation, out Evidence? evidence) && evidence.MissingUntil is { } until && now < until;
 
     /// <summary>Records that a server has answered an operation.</summary>
-    public void Answered(OpCode operation, ErrorCode error)
+    public void OnResponse(OpCode operation, ErrorCode error)
     {
         _unanswered.Remove(operation);
         _serverRejected |= error == ErrorCode.Unimplemented;

@@ -216,7 +216,7 @@ internal sealed class RequestPipeline(
             // Treat the listing as a read and record its zxid: after a reconnect, the next lock holder must still see its predecessor's
             // writes.
             Watches.DispatchSiblings(watchEvent.Path, GetChildren2Response.Read(ref reader));
-            session.Seen.Answered(zxid);
+            session.Seen.OnResponse(zxid);
         }
 
         Watches.Dispatch(watchEvent);
@@ -224,7 +224,7 @@ internal sealed class RequestPipeline(
 
     private ReplyOutcome Complete(PendingRequest request, in ReplyHeader header, ref JuteReader reader, TimeSpan now)
     {
-        _support.Answered(request.Requires, header.Error);
+        _support.OnResponse(request.Requires, header.Error);
         if (header.Error is ErrorCode.SessionExpired && request.Type != OpCode.CloseSession)
         {
             _pending.Remove();
@@ -242,7 +242,7 @@ internal sealed class RequestPipeline(
         }
 
         // Publish the deadline before this response can cause a caller to read it.
-        session.Answered(request, header, now);
+        session.OnResponse(request, header, now);
         publisher.Deadline(session.Deadline);
 
         // The request is removed last: a malformed body closes the connection, and the request must then still be in flight.

@@ -250,10 +250,10 @@ public sealed class ConfigurationWriter
         Func<StoredConfiguration, ConfigurationPlan> plan, string? message, CancellationToken cancellationToken)
     {
         await CallerContext.Leave();
-        return await UpdateQueue.RunAsync(_client, Root, _ => UpdateInTurnAsync(plan, message, cancellationToken), cancellationToken);
+        return await UpdateQueue.RunAsync(_client, Root, _ => UpdateExclusiveAsync(plan, message, cancellationToken), cancellationToken);
     }
 
-    private async Task<ConfigurationCommit> UpdateInTurnAsync(
+    private async Task<ConfigurationCommit> UpdateExclusiveAsync(
         Func<StoredConfiguration, ConfigurationPlan> plan, string? message, CancellationToken cancellationToken)
     {
         for (int attempt = 1; ; attempt++)

@@ -3,7 +3,7 @@ namespace Coordination.Recipes;
 /// <summary>Implements one strategy. The picker calls it under its lock.</summary>
 internal abstract class PickRule
 {
-    private uint _turn;
+    private uint _counter;
 
     public static PickRule Of(ServicePickerOptions options) => options.Strategy switch
     {
@@ -23,12 +23,12 @@ internal abstract class PickRule
     protected static Candidate Any(ReadOnlySpan<Candidate> candidates) => candidates[Random.Shared.Next(candidates.Length)];
 
     /// <summary>Returns the next index in round-robin order.</summary>
-    protected int NextTurn(ReadOnlySpan<Candidate> candidates) => (int)(unchecked(_turn++) % (uint)candidates.Length);
+    protected int NextIndex(ReadOnlySpan<Candidate> candidates) => (int)(unchecked(_counter++) % (uint)candidates.Length);
 }
 
 internal sealed class RoundRobinRule : PickRule
 {
-    public override Candidate Choose(ReadOnlySpan<Candidate> candidates, string? key) => candidates[NextTurn(candidates)];
+    public override Candidate Choose(ReadOnlySpan<Candidate> candidates, string? key) => candidates[NextIndex(candidates)];
 }
 
 internal sealed class RandomRule : PickRule
@@ -59,7 +59,7 @@ internal sealed class LeastOutstandingRule : PickRule
     public override Candidate Choose(ReadOnlySpan<Candidate> candidates, string? key)
     {
         // Start at a different candidate each time, so that ties are resolved by round robin.
-        int first = NextTurn(candidates);
+        int first = NextIndex(candidates);
         Candidate least = candidates[first];
         for (int i = 1; i < candidates.Length; i++)
         {
@@ -91,7 +91,7 @@ internal sealed class WeightedRule(Func<ServiceInstance, int> weight) : PickRule
         }
 
         if (best is null)
-            return candidates[NextTurn(candidates)];
+            return candidates[NextIndex(candidates)];
         best.Load.Credit -= total;
         return best;
     }
@@ -112,14 +112,14 @@ internal sealed class ConsistentHashRule(double bound) : PickRule
         long outstanding = 1;
         foreach (Candidate candidate in candidates)
             outstanding += candidate.Load.Outstanding;
-        double room = Math.Ceiling(bound * outstanding / candidates.Length);
+        double capacity = Math.Ceiling(bound * outstanding / candidates.Length);
         ulong hash = StableHash.Of(key);
         Candidate? best = null;
         ulong highest = 0;
         foreach (Candidate candidate in candidates)
         {
             ulong rank = StableHash.Mix(hash ^ candidate.Load.Hash);
-            if (candidate.Load.Outstanding < room && (best is null || rank > highest))
+            if (candidate.Load.Outstanding < capacity && (best is null || rank > highest))
                 (best, highest) = (candidate, rank);
         }
 

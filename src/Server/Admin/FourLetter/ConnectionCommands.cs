@@ -16,7 +16,7 @@ internal static class ConnectionCommands
     public static IEnumerable<string> Write(ConnectedClient requester, ClientTraffic traffic, bool brief)
     {
         ConnectedClient[] clients = traffic.Share("connections", () => traffic.Clients.ToArray());
-        return clients.Where(static client => !client.IsGone).Select(client => Describe(client, requester, brief)).Append("\n");
+        return clients.Where(static client => !client.IsClosed).Select(client => Describe(client, requester, brief)).Append("\n");
     }
 
     public static void Reset(ClientTraffic traffic)

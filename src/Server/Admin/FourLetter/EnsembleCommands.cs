@@ -18,7 +18,7 @@ internal static class EnsembleCommands
             return "Failed to yield leadership: this server is not part of an ensemble.\n";
         if (!peer.MayPropose)
             return "This server does not lead.\n";
-        return peer.IsTransferringLeadership || (peer.HasSuccessor && peer.HandOverTo(null))
+        return peer.IsTransferringLeadership || (peer.HasSuccessor && peer.TransferLeadershipTo(null))
             ? "Leadership is handed over to the first follower that answers.\n"
             : "Failed to yield leadership: no other voting Coordination member is following.\n";
     }

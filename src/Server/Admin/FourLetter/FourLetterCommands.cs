@@ -60,7 +60,7 @@ internal sealed class FourLetterCommands(IReadOnlySet<string> allowed, CommandCo
         error is StorageException or IOException or UnauthorizedAccessException or SocketException;
 
     /// <inheritdoc/>
-    public IEnumerable<string> Answer(int word, long argument, ConnectedClient client, ClientTraffic traffic, object? statistics)
+    public IEnumerable<string> Response(int word, long argument, ConnectedClient client, ClientTraffic traffic, object? statistics)
     {
         var outside = (SystemStatistics?)statistics;
         if (!Known.TryGetValue(word, out string? name))
@@ -78,7 +78,7 @@ internal sealed class FourLetterCommands(IReadOnlySet<string> allowed, CommandCo
 
         try
         {
-            return Answer(name, argument, client, traffic, outside);
+            return Response(name, argument, client, traffic, outside);
         }
         catch (Exception e) when (IsSystemError(e))
         {
@@ -94,7 +94,7 @@ internal sealed class FourLetterCommands(IReadOnlySet<string> allowed, CommandCo
         : name == "srvr" || allowed.Contains(name) || allowed.Contains("*") || (name == "isro" && context.Options.Ensemble.ReadOnlyMode)
             || (name == "diag" && allowed.Contains("mntr"));
 
-    private IEnumerable<string> Answer(
+    private IEnumerable<string> Response(
         string name, long argument, ConnectedClient client, ClientTraffic traffic, SystemStatistics? outside) => name switch
         {
             "conf" => [ConfCommand.Write(context, outside!)],

@@ -18,7 +18,7 @@ internal static class AdminListings
         return [("connections", Where(secure: false)), ("secure_connections", Where(secure: true))];
 
         IEnumerable<Fields> Where(bool secure) =>
-            clients.Where(client => !client.IsGone && client.Connection.IsSecure == secure).Select(client => Connection(client, brief));
+            clients.Where(client => !client.IsClosed && client.Connection.IsSecure == secure).Select(client => Connection(client, brief));
     }
 
     /// <summary>Only a standalone server and a leader know when sessions expire.</summary>

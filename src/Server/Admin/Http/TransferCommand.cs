@@ -63,14 +63,14 @@ internal sealed class TransferCommand(CommandContext server, ReplicaLoop loop)
                 return null;
         }
 
-        HandOverOutcome outcome = await Task.Run(() => loop.HandOverAsync(target, Limit, server.Time), cancellationToken)
+        TransferOutcome outcome = await Task.Run(() => loop.TransferLeadershipAsync(target, Limit, server.Time), cancellationToken)
             .WaitAsync(Limit * 2, server.Time, cancellationToken);
         return outcome switch
         {
             { Successor: { } successor } when target is null || successor == target => null,
             { Successor: { } successor } => $"The members held an election, and member {successor} won it",
-            { Refusal: { } refusal } when target is not null => $"Member {target} cannot take over: {refusal}",
-            { Refusal: not null } => "No follower can take over. One must be connected and up to date, and none may be an Apache server",
+            { Rejection: { } rejection } when target is not null => $"Member {target} cannot take over: {rejection}",
+            { Rejection: not null } => "No follower can take over. One must be connected and up to date, and none may be an Apache server",
             _ => "No other member took over in time",
         };
     }

@@ -12,7 +12,7 @@ public sealed partial class CoordinationServerOptions
 
     internal TimeSpan Spin { get; set; } = TimeSpan.FromMicroseconds(100);
 
-    private static readonly TimeSpan MostSpinOfMember = TimeSpan.FromMicroseconds(30);
+    private static readonly TimeSpan MaxSpinOfMember = TimeSpan.FromMicroseconds(30);
 
     /// <summary>
     /// How long to spin before sleeping. On one core, spinning blocks the thread being waited for. A member also waits for other
@@ -22,6 +22,6 @@ public sealed partial class CoordinationServerOptions
     {
         if (Environment.ProcessorCount == 1)
             return TimeSpan.Zero;
-        return isMember && Spin > MostSpinOfMember ? MostSpinOfMember : Spin;
+        return isMember && Spin > MaxSpinOfMember ? MaxSpinOfMember : Spin;
     }
 }

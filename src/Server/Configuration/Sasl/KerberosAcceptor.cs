@@ -8,14 +8,14 @@ namespace Coordination.Server.Configuration;
 /// The Kerberos mechanism for clients, on the system's MIT Kerberos library. Verifying a ticket reads the key table and writes the
 /// library's replay cache, but never contacts the KDC.
 /// </summary>
-/// <param name="keyTable">The full path of the keytab, or null for the library's default (<c>KRB5_KTNAME</c>).</param>
+/// <param name="keytab">The full path of the keytab, or null for the library's default (<c>KRB5_KTNAME</c>).</param>
 /// <param name="names">Maps principals to ids.</param>
-internal sealed partial class KerberosAcceptor(string? keyTable, KerberosNameRules names) : ISaslMechanism
+internal sealed partial class KerberosAcceptor(string? keytab, KerberosNameRules names) : ISaslMechanism
 {
     private const string Library = "libgssapi_krb5.so.2";
 
     /// <summary>The library has one acceptor key table per process, and a process can host several servers.</summary>
-    private static readonly Lock KeyTableGate = new();
+    private static readonly Lock KeytabGate = new();
 
     /// <summary>Checks the Kerberos settings and creates the mechanism.</summary>
     /// <param name="module">The Kerberos login module of the JAAS file, if there is one.</param>
@@ -25,18 +25,18 @@ internal sealed partial class KerberosAcceptor(string? keyTable, KerberosNameRul
         if (!OperatingSystem.IsLinux() || !NativeLibrary.TryLoad(Library, out _))
             throw new ServerConfigurationException($"Kerberos requires Linux and {Library}. Install libgssapi-krb5-2 or krb5-libs");
 
-        string? keyTable = options.Keytab ?? (module?["keyTab"] is { } named ? JaasConfiguration.PathOf(named) : null);
+        string? keytab = options.Keytab ?? (module?["keyTab"] is { } named ? JaasConfiguration.PathOf(named) : null);
         string? principal = options.Keytab is null && module?["principal"] is { } name && name != "*" ? name : null;
-        if (keyTable is not null)
+        if (keytab is not null)
         {
-            List<string> principals = KerberosFiles.PrincipalsIn(keyTable);
+            List<string> principals = KerberosFiles.PrincipalsIn(keytab);
             string? own = principals.Find(
                 found => principal is null || found == principal || found.StartsWith(principal + "@", StringComparison.Ordinal));
             if (own is null)
-                throw new ServerConfigurationException($"The Kerberos key table '{keyTable}' has no key for {principal ?? "any principal"}");
+                throw new ServerConfigurationException($"The Kerberos key table '{keytab}' has no key for {principal ?? "any principal"}");
             if (principal is not null && principals.Find(found => found != own) is { } other)
             {
-                warn($"The server accepts tickets for every principal in '{keyTable}', including {other}. To accept only {own}, give it "
+                warn($"The server accepts tickets for every principal in '{keytab}', including {other}. To accept only {own}, give it "
                     + "a key table of its own");
             }
 
@@ -44,7 +44,7 @@ internal sealed partial class KerberosAcceptor(string? keyTable, KerberosNameRul
         }
 
         string? realm = options.DefaultRealm ?? KerberosFiles.DefaultRealm(options.ConfigurationFile) ?? principal?.Split('@').ElementAtOrDefault(1);
-        return new KerberosAcceptor(keyTable is null ? null : Path.GetFullPath(keyTable), new KerberosNameRules(options, realm));
+        return new KerberosAcceptor(keytab is null ? null : Path.GetFullPath(keytab), new KerberosNameRules(options, realm));
     }
 
     /// <inheritdoc/>
@@ -52,14 +52,14 @@ internal sealed partial class KerberosAcceptor(string? keyTable, KerberosNameRul
 
     [LibraryImport(Library, EntryPoint = "krb5_gss_register_acceptor_identity", StringMarshalling = StringMarshalling.Utf8)]
     [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
-    private static partial uint SelectKeyTable(string? name);
+    private static partial uint SelectKeytab(string? name);
 
     /// <summary>Creates a security context. .NET cannot pass it a key table, so the library's default changes for that moment.</summary>
     private NegotiateAuthentication Accept()
     {
-        lock (KeyTableGate)
+        lock (KeytabGate)
         {
-            if (keyTable is not null && SelectKeyTable("FILE:" + keyTable) != 0)
+            if (keytab is not null && SelectKeytab("FILE:" + keytab) != 0)
                 throw new InvalidOperationException("The Kerberos library did not accept the key table.");
             try
             {
@@ -67,8 +67,8 @@ internal sealed partial class KerberosAcceptor(string? keyTable, KerberosNameRul
             }
             finally
             {
-                if (keyTable is not null)
-                    _ = SelectKeyTable(null);
+                if (keytab is not null)
+                    _ = SelectKeytab(null);
             }
         }
     }

@@ -6,15 +6,15 @@ namespace Coordination.Server.Configuration;
 /// <summary>Reads principals and realms from keytabs and <c>krb5.conf</c>. The system library reads the keys.</summary>
 internal static class KerberosFiles
 {
-    private const int MaxKeyTableLength = 16 << 20;
+    private const int MaxKeytabLength = 16 << 20;
 
     /// <summary>Lists the principals in a keytab, each once.</summary>
     /// <exception cref="ServerConfigurationException">The file cannot be read or is not a keytab.</exception>
-    public static List<string> PrincipalsIn(string keyTable)
+    public static List<string> PrincipalsIn(string keytab)
     {
         try
         {
-            ReadOnlySpan<byte> rest = new FileInfo(keyTable).Length is > 0 and <= MaxKeyTableLength ? File.ReadAllBytes(keyTable) : [];
+            ReadOnlySpan<byte> rest = new FileInfo(keytab).Length is > 0 and <= MaxKeytabLength ? File.ReadAllBytes(keytab) : [];
             if (rest is not [5, 2, ..])
                 throw new IOException("It is not a keytab file.");
 
@@ -33,7 +33,7 @@ internal static class KerberosFiles
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or ArgumentException or OverflowException)
         {
             string reason = e is ArgumentOutOfRangeException or OverflowException ? "It is damaged." : e.Message;
-            throw new ServerConfigurationException($"Cannot read the Kerberos key table '{keyTable}': {reason}");
+            throw new ServerConfigurationException($"Cannot read the Kerberos key table '{keytab}': {reason}");
         }
     }
 

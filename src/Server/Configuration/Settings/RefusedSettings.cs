@@ -10,7 +10,7 @@ internal static class RefusedSettings
     private const string Supplier = "with TLS, a Java class cannot supply the TLS context; use the key store and trust store settings";
     private const string Covered = "TLS is off, or the ssl.* settings apply instead";
 
-    private static readonly RefusalCondition NoRevocationChecks = new(
+    private static readonly RejectionCondition NoRevocationChecks = new(
         static (options, _) => Uses(options, static tls => !tls.CheckRevocation && !tls.UsesOcsp), Covered);
 
     /// <summary>The first entry that covers a key applies.</summary>

@@ -10,7 +10,7 @@ namespace Coordination.Server.Configuration;
 internal sealed record UnsupportedSetting(string Pattern, string Reason, string Harmless = "")
 {
     /// <summary>The condition under which a refused key prevents the start. Null means always.</summary>
-    public RefusalCondition? Condition { get; init; }
+    public RejectionCondition? Condition { get; init; }
 
     /// <summary>Whether the pattern matches a key without the prefix <c>zookeeper.</c>.</summary>
     public bool Covers(string key) => Matches(Pattern, key);
@@ -37,4 +37,4 @@ internal sealed record UnsupportedSetting(string Pattern, string Reason, string 
 /// <summary>Limits a refusal to the configurations in which the key matters.</summary>
 /// <param name="Holds">Whether the key matters, given the other settings and its value.</param>
 /// <param name="Otherwise">The reason in the warning if it does not.</param>
-internal sealed record RefusalCondition(Func<CoordinationServerOptions, string, bool> Holds, string Otherwise);
+internal sealed record RejectionCondition(Func<CoordinationServerOptions, string, bool> Holds, string Otherwise);

@@ -32,7 +32,7 @@ internal sealed class Founding(int timeout)
 
     /// <summary>Records a listed member's notification.</summary>
     /// <returns>Whether the member's recorded state has changed.</returns>
-    public bool Hear(long sender, in ElectionNotification notification)
+    public bool Observe(long sender, in ElectionNotification notification)
     {
         bool hasHistory = ShowsHistory(notification);
         bool isNew = !_hasHistory.TryGetValue(sender, out bool known) || known != hasHistory;

@@ -104,11 +104,11 @@ internal sealed class LeaderElection(ElectionOptions options, Electorate elector
 
         _unreachable.Remove(sender);
         bool isListed = Electorate.IsVoter(sender) || Electorate.Committed.Find(sender) is not null;
-        bool isNews = isListed && _founding.Hear(sender, notification);
+        bool isNews = isListed && _founding.Observe(sender, notification);
         if (TryAdopt(notification))
             return;
 
-        if (ElectionResponse.IsOwed(this, sender, notification) && (!IsRunning || MayAnswer(sender, now)))
+        if (ElectionResponse.IsOwed(this, sender, notification) && (!IsRunning || MayRespond(sender, now)))
             Announce(sender);
         if (isNews && IsRunning && Founding.IsEmpty(Current))
             EndIfQuorumAgrees(now);
@@ -126,7 +126,7 @@ internal sealed class LeaderElection(ElectionOptions options, Electorate elector
             CatchUp(sender, notification, now);
 
         // Record the sender again, because the vote may have started a new round.
-        _search.Hear(sender, Electorate);
+        _search.Observe(sender, Electorate);
         NoteUnconfirmed(sender, notification);
         FollowUnconfirmed();
     }
@@ -137,7 +137,7 @@ internal sealed class LeaderElection(ElectionOptions options, Electorate elector
         if (!IsRunning || !Electorate.IsVoter(sender))
             return;
 
-        _search.Hear(sender, Electorate);
+        _search.Observe(sender, Electorate);
         ResumeCandidacy(now);
     }
 
@@ -313,7 +313,7 @@ internal sealed class LeaderElection(ElectionOptions options, Electorate elector
         {
             Propose(vote, now);
         }
-        else if (HasVote && !vote.EqualsIgnoringRound(Current) && MayAnswer(sender, now))
+        else if (HasVote && !vote.EqualsIgnoringRound(Current) && MayRespond(sender, now))
         {
             // The sender has missed the better vote. Apache waits for the next resend, which can take a minute.
             Announce(sender);
@@ -335,7 +335,7 @@ internal sealed class LeaderElection(ElectionOptions options, Electorate elector
 
         if (notification.Round > Round)
             StartRound(notification.Round, now);
-        else if (options.Timeout > 0 && notification.Round == Round && Current.Leader != Vote.NoCandidate && MayAnswer(sender, now))
+        else if (options.Timeout > 0 && notification.Round == Round && Current.Leader != Vote.NoCandidate && MayRespond(sender, now))
             Announce(sender);
     }
 
@@ -349,7 +349,7 @@ internal sealed class LeaderElection(ElectionOptions options, Electorate elector
     /// <summary>
     /// Limits the rate of answers. Two servers with different configurations may never agree, and would answer each other forever.
     /// </summary>
-    private bool MayAnswer(long sender, long now)
+    private bool MayRespond(long sender, long now)
     {
         if (_answeredAt.TryGetValue(sender, out long at) && now < at + options.MinInterval)
             return false;

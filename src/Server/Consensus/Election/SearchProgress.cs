@@ -10,7 +10,7 @@ internal sealed class SearchProgress(long myId, int timeout)
     private const long Never = long.MaxValue;
 
     // The voters that were heard from in the current round.
-    private readonly SortedSet<long> _heard = [];
+    private readonly SortedSet<long> _responders = [];
     private long _isolatedAt = Never;
     private long _overdueAt = Never;
     private bool _isOverdue;
@@ -33,14 +33,14 @@ internal sealed class SearchProgress(long myId, int timeout)
     /// <summary>Starts a round. Every reachable voter sends a notification in each round.</summary>
     public void EnterRound(long now)
     {
-        _heard.Clear();
+        _responders.Clear();
         if (timeout > 0 && !IsIsolated && _isolatedAt == Never)
             _isolatedAt = now + timeout;
     }
 
-    public void Hear(long voter, Electorate electorate)
+    public void Observe(long voter, Electorate electorate)
     {
-        if (timeout > 0 && _heard.Add(voter) && HearsQuorum(electorate))
+        if (timeout > 0 && _responders.Add(voter) && HasQuorumContact(electorate))
             (IsIsolated, _isolatedAt) = (false, Never);
     }
 
@@ -57,17 +57,17 @@ internal sealed class SearchProgress(long myId, int timeout)
         if (now >= _overdueAt)
             (_isOverdue, _hasFailedToLead, _overdueAt) = (true, false, Never);
         if (now >= _isolatedAt)
-            (IsIsolated, _isolatedAt) = (!HearsQuorum(electorate), Never);
+            (IsIsolated, _isolatedAt) = (!HasQuorumContact(electorate), Never);
     }
 
     /// <summary>The other voters that were not heard from in the current round.</summary>
-    public long[] Missing(Electorate electorate) => [.. electorate.Voters.Where(voter => voter != myId && !_heard.Contains(voter))];
+    public long[] Missing(Electorate electorate) => [.. electorate.Voters.Where(voter => voter != myId && !_responders.Contains(voter))];
 
-    private bool HearsQuorum(Electorate electorate)
+    private bool HasQuorumContact(Electorate electorate)
     {
         QuorumTally tally = electorate.NewTally();
         tally.Add(myId);
-        foreach (long voter in _heard)
+        foreach (long voter in _responders)
             tally.Add(voter);
         return tally.IsDecided;
     }

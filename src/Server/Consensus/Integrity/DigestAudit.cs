@@ -13,7 +13,7 @@ internal sealed class DigestAudit(
     PeerContext context, History history, Membership membership, HistoryGuard guard, LeaderElection election, DigestProbe digests,
     LearnerSet learners)
 {
-    private readonly SortedDictionary<long, (LearnerProgress? Learner, ulong Digest)> _answers = [];
+    private readonly SortedDictionary<long, (LearnerProgress? Learner, ulong Digest)> _responses = [];
     private readonly List<LearnerProgress> _awaited = [];
     private readonly SortedSet<long> _copies = [];
     private Zxid _at;
@@ -39,7 +39,7 @@ internal sealed class DigestAudit(
         if (!_isRunning || packet.Zxid != _at || !_awaited.Remove(learner))
             return;
 
-        _answers[learner.Link.Sid] = (learner, digest);
+        _responses[learner.Link.Sid] = (learner, digest);
         if (packet.Data[sizeof(ulong)..] is [1, ..])
             _copies.Add(learner.Link.Sid);
     }
@@ -63,7 +63,7 @@ internal sealed class DigestAudit(
     private void Start()
     {
         (_at, _startedAt, _isRunning, _hasNewcomer, _hasMismatch) = (history.Last, context.Now, true, false, false);
-        _answers.Clear();
+        _responses.Clear();
         _awaited.Clear();
         _copies.Clear();
         if (guard.Has(HistoryTraits.Copy))
@@ -81,10 +81,10 @@ internal sealed class DigestAudit(
     private string? Evaluate()
     {
         long me = context.Options.Sid;
-        if (digests.Answer is { } own)
-            _answers[me] = (null, own);
-        _awaited.RemoveAll(static learner => learner.Link.IsOver);
-        _isRunning = (_awaited.Count > 0 || !_answers.ContainsKey(me)) && context.Now - _startedAt < context.Options.SyncMilliseconds;
+        if (digests.ReportedDigest is { } own)
+            _responses[me] = (null, own);
+        _awaited.RemoveAll(static learner => learner.Link.IsClosed);
+        _isRunning = (_awaited.Count > 0 || !_responses.ContainsKey(me)) && context.Now - _startedAt < context.Options.SyncMilliseconds;
         if (AreEqual())
         {
             ConfirmCopies();
@@ -95,8 +95,8 @@ internal sealed class DigestAudit(
             return ResynchronizeOutliers(agreed) ? Explain(_at) : null;
         if (!_isRunning)
         {
-            string reported = string.Join(", ", _answers.Select(
-                answer => $"server {answer.Key} has {answer.Value.Digest:x}{(_copies.Contains(answer.Key) ? " (a copy)" : "")}"));
+            string reported = string.Join(", ", _responses.Select(
+                response => $"server {response.Key} has {response.Value.Digest:x}{(_copies.Contains(response.Key) ? " (a copy)" : "")}"));
             context.Report(PeerTraceKind.DigestsDisagree, me, $"at {_at}, {reported}");
         }
 
@@ -106,7 +106,7 @@ internal sealed class DigestAudit(
     private bool AreEqual()
     {
         ulong? first = null;
-        foreach ((_, ulong digest) in _answers.Values)
+        foreach ((_, ulong digest) in _responses.Values)
         {
             if (digest != (first ??= digest))
                 return false;
@@ -118,26 +118,26 @@ internal sealed class DigestAudit(
     /// <summary>If all voters have the same tree, the copies are confirmed and count in later comparisons.</summary>
     private void ConfirmCopies()
     {
-        if (_copies.Count == 0 || !election.Electorate.Voters.All(_answers.ContainsKey))
+        if (_copies.Count == 0 || !election.Electorate.Voters.All(_responses.ContainsKey))
             return;
 
-        foreach ((long sid, (LearnerProgress? learner, _)) in _answers)
+        foreach ((long sid, (LearnerProgress? learner, _)) in _responses)
         {
             if (!_copies.Remove(sid))
                 continue;
             if (learner is null)
                 guard.Set(HistoryTraits.Copy, isSet: false);
-            else if (!learner.Link.IsOver)
+            else if (!learner.Link.IsClosed)
                 IntegrityPackets.Send(context.Outbox, learner.Link, IntegrityPackets.Confirmed, _at);
         }
     }
 
     private ulong? FindAgreed()
     {
-        foreach ((_, ulong candidate) in _answers.Values)
+        foreach ((_, ulong candidate) in _responses.Values)
         {
             QuorumTally tally = membership.NewTally();
-            foreach ((long sid, (LearnerProgress? learner, ulong digest)) in _answers)
+            foreach ((long sid, (LearnerProgress? learner, ulong digest)) in _responses)
             {
                 if (digest == candidate && learner is not { IsObserver: true } && !_copies.Contains(sid))
                     tally.Add(sid);
@@ -155,11 +155,11 @@ internal sealed class DigestAudit(
     private bool ResynchronizeOutliers(ulong agreed)
     {
         bool isOwnWrong = false;
-        foreach ((long sid, (LearnerProgress? learner, _)) in _answers.Where(answer => answer.Value.Digest != agreed).ToArray())
+        foreach ((long sid, (LearnerProgress? learner, _)) in _responses.Where(response => response.Value.Digest != agreed).ToArray())
         {
-            _answers.Remove(sid);
+            _responses.Remove(sid);
             isOwnWrong |= learner is null;
-            if (learner is not { Link.IsOver: false })
+            if (learner is not { Link.IsClosed: false })
                 continue;
             IntegrityPackets.Send(context.Outbox, learner.Link, IntegrityPackets.Diverged, _at);
             context.Report(PeerTraceKind.LearnerRefused, sid, $"{Explain(_at)}, so it resynchronizes");

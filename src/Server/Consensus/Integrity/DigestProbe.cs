@@ -14,7 +14,7 @@ internal sealed class DigestProbe(ZabOutbox outbox, HistoryGuard guard)
     private bool _hasReported;
 
     /// <summary>The digest that was asked for last; null until the tree has reached that zxid.</summary>
-    public ulong? Answer { get; private set; }
+    public ulong? ReportedDigest { get; private set; }
 
     /// <summary>Whether a mismatch was seen since a digest was last asked for.</summary>
     public bool HasMismatch { get; private set; }
@@ -31,7 +31,7 @@ internal sealed class DigestProbe(ZabOutbox outbox, HistoryGuard guard)
     public void Mismatch()
     {
         HasMismatch = true;
-        if (_hasReported || _leader is not { IsOver: false } link)
+        if (_hasReported || _leader is not { IsClosed: false } link)
             return;
 
         _hasReported = true;
@@ -42,15 +42,15 @@ internal sealed class DigestProbe(ZabOutbox outbox, HistoryGuard guard)
     /// <param name="leader">Where to send the answer; null if this member leads.</param>
     public void Ask(Zxid zxid, PeerLink? leader)
     {
-        (_wantedAt, _leader, Answer, HasMismatch, _hasReported) = (zxid, leader, null, false, false);
+        (_wantedAt, _leader, ReportedDigest, HasMismatch, _hasReported) = (zxid, leader, null, false, false);
         if (_tree is { } tree && tree.Zxid == zxid)
             Reply(tree.Digest);
     }
 
     private void Reply(ulong digest)
     {
-        Answer = digest;
-        if (_leader is { IsOver: false } link)
+        ReportedDigest = digest;
+        if (_leader is { IsClosed: false } link)
         {
             byte[] data = new byte[sizeof(ulong) + 1];
             BinaryPrimitives.WriteUInt64BigEndian(data, digest);

@@ -80,7 +80,7 @@ internal sealed class EpochGaps
         other._gaps.Where(static gap => gap.After.Counter > 0).Select(gap => FindSkip(gap.After)).FirstOrDefault(static end => end is not null);
 
     private Zxid? FindOtherStart(EpochGaps other) => _gaps
-        .Where(gap => Array.Exists(other._gaps, theirs => theirs.Epoch == gap.Epoch && theirs.Stamp != gap.Stamp))
+        .Where(gap => Array.Exists(other._gaps, remote => remote.Epoch == gap.Epoch && remote.Stamp != gap.Stamp))
         .Select(static gap => (Zxid?)gap.After).FirstOrDefault();
 
     private readonly record struct Gap(Zxid After, int Epoch, int Stamp);

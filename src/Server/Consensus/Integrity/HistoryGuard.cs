@@ -6,7 +6,7 @@ namespace Coordination.Server.Consensus.Integrity;
 /// <summary>Tracks what this member knows to be committed, which ensemble it belongs to, and whether its own data can be trusted.</summary>
 internal sealed class HistoryGuard(PeerContext context, History history, CommitRecord saved, ZabStart start)
 {
-    private int _quarantineRoom = start.QuarantineSlots;
+    private int _quarantineSlots = start.QuarantineSlots;
     private HistoryTraits _traits = saved.Traits;
     private IdentityView _identity =
         saved.Id == Guid.Empty ? default : new IdentityView(IsKnown: true, saved.Id, saved.ChosenAt, saved.Committed, IsCommitted: true);
@@ -45,7 +45,7 @@ internal sealed class HistoryGuard(PeerContext context, History history, CommitR
     public Zxid MatchedAt { get; set; } = saved.MatchedAt;
 
     /// <summary>Whether the quarantine folder has reached its limit.</summary>
-    public bool IsQuarantineFull => _quarantineRoom <= 0;
+    public bool IsQuarantineFull => _quarantineSlots <= 0;
 
     /// <summary>The record to save for the next start.</summary>
     public CommitRecord Record
@@ -103,7 +103,7 @@ internal sealed class HistoryGuard(PeerContext context, History history, CommitR
     public void Replaced(Zxid snapshot)
     {
         if (IsSuspect)
-            _quarantineRoom--;
+            _quarantineSlots--;
         (IsSuspect, IsTrusted) = (false, true);
         (_traits, MatchedAt, Rejected) = (HistoryTraits.Copy, snapshot, null);
     }

@@ -46,7 +46,7 @@ internal sealed class LeaderCheck(
         }
 
         // The leader may only have been deposed a moment ago, so this is no reason to refuse it in later elections.
-        return ReportRefusal(
+        return ReportRejection(
             $"it leads epoch {history.Epoch} and lacks the later epoch {log.Epochs.Current}, with transactions up to {log.History.Last}");
     }
 
@@ -108,11 +108,11 @@ internal sealed class LeaderCheck(
     private string Refuse(string why)
     {
         votes.IgnoreVotesFor(election.Current);
-        return ReportRefusal(why);
+        return ReportRejection(why);
     }
 
     // Only this report warns the operator that accept-data-loss discards the history, so only this path enables that effect.
-    private string ReportRefusal(string why)
+    private string ReportRejection(string why)
     {
         context.Report(PeerTraceKind.LeaderRefused, leader, why);
         guard.Set(HistoryTraits.RefusedLeader, isSet: true);

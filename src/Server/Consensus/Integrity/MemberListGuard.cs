@@ -32,12 +32,12 @@ internal sealed class MemberListGuard(
             return true;
 
         _empty.Remove(sid);
-        if (notification.Configuration is not { } text || LeaderElection.Read(text) is not { Version: 0 } theirs)
+        if (notification.Configuration is not { } text || LeaderElection.Read(text) is not { Version: 0 } remote)
             return true;
 
-        if (!election.Electorate.HasSameVoters(theirs))
+        if (!election.Electorate.HasSameVoters(remote))
         {
-            string voters = PeerTrace.NameServers(Quorum.Of(theirs).Voters.ToArray());
+            string voters = PeerTrace.NameServers(Quorum.Of(remote).Voters.ToArray());
             string own = PeerTrace.NameServers(membership.CommittedQuorum.Voters.ToArray());
             context.Report(PeerTraceKind.VotersDiffer, sid, $"it lists {voters}, and this member lists {own}");
             return false;

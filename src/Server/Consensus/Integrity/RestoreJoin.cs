@@ -23,7 +23,7 @@ internal sealed class RestoreJoin(
         && context.Status is { State: PeerState.Looking, IsSuspendedForDisk: false };
 
     /// <summary>Gives the member its vote if a notification is the restored member's candidacy for the first election.</summary>
-    public void Hear(long sid, in ElectionNotification notification)
+    public void Observe(long sid, in ElectionNotification notification)
     {
         if (IsWaiting && notification.State == PeerState.Looking && notification.Leader == sid && notification.PeerEpoch == epoch
             && notification.Zxid == log.History.Last && membership.IsVoter(sid))

@@ -8,7 +8,7 @@ internal sealed class VoteFilter(
     PeerContext context, History history, Membership membership, HistoryGuard guard, LeaderElection election, MemberListGuard lists,
     RestoreJoin join)
 {
-    private const int AnswerInterval = 1000;
+    private const int ResponseInterval = 1000;
     private const int MaxUnanswered = 64;
 
     // In milliseconds. A new member normally finds the leader, or the candidate with history, much sooner.
@@ -53,7 +53,7 @@ internal sealed class VoteFilter(
         }
 
         _foreign.Remove(sid);
-        join.Hear(sid, notification);
+        join.Observe(sid, notification);
         if (isLooking && notification.Leader == sid && membership.IsVoter(sid))
             _epochs[sid] = notification.Zxid == Vote.Untrusted ? 0 : notification.PeerEpoch;
 
@@ -86,7 +86,7 @@ internal sealed class VoteFilter(
     }
 
     /// <summary>Answers the unlisted servers of another ensemble, once this member has a leader.</summary>
-    public void AnswerOtherEnsemble()
+    public void RespondToOtherEnsemble()
     {
         if (_unanswered.Count == 0 || election.State == PeerState.Looking)
             return;
@@ -130,7 +130,7 @@ internal sealed class VoteFilter(
         if (!isLooking || context.Now < _foreign[sid])
             return;
 
-        _foreign[sid] = context.Now + AnswerInterval;
+        _foreign[sid] = context.Now + ResponseInterval;
         election.Outbox.Add(new OutgoingNotification(sid, ElectionResponse.To(election, sid)));
     }
 }

@@ -81,7 +81,7 @@ internal sealed class Broadcaster(PeerContext context, History history, LearnerS
     /// </summary>
     private void SendToRequesterFirst()
     {
-        if (Requester is { IsOver: false } link)
+        if (Requester is { IsClosed: false } link)
             context.Outbox.MarkDirty(link);
     }
 }

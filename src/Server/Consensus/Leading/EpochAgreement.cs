@@ -24,18 +24,18 @@ internal sealed class EpochAgreement
 {
     private readonly int _current;
     private readonly Zxid _last;
-    private QuorumTally _heard;
+    private QuorumTally _responders;
     private QuorumTally _promised;
     private int _highest;
 
     /// <summary>Starts with the prospective leader counted in both quorums. Its history must be durable up to <c>last</c>.</summary>
     public EpochAgreement(Membership membership, long sid, Epochs epochs, Zxid last)
     {
-        _heard = membership.NewTally();
+        _responders = membership.NewTally();
         _promised = membership.NewTally();
         _current = epochs.Current;
         _last = last;
-        Hear(sid, epochs.Accepted);
+        Observe(sid, epochs.Accepted);
         _promised.Add(sid);
     }
 
@@ -47,14 +47,14 @@ internal sealed class EpochAgreement
 
     /// <summary>Counts a learner's accepted epoch. Until the epoch is chosen, a non-voter can raise it too.</summary>
     /// <returns>Whether this report has completed the quorum.</returns>
-    public bool Hear(long sid, int accepted)
+    public bool Observe(long sid, int accepted)
     {
         if (Epoch > 0)
             return false;
 
         _highest = Math.Max(_highest, accepted);
-        _heard.Add(sid);
-        if (!_heard.IsDecided)
+        _responders.Add(sid);
+        if (!_responders.IsDecided)
             return false;
 
         Epoch = checked(_highest + 1);

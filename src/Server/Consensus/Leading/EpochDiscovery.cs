@@ -28,7 +28,7 @@ internal sealed class EpochDiscovery(
         learner.Stage = LearnerStage.AwaitingEpoch;
         if (phase.Stage >= LeadingStage.GatheringPromises)
             ProposeEpoch(learner);
-        else if (phase.Stage == LeadingStage.GatheringEpochs && _agreement.Hear(learner.Link.Sid, learner.AcceptedEpoch))
+        else if (phase.Stage == LeadingStage.GatheringEpochs && _agreement.Observe(learner.Link.Sid, learner.AcceptedEpoch))
             SaveAccepted();
     }
 
@@ -72,7 +72,7 @@ internal sealed class EpochDiscovery(
     public void SharePendingConfiguration(LearnerProgress learner)
     {
         if (phase.HasEnded || phase.Stage != LeadingStage.GatheringPromises
-            || learner is not { IsOwn: true, Stage: LearnerStage.AwaitingPlan, Link.IsOver: false })
+            || learner is not { IsOwn: true, Stage: LearnerStage.AwaitingPlan, Link.IsClosed: false })
         {
             return;
         }

@@ -20,7 +20,7 @@ internal sealed class FullDisks
     /// <summary>
     /// Records a member's report. A disk is reported free only with a margin that covers the allowance, so that report renews it.
     /// </summary>
-    public void Hear(long sid, bool isFull)
+    public void Observe(long sid, bool isFull)
     {
         if (isFull)
         {

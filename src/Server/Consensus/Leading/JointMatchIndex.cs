@@ -3,7 +3,7 @@ namespace Coordination.Server.Consensus.Leading;
 /// <summary>A <see cref="MatchIndex"/> over every configuration in force.</summary>
 internal sealed class JointMatchIndex
 {
-    private readonly SortedDictionary<long, long> _marks = [];
+    private readonly SortedDictionary<long, long> _matches = [];
     private MatchIndex _committed;
     private MatchIndex? _proposed;
 
@@ -25,7 +25,7 @@ internal sealed class JointMatchIndex
         QuorumTally tally = new(quorum);
         foreach (long voter in quorum.Voters)
         {
-            if (_marks.TryGetValue(voter, out long reached) && reached >= mark)
+            if (_matches.TryGetValue(voter, out long reached) && reached >= mark)
                 tally.Add(voter);
         }
 
@@ -37,9 +37,9 @@ internal sealed class JointMatchIndex
     {
         // A learner can claim any id, so entries must not accumulate.
         if (mark == long.MinValue)
-            _marks.Remove(sid);
+            _matches.Remove(sid);
         else
-            _marks[sid] = mark;
+            _matches[sid] = mark;
         _committed.Set(sid, mark);
         _proposed?.Set(sid, mark);
     }
@@ -49,7 +49,7 @@ internal sealed class JointMatchIndex
     {
         _committed = new MatchIndex(membership.CommittedQuorum);
         _proposed = membership.ProposedQuorum is { } proposed ? new MatchIndex(proposed) : null;
-        foreach ((long sid, long mark) in _marks)
+        foreach ((long sid, long mark) in _matches)
         {
             _committed.Set(sid, mark);
             _proposed?.Set(sid, mark);

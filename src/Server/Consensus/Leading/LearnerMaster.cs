@@ -190,12 +190,12 @@ internal sealed class LearnerMaster(PeerContext context, History history, Member
     }
 
     /// <summary>Answers a learner's oldest <c>sync</c>, and releases the requests queued after it.</summary>
-    public void AnswerSync(LearnerProgress learner)
+    public void RespondToSync(LearnerProgress learner)
     {
         var writer = new JuteWriter(learner.Link.Output);
         QuorumPacketWriter.WriteSync(ref writer);
         Send(learner, ref writer);
-        while (learner.WaitingSyncs == 0 && !learner.Link.IsOver && learner.TryTakeHeld(out byte[]? request))
+        while (learner.WaitingSyncs == 0 && !learner.Link.IsClosed && learner.TryTakeHeld(out byte[]? request))
         {
             if (QuorumPacketReader.TryRead(request, request.Length, out QuorumPacketView view))
                 _ = TryTake(learner, view);

@@ -138,10 +138,10 @@ internal sealed class LearnerProgress(PeerLink link, long now)
     /// Records a revalidation that must be answered in order. An Apache observer master discards an answer that is not for its oldest
     /// revalidation, and once that revalidation is the oldest, it discards all answers.
     /// </summary>
-    public void ExpectOrderedAnswer(long session) => _revalidations.Enqueue(session);
+    public void ExpectOrderedResponse(long session) => _revalidations.Enqueue(session);
 
     /// <summary>Writes the answer to a revalidation, or keeps it until the earlier ones are answered.</summary>
-    public void Answer(ref JuteWriter writer, RevalidateResponse response)
+    public void Respond(ref JuteWriter writer, RevalidateResponse response)
     {
         if (_revalidations.Count == 0)
         {
@@ -149,14 +149,14 @@ internal sealed class LearnerProgress(PeerLink link, long now)
             return;
         }
 
-        if (!_early.TryGetValue(response.SessionId, out Queue<RevalidateResponse>? answers))
-            _early.Add(response.SessionId, answers = new Queue<RevalidateResponse>());
-        answers.Enqueue(response);
-        while (_revalidations.TryPeek(out long oldest) && _early.TryGetValue(oldest, out answers))
+        if (!_early.TryGetValue(response.SessionId, out Queue<RevalidateResponse>? responses))
+            _early.Add(response.SessionId, responses = new Queue<RevalidateResponse>());
+        responses.Enqueue(response);
+        while (_revalidations.TryPeek(out long oldest) && _early.TryGetValue(oldest, out responses))
         {
             _revalidations.Dequeue();
-            QuorumPacketWriter.WriteRevalidated(ref writer, answers.Dequeue());
-            if (answers.Count == 0)
+            QuorumPacketWriter.WriteRevalidated(ref writer, responses.Dequeue());
+            if (responses.Count == 0)
                 _early.Remove(oldest);
         }
     }

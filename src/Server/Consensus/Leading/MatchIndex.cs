@@ -7,15 +7,15 @@ namespace Coordination.Server.Consensus.Leading;
 internal sealed class MatchIndex
 {
     private readonly Quorum _quorum;
-    private readonly long[] _marks;
+    private readonly long[] _matches;
     private readonly int[] _descending;
 
     public MatchIndex(Quorum quorum)
     {
         _quorum = quorum;
-        _marks = new long[quorum.Voters.Length];
-        _marks.AsSpan().Fill(long.MinValue);
-        _descending = [.. Enumerable.Range(0, _marks.Length)];
+        _matches = new long[quorum.Voters.Length];
+        _matches.AsSpan().Fill(long.MinValue);
+        _descending = [.. Enumerable.Range(0, _matches.Length)];
     }
 
     /// <summary>The highest value that every member of some quorum has reached, or <see cref="long.MinValue"/>.</summary>
@@ -27,11 +27,11 @@ internal sealed class MatchIndex
             VoterSet set = default;
             foreach (int index in _descending)
             {
-                if (_marks[index] == long.MinValue)
+                if (_matches[index] == long.MinValue)
                     break;
                 set = set.Union(VoterSet.Of(index));
                 if (_quorum.IsHeldBy(set))
-                    return _marks[index];
+                    return _matches[index];
             }
 
             return long.MinValue;
@@ -43,7 +43,7 @@ internal sealed class MatchIndex
     {
         int index = _quorum.Voters.BinarySearch(sid);
         if (index >= 0)
-            _marks[index] = mark;
+            _matches[index] = mark;
     }
 
     // Insertion sort: there are few voters, and their order rarely changes.
@@ -53,7 +53,7 @@ internal sealed class MatchIndex
         {
             int index = _descending[i];
             int j = i - 1;
-            for (; j >= 0 && _marks[_descending[j]] < _marks[index]; j--)
+            for (; j >= 0 && _matches[_descending[j]] < _matches[index]; j--)
                 _descending[j + 1] = _descending[j];
             _descending[j + 1] = index;
         }

@@ -83,8 +83,8 @@ internal sealed class PingRounds(PeerContext context, History history, Membershi
         {
             if (learner is null)
                 context.Events.SyncConfirmed();
-            else if (learner.Stage == LearnerStage.Active && !learner.Link.IsOver)
-                master.AnswerSync(learner);
+            else if (learner.Stage == LearnerStage.Active && !learner.Link.IsClosed)
+                master.RespondToSync(learner);
         }
     }
 }

@@ -41,11 +41,11 @@ internal readonly record struct SyncPlan(SyncMethod Method, Zxid From = default,
 {
     /// <summary>Chooses the plan.</summary>
     /// <param name="learner">The learner's last zxid.</param>
-    /// <param name="isOwn">Whether it is a Coordination server, which also deletes later snapshots when it truncates.</param>
+    /// <param name="isCoordination">Whether it is a Coordination server, which also deletes later snapshots when it truncates.</param>
     /// <param name="bounds">The leader's history.</param>
     /// <param name="floor">The leader's last entry at or before the learner's, if that is in memory.</param>
     /// <param name="files">The result of a search in the log files, if one was made.</param>
-    public static SyncPlan Make(Zxid learner, bool isOwn, in HistoryBounds bounds, Zxid floor, LocatedHistory? files = null)
+    public static SyncPlan Make(Zxid learner, bool isCoordination, in HistoryBounds bounds, Zxid floor, LocatedHistory? files = null)
     {
         if (learner == bounds.Target)
             return new(SyncMethod.Diff, learner);
@@ -54,34 +54,34 @@ internal readonly record struct SyncPlan(SyncMethod Method, Zxid From = default,
         if (learner <= Zxid.Zero)
             return new(SyncMethod.Snapshot);
         if (learner < bounds.Base)
-            return MakeFromFiles(learner, isOwn, files);
+            return MakeFromFiles(learner, isCoordination, files);
         if (learner <= bounds.Target)
-            return MakeFrom(floor, learner, isOwn);
+            return MakeFrom(floor, learner, isCoordination);
 
         // The learner's last entry is an outstanding proposal, or was never part of this history.
-        bool mayTruncate = isOwn && IsWithin(bounds.Target, learner);
+        bool mayTruncate = isCoordination && IsWithin(bounds.Target, learner);
         if (mayTruncate)
             return new(SyncMethod.Truncate, bounds.Target);
         if (learner <= bounds.Last && floor == learner)
             return new(SyncMethod.AwaitCommit);
-        return new(SyncMethod.Snapshot, NeedsEmptyEntry: !isOwn);
+        return new(SyncMethod.Snapshot, NeedsEmptyEntry: !isCoordination);
     }
 
-    private static SyncPlan MakeFromFiles(Zxid learner, bool isOwn, LocatedHistory? files) => files switch
+    private static SyncPlan MakeFromFiles(Zxid learner, bool isCoordination, LocatedHistory? files) => files switch
     {
         null => new(SyncMethod.AskFiles),
-        { Start: { } start } => MakeFrom(start, learner, isOwn),
+        { Start: { } start } => MakeFrom(start, learner, isCoordination),
         _ => new(SyncMethod.Snapshot),
     };
 
-    private static SyncPlan MakeFrom(Zxid floor, Zxid learner, bool isOwn)
+    private static SyncPlan MakeFrom(Zxid floor, Zxid learner, bool isCoordination)
     {
         // Apache uses counter 0 for the state at the start of an epoch, which is exactly the history before that epoch.
         if (floor == learner || learner.Counter == 0)
             return new(SyncMethod.Diff, floor);
 
         // A log that has an entry has all earlier entries of the same epoch. Across epochs, the histories may have forked.
-        return isOwn && IsWithin(floor, learner) ? new(SyncMethod.Truncate, floor) : new(SyncMethod.Snapshot);
+        return isCoordination && IsWithin(floor, learner) ? new(SyncMethod.Truncate, floor) : new(SyncMethod.Snapshot);
     }
 
     private static bool IsWithin(Zxid cut, Zxid learner) => cut.Epoch == learner.Epoch && cut.Counter > 0;

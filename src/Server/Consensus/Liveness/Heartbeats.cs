@@ -21,7 +21,7 @@ internal sealed class Heartbeats(int timeout)
     public static int IntervalOf(int timeout) => Math.Max(1, timeout / PerTimeout);
 
     /// <summary>Records a voter's notification. The latest one counts, because the voter may have restarted with another release.</summary>
-    public void Hear(long sid, in ElectionNotification notification, long now)
+    public void Observe(long sid, in ElectionNotification notification, long now)
     {
         if (IsEnabled)
             _voters[sid] = (notification.HeartbeatTimeout, now);

@@ -79,7 +79,7 @@ internal sealed class LeaderHeartbeat(
             return true;
 
         // A follower whose event loop is busy cannot answer pings, and repeats its notification instead.
-        long heardAt = Math.Max(Math.Max(learner.LastReceivedAt, learner.ActiveSince), heartbeats.LastReceivedAt(voter));
-        return learner.Stage == LearnerStage.Active && context.Now - heardAt >= timeout;
+        long receivedAt = Math.Max(Math.Max(learner.LastReceivedAt, learner.ActiveSince), heartbeats.LastReceivedAt(voter));
+        return learner.Stage == LearnerStage.Active && context.Now - receivedAt >= timeout;
     }
 }

@@ -28,16 +28,16 @@ internal sealed class LeaderWatch(long leader, int timeout)
     }
 
     /// <summary>Records that this server has answered a ping.</summary>
-    public void Answer(long now) => _answeredAt = now;
+    public void NoteResponse(long now) => _answeredAt = now;
 
     /// <summary>Whether the leader has had no answer for two heartbeats. If so, the caller must send one in another way.</summary>
-    public bool TakeOverdueAnswer(long now)
+    public bool TakeOverdueResponse(long now)
     {
         _answeredAt ??= now;
         if (timeout == 0 || now - _answeredAt < 2 * Heartbeats.IntervalOf(timeout))
             return false;
 
-        Answer(now);
+        NoteResponse(now);
         return true;
     }
 
@@ -45,7 +45,7 @@ internal sealed class LeaderWatch(long leader, int timeout)
     /// <param name="round">The round in which the leader was elected.</param>
     /// <param name="now">Monotonic milliseconds.</param>
     /// <returns>False if the leader has voted for another server or has started another election.</returns>
-    public bool Hear(in ElectionNotification notification, long round, long now)
+    public bool Observe(in ElectionNotification notification, long round, long now)
     {
         if (notification.State == PeerState.Looking && (notification.Leader != leader || notification.Round > round))
             return false;

@@ -9,10 +9,10 @@ internal sealed class RoleAttempts(ZabOptions options)
 
     private const int ShortestPause = 50;
 
-    private const int MaxRefusalDoublings = 4;
+    private const int MaxRejectionDoublings = 4;
 
     // How many times in a row this member has refused a leader's history.
-    private int _refusals;
+    private int _rejections;
     private long _leader = -1;
     private long _since;
     private long _failedMilliseconds;
@@ -44,7 +44,7 @@ internal sealed class RoleAttempts(ZabOptions options)
     /// <summary>Records that the role is established.</summary>
     public void Establish(long now)
     {
-        _refusals = 0;
+        _rejections = 0;
         if (options.ElectionTimeout > 0)
             (_failedMilliseconds, _since) = (0, now);
     }
@@ -54,8 +54,8 @@ internal sealed class RoleAttempts(ZabOptions options)
     /// </summary>
     public void RefuseLeader(long now)
     {
-        if (_refusals++ > 0)
-            NextElectionAt = now + (1000L << Math.Min(_refusals - 2, MaxRefusalDoublings));
+        if (_rejections++ > 0)
+            NextElectionAt = now + (1000L << Math.Min(_rejections - 2, MaxRejectionDoublings));
     }
 
     /// <summary>Records the end of the role. Losing the leader right after joining it counts as a failure too.</summary>

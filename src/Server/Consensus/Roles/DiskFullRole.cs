@@ -39,7 +39,7 @@ internal sealed class DiskFullRole(ZabPeer peer) : Role(peer)
     }
 
     /// <summary>Handles an election notification.</summary>
-    public void Hear(long sid, in ElectionNotification notification)
+    public void Observe(long sid, in ElectionNotification notification)
     {
         if (Peer.Election.FindNewer(notification) is { } newer)
             Peer.BecomeLooking($"server {sid} has a newer configuration (version {newer.Version:x})");

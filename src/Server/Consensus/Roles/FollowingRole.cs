@@ -106,7 +106,7 @@ internal sealed class FollowingRole(ZabPeer peer, long leader) : LearnerRole(pee
 
     public override void TransferDone(PeerLink link, Zxid upTo) => Observers?.TransferDone(link, upTo);
 
-    public override void CompleteTurn()
+    public override void CompleteIteration()
     {
         if (Observers is null || !IsServing)
             return;

@@ -61,8 +61,8 @@ internal sealed class HistoryReceiver(
             case QuorumPacketType.Truncate:
                 return BeginTruncation(packet.Zxid);
             case QuorumPacketType.Snapshot:
-                if (check.CheckSnapshot(packet.Zxid) is { } refusal)
-                    return (SyncFailure.Refused, refusal);
+                if (check.CheckSnapshot(packet.Zxid) is { } rejection)
+                    return (SyncFailure.Refused, rejection);
                 _pending.Begin(packet.Zxid);
                 _pending.ExtendsSnapshot = true;
                 (_snapshotAt, IsSnapshot) = (packet.Zxid, true);
@@ -99,8 +99,8 @@ internal sealed class HistoryReceiver(
     public (SyncFailure, string)? ReceiveNewLeader(in QuorumPacketView packet)
     {
         Zxid end = _pending.Committed;
-        if (!isFromObserverMaster && check.CheckEnd(end, _deferredTruncation) is { } refusal)
-            return (SyncFailure.Refused, refusal);
+        if (!isFromObserverMaster && check.CheckEnd(end, _deferredTruncation) is { } rejection)
+            return (SyncFailure.Refused, rejection);
 
         // An observer master may only be lagging, and the observer can try another one.
         if (isFromObserverMaster && (_deferredTruncation is not null || end < History.Agreed))
@@ -135,7 +135,7 @@ internal sealed class HistoryReceiver(
             configurations.ForgetChangeBefore(SynchronizedTo);
             _pending.ExtendsSnapshot = false;
             check.BeforeInstallation();
-            log.OrderInstallation(SynchronizedTo, _pending.Detach());
+            log.RequestInstallation(SynchronizedTo, _pending.Detach());
         }
 
         return true;
@@ -197,7 +197,7 @@ internal sealed class HistoryReceiver(
         _deferredTruncation = null;
         _isTruncating = last != History.Last;
         if (_isTruncating)
-            log.OrderTruncation(last);
+            log.RequestTruncation(last);
     }
 
     private void RequestSnapshot() => guard.SnapshotWantedIn = log.Epochs.Accepted;

@@ -134,11 +134,11 @@ internal sealed class LeadingRole : Role
                 ReceiveRequest(learner, packet);
                 break;
             case ExtensionPackets.AskForLeadership when learner is { Stage: LearnerStage.Active, IsOwn: true }:
-                HandOverTo(link.Sid);
+                TransferLeadershipTo(link.Sid);
                 break;
             case ExtensionPackets.DiskFull or ExtensionPackets.DiskHasSpace when learner is { Stage: >= LearnerStage.AwaitingPromise, IsOwn: true }:
                 learner.HasFullDisk = packet.Type == ExtensionPackets.DiskFull;
-                Peer.FullDisks.Hear(link.Sid, learner.HasFullDisk);
+                Peer.FullDisks.Observe(link.Sid, learner.HasFullDisk);
                 ApplyDiskPolicy();
                 break;
             case IntegrityPackets.Digest or IntegrityPackets.Mismatch when learner is { Stage: LearnerStage.Active, IsExtended: true }:
@@ -189,7 +189,7 @@ internal sealed class LeadingRole : Role
             return;
 
         // A learner reports a full disk before its ACKEPOCH, so the absence of a report means that it has free space.
-        Peer.FullDisks.Hear(learner.Link.Sid, learner.HasFullDisk);
+        Peer.FullDisks.Observe(learner.Link.Sid, learner.HasFullDisk);
         if (_phase.Stage >= LeadingStage.Synchronizing)
             _synchronizer.Plan(learner);
         else
@@ -202,7 +202,7 @@ internal sealed class LeadingRole : Role
         if (packet.Type == QuorumPacketType.Request)
             _broadcaster.Requester = learner.Link;
         else if (Peer.Options.HasObserverMasters && learner is { IsOwn: false, IsObserver: false })
-            learner.ExpectOrderedAnswer(packet.ReadData<RevalidateRequest>().SessionId);
+            learner.ExpectOrderedResponse(packet.ReadData<RevalidateRequest>().SessionId);
         if (!_master.TryTake(learner, packet))
         {
             _learners.Drop(learner, LinkCloseReason.TooSlow,
@@ -285,7 +285,7 @@ internal sealed class LeadingRole : Role
         InvariantException.Require(MayPropose, "Only an established leader can propose.");
         _broadcaster.Propose(zxid, entry);
         if (zxid.Counter >= Peer.Options.CounterLimit)
-            HandOverTo(Me);
+            TransferLeadershipTo(Me);
     }
 
     /// <summary>Proposes a reconfiguration. Until it is committed, it and all later entries need both the old and the new quorum.</summary>
@@ -310,12 +310,12 @@ internal sealed class LeadingRole : Role
             _pings.AddSync(link?.Learner);
     }
 
-    public bool HandOverTo(long? successor) => _transfer.TryBegin(successor, skipsProbe: successor == Me);
+    public bool TransferLeadershipTo(long? successor) => _transfer.TryBegin(successor, skipsProbe: successor == Me);
 
     public void ApplyDiskPolicy()
     {
         if (MayPropose && _disks.Apply(Peer.IsDiskFull && _transfer.HasSuccessor(withFreeSpace: true)))
-            HandOverTo(null);
+            TransferLeadershipTo(null);
     }
 
     public override void Persisted()
@@ -328,7 +328,7 @@ internal sealed class LeadingRole : Role
         _disks.Persisted();
     }
 
-    public override void CompleteTurn()
+    public override void CompleteIteration()
     {
         CommitAcknowledged();
         if (_phase.HasEnded)
@@ -392,7 +392,7 @@ internal sealed class LeadingRole : Role
     }
 
     /// <summary>Handles an election notification.</summary>
-    public void Hear(long sid, in ElectionNotification notification)
+    public void Observe(long sid, in ElectionNotification notification)
     {
         if (!_quorum.RulesOutQuorum(sid, notification))
             return;
@@ -486,7 +486,7 @@ internal sealed class LeadingRole : Role
         if (age > 2 * limit)
             StepDown($"the write of {entry} to the local disk has been pending for {age} ms; check the disk");
         else
-            HandOverTo(null);
+            TransferLeadershipTo(null);
     }
 
     private void TransferTo(long successor)
@@ -499,7 +499,7 @@ internal sealed class LeadingRole : Role
         }
 
         _learners.AnnounceSuccessor(successor);
-        Peer.BecomeAppointed(successor, $"transferring leadership to server {successor}", isOrderly: true);
+        Peer.BecomeAppointed(successor, $"transferring leadership to server {successor}", isGraceful: true);
     }
 
     private void LoseQuorum(string cause, Func<long, bool> isMissing) =>

@@ -112,7 +112,7 @@ internal abstract class LearnerRole : Role
     }
 
     /// <summary>Handles a notification. An election winner that has given up cannot close a connection that it never received.</summary>
-    public void Hear(long sid, in ElectionNotification notification)
+    public void Observe(long sid, in ElectionNotification notification)
     {
         if (sid != _leader)
             return;
@@ -120,7 +120,7 @@ internal abstract class LearnerRole : Role
         // The election can end on the votes of others, before the winner has announced its timeout.
         if (_master is null && _watch.Timeout != Peer.Heartbeats.TimeoutFor(_leader))
             _watch = new LeaderWatch(_leader, Peer.Heartbeats.TimeoutFor(_leader));
-        if (!_watch.Hear(notification, Peer.Election.Current.Round, Peer.Now) && Stage <= LearningStage.AwaitingEpoch)
+        if (!_watch.Observe(notification, Peer.Election.Current.Round, Peer.Now) && Stage <= LearningStage.AwaitingEpoch)
             Lose("it is taking part in another election");
     }
 
@@ -217,7 +217,7 @@ internal abstract class LearnerRole : Role
     {
         bool isAnother = _master is null && designated != _leader;
         if (isAnother || IsMisplaced)
-            Peer.BecomeAppointed(designated, reason, isOrderly: isAnother && _leaderIsCoordination);
+            Peer.BecomeAppointed(designated, reason, isGraceful: isAnother && _leaderIsCoordination);
     }
 
     // Whether the member list assigns this server another role, so that it must reconnect. A removed observer becomes a follower without a
@@ -451,7 +451,7 @@ internal abstract class LearnerRole : Role
 
         _watch.Restart(Peer.Now);
         RestartDeadline();
-        if (State == PeerState.Following && _watch.TakeOverdueAnswer(Peer.Now))
+        if (State == PeerState.Following && _watch.TakeOverdueResponse(Peer.Now))
             Peer.Election.Announce(_leader);
     }
 
@@ -461,7 +461,7 @@ internal abstract class LearnerRole : Role
         switch (packet.Type)
         {
             case QuorumPacketType.Ping:
-                AnswerPing(packet.Zxid);
+                RespondToPing(packet.Zxid);
                 break;
             case QuorumPacketType.Revalidate:
                 Peer.Statistics.Revalidations++;
@@ -470,9 +470,9 @@ internal abstract class LearnerRole : Role
             case QuorumPacketType.Sync:
                 Context.Events.SyncAnswered();
                 break;
-            case ExtensionPackets.HandOver:
+            case ExtensionPackets.LeadershipTransfer:
                 long successor = packet.ReadData<ActivationHeader>().DesignatedLeader;
-                Peer.BecomeAppointed(successor, $"leader {_leader} is transferring leadership to server {successor}", isOrderly: true);
+                Peer.BecomeAppointed(successor, $"leader {_leader} is transferring leadership to server {successor}", isGraceful: true);
                 break;
             case ExtensionPackets.RefuseWrites or ExtensionPackets.TakeWrites:
                 _refusesWrites = packet.Type == ExtensionPackets.RefuseWrites;
@@ -549,11 +549,11 @@ internal abstract class LearnerRole : Role
         Follow(header.DesignatedLeader, $"the new configuration makes server {header.DesignatedLeader} the leader");
     }
 
-    private void AnswerPing(Zxid zxid)
+    private void RespondToPing(Zxid zxid)
     {
         var writer = new JuteWriter(Link!.Output);
         QuorumPacketWriter.WritePingReply(ref writer, zxid, Context.Events.TakeTouches());
         Send(ref writer);
-        _watch.Answer(Peer.Now);
+        _watch.NoteResponse(Peer.Now);
     }
 }

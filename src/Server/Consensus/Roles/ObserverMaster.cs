@@ -265,10 +265,10 @@ internal sealed class ObserverMaster(PeerContext context, History history, Membe
                 PingSoon();
                 return false;
             case QuorumPacketType.Sync:
-                return TryAnswerSync();
+                return TryRespondToSync();
             case QuorumPacketType.Revalidate:
-                return TryAnswerRevalidation(packet);
-            case ExtensionPackets.HandOver:
+                return TryRespondToRevalidation(packet);
+            case ExtensionPackets.LeadershipTransfer:
                 long successor = packet.ReadData<ActivationHeader>().DesignatedLeader;
                 Inform();
                 _observers.AnnounceSuccessor(successor);
@@ -283,19 +283,19 @@ internal sealed class ObserverMaster(PeerContext context, History history, Membe
         }
     }
 
-    private bool TryAnswerSync()
+    private bool TryRespondToSync()
     {
         if (!_syncs.TryDequeue(out LearnerProgress? observer) || observer is null)
             return false;
 
         observer.WaitingSyncs--;
         Inform();
-        if (!observer.Link.IsOver)
-            _master.AnswerSync(observer);
+        if (!observer.Link.IsClosed)
+            _master.RespondToSync(observer);
         return true;
     }
 
-    private bool TryAnswerRevalidation(in QuorumPacketView packet)
+    private bool TryRespondToRevalidation(in QuorumPacketView packet)
     {
         RevalidateResponse response = packet.ReadData<RevalidateResponse>();
         if (!_revalidations.TryGetValue(response.SessionId, out Queue<LearnerProgress?>? senders))
@@ -308,7 +308,7 @@ internal sealed class ObserverMaster(PeerContext context, History history, Membe
             return false;
 
         Inform();
-        context.Outbox.AnswerRevalidation(observer.Link, response);
+        context.Outbox.RespondToRevalidation(observer.Link, response);
         return true;
     }
 

@@ -78,7 +78,7 @@ internal abstract class Role(ZabPeer peer)
     {
     }
 
-    public virtual void CompleteTurn()
+    public virtual void CompleteIteration()
     {
     }
 

@@ -184,7 +184,7 @@ internal sealed class ClientGate(
 
         if (link is { Stage: LinkStage.Serving, Session: { IsClosing: false } session })
             sessions.Touch(session);
-        dispatcher.AnswerQueued(link);
+        dispatcher.ProcessQueued(link);
     }
 
     /// <summary>Disconnects all but read-only clients and rejects new ones, so that they try other members.</summary>

@@ -93,7 +93,7 @@ internal sealed class ClientLink(long id, IPEndPoint remoteAddress) : Watcher, I
     public int WaitingBytes => Queue.WaitingBytes;
 
     /// <summary>The estimated size of the responses to the waiting requests.</summary>
-    public long WaitingAnswers => Queue.WaitingAnswers;
+    public long WaitingResponseBytes => Queue.WaitingResponseBytes;
 
     /// <summary>Whether the current transaction's events exceeded the limit. The connection is closed once it is applied.</summary>
     internal bool IsFlooded { get; set; }

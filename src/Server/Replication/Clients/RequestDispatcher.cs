@@ -22,7 +22,7 @@ internal sealed class RequestDispatcher(
     private readonly Queue<ClientLink> _deferred = new();
 
     /// <summary>Limits the queued reads that one connection gets answered per turn; null for no limit.</summary>
-    public IAnswerShare? AnswerShare { get; set; }
+    public IResponseBudget? ResponseBudget { get; set; }
 
     public bool HasDeferred => _deferred.Count > 0;
 
@@ -62,7 +62,7 @@ internal sealed class RequestDispatcher(
                 RejectWrite(link, header, frame);
                 break;
             case CloseSessionOperation when session.IsLocal:
-                AnswerInOrder(link, frame, isChange: true);
+                RespondInOrder(link, frame, isChange: true);
                 break;
             case WriteOperation { SupportLevel: SupportLevel.Served } write:
                 Write(link, header, write, ref reader, frame);
@@ -71,7 +71,7 @@ internal sealed class RequestDispatcher(
                 Sync(link, header, frame);
                 break;
             default:
-                AnswerInOrder(link, frame);
+                RespondInOrder(link, frame);
                 break;
         }
     }
@@ -83,7 +83,7 @@ internal sealed class RequestDispatcher(
             return;
 
         link.Queue.CompleteWrite();
-        ErrorCode error = result.Error == ErrorCode.Ok || proposal.Refusal == ErrorCode.Ok ? result.Error : proposal.Refusal;
+        ErrorCode error = result.Error == ErrorCode.Ok || proposal.Rejection == ErrorCode.Ok ? result.Error : proposal.Rejection;
 
         // As in Apache, clients never see this error code.
         if (error == ErrorCode.SessionMoved)
@@ -96,25 +96,25 @@ internal sealed class RequestDispatcher(
     {
         link.Queue.CompleteSync();
         replies.SendSync(link, sync);
-        AnswerQueued(link);
+        ProcessQueued(link);
     }
 
     /// <summary>Gives each connection with deferred reads another share.</summary>
-    public void AnswerDeferred()
+    public void ProcessDeferred()
     {
         for (int count = _deferred.Count; count > 0; count--)
         {
             ClientLink link = _deferred.Dequeue();
             link.HasDeferredReads = false;
-            AnswerQueued(link);
+            ProcessQueued(link);
         }
     }
 
     /// <summary>Answers a connection's queued requests, up to the next one that is in flight or has to keep waiting.</summary>
-    public void AnswerQueued(ClientLink link)
+    public void ProcessQueued(ClientLink link)
     {
         while (link.Stage == LinkStage.Serving
-            && link.Queue.TryPeekWaiting(out ReadOnlySpan<byte> frame, out long receivedAt, out ErrorCode refusal))
+            && link.Queue.TryPeekWaiting(out ReadOnlySpan<byte> frame, out long receivedAt, out ErrorCode rejection))
         {
             if (link.Queue.IsChangeNext && StartQueued(link, frame))
                 return;
@@ -125,7 +125,7 @@ internal sealed class RequestDispatcher(
                 return;
             }
 
-            if (AnswerShare is { } share && !share.TryTake(link, frame.Length))
+            if (ResponseBudget is { } share && !share.TryTake(link, frame.Length))
             {
                 if (!link.HasDeferredReads)
                     _deferred.Enqueue(link);
@@ -135,7 +135,7 @@ internal sealed class RequestDispatcher(
 
             // The request leaves the queue first, because its response can close the connection and clear the queue.
             byte[] buffer = link.Queue.RemoveWaiting();
-            Answer(link, frame, receivedAt, refusal);
+            Respond(link, frame, receivedAt, rejection);
             ArrayPool<byte>.Shared.Return(buffer);
         }
     }
@@ -154,7 +154,7 @@ internal sealed class RequestDispatcher(
         else if (writes.TryStart(link, header, write, ref reader, frame))
             link.Queue.AddWrite(frame.Length);
         else
-            AnswerInOrder(link, frame);
+            RespondInOrder(link, frame);
     }
 
     private bool TryAdmitDespiteFullDisk(ClientLink link, WriteOperation write, JuteReader reader) =>
@@ -167,7 +167,7 @@ internal sealed class RequestDispatcher(
         else if (syncs.TryStart(link, header.Xid, frame[RequestHeader.Size..]))
             link.Queue.AddSync();
         else
-            AnswerInOrder(link, frame);
+            RespondInOrder(link, frame);
     }
 
     /// <summary>Starts the write or sync at the head of the queue, if it can start now.</summary>
@@ -204,29 +204,29 @@ internal sealed class RequestDispatcher(
             Enqueue(link, frame[..RequestHeader.Size], isChange: false, ErrorCode.NotReadOnly);
     }
 
-    private void AnswerInOrder(ClientLink link, ReadOnlySpan<byte> frame, bool isChange = false)
+    private void RespondInOrder(ClientLink link, ReadOnlySpan<byte> frame, bool isChange = false)
     {
         if (link.Queue.IsEmpty)
-            Answer(link, frame, context.Now, ErrorCode.Ok);
+            Respond(link, frame, context.Now, ErrorCode.Ok);
         else
             Enqueue(link, frame, isChange);
     }
 
-    private void Enqueue(ClientLink link, ReadOnlySpan<byte> frame, bool isChange, ErrorCode refusal = ErrorCode.Ok)
+    private void Enqueue(ClientLink link, ReadOnlySpan<byte> frame, bool isChange, ErrorCode rejection = ErrorCode.Ok)
     {
-        long answer = isChange ? 0 : ReplySize.Estimate(link, context.ReaderOf(frame), applied.State, link.Queue.RequestBytes) ?? 0;
-        link.Queue.AddWaiting(frame, context.Now, refusal, isChange, answer);
+        long responseBytes = isChange ? 0 : ReplySize.Estimate(link, context.ReaderOf(frame), applied.State, link.Queue.RequestBytes) ?? 0;
+        link.Queue.AddWaiting(frame, context.Now, rejection, isChange, responseBytes);
     }
 
     /// <summary>Answers a request that takes no zxid. A write that gets here was rejected or is malformed.</summary>
-    private void Answer(ClientLink link, ReadOnlySpan<byte> frame, long receivedAt, ErrorCode refusal)
+    private void Respond(ClientLink link, ReadOnlySpan<byte> frame, long receivedAt, ErrorCode rejection)
     {
         JuteReader reader = context.ReaderOf(frame);
         RequestHeader header = RequestHeader.Read(ref reader);
         switch (OperationTable.Find(header.Type))
         {
-            case not null when refusal != ErrorCode.Ok:
-                replies.SendHeader(link, header, refusal, receivedAt);
+            case not null when rejection != ErrorCode.Ok:
+                replies.SendHeader(link, header, rejection, receivedAt);
                 break;
             case CloseSessionOperation when link.Session!.IsLocal:
                 replies.SendHeader(link, header, ErrorCode.Ok, receivedAt);

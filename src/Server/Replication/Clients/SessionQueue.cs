@@ -40,7 +40,7 @@ internal sealed class SessionQueue
     public int WaitingBytes { get; private set; }
 
     /// <summary>The estimated size of the responses to the waiting requests.</summary>
-    public long WaitingAnswers { get; private set; }
+    public long WaitingResponseBytes { get; private set; }
 
     /// <summary>The size of the writes in flight and of all waiting requests.</summary>
     public long RequestBytes => _writeBytes + WaitingBytes;
@@ -73,20 +73,20 @@ internal sealed class SessionQueue
     }
 
     /// <summary>Adds a copy of a request that has to wait.</summary>
-    /// <param name="refusal">The error with which it will be rejected, or Ok.</param>
+    /// <param name="rejection">The error with which it will be rejected, or Ok.</param>
     /// <param name="isChange">Whether it is a write or a sync that cannot start yet.</param>
-    /// <param name="answer">The estimated size of its response.</param>
-    public void AddWaiting(ReadOnlySpan<byte> frame, long receivedAt, ErrorCode refusal = ErrorCode.Ok, bool isChange = false, long answer = 0)
+    /// <param name="responseBytes">The estimated size of its response.</param>
+    public void AddWaiting(ReadOnlySpan<byte> frame, long receivedAt, ErrorCode rejection = ErrorCode.Ok, bool isChange = false, long responseBytes = 0)
     {
         byte[] copy = ArrayPool<byte>.Shared.Rent(frame.Length);
         frame.CopyTo(copy);
         Waiting++;
         WaitingBytes += frame.Length;
         Totals!.WaitingBytes += frame.Length;
-        WaitingAnswers += answer;
+        WaitingResponseBytes += responseBytes;
         if (isChange)
             _waitingChanges++;
-        Add(new Entry(isChange ? EntryKind.WaitingChange : EntryKind.Waiting, copy, frame.Length, receivedAt, refusal, answer));
+        Add(new Entry(isChange ? EntryKind.WaitingChange : EntryKind.Waiting, copy, frame.Length, receivedAt, rejection, responseBytes));
     }
 
     public void CompleteWrite() => Complete(EntryKind.Write);
@@ -98,18 +98,18 @@ internal sealed class SessionQueue
     }
 
     /// <summary>Returns the oldest request, unless it is in flight.</summary>
-    public bool TryPeekWaiting(out ReadOnlySpan<byte> frame, out long receivedAt, out ErrorCode refusal)
+    public bool TryPeekWaiting(out ReadOnlySpan<byte> frame, out long receivedAt, out ErrorCode rejection)
     {
         frame = default;
         receivedAt = 0;
-        refusal = ErrorCode.Ok;
+        rejection = ErrorCode.Ok;
         if (Count == 0 || _entries[_head].Frame is not { } bytes)
             return false;
 
         ref Entry entry = ref _entries[_head];
         frame = bytes.AsSpan(0, entry.Length);
         receivedAt = entry.ReceivedAt;
-        refusal = entry.Refusal;
+        rejection = entry.Rejection;
         return true;
     }
 
@@ -166,7 +166,7 @@ internal sealed class SessionQueue
         Waiting--;
         WaitingBytes -= entry.Length;
         Totals!.WaitingBytes -= entry.Length;
-        WaitingAnswers -= entry.Answer;
+        WaitingResponseBytes -= entry.ResponseBytes;
         if (entry.Kind == EntryKind.WaitingChange)
             _waitingChanges--;
         return entry.Frame!;
@@ -199,5 +199,5 @@ internal sealed class SessionQueue
         _head = 0;
     }
 
-    private readonly record struct Entry(EntryKind Kind, byte[]? Frame, int Length, long ReceivedAt, ErrorCode Refusal, long Answer);
+    private readonly record struct Entry(EntryKind Kind, byte[]? Frame, int Length, long ReceivedAt, ErrorCode Rejection, long ResponseBytes);
 }

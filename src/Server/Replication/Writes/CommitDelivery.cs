@@ -26,7 +26,7 @@ internal sealed class CommitDelivery(
     {
         applied.State.Quotas.Walked = 0;
         IsOverBudget = false;
-        long outputLimit = context.Options.MaxTurnOutputBytes;
+        long outputLimit = context.Options.MaxIterationOutputBytes;
         long outputAtStart = context.Statistics.OutputBytes;
         Zxid first = applied.LastProcessed;
         while (!IsOverBudget && !context.InFlight.IsHeldUp && context.Peer.TryDeliver(out Zxid zxid, out ReadOnlySpan<byte> entry))
@@ -42,13 +42,13 @@ internal sealed class CommitDelivery(
             applier.Apply(proposal);
             if (context.Options.WriteDigests)
                 _ensemble?.Digests.Applied(zxid, applied.State.Tree.Digest);
-            syncs.AnswerReady();
+            syncs.RespondToReady();
             IsOverBudget = applied.State.Quotas.Walked > MaxWalk || context.Statistics.OutputBytes - outputAtStart > outputLimit;
         }
 
         if (applied.LastProcessed != first)
             DescribeTree();
-        syncs.AnswerReady();
+        syncs.RespondToReady();
         if (applied.LastProcessed >= unfinished.CommittedUpTo)
             unfinished.Abandon();
     }

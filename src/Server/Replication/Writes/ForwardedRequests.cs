@@ -10,9 +10,9 @@ namespace Coordination.Server.Replication;
 /// <param name="Operation">The requested operation, which determines the form of the response.</param>
 /// <param name="Link">The connection that waits for the response; null for the upgrade of a local session.</param>
 /// <param name="ReceivedAt">When the request arrived, in monotonic milliseconds.</param>
-/// <param name="Refusal">An error that this server has found and that is more precise than the leader's.</param>
+/// <param name="Rejection">An error that this server has found and that is more precise than the leader's.</param>
 internal readonly record struct ClientWrite(
-    long Session, int Xid, WriteOperation Operation, ClientLink? Link, long ReceivedAt, ErrorCode Refusal = ErrorCode.Ok)
+    long Session, int Xid, WriteOperation Operation, ClientLink? Link, long ReceivedAt, ErrorCode Rejection = ErrorCode.Ok)
 {
     /// <summary>The size of its record, once it is forwarded.</summary>
     public int Length { get; init; }

@@ -23,7 +23,7 @@ internal sealed class LeaderWritePath(
     {
         ClientLink link = write.Link!;
         PendingChanges pending = proposer.Begin();
-        ErrorCode error = write.Refusal;
+        ErrorCode error = write.Rejection;
         if (error == ErrorCode.Ok)
             error = owners.Check(write.Session, context.OwnSid, SessionOwners.AsOf(link, applied), write.Operation);
 

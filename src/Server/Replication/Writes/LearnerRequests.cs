@@ -46,14 +46,14 @@ internal sealed class LearnerRequests(
         HoldBack(new HeldBack(learner, default, [], [], request), RevalidateRequest.Size);
     }
 
-    public void AnswerRevalidations()
+    public void RespondToRevalidations()
     {
         while (serving.IsLeading && _revalidations.TryPeek(out (PeerLink Learner, RevalidateRequest Request) next, out Zxid until)
             && (until <= applied.LastProcessed || context.InFlight.Proposals.Count == 0))
         {
             _revalidations.Dequeue();
             if (applied.TryGetLiveSession(next.Request.SessionId, out _))
-                context.Ensemble.Outbox.AnswerRevalidation(next.Learner, new RevalidateResponse(next.Request.SessionId, IsValid: true));
+                context.Ensemble.Outbox.RespondToRevalidation(next.Learner, new RevalidateResponse(next.Request.SessionId, IsValid: true));
             else
                 syncs.ConfirmLeader(new SessionQuery(next.Request, Link: null, Password: null, next.Learner));
         }
@@ -68,7 +68,7 @@ internal sealed class LearnerRequests(
         if (applied.TryGetLiveSession(request.SessionId, out _))
             Revalidate(learner, request);
         else
-            context.Ensemble.Outbox.AnswerRevalidation(learner, new RevalidateResponse(request.SessionId, IsValid: false));
+            context.Ensemble.Outbox.RespondToRevalidation(learner, new RevalidateResponse(request.SessionId, IsValid: false));
     }
 
     public void TakeHeldBack()

@@ -39,7 +39,7 @@ internal sealed class LearnerWritePath(ReplicaContext context, AppliedState appl
     /// <summary>Pairs a committed transaction with the forwarded write that caused it, if there is one.</summary>
     public Proposal Match(in Transaction transaction) =>
         Forwarded.TryMatch(transaction, out ClientWrite write) || TrySkipTo(transaction, out write)
-            ? new Proposal(transaction, write.Operation, write.Link, write.Xid, write.ReceivedAt, write.Refusal) { Audit = write.Audit }
+            ? new Proposal(transaction, write.Operation, write.Link, write.Xid, write.ReceivedAt, write.Rejection) { Audit = write.Audit }
             : new Proposal(transaction, OperationTable.ForTransaction(transaction.Record.Type), null, 0, context.Now);
 
     public void Relay(PeerLink observer, in QuorumPacketView packet)

@@ -10,9 +10,9 @@ namespace Coordination.Server.Replication;
 /// <param name="Link">The connection that waits for the response; null if no client of this server does.</param>
 /// <param name="Xid">The client's request number.</param>
 /// <param name="ReceivedAt">When the request arrived, in monotonic milliseconds.</param>
-/// <param name="Refusal">Replaces the transaction's error in the response, unless it is <see cref="ErrorCode.Ok"/>.</param>
+/// <param name="Rejection">Replaces the transaction's error in the response, unless it is <see cref="ErrorCode.Ok"/>.</param>
 internal readonly record struct Proposal(
-    Transaction Transaction, WriteOperation Operation, ClientLink? Link, int Xid, long ReceivedAt, ErrorCode Refusal = ErrorCode.Ok)
+    Transaction Transaction, WriteOperation Operation, ClientLink? Link, int Xid, long ReceivedAt, ErrorCode Rejection = ErrorCode.Ok)
 {
     /// <summary>The size of the log entry, if this server proposed it for one of its own clients; otherwise 0.</summary>
     public int ClientBytes { get; init; }

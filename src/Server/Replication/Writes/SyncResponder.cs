@@ -4,7 +4,7 @@ namespace Coordination.Server.Replication;
 internal sealed class SyncResponder(
     SyncTracker syncs, LearnerRequests learnerRequests, HandshakeHandler handshakes, RequestDispatcher dispatcher)
 {
-    public void AnswerReady()
+    public void RespondToReady()
     {
         while (syncs.TryTake(out PendingSync sync))
         {

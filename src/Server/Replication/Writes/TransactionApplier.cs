@@ -37,7 +37,7 @@ internal sealed class TransactionApplier(
         if (transaction.Record is CloseSessionTransaction)
             SessionEnded(proposal.Link, session);
         else if (proposal.Link is { } link)
-            dispatcher.AnswerQueued(link);
+            dispatcher.ProcessQueued(link);
         else
             DetectMove(transaction);
     }

@@ -37,7 +37,7 @@ internal sealed class WriteRouter(
         if (IsTooLargeToForward(frame))
             return false;
         if (session.IsLocal)
-            write = write with { Refusal = Upgrade(session, header.Type, reader) };
+            write = write with { Rejection = Upgrade(session, header.Type, reader) };
         learner.Forward(write, frame[RequestHeader.Size..]);
         return true;
     }

@@ -85,7 +85,7 @@ internal sealed class SnapshotUpload(IDisk disk, StorageOptions storage, long? r
     {
         DiskReserve reserve = new(disk, storage, reserveBytes);
         reserve.Check();
-        return reserve.Mark == 0 ? disk.Space(storage.SnapshotFiles).Free : reserve.Room;
+        return reserve.Mark == 0 ? disk.Space(storage.SnapshotFiles).Free : reserve.Available;
     }
 
     private (LoadedTree Content, Zxid Newest) Load()

@@ -21,7 +21,7 @@ internal sealed class AdmissionControl(Replica replica, ReplicaLoopDependencies 
     private readonly ServerMetrics _metrics = dependencies.Metrics;
     private readonly RestoreStatus _restore = dependencies.Restore;
     private readonly ConnectionThrottle _throttle =
-        new(dependencies.Limits.Throttle, dependencies.Chance, now: 0, dependencies.Limits.OpensLocalSessions);
+        new(dependencies.Limits.Throttle, dependencies.NextRandom, now: 0, dependencies.Limits.OpensLocalSessions);
 
     private Summary _tokenDeficit;
     private long _largeBytes;

@@ -30,10 +30,10 @@ internal sealed class Backpressure(Replica replica, TrafficLimits limits, Traffi
             && client.Unread < limits.PauseReadingAt
             && link.WaitingReads < limits.MaxWaitingReads
             && link.WaitingBytes < limits.MaxWaitingBytes
-            && link.WaitingAnswers < limits.MaxWaitingAnswers
+            && link.WaitingResponseBytes < limits.MaxWaitingResponseBytes
             && client is { AwaitsLargeRead: false, WantedBytes: 0 }
             && (replica.BytesInFlight < limits.MaxBytesInFlight || IsIdleWithSmallRequest(client))
-            && HasRoomToLog(client);
+            && HasLogCapacity(client);
     }
 
     /// <summary>Whether the limit on outstanding requests applies to the connection. Each connection may always have one.</summary>
@@ -110,7 +110,7 @@ internal sealed class Backpressure(Replica replica, TrafficLimits limits, Traffi
         client.Link.Outstanding == 0 && (!client.Connection.TryPeekWord(out int length) || length <= TrafficLimits.SmallRequest);
 
     /// <summary>Small requests of idle clients may exceed the limit by a quarter, so that pings and reconnects still get through.</summary>
-    private bool HasRoomToLog(ConnectedClient client)
+    private bool HasLogCapacity(ConnectedClient client)
     {
         long waiting = BytesToLog + replica.Outbox.Log.Bytes.Length + replica.Statistics.WaitingBytes;
         return waiting < limits.MaxBytesToLog || (waiting < limits.MaxBytesToLog / 4 * 5L && IsIdleWithSmallRequest(client));

@@ -56,14 +56,14 @@ internal sealed class ClientTraffic
         _post = post;
         _admission = new AdmissionControl(replica, dependencies);
         _backpressure = new Backpressure(replica, _limits, _timer, post);
-        replica.AnswerShare = _replies = new ReplyBudget(replica.Statistics, _limits, dependencies.Clock);
+        replica.ResponseBudget = _replies = new ReplyBudget(replica.Statistics, _limits, dependencies.Clock);
         _receiving = new ReceiveBudget(_limits.MaxReceivingBytes);
         _largeReads = new LargeReadQueue(replica, _limits, dependencies.Clock);
         _serveLargeRead = ServeLargeRead;
         _slowReaders = new SlowReaderGuard(replica, _limits, _timer, dependencies.Log, _metrics);
         _deadlines = new ConnectionDeadlines(_limits, _timer, dependencies.Log, _metrics);
-        _responder = new FourLetterResponder(dependencies.Words, post, () => runInBackground(
-            () => postBriefly(new LoopInput(LoopInputKind.StatisticsCollected, dependencies.Words.CollectStatistics()))));
+        _responder = new FourLetterResponder(dependencies.Commands, post, () => runInBackground(
+            () => postBriefly(new LoopInput(LoopInputKind.StatisticsCollected, dependencies.Commands.CollectStatistics()))));
     }
 
     public IReadOnlyCollection<ConnectedClient> Clients => _clients.Values;
@@ -115,7 +115,7 @@ internal sealed class ClientTraffic
     public void Readable(ClientConnection connection)
     {
         connection.EndRead();
-        if (connection.Owner is ConnectedClient { IsGone: false } client)
+        if (connection.Owner is ConnectedClient { IsClosed: false } client)
             Receive(client);
     }
 
@@ -150,7 +150,7 @@ internal sealed class ClientTraffic
     private void Receive(ConnectedClient client)
     {
         IterationBudget budget = new(_limits, _dependencies.Clock);
-        for (int reads = 0; client is { IsClosing: false, PendingCommand: 0, Answer: null }; reads++)
+        for (int reads = 0; client is { IsClosing: false, PendingCommand: 0, Response: null }; reads++)
         {
             if ((!client.IsAttached && !Attach(client)) || !TakeFrames(client, ref budget))
                 return;
@@ -180,7 +180,7 @@ internal sealed class ClientTraffic
         if (!client.Connection.TryPeekWord(out int word))
             return true;
 
-        if (_dependencies.Words.IsCommand(word))
+        if (_dependencies.Commands.IsCommand(word))
         {
             ReceiveCommand(client, word);
             return false;
@@ -193,12 +193,12 @@ internal sealed class ClientTraffic
 
     private void ReceiveCommand(ConnectedClient client, int word)
     {
-        Span<byte> command = stackalloc byte[_dependencies.Words.LengthOf(word)];
+        Span<byte> command = stackalloc byte[_dependencies.Commands.LengthOf(word)];
         if (client.Connection.TryPeek(command))
         {
             long argument = command.Length > sizeof(int) ? BinaryPrimitives.ReadInt64BigEndian(command[sizeof(int)..]) : 0;
             if (_responder.Begin(client, word, argument, this))
-                SendAnswerSlice(client);
+                SendResponseSlice(client);
         }
         else if (client.Connection.HasEnded)
         {
@@ -303,7 +303,7 @@ internal sealed class ClientTraffic
     public void Writable(ClientConnection connection)
     {
         connection.EndSend();
-        if (connection.Owner is not ConnectedClient { IsGone: false } client)
+        if (connection.Owner is not ConnectedClient { IsClosed: false } client)
             return;
 
         Flush(client);
@@ -312,10 +312,10 @@ internal sealed class ClientTraffic
     }
 
     /// <summary>Sends one slice of the four-letter command answer that has waited longest.</summary>
-    public void ContinueAnswers()
+    public void ContinueResponses()
     {
         if (_responder.TakeNext() is { } client)
-            SendAnswerSlice(client);
+            SendResponseSlice(client);
     }
 
     /// <summary>Delivers the result of <see cref="IFourLetterCommands.CollectStatistics"/>.</summary>
@@ -356,7 +356,7 @@ internal sealed class ClientTraffic
         StopReading();
         foreach (ConnectedClient client in _clients.Values)
         {
-            client.IsGone = true;
+            client.IsClosed = true;
             client.Connection.Abort();
             _slowReaders.Remove(client);
         }
@@ -377,7 +377,7 @@ internal sealed class ClientTraffic
             client.Link.Output.Shrink(IdleOutput);
     }
 
-    private void SendAnswerSlice(ConnectedClient client)
+    private void SendResponseSlice(ConnectedClient client)
     {
         if (!_responder.WriteSlice(client))
         {
@@ -392,7 +392,7 @@ internal sealed class ClientTraffic
     /// <summary>Sends the client's output unless its socket is full, and accounts for what remains.</summary>
     private void Flush(ConnectedClient client)
     {
-        if (client.IsGone)
+        if (client.IsClosed)
             return;
 
         if (client.LargeBytes > 0)
@@ -416,7 +416,7 @@ internal sealed class ClientTraffic
     /// <summary>Closes a connection after its output has been sent.</summary>
     private void Close(ConnectedClient client)
     {
-        if (client.IsGone)
+        if (client.IsClosed)
             return;
 
         Detach(client);
@@ -437,7 +437,7 @@ internal sealed class ClientTraffic
 
     private void Abort(ConnectedClient client)
     {
-        if (client.IsGone)
+        if (client.IsClosed)
             return;
 
         Detach(client);
@@ -458,7 +458,7 @@ internal sealed class ClientTraffic
 
     private void Remove(ConnectedClient client)
     {
-        client.IsGone = true;
+        client.IsClosed = true;
         _clients.Remove(client.Link.Id);
         _admission.Release(client, inFlight: 0);
         _receiving.Release(client);

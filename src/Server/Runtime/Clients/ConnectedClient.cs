@@ -38,7 +38,7 @@ internal sealed class ConnectedClient
     public bool IsClosing { get; set; }
 
     /// <summary>Whether the connection is closed. Queues that still hold it skip it.</summary>
-    public bool IsGone { get; set; }
+    public bool IsClosed { get; set; }
 
     /// <summary>The iteration to which <see cref="WaitingReadsBudget"/> belongs.</summary>
     public long WaitingReadsIteration { get; set; }
@@ -59,7 +59,7 @@ internal sealed class ConnectedClient
     public int ReservedBytes { get; set; }
 
     /// <summary>The unsent rest of the answer to a four-letter command.</summary>
-    public IEnumerator<string>? Answer { get; set; }
+    public IEnumerator<string>? Response { get; set; }
 
     /// <summary>The four-letter command that is waiting for statistics, or 0.</summary>
     public int PendingCommand { get; set; }

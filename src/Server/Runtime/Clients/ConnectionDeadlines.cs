@@ -63,10 +63,10 @@ internal sealed class ConnectionDeadlines(TrafficLimits limits, TrafficTimer tim
         {
             if (client.CloseBy <= timer.Now)
                 yield return client;
-            else if (!client.IsGone)
+            else if (!client.IsClosed)
                 timer.CheckBy(client.CloseBy);
         }
 
-        _closing.RemoveAll(static client => client.IsGone);
+        _closing.RemoveAll(static client => client.IsClosed);
     }
 }

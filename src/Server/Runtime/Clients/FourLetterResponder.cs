@@ -16,7 +16,7 @@ internal sealed class FourLetterResponder(IFourLetterCommands commands, Action<L
     private const int SliceLength = 32 << 10;
 
     /// <summary>Above this many answers in flight, they share their lists. Otherwise each client that does not read would hold a copy.</summary>
-    private const int ManyAnswers = 8;
+    private const int ManyResponses = 8;
 
     private const long ShareMilliseconds = 1000;
 
@@ -28,7 +28,7 @@ internal sealed class FourLetterResponder(IFourLetterCommands commands, Action<L
 
     /// <summary>Connections waiting for the running collection. Empty if none is running.</summary>
     private ConnectedClient[] _awaitingCurrent = [];
-    private int _answersInFlight;
+    private int _responsesInFlight;
     private bool _isScheduled;
 
     /// <summary>Begins to answer a command that has arrived completely.</summary>
@@ -44,7 +44,7 @@ internal sealed class FourLetterResponder(IFourLetterCommands commands, Action<L
             return false;
         }
 
-        Start(client, commands.Answer(word, argument, client, traffic, statistics: null));
+        Start(client, commands.Response(word, argument, client, traffic, statistics: null));
         if (_ready.Count == 0)
             return true;
 
@@ -59,19 +59,19 @@ internal sealed class FourLetterResponder(IFourLetterCommands commands, Action<L
         {
             int word = client.PendingCommand;
             client.PendingCommand = 0;
-            if (client.IsGone || client.IsClosing)
+            if (client.IsClosed || client.IsClosing)
                 continue;
 
-            Start(client, AnswerLazily(client, word));
+            Start(client, ExecuteLazily(client, word));
             Enqueue(client);
         }
 
         StartCollection();
 
         // Thousands of clients can wait for one collection, so each text is built only when its first slice is due.
-        IEnumerable<string> AnswerLazily(ConnectedClient client, int word)
+        IEnumerable<string> ExecuteLazily(ConnectedClient client, int word)
         {
-            foreach (string piece in commands.Answer(word, argument: 0, client, traffic, statistics))
+            foreach (string piece in commands.Response(word, argument: 0, client, traffic, statistics))
                 yield return piece;
         }
     }
@@ -79,7 +79,7 @@ internal sealed class FourLetterResponder(IFourLetterCommands commands, Action<L
     /// <summary>Queues the client's next slice, if its socket can take one.</summary>
     public void Enqueue(ConnectedClient client)
     {
-        if (client.Answer is null || client.Connection.IsSending)
+        if (client.Response is null || client.Connection.IsSending)
             return;
 
         _ready.Enqueue(client);
@@ -92,14 +92,14 @@ internal sealed class FourLetterResponder(IFourLetterCommands commands, Action<L
         _isScheduled = false;
         _ready.TryDequeue(out ConnectedClient? client);
         Schedule();
-        return client is { IsGone: false, Connection.IsSending: false } ? client : null;
+        return client is { IsClosed: false, Connection.IsSending: false } ? client : null;
     }
 
     /// <summary>Appends one slice to the client's output.</summary>
     /// <returns>False if the answer is complete.</returns>
     public bool WriteSlice(ConnectedClient client)
     {
-        IEnumerator<string> pieces = client.Answer!;
+        IEnumerator<string> pieces = client.Response!;
         FrameBuffer output = client.Link.Output;
         for (int written = 0; written < SliceLength;)
         {
@@ -121,11 +121,11 @@ internal sealed class FourLetterResponder(IFourLetterCommands commands, Action<L
     public void Remove(ConnectedClient client)
     {
         _awaitingNext.Remove(client);
-        if (client.Answer is null)
+        if (client.Response is null)
             return;
 
-        client.Answer = null;
-        if (--_answersInFlight == 0)
+        client.Response = null;
+        if (--_responsesInFlight == 0)
             _lists.Clear();
     }
 
@@ -133,7 +133,7 @@ internal sealed class FourLetterResponder(IFourLetterCommands commands, Action<L
     public T Share<T>(string name, Func<T> create, long now)
         where T : class
     {
-        if (_answersInFlight > ManyAnswers && _lists.TryGetValue(name, out (object List, long Until) last) && now < last.Until)
+        if (_responsesInFlight > ManyResponses && _lists.TryGetValue(name, out (object List, long Until) last) && now < last.Until)
             return (T)last.List;
 
         T list = create();
@@ -143,8 +143,8 @@ internal sealed class FourLetterResponder(IFourLetterCommands commands, Action<L
 
     private void Start(ConnectedClient client, IEnumerable<string> pieces)
     {
-        client.Answer = pieces.GetEnumerator();
-        _answersInFlight++;
+        client.Response = pieces.GetEnumerator();
+        _responsesInFlight++;
     }
 
     /// <summary>Only one collection runs at a time, because it is slow on a slow disk and snapshots need the same thread.</summary>
@@ -162,6 +162,6 @@ internal sealed class FourLetterResponder(IFourLetterCommands commands, Action<L
             return;
 
         _isScheduled = true;
-        post(new LoopInput(LoopInputKind.AnswerNext));
+        post(new LoopInput(LoopInputKind.ContinueResponse));
     }
 }

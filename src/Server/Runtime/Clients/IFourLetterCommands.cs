@@ -19,5 +19,5 @@ internal interface IFourLetterCommands
     /// <param name="argument">The eight bytes after the command, or 0 if it has no argument.</param>
     /// <param name="client">The connection that sent the command.</param>
     /// <param name="statistics">The result of <see cref="CollectStatistics"/>, or null if the command does not need it.</param>
-    IEnumerable<string> Answer(int word, long argument, ConnectedClient client, ClientTraffic traffic, object? statistics);
+    IEnumerable<string> Response(int word, long argument, ConnectedClient client, ClientTraffic traffic, object? statistics);
 }

@@ -8,10 +8,10 @@ namespace Coordination.Server.Runtime.Clients;
 /// </summary>
 internal struct IterationBudget(TrafficLimits limits, MonotonicClock clock)
 {
-    private int _budget = limits.TurnBudget;
+    private int _budget = limits.BytesPerIteration;
     private long _until;
 
-    public readonly bool IsUnused => _budget == limits.TurnBudget;
+    public readonly bool IsUnused => _budget == limits.BytesPerIteration;
 
     /// <summary>Whether other connections must be served first. Call it before each request.</summary>
     public bool IsUsedUp()
@@ -23,7 +23,7 @@ internal struct IterationBudget(TrafficLimits limits, MonotonicClock clock)
         if (_until != 0)
             return now >= _until;
 
-        _until = now + limits.TurnMilliseconds;
+        _until = now + limits.MillisecondsPerIteration;
         return false;
     }
 

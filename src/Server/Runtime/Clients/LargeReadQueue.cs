@@ -46,7 +46,7 @@ internal sealed class LargeReadQueue(Replica replica, TrafficLimits limits, Mono
 
     /// <summary>When the next slice may begin, in monotonic milliseconds.</summary>
     public long DueAt =>
-        _isMemoryShort && _last is { IsGone: false, Unread: > 0 } ? Math.Max(_pausedUntil, _lastAt + ReaderTimeout) : _pausedUntil;
+        _isMemoryShort && _last is { IsClosed: false, Unread: > 0 } ? Math.Max(_pausedUntil, _lastAt + ReaderTimeout) : _pausedUntil;
 
     /// <param name="now">Monotonic milliseconds.</param>
     /// <param name="unread">The unread bytes of all clients.</param>
@@ -69,7 +69,7 @@ internal sealed class LargeReadQueue(Replica replica, TrafficLimits limits, Mono
     }
 
     /// <summary>A running total of the work done for a connection, in bytes. Its growth during a request is that request's cost.</summary>
-    public long WorkFor(ClientLink link) => link.Output.Length + link.WaitingAnswers + (replica.State.Tree.Visited * CostOfVisit);
+    public long WorkFor(ClientLink link) => link.Output.Length + link.WaitingResponseBytes + (replica.State.Tree.Visited * CostOfVisit);
 
     /// <summary>Charges the request that the replica has just handled to the slice, if it was a large read.</summary>
     public void Charge(ConnectedClient client, long workBefore)
@@ -90,7 +90,7 @@ internal sealed class LargeReadQueue(Replica replica, TrafficLimits limits, Mono
         for (_cost = 0; _cost < SliceBytes && _waiting.TryDequeue(out _serving);)
         {
             _serving.AwaitsLargeRead = false;
-            if (!_serving.IsGone)
+            if (!_serving.IsClosed)
                 serve(_serving);
         }
 
@@ -98,7 +98,7 @@ internal sealed class LargeReadQueue(Replica replica, TrafficLimits limits, Mono
 
         // A write needs several iterations. While clients write, large reads therefore get only half of the time.
         long duration = clock.Milliseconds - start;
-        if (duration >= limits.TurnMilliseconds && replica.LastProcessed != _applied)
+        if (duration >= limits.MillisecondsPerIteration && replica.LastProcessed != _applied)
             _pausedUntil = _now + (2 * duration);
         _applied = replica.LastProcessed;
     }
@@ -109,6 +109,6 @@ internal sealed class LargeReadQueue(Replica replica, TrafficLimits limits, Mono
             return false;
 
         Span<byte> start = stackalloc byte[sizeof(int) + Math.Min(length, Inspected)];
-        return client.Connection.TryPeek(start) && replica.ExpectedAnswer(client.Link, start[sizeof(int)..]) is null or >= LargeResponse;
+        return client.Connection.TryPeek(start) && replica.EstimateResponseSize(client.Link, start[sizeof(int)..]) is null or >= LargeResponse;
     }
 }

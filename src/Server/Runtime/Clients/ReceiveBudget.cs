@@ -37,10 +37,10 @@ internal sealed class ReceiveBudget(long limit)
 
     private void Grant()
     {
-        while (_waiting.TryPeek(out ConnectedClient? next) && (next.IsGone || _reserved == 0 || _reserved + next.WantedBytes <= limit))
+        while (_waiting.TryPeek(out ConnectedClient? next) && (next.IsClosed || _reserved == 0 || _reserved + next.WantedBytes <= limit))
         {
             _waiting.Dequeue();
-            if (next.IsGone)
+            if (next.IsClosed)
                 continue;
 
             (next.ReservedBytes, next.WantedBytes) = (next.WantedBytes, 0);

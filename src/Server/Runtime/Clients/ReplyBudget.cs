@@ -7,7 +7,7 @@ namespace Coordination.Server.Runtime.Clients;
 /// Bounds the reply bytes that one loop iteration produces, because the limits on unread bytes are checked only between iterations.
 /// New requests and reads that waited behind a write each have their own budget. The first reply always fits, so every client progresses.
 /// </summary>
-internal sealed class ReplyBudget(ReplicaStatistics statistics, TrafficLimits limits, MonotonicClock clock) : IAnswerShare
+internal sealed class ReplyBudget(ReplicaStatistics statistics, TrafficLimits limits, MonotonicClock clock) : IResponseBudget
 {
     private const long NotStarted = -1;
 
@@ -54,6 +54,6 @@ internal sealed class ReplyBudget(ReplicaStatistics statistics, TrafficLimits li
         long total = statistics.OutputBytes;
         if (before == NotStarted)
             before = total;
-        return total - before >= limits.MaxTurnOutput;
+        return total - before >= limits.MaxIterationOutput;
     }
 }

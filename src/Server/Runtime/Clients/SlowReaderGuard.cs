@@ -19,7 +19,7 @@ internal sealed class SlowReaderGuard(Replica replica, TrafficLimits limits, Tra
     /// <summary>Updates the client's share of the total, and starts its deadline if it has many unread bytes.</summary>
     public void Count(ConnectedClient client)
     {
-        if (client.IsGone)
+        if (client.IsClosed)
             return;
 
         long unread = client.Unread;
@@ -62,7 +62,7 @@ internal sealed class SlowReaderGuard(Replica replica, TrafficLimits limits, Tra
     {
         foreach (ConnectedClient client in _timed)
         {
-            if (client.IsGone)
+            if (client.IsClosed)
                 continue;
 
             long activity = ActivityOf(client);
@@ -78,7 +78,7 @@ internal sealed class SlowReaderGuard(Replica replica, TrafficLimits limits, Tra
     {
         while (_timed.TryPeek(out ConnectedClient? client))
         {
-            if (!client.IsGone && client.ReadBy > timer.Now)
+            if (!client.IsClosed && client.ReadBy > timer.Now)
             {
                 timer.CheckBy(client.ReadBy);
                 break;
@@ -87,7 +87,7 @@ internal sealed class SlowReaderGuard(Replica replica, TrafficLimits limits, Tra
             _timed.Dequeue();
             client.ReadBy = 0;
             long read = client.Connection.SentBytes - client.SentBeforeDeadline;
-            if (client.IsGone || read >= limits.PauseReadingAt || client.Unread < limits.PauseReadingAt)
+            if (client.IsClosed || read >= limits.PauseReadingAt || client.Unread < limits.PauseReadingAt)
             {
                 Count(client);
                 continue;

@@ -41,18 +41,18 @@ internal sealed record TrafficLimits
     /// The estimated size of the replies to those reads. They are produced when the write is applied, whether or not the client reads,
     /// because its next write must not wait.
     /// </summary>
-    public int MaxWaitingAnswers { get; init; } = 16 << 20;
+    public int MaxWaitingResponseBytes { get; init; } = 16 << 20;
 
     /// <summary>The replies that one iteration may produce for all connections. See <see cref="ReplyBudget"/>.</summary>
-    public int MaxTurnOutput { get; init; } = 64 << 20;
+    public int MaxIterationOutput { get; init; } = 64 << 20;
 
     /// <summary>The request bytes of one connection per iteration. Each request counts <see cref="RequestCost"/> extra.</summary>
-    public int TurnBudget { get; init; } = 256 << 10;
+    public int BytesPerIteration { get; init; } = 256 << 10;
 
     /// <summary>How long one connection may occupy an iteration, after its first request.</summary>
-    public int TurnMilliseconds { get; init; } = 5;
+    public int MillisecondsPerIteration { get; init; } = 5;
 
-    /// <summary>The fixed cost of a request in <see cref="TurnBudget"/>.</summary>
+    /// <summary>The fixed cost of a request in <see cref="BytesPerIteration"/>.</summary>
     public const int RequestCost = 1 << 10;
 
     /// <summary>Requests of all connections that may wait for the disk or behind a write before reading pauses.</summary>
@@ -90,7 +90,7 @@ internal sealed record TrafficLimits
         MaxBytesInFlight = budget.InFlightBytes,
         MaxReceivingBytes = budget.ReceivingBytes,
         MaxTotalUnread = MaxTotalUnread == long.MaxValue ? MaxTotalUnread : Math.Min(MaxTotalUnread, budget.UnreadBytes),
-        MaxTurnOutput = MemoryBudget.Lower(MaxTurnOutput, budget.BurstBytes),
-        MaxWaitingAnswers = MemoryBudget.Lower(MaxWaitingAnswers, budget.BurstBytes),
+        MaxIterationOutput = MemoryBudget.Lower(MaxIterationOutput, budget.BurstBytes),
+        MaxWaitingResponseBytes = MemoryBudget.Lower(MaxWaitingResponseBytes, budget.BurstBytes),
     };
 }

@@ -58,7 +58,7 @@ internal sealed class ConnectedPeer
     public bool IsClosing { get; set; }
 
     /// <summary>Whether the connection has ended.</summary>
-    public bool IsGone { get; set; }
+    public bool IsClosed { get; set; }
 
     /// <summary>Checks the timeouts of connecting, transferring and closing. The core checks all others.</summary>
     /// <param name="now">Monotonic milliseconds.</param>

@@ -26,7 +26,7 @@ internal sealed class HistoryTransfer : IPeerTransfer
     private Zxid _last;
     private bool _hasAll;
     private bool _hasFailed;
-    private bool _isOver;
+    private bool _hasEnded;
 
     /// <summary>Starts reading.</summary>
     /// <param name="store">The log files.</param>
@@ -70,14 +70,14 @@ internal sealed class HistoryTransfer : IPeerTransfer
     }
 
     /// <inheritdoc/>
-    public void Tell(ZabPeer peer, PeerLink link) => peer.HistorySent(link, _upTo);
+    public void ReportSent(ZabPeer peer, PeerLink link) => peer.HistorySent(link, _upTo);
 
     /// <inheritdoc/>
     public void Dispose()
     {
         lock (_gate)
         {
-            _isOver = true;
+            _hasEnded = true;
             Monitor.Pulse(_gate);
         }
     }
@@ -89,7 +89,7 @@ internal sealed class HistoryTransfer : IPeerTransfer
         {
             _store.ReadHistory(_after, _upTo, Take);
             isComplete = _last == _upTo;
-            if (!isComplete && !IsOver())
+            if (!isComplete && !HasEnded())
                 _log.HistoryUnreadable($"the log ends at {_last}, but transactions up to {_upTo} are needed");
             Publish();
         }
@@ -130,9 +130,9 @@ internal sealed class HistoryTransfer : IPeerTransfer
         _more();
         lock (_gate)
         {
-            while (_free.Count == 0 && !_isOver)
+            while (_free.Count == 0 && !_hasEnded)
                 Monitor.Wait(_gate);
-            if (_isOver)
+            if (_hasEnded)
                 return false;
 
             _filling = _free.Dequeue();
@@ -140,9 +140,9 @@ internal sealed class HistoryTransfer : IPeerTransfer
         }
     }
 
-    private bool IsOver()
+    private bool HasEnded()
     {
         lock (_gate)
-            return _isOver;
+            return _hasEnded;
     }
 }

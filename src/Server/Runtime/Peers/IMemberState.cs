@@ -14,9 +14,9 @@ internal interface IMemberState
     TreeSnapshot? TryBeginSnapshot();
 
     /// <summary>Abandons the snapshot that is being written and prevents new ones, because the data files are about to change.</summary>
-    void BarSnapshots();
+    void SuspendSnapshots();
 
-    /// <summary>Ends <see cref="BarSnapshots"/>.</summary>
+    /// <summary>Ends <see cref="SuspendSnapshots"/>.</summary>
     void AllowSnapshots();
 
     /// <summary>Replaces the tree with the state that is now on disk.</summary>

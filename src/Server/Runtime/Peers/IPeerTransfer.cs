@@ -26,5 +26,5 @@ internal interface IPeerTransfer : IDisposable
     TransferStep Fill(FrameBuffer output, int bytes);
 
     /// <summary>Notifies the core that the transfer is complete.</summary>
-    void Tell(ZabPeer peer, PeerLink link);
+    void ReportSent(ZabPeer peer, PeerLink link);
 }

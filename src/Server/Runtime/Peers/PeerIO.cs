@@ -60,11 +60,11 @@ internal sealed class PeerIO(PeerIODependencies parts)
     }
 
     /// <summary>Returns the disk operations to run between this iteration's log entries. The list is valid until the next call.</summary>
-    public List<LogCommand> OrdersFor(List<DiskCommand> disk)
+    public List<LogCommand> CommandsFor(List<DiskCommand> disk)
     {
         _orders.Clear();
-        foreach (DiskCommand order in disk)
-            _orders.Add(new LogCommand(order.AfterEntries, WorkOf(order)));
+        foreach (DiskCommand command in disk)
+            _orders.Add(new LogCommand(command.AfterEntries, WorkOf(command)));
         return _orders;
     }
 
@@ -75,14 +75,14 @@ internal sealed class PeerIO(PeerIODependencies parts)
     {
         FollowConfiguration();
         Traffic.SendDirty(outbox.Dirty);
-        foreach (TransferCommand order in outbox.Transfers)
-            Begin(order);
-        foreach (NetworkCommand order in outbox.Network)
+        foreach (TransferCommand command in outbox.Transfers)
+            Begin(command);
+        foreach (NetworkCommand command in outbox.Network)
         {
-            if (order.Kind == NetworkCommandKind.Notify)
-                parts.Notify(order.Sid, order.Notification);
+            if (command.Kind == NetworkCommandKind.Notify)
+                parts.Notify(command.Sid, command.Notification);
             else
-                Connect(order.Sid, asObserver: order.Kind == NetworkCommandKind.ConnectAsObserver);
+                Connect(command.Sid, asObserver: command.Kind == NetworkCommandKind.ConnectAsObserver);
         }
 
         if (parts.Peer.Guard.Record is var record && record != _recorded)
@@ -101,18 +101,18 @@ internal sealed class PeerIO(PeerIODependencies parts)
         parts.ConfigurationChanged?.Invoke(membership.Committed, membership.Proposed);
     }
 
-    private void Begin(in TransferCommand order)
+    private void Begin(in TransferCommand command)
     {
-        switch (order.Kind)
+        switch (command.Kind)
         {
             case TransferKind.LocateHistory:
-                Locate(order);
+                Locate(command);
                 break;
             case TransferKind.SendHistory or TransferKind.SendSnapshot:
-                Traffic.Begin(order);
+                Traffic.Begin(command);
                 break;
             case TransferKind.DiscardSnapshot:
-                Traffic.Discard(order.Link);
+                Traffic.Discard(command.Link);
                 break;
             case TransferKind.LoadSnapshot:
             default:
@@ -121,20 +121,20 @@ internal sealed class PeerIO(PeerIODependencies parts)
         }
     }
 
-    private void Locate(TransferCommand order)
+    private void Locate(TransferCommand command)
     {
-        Thread thread = new(() => Report(LocateOrNull(order))) { IsBackground = true, Name = "Coordination history" };
+        Thread thread = new(() => Report(LocateOrNull(command))) { IsBackground = true, Name = "Coordination history" };
         thread.Start();
 
-        void Report(Zxid? start) => Input(() => parts.Peer.HistoryLocated(order.Link, start));
+        void Report(Zxid? start) => Input(() => parts.Peer.HistoryLocated(command.Link, start));
     }
 
     /// <summary>If the log cannot be read, the learner receives a snapshot instead.</summary>
-    private Zxid? LocateOrNull(in TransferCommand order)
+    private Zxid? LocateOrNull(in TransferCommand command)
     {
         try
         {
-            return parts.Store.Locate(order.After, order.UpTo);
+            return parts.Store.Locate(command.After, command.UpTo);
         }
         catch (StorageException e)
         {
@@ -182,29 +182,29 @@ internal sealed class PeerIO(PeerIODependencies parts)
         parts.Peer.LeaderUnreachable(_connecting.Sid);
     }
 
-    private Action WorkOf(DiskCommand order) => order.Kind switch
+    private Action WorkOf(DiskCommand command) => command.Kind switch
     {
-        DiskCommandKind.SaveEpochs => EpochsOf(order),
-        DiskCommandKind.Truncate => TruncationOf(order.Zxid),
-        DiskCommandKind.InstallSnapshot => InstallationOf(order),
-        DiskCommandKind.KeepProposed => () => parts.Configurations?.KeepProposed(order.Configuration!),
-        DiskCommandKind.KeepCommitted => () => parts.Configurations?.KeepCommitted(order.Configuration!),
+        DiskCommandKind.SaveEpochs => EpochsOf(command),
+        DiskCommandKind.Truncate => TruncationOf(command.Zxid),
+        DiskCommandKind.InstallSnapshot => InstallationOf(command),
+        DiskCommandKind.KeepProposed => () => parts.Configurations?.KeepProposed(command.Configuration!),
+        DiskCommandKind.KeepCommitted => () => parts.Configurations?.KeepCommitted(command.Configuration!),
         DiskCommandKind.ForgetProposed => () => parts.Configurations?.ForgetProposed(),
-        DiskCommandKind.Suspect => () => parts.Store.MarkUnusable(order.Reason!),
-        _ => throw new InvariantException($"Unknown order kind {order.Kind}."),
+        DiskCommandKind.Suspect => () => parts.Store.MarkUnusable(command.Reason!),
+        _ => throw new InvariantException($"Unknown order kind {command.Kind}."),
     };
 
-    private Action EpochsOf(DiskCommand order) => () =>
+    private Action EpochsOf(DiskCommand command) => () =>
     {
-        parts.Store.SaveEpochs(order.AcceptedEpoch, order.CurrentEpoch);
-        Input(() => parts.Peer.EpochsSaved(order.AcceptedEpoch, order.CurrentEpoch));
+        parts.Store.SaveEpochs(command.AcceptedEpoch, command.CurrentEpoch);
+        Input(() => parts.Peer.EpochsSaved(command.AcceptedEpoch, command.CurrentEpoch));
     };
 
     private Action TruncationOf(Zxid last)
     {
         // The tree does not change until the truncation has completed.
         bool mustRebuild = last < parts.State.LastProcessed;
-        parts.State.BarSnapshots();
+        parts.State.SuspendSnapshots();
         return () =>
         {
             bool isDone = parts.Store.TryTruncate(last, mustRebuild, out RecoveredState? rebuilt);
@@ -224,16 +224,16 @@ internal sealed class PeerIO(PeerIODependencies parts)
         };
     }
 
-    private Action InstallationOf(DiskCommand order)
+    private Action InstallationOf(DiskCommand command)
     {
         RecoveredState state = Traffic.TakeReceived();
-        parts.State.BarSnapshots();
+        parts.State.SuspendSnapshots();
         return () =>
         {
-            LogBatch entries = order.Entries!;
+            LogBatch entries = command.Entries!;
             for (int i = 0; i < entries.Entries.Count; i++)
                 state.Replay(entries[i]);
-            InvariantException.Require(state.LastZxid == order.Zxid,
+            InvariantException.Require(state.LastZxid == command.Zxid,
                 "The received snapshot and transactions do not end at the leader's announced zxid.");
             if (parts.Store.Install(state) is { } quarantined)
                 parts.Log.Integrity.Repaired(quarantined);
@@ -241,7 +241,7 @@ internal sealed class PeerIO(PeerIODependencies parts)
             {
                 parts.State.AllowSnapshots();
                 parts.State.Replace(state);
-                parts.Peer.SnapshotInstalled(order.Zxid);
+                parts.Peer.SnapshotInstalled(command.Zxid);
             });
         };
     }

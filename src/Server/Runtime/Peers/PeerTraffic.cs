@@ -11,7 +11,7 @@ namespace Coordination.Server.Runtime.Peers;
 /// </summary>
 internal sealed class PeerTraffic(PeerIODependencies parts)
 {
-    private const int ReadsInARow = 16;
+    private const int MaxReadsPerEvent = 16;
 
     /// <summary>The size limit for the first packet, which comes from an unidentified peer. Apache servers send 20 bytes.</summary>
     private const int MaxIntroduction = 1024;
@@ -47,13 +47,13 @@ internal sealed class PeerTraffic(PeerIODependencies parts)
 
     /// <summary>Starts a loop iteration.</summary>
     /// <param name="now">Monotonic milliseconds.</param>
-    public void BeginTurn(long now) => _now = now;
+    public void BeginIteration(long now) => _now = now;
 
     /// <summary>Reads deferred commits. Call it at the start of every loop iteration.</summary>
     /// <returns>Whether there are new commits, which must be applied before any client is answered.</returns>
     public bool ReadQuiet()
     {
-        if (_deferred.Leader is not { IsGone: false, IsClosing: false } leader)
+        if (_deferred.Leader is not { IsClosed: false, IsClosing: false } leader)
             return false;
 
         Zxid committed = parts.Peer.History.Committed;
@@ -92,7 +92,7 @@ internal sealed class PeerTraffic(PeerIODependencies parts)
     /// <summary>Reads from a connection after bytes have arrived or a pause has ended.</summary>
     public void Readable(ClientConnection connection)
     {
-        if (connection.Owner is not ConnectedPeer { IsGone: false } peer)
+        if (connection.Owner is not ConnectedPeer { IsClosed: false } peer)
             return;
 
         connection.EndRead();
@@ -161,7 +161,7 @@ internal sealed class PeerTraffic(PeerIODependencies parts)
                 return;
             }
 
-            if (reads == ReadsInARow)
+            if (reads == MaxReadsPerEvent)
             {
                 parts.Post(new LoopInput(LoopInputKind.PeerReadable, peer.Connection));
                 return;
@@ -189,7 +189,7 @@ internal sealed class PeerTraffic(PeerIODependencies parts)
     {
         if (_paused is not { } peer)
             return;
-        if (!peer.IsGone && (peer.Receiver is { IsLoading: true } || parts.Peer.IsDiskBehind(peer.Link)))
+        if (!peer.IsClosed && (peer.Receiver is { IsLoading: true } || parts.Peer.IsDiskBehind(peer.Link)))
             return;
 
         _paused = null;
@@ -199,7 +199,7 @@ internal sealed class PeerTraffic(PeerIODependencies parts)
     /// <returns>False if reading must stop for now.</returns>
     private bool TakeAll(ConnectedPeer peer)
     {
-        while (peer is { IsGone: false, IsClosing: false } && peer.Link.Close == LinkCloseReason.None)
+        while (peer is { IsClosed: false, IsClosing: false } && peer.Link.Close == LinkCloseReason.None)
         {
             ReadOnlySpan<byte> bytes = peer.Connection.Received;
             if (bytes.IsEmpty)
@@ -267,15 +267,15 @@ internal sealed class PeerTraffic(PeerIODependencies parts)
     /// <summary>If the core has accepted the snapshot packet, the following bytes are the snapshot.</summary>
     private void BeginReceiving(ConnectedPeer peer)
     {
-        foreach (TransferCommand order in parts.Peer.Outbox.Transfers)
+        foreach (TransferCommand command in parts.Peer.Outbox.Transfers)
         {
-            if (order.Kind != TransferKind.LoadSnapshot || !ReferenceEquals(order.Link, peer.Link))
+            if (command.Kind != TransferKind.LoadSnapshot || !ReferenceEquals(command.Link, peer.Link))
                 continue;
 
             _sender = peer;
             peer.ProgressAt = _now;
             peer.Receiver = new SnapshotReceiver(
-                order.UpTo,
+                command.UpTo,
                 parts.MaxData,
                 () => parts.Post(new LoopInput(LoopInputKind.PeerReadable, peer.Connection)),
                 reason => Later(() => Received(peer, reason)));
@@ -284,7 +284,7 @@ internal sealed class PeerTraffic(PeerIODependencies parts)
 
     private void Received(ConnectedPeer peer, Exception? reason)
     {
-        if (peer.IsGone || peer.Link.Close != LinkCloseReason.None)
+        if (peer.IsClosed || peer.Link.Close != LinkCloseReason.None)
             return;
 
         if (reason is null)
@@ -308,7 +308,7 @@ internal sealed class PeerTraffic(PeerIODependencies parts)
     public void Writable(ClientConnection connection)
     {
         connection.EndSend();
-        if (connection.Owner is not ConnectedPeer { IsGone: false } peer)
+        if (connection.Owner is not ConnectedPeer { IsClosed: false } peer)
             return;
 
         peer.ProgressAt = _now;
@@ -318,25 +318,25 @@ internal sealed class PeerTraffic(PeerIODependencies parts)
     }
 
     /// <summary>Starts sending log history or a snapshot to a learner.</summary>
-    public void Begin(in TransferCommand order)
+    public void Begin(in TransferCommand command)
     {
-        var peer = (ConnectedPeer)order.Link.Owner!;
-        if (peer.IsGone || peer.IsClosing)
+        var peer = (ConnectedPeer)command.Link.Owner!;
+        if (peer.IsClosed || peer.IsClosing)
             return;
 
         Action next = () => parts.Post(new LoopInput(LoopInputKind.PeerTransfer, peer));
         peer.ProgressAt = peer.TransferBegunAt = _now;
         peer.TransferBytes = 0;
-        peer.Transfer = order.Kind == TransferKind.SendSnapshot
+        peer.Transfer = command.Kind == TransferKind.SendSnapshot
             ? new SnapshotTransfer(parts.State)
-            : new HistoryTransfer(parts.Store, order.After, order.UpTo, next, parts.Log);
+            : new HistoryTransfer(parts.Store, command.After, command.UpTo, next, parts.Log);
         next();
     }
 
     /// <summary>Sends the next slice of a transfer, unless the previous slice is still being sent.</summary>
     public void Continue(ConnectedPeer peer)
     {
-        if (peer is not { IsGone: false, IsClosing: false, Transfer: { } transfer } || peer.Connection.IsSending)
+        if (peer is not { IsClosed: false, IsClosing: false, Transfer: { } transfer } || peer.Connection.IsSending)
             return;
 
         TransferStep step = transfer.Fill(peer.Link.Output, SliceBytes);
@@ -359,7 +359,7 @@ internal sealed class PeerTraffic(PeerIODependencies parts)
                 break;
             case TransferStep.Done:
                 peer.Transfer = null;
-                transfer.Tell(parts.Peer, peer.Link);
+                transfer.ReportSent(parts.Peer, peer.Link);
                 transfer.Dispose();
                 break;
             case TransferStep.Failed:
@@ -420,7 +420,7 @@ internal sealed class PeerTraffic(PeerIODependencies parts)
         _isStopping = true;
         foreach (ConnectedPeer peer in _peers.ToArray())
         {
-            peer.IsGone = true;
+            peer.IsClosed = true;
             peer.Transfer?.Dispose();
             peer.Receiver?.Dispose();
             peer.Connection.Abort();
@@ -433,7 +433,7 @@ internal sealed class PeerTraffic(PeerIODependencies parts)
     private void Flush(ConnectedPeer peer)
     {
         PeerLink link = peer.Link;
-        if (peer.IsGone)
+        if (peer.IsClosed)
         {
             link.Output.Clear();
             return;
@@ -490,7 +490,7 @@ internal sealed class PeerTraffic(PeerIODependencies parts)
     /// <summary>Aborts a connection. The core learns of it in the next iteration, because it may be on the call stack now.</summary>
     private void Disconnect(ConnectedPeer peer, string? reason)
     {
-        if (peer.IsGone)
+        if (peer.IsClosed)
             return;
 
         if (reason is not null)
@@ -501,7 +501,7 @@ internal sealed class PeerTraffic(PeerIODependencies parts)
 
     private void Forget(ConnectedPeer peer)
     {
-        peer.IsGone = true;
+        peer.IsClosed = true;
         _deferred.Forget(peer);
         peer.Transfer?.Dispose();
         if (peer.Receiver is { HasAll: false } receiver)

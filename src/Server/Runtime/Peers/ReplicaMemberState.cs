@@ -15,7 +15,7 @@ internal sealed class ReplicaMemberState(Replica replica, SnapshotPipeline snaps
     public TreeSnapshot? TryBeginSnapshot() => replica.State.Tree.HasSnapshot ? null : replica.BeginSnapshot();
 
     /// <inheritdoc/>
-    public void BarSnapshots() => snapshots.Bar();
+    public void SuspendSnapshots() => snapshots.Suspend();
 
     /// <inheritdoc/>
     public void AllowSnapshots() => snapshots.Allow();

@@ -7,8 +7,8 @@ namespace Coordination.Server.Runtime.Peers;
 
 /// <summary>A bounded buffer that passes snapshot bytes from the event loop to the loading thread.</summary>
 /// <param name="maxLength">The maximum length of a value.</param>
-/// <param name="hasRoom">Runs on the loading thread when a full buffer has free space again.</param>
-internal sealed class SnapshotFeed(int maxLength, Action hasRoom) : ISnapshotInput, IDisposable
+/// <param name="onCapacity">Runs on the loading thread when a full buffer has free space again.</param>
+internal sealed class SnapshotFeed(int maxLength, Action onCapacity) : ISnapshotInput, IDisposable
 {
     private const int MaxWaiting = 1 << 20;
 
@@ -19,10 +19,10 @@ internal sealed class SnapshotFeed(int maxLength, Action hasRoom) : ISnapshotInp
     private int _position;
     private bool _isAwaited;
     private bool _hasAll;
-    private bool _isOver;
+    private bool _hasEnded;
 
     /// <summary>Whether the event loop may add more. If not, the callback reports when it may.</summary>
-    public bool HasRoom()
+    public bool HasCapacity()
     {
         lock (_gate)
         {
@@ -49,9 +49,9 @@ internal sealed class SnapshotFeed(int maxLength, Action hasRoom) : ISnapshotInp
     {
         lock (_gate)
         {
-            while (!_hasAll && !_isOver)
+            while (!_hasAll && !_hasEnded)
                 Monitor.Wait(_gate);
-            if (_isOver)
+            if (_hasEnded)
                 throw new OperationCanceledException();
         }
     }
@@ -92,7 +92,7 @@ internal sealed class SnapshotFeed(int maxLength, Action hasRoom) : ISnapshotInp
     {
         lock (_gate)
         {
-            _isOver = true;
+            _hasEnded = true;
             Monitor.Pulse(_gate);
         }
     }
@@ -126,9 +126,9 @@ internal sealed class SnapshotFeed(int maxLength, Action hasRoom) : ISnapshotInp
         bool mustNotify;
         lock (_gate)
         {
-            while (_filling.Length == 0 && !_hasAll && !_isOver)
+            while (_filling.Length == 0 && !_hasAll && !_hasEnded)
                 Monitor.Wait(_gate);
-            if (_isOver)
+            if (_hasEnded)
                 throw new OperationCanceledException();
             if (_filling.Length == 0)
                 throw new JuteFormatException(JuteError.InvalidValue, 0, "The snapshot ends unexpectedly.");
@@ -141,6 +141,6 @@ internal sealed class SnapshotFeed(int maxLength, Action hasRoom) : ISnapshotInp
         }
 
         if (mustNotify)
-            hasRoom();
+            onCapacity();
     }
 }

@@ -26,13 +26,13 @@ internal sealed class SnapshotReceiver : IDisposable
     /// <summary>Starts the loading thread.</summary>
     /// <param name="zxid">The last transaction in the snapshot.</param>
     /// <param name="maxLength">The maximum length of a path or a value.</param>
-    /// <param name="hasRoom">Runs on the loading thread when reading can resume.</param>
+    /// <param name="onCapacity">Runs on the loading thread when reading can resume.</param>
     /// <param name="done">Runs on the loading thread at the end, with the error or null.</param>
-    public SnapshotReceiver(Zxid zxid, int maxLength, Action hasRoom, Action<Exception?> done)
+    public SnapshotReceiver(Zxid zxid, int maxLength, Action onCapacity, Action<Exception?> done)
     {
         _zxid = zxid;
         _scanner = new SnapshotStreamScanner(maxLength);
-        _feed = new SnapshotFeed(maxLength, hasRoom);
+        _feed = new SnapshotFeed(maxLength, onCapacity);
         _done = done;
         Thread thread = new(Run) { IsBackground = true, Name = "Coordination snapshot in" };
         thread.Start();
@@ -75,7 +75,7 @@ internal sealed class SnapshotReceiver : IDisposable
     /// <exception cref="JuteFormatException">The bytes are not a valid snapshot.</exception>
     public int Take(ReadOnlySpan<byte> bytes)
     {
-        if (!_feed.HasRoom())
+        if (!_feed.HasCapacity())
             return 0;
 
         int count = _scanner.Scan(bytes, out int body);

@@ -37,7 +37,7 @@ internal sealed class SnapshotTransfer(IMemberState state) : IPeerTransfer
     }
 
     /// <inheritdoc/>
-    public void Tell(ZabPeer peer, PeerLink link) => peer.SnapshotSent(link, _snapshot!.Zxid);
+    public void ReportSent(ZabPeer peer, PeerLink link) => peer.SnapshotSent(link, _snapshot!.Zxid);
 
     /// <inheritdoc/>
     public void Dispose() => _snapshot?.Abandon();

@@ -55,7 +55,7 @@ internal sealed class DiskReserveMonitor(DiskReserve reserve, Action<LoopInput> 
     {
         CheckNow();
         lock (_gate)
-            return reserve.Mark == 0 || reserve.Room >= bytes;
+            return reserve.Mark == 0 || reserve.Available >= bytes;
     }
 
     /// <summary>Checks the disk, and then calls <see cref="DiskReserve.HasSpaceForSnapshot"/>.</summary>
@@ -123,7 +123,7 @@ internal sealed class DiskReserveMonitor(DiskReserve reserve, Action<LoopInput> 
             bool hasChanged = reserve.Check();
             _isShort = reserve.IsShort;
             _hasSpaceForSessions = reserve.HasSpaceForSessions;
-            SetBudget(reserve.Mark == 0 ? long.MaxValue : reserve.Room);
+            SetBudget(reserve.Mark == 0 ? long.MaxValue : reserve.Available);
             if (!hasChanged)
                 return;
         }
@@ -141,10 +141,10 @@ internal sealed class DiskReserveMonitor(DiskReserve reserve, Action<LoopInput> 
             log.DiskReserve(reserve.IsReached, reserve.Free, reserve.Mark);
     }
 
-    private void SetBudget(long room)
+    private void SetBudget(long space)
     {
-        long budget = Math.Max(room / 2, SmallestBudget);
-        Volatile.Write(ref _lastMoment, Math.Min(budget - room, 0));
+        long budget = Math.Max(space / 2, SmallestBudget);
+        Volatile.Write(ref _lastMoment, Math.Min(budget - space, 0));
         Interlocked.Exchange(ref _budget, budget);
     }
 }

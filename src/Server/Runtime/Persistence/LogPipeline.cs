@@ -80,11 +80,11 @@ internal sealed class LogPipeline : IDisposable
     }
 
     /// <summary>Runs an action on the log thread, after everything submitted so far is durable.</summary>
-    public void Submit(Action order)
+    public void Submit(Action command)
     {
         lock (_gate)
         {
-            _waitingCommands.Add(new LogCommand(_filling.Entries.Count, order));
+            _waitingCommands.Add(new LogCommand(_filling.Entries.Count, command));
             if (!_isBusy)
                 Monitor.Pulse(_gate);
         }
@@ -192,11 +192,11 @@ internal sealed class LogPipeline : IDisposable
             while (TakeBatch())
             {
                 int written = 0;
-                foreach (LogCommand order in _commands)
+                foreach (LogCommand command in _commands)
                 {
-                    WriteRange(written, order.AfterEntries);
-                    written = order.AfterEntries;
-                    order.Do();
+                    WriteRange(written, command.AfterEntries);
+                    written = command.AfterEntries;
+                    command.Do();
                 }
 
                 WriteRange(written, _writing.Entries.Count);

@@ -201,7 +201,7 @@ internal sealed class MemberStore : IMemberStore, ILogStore, IDisposable
             IsSuspect = Engine.Unusable is not null && _quarantine.HasFilesToKeep,
             MayDiscard = AcceptedLoss is not null || IsRejected,
             IsJoined = _isJoined,
-            QuarantineSlots = _quarantine.Room,
+            QuarantineSlots = _quarantine.Available,
         };
 
     /// <returns>Null if the files were set aside.</returns>

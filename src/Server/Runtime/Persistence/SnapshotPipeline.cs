@@ -34,7 +34,7 @@ internal sealed class SnapshotPipeline(
     private SnapshotWriter? _writer;
     private volatile SnapshotWriter? _prepared;
     private bool _isPreparing;
-    private bool _isBarred;
+    private bool _areSnapshotsSuspended;
     private Zxid? _last;
 
     /// <summary>
@@ -115,7 +115,7 @@ internal sealed class SnapshotPipeline(
     {
         _isPreparing = false;
         _prepared = null;
-        if (writer is null || _isBarred || !_isCommitted || replica.State.Tree.HasSnapshot)
+        if (writer is null || _areSnapshotsSuspended || !_isCommitted || replica.State.Tree.HasSnapshot)
         {
             writer?.Dispose();
             if (writer is null)
@@ -169,9 +169,9 @@ internal sealed class SnapshotPipeline(
     }
 
     /// <summary>Abandons the current snapshot and begins no other, because the history on disk is about to change.</summary>
-    public void Bar()
+    public void Suspend()
     {
-        _isBarred = true;
+        _areSnapshotsSuspended = true;
         _isCommitted = false;
         _writer?.Dispose();
         _writer = null;
@@ -179,8 +179,8 @@ internal sealed class SnapshotPipeline(
         Fail(ref _awaited, DataIsReplaced);
     }
 
-    /// <summary>Reverses <see cref="Bar"/>.</summary>
-    public void Allow() => (_isBarred, _isCommitted) = (false, _isCommitted || replica.Ensemble is null);
+    /// <summary>Reverses <see cref="Suspend"/>.</summary>
+    public void Allow() => (_areSnapshotsSuspended, _isCommitted) = (false, _isCommitted || replica.Ensemble is null);
 
     /// <summary>Abandons an incomplete snapshot. The loop must have ended.</summary>
     public void Dispose()
@@ -190,7 +190,7 @@ internal sealed class SnapshotPipeline(
         _purge.Dispose();
     }
 
-    private bool MayBegin => !_isBarred && !_isPreparing && _writer is null && !replica.State.Tree.HasSnapshot;
+    private bool MayBegin => !_areSnapshotsSuspended && !_isPreparing && _writer is null && !replica.State.Tree.HasSnapshot;
 
     /// <summary>The estimated size of a snapshot in bytes.</summary>
     private long Size => replica.State.Tree.ApproximateDataSize + ((long)replica.State.Tree.Count * BytesBesideData);

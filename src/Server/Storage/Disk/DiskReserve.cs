@@ -54,7 +54,7 @@ internal sealed class DiskReserve(IDisk disk, StorageOptions options, long? byte
     public long Mark { get; private set; }
 
     /// <summary>The free bytes above the reserve at the last check. Never negative.</summary>
-    public long Room => Math.Max(0, Free - Mark);
+    public long Available => Math.Max(0, Free - Mark);
 
     /// <summary>
     /// How many bytes of the reserve client writes may use when the members that still have free space are down. It is at most the margin

@@ -60,10 +60,10 @@ internal sealed class LogPins(long budget)
     {
         lock (_gate)
         {
-            long room = budget;
+            long space = budget;
             int affordable = firstKept;
-            while (affordable > 0 && logs[affordable - 1].Length <= room)
-                room -= logs[--affordable].Length;
+            while (affordable > 0 && logs[affordable - 1].Length <= space)
+                space -= logs[--affordable].Length;
 
             int kept = firstKept;
             foreach (LogPin pin in _pins)

@@ -53,14 +53,14 @@ public sealed class TlsTests : TlsClientSetup
     {
         await using EmbeddedServer server = await StartAsync(SslProtocols.None);
         using X509Certificate2 own = Authority.Issue("CN=hook", use: TestAuthority.ClientUse);
-        string? judged = null;
+        string? validated = null;
         var services = new ServiceCollection();
         services.AddCoordination(server.ConnectionString).UseTestClock().ConfigureTls(options =>
         {
             options.ClientCertificates = [own];
             options.RemoteCertificateValidationCallback = (_, certificate, _, errors) =>
             {
-                judged = $"{certificate!.Subject} {errors}";
+                validated = $"{certificate!.Subject} {errors}";
                 return certificate.Subject == "CN=localhost";
             };
         });
@@ -68,7 +68,7 @@ public sealed class TlsTests : TlsClientSetup
 
         IReadOnlyList<ClientInfo> identities = await provider.GetRequiredService<ICoordinationClient>().WhoAmIAsync(Cancellation);
 
-        Assert.Equal($"CN=localhost {nameof(SslPolicyErrors.RemoteCertificateChainErrors)}", judged);
+        Assert.Equal($"CN=localhost {nameof(SslPolicyErrors.RemoteCertificateChainErrors)}", validated);
         Assert.Contains(new ClientInfo("x509", "CN=hook"), identities);
     }
 

@@ -36,16 +36,16 @@ public sealed class BackgroundCheckTests : IDisposable
                 isAsked.Set();
                 continues.Wait(Hang.Limit);
             };
-            using Socket asker = new(SocketType.Stream, ProtocolType.Tcp);
-            await asker.ConnectAsync(server.Endpoint, TestContext.Current.CancellationToken);
-            await asker.SendAsync(Encoding.ASCII.GetBytes(word), TestContext.Current.CancellationToken);
+            using Socket requester = new(SocketType.Stream, ProtocolType.Tcp);
+            await requester.ConnectAsync(server.Endpoint, TestContext.Current.CancellationToken);
+            await requester.SendAsync(Encoding.ASCII.GetBytes(word), TestContext.Current.CancellationToken);
             Assert.True(isAsked.Wait(Hang.Limit, TestContext.Current.CancellationToken));
             await server.AssertServesNewClientAsync().WaitAsync(Hang.Limit / 2, TestContext.Current.CancellationToken);
-            Assert.Equal(0, asker.Available);
+            Assert.Equal(0, requester.Available);
 
             continues.Set();
-            using StreamReader answer = new(new NetworkStream(asker));
-            Assert.Contains(expected, await answer.ReadToEndAsync(TestContext.Current.CancellationToken), StringComparison.Ordinal);
+            using StreamReader response = new(new NetworkStream(requester));
+            Assert.Contains(expected, await response.ReadToEndAsync(TestContext.Current.CancellationToken), StringComparison.Ordinal);
         }
         finally
         {
@@ -56,7 +56,7 @@ public sealed class BackgroundCheckTests : IDisposable
     [Fact]
     public async Task Commands_that_arrive_during_a_disk_check_are_all_answered_by_the_next_check()
     {
-        const int Askers = 100;
+        const int Requesters = 100;
         CancellationToken cancellation = TestContext.Current.CancellationToken;
         using ManualResetEventSlim continues = new(initialState: true);
         using ManualResetEventSlim isAsked = new();
@@ -79,14 +79,14 @@ public sealed class BackgroundCheckTests : IDisposable
             isAsked.Reset();
             Task<string> first = SendCommandAsync();
             Assert.True(isAsked.Wait(Hang.Limit, cancellation));
-            Task<string>[] others = [.. Enumerable.Range(0, Askers).Select(_ => SendCommandAsync())];
+            Task<string>[] others = [.. Enumerable.Range(0, Requesters).Select(_ => SendCommandAsync())];
             await Eventually.HoldsAsync(
-                () => server.Host.CallAsync(static (_, traffic) => traffic.Clients.Count(static client => client.AskedWord != 0) == Askers + 1),
+                () => server.Host.CallAsync(static (_, traffic) => traffic.Clients.Count(static client => client.PendingCommand != 0) == Requesters + 1),
                 Hang.Limit, static () => "not all have asked", cancellation);
 
             continues.Set();
-            foreach (string answer in await Task.WhenAll(others.Append(first)))
-                Assert.StartsWith("zk_version\t", answer, StringComparison.Ordinal);
+            foreach (string response in await Task.WhenAll(others.Append(first)))
+                Assert.StartsWith("zk_version\t", response, StringComparison.Ordinal);
             Assert.Equal(2 * each, Volatile.Read(ref listings));
         }
         finally
@@ -100,7 +100,7 @@ public sealed class BackgroundCheckTests : IDisposable
     [Fact]
     public async Task Writes_resume_after_space_is_freed_even_if_the_thread_pool_is_exhausted()
     {
-        FailingDisk disk = new() { Room = new DiskSpace(1L << 20, 1L << 32) };
+        FailingDisk disk = new() { Available = new DiskSpace(1L << 20, 1L << 32) };
         CoordinationServerOptions options = TestServer.Options(_directory.Path);
         options.DiskReserve = 16 << 20;
         options.DiskReserveCheckInterval = TimeSpan.FromMilliseconds(20);
@@ -111,13 +111,13 @@ public sealed class BackgroundCheckTests : IDisposable
         // Not disposed, because queued work items may still use it after the test.
         ManualResetEventSlim release = new();
         ThreadPool.GetMaxThreads(out int workers, out int completions);
-        ThreadPool.GetMinThreads(out int least, out _);
+        ThreadPool.GetMinThreads(out int min, out _);
         Thread observer = new(() =>
         {
             // Blocks the whole thread pool until this thread has seen the log line or has timed out.
-            ThreadPool.SetMaxThreads(least, completions);
+            ThreadPool.SetMaxThreads(min, completions);
             int blocked = 0;
-            for (int i = 0; i < least; i++)
+            for (int i = 0; i < min; i++)
             {
                 ThreadPool.UnsafeQueueUserWorkItem(
                     _ =>
@@ -128,8 +128,8 @@ public sealed class BackgroundCheckTests : IDisposable
                     null);
             }
 
-            areBlocked = SpinWait.SpinUntil(() => Volatile.Read(ref blocked) == least, Hang.Limit);
-            disk.Room = new DiskSpace(1L << 30, 1L << 32);
+            areBlocked = SpinWait.SpinUntil(() => Volatile.Read(ref blocked) == min, Hang.Limit);
+            disk.Available = new DiskSpace(1L << 30, 1L << 32);
             isBack = SpinWait.SpinUntil(() => server.Log.Any(static line => line.StartsWith("406 ", StringComparison.Ordinal)), Hang.Limit);
             release.Set();
             ThreadPool.SetMaxThreads(workers, completions);

@@ -20,32 +20,32 @@ public sealed class DumpTests
     {
         using TrafficDriver server = new(new TrafficLimits());
         ScriptedConnection[] clients = [.. Enumerable.Range(0, Sessions).Select(_ => server.Connect())];
-        ScriptedConnection asker = server.Dial();
-        asker.Transcript = new MemoryStream();
+        ScriptedConnection requester = server.Dial();
+        requester.Transcript = new MemoryStream();
         using FrameBuffer ping = new();
         RawClient.WriteFrame(ping, WellKnownXid.Ping, OpCode.Ping, default(EmptyRecord));
 
         // The response must complete within the timeout for connections without a session.
         long start = Stopwatch.GetTimestamp();
-        asker.Arrive(Encoding.ASCII.GetBytes(word));
+        requester.Arrive(Encoding.ASCII.GetBytes(word));
         int iterations = 0;
-        for (long before = 0; server.HasWaiting; before = asker.SentBytes)
+        for (long before = 0; server.HasWaiting; before = requester.SentBytes)
         {
             ScriptedConnection other = clients[iterations++];
             long answered = other.SentBytes;
             other.Arrive(ping.WrittenSpan);
             server.RunIteration();
             Assert.True(other.SentBytes > answered, "An iteration that sends a slice must serve other clients too.");
-            Assert.InRange(asker.SentBytes - before, 0, Slice + 1024);
+            Assert.InRange(requester.SentBytes - before, 0, Slice + 1024);
         }
 
         Assert.True(Stopwatch.GetElapsedTime(start) < new TrafficLimits().SessionlessTimeout);
-        Assert.True(asker.IsClosed);
-        string answer = Encoding.UTF8.GetString(asker.Transcript.ToArray());
-        Assert.InRange(iterations, answer.Length / Slice, (answer.Length / Slice) + 2);
-        Assert.True(answer.Count(static c => c == '\n') >= linesPerSession * Sessions);
+        Assert.True(requester.IsClosed);
+        string response = Encoding.UTF8.GetString(requester.Transcript.ToArray());
+        Assert.InRange(iterations, response.Length / Slice, (response.Length / Slice) + 2);
+        Assert.True(response.Count(static c => c == '\n') >= linesPerSession * Sessions);
         foreach (ScriptedConnection client in clients)
-            Assert.Contains($":{client.RemoteAddress.Port}", answer, StringComparison.Ordinal);
+            Assert.Contains($":{client.RemoteAddress.Port}", response, StringComparison.Ordinal);
     }
 
     /// <summary>
@@ -58,36 +58,36 @@ public sealed class DumpTests
     [InlineData("dump")]
     public void Listings_buffered_for_slow_clients_are_shared_instead_of_copied_per_client(string word)
     {
-        const int Askers = 50;
+        const int Requesters = 50;
         using TrafficDriver server = new(new TrafficLimits());
 
         // Open enough connections that no response fits into one slice.
         for (int i = 0; i < 2_000; i++)
             server.Dial();
         List<ScriptedConnection> newcomers = [];
-        List<ScriptedConnection> askers = [];
-        for (int i = 0; i < Askers; i++)
+        List<ScriptedConnection> requesters = [];
+        for (int i = 0; i < Requesters; i++)
         {
             newcomers.Add(server.Dial());
-            ScriptedConnection asker = server.Dial();
-            asker.Window = 0;
-            asker.Transcript = new MemoryStream();
-            asker.Arrive(Encoding.ASCII.GetBytes(word));
+            ScriptedConnection requester = server.Dial();
+            requester.Window = 0;
+            requester.Transcript = new MemoryStream();
+            requester.Arrive(Encoding.ASCII.GetBytes(word));
             server.RunAll();
-            askers.Add(asker);
+            requesters.Add(requester);
         }
 
         // Each listing contains the connections that existed when it was created, so the connection count identifies the listing.
         HashSet<int> lists = [];
-        foreach (ScriptedConnection asker in askers)
+        foreach (ScriptedConnection requester in requesters)
         {
-            asker.Take(int.MaxValue);
+            requester.Take(int.MaxValue);
             server.RunAll();
-            Assert.True(asker.IsClosed);
-            string answer = Encoding.UTF8.GetString(asker.Transcript!.ToArray());
-            lists.Add(newcomers.Count(one => answer.Contains($":{one.RemoteAddress.Port}", StringComparison.Ordinal)));
+            Assert.True(requester.IsClosed);
+            string response = Encoding.UTF8.GetString(requester.Transcript!.ToArray());
+            lists.Add(newcomers.Count(one => response.Contains($":{one.RemoteAddress.Port}", StringComparison.Ordinal)));
         }
 
-        Assert.InRange(lists.Count, 2, Askers / 4);
+        Assert.InRange(lists.Count, 2, Requesters / 4);
     }
 }

@@ -29,14 +29,14 @@ public sealed class LongResponseTests : IDisposable
             watching.Add(await server.ConnectAsync());
         await server.Host.CallAsync(static (replica, _) => Watch(replica));
 
-        using RawClient asker = await RawClient.DialAsync(server.Endpoint, receiveBuffer: 16 << 10);
-        await asker.SendBytesAsync(Encoding.ASCII.GetBytes(word));
+        using RawClient requester = await RawClient.DialAsync(server.Endpoint, receiveBuffer: 16 << 10);
+        await requester.SendBytesAsync(Encoding.ASCII.GetBytes(word));
         for (int i = 0; i < 20; i++)
             Assert.Equal(ErrorCode.Ok, (await watching[0].CreateAsync($"/n{i}", [])).Header.Error);
 
-        string answer = Encoding.UTF8.GetString(await asker.ReadToEndAsync());
-        Assert.EndsWith("\n\n", answer, StringComparison.Ordinal);
-        Assert.Equal(lines, answer.Count(static c => c == '\n') - 1);
+        string response = Encoding.UTF8.GetString(await requester.ReadToEndAsync());
+        Assert.EndsWith("\n\n", response, StringComparison.Ordinal);
+        Assert.Equal(lines, response.Count(static c => c == '\n') - 1);
         watching.ForEach(static client => client.Dispose());
     }
 
@@ -51,11 +51,11 @@ public sealed class LongResponseTests : IDisposable
         await server.Host.CallAsync(static (replica, _) => Watch(replica));
         foreach (string word in (string[])["wchp", "wchc", "dump", "cons"])
         {
-            using RawClient asker = await RawClient.DialAsync(server.Endpoint, receiveBuffer: 16 << 10);
-            await asker.SendBytesAsync(Encoding.ASCII.GetBytes(word));
+            using RawClient requester = await RawClient.DialAsync(server.Endpoint, receiveBuffer: 16 << 10);
+            await requester.SendBytesAsync(Encoding.ASCII.GetBytes(word));
             watching.Dispose();
             Assert.Equal(ErrorCode.Ok, (await other.CreateAsync($"/{word}", [])).Header.Error);
-            Assert.NotEmpty(await asker.ReadToEndAsync());
+            Assert.NotEmpty(await requester.ReadToEndAsync());
         }
     }
 

@@ -152,13 +152,13 @@ public sealed class AdminServerTests : IDisposable
     [Fact]
     public async Task A_server_with_a_full_disk_is_live_but_not_ready()
     {
-        FailingDisk disk = new() { Room = new DiskSpace(1L << 30, 1L << 32) };
+        FailingDisk disk = new() { Available = new DiskSpace(1L << 30, 1L << 32) };
         CoordinationServerOptions options = HttpProbe.Options(_directory.Path);
         (options.DiskReserve, options.DiskReserveCheckInterval) = (16 << 20, TimeSpan.FromMilliseconds(20));
         await using TestServer server = await TestServer.StartAsync(options, disk);
         await server.Host.AwaitReplyAsync("/health/ready", HttpStatusCode.OK, "OK");
 
-        disk.Room = new DiskSpace(1 << 20, 1L << 32);
+        disk.Available = new DiskSpace(1 << 20, 1L << 32);
         await server.Host.AwaitReplyAsync("/health/ready", HttpStatusCode.ServiceUnavailable, "free disk space");
         await server.Host.AwaitReplyAsync("/health/live", HttpStatusCode.OK, "OK");
     }

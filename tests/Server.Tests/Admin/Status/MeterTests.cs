@@ -40,7 +40,7 @@ public sealed partial class MeterTests : IDisposable
         listener.SetMeasurementEventCallback<int>((instrument, value, _, _) => Add(instrument, value));
         listener.SetMeasurementEventCallback<double>((instrument, value, _, _) => Add(instrument, value));
 
-        FailingDisk disk = new() { Room = new DiskSpace(1L << 30, 1L << 32) };
+        FailingDisk disk = new() { Available = new DiskSpace(1L << 30, 1L << 32) };
         CoordinationServerOptions options = TestServer.Options(_directory.Path);
         options.DiskReserve = 16 << 20;
         options.DiskReserveCheckInterval = TimeSpan.FromMilliseconds(20);
@@ -53,7 +53,7 @@ public sealed partial class MeterTests : IDisposable
         using RawClient client = await RawClient.ConnectAsync(server.Endpoint, 30_000);
         Assert.Equal(ErrorCode.Ok, (await client.CreateAsync("/a", [1, 2, 3])).Header.Error);
         Assert.Equal([1, 2, 3], await client.ReadAsync("/a"));
-        disk.Room = new DiskSpace(1 << 20, 1L << 32);
+        disk.Available = new DiskSpace(1 << 20, 1L << 32);
 
         // Retry until the server has checked its free space. The client's own timeout bounds the loop.
         while ((await client.CreateAsync("/b", [])).Header.Error != ErrorCode.NotReadOnly)

@@ -50,7 +50,7 @@ internal sealed class CoreScript : IPeerEvents
     /// <summary>The configuration that each reconfiguration entry proposes.</summary>
     public Dictionary<Zxid, string> Configurations { get; } = [];
 
-    public bool IsConnecting => Network.Exists(static order => order.Kind != NetworkCommandKind.Notify);
+    public bool IsConnecting => Network.Exists(static command => command.Kind != NetworkCommandKind.Notify);
 
     /// <summary>The entry with this zxid, in hexadecimal.</summary>
     public static string Data(Zxid zxid) => Convert.ToHexString(new Entry(zxid, 0).ToBytes());
@@ -59,9 +59,9 @@ internal sealed class CoreScript : IPeerEvents
 
     public void RunIteration(Action<ZabPeer> inputs)
     {
-        Core.BeginTurn(Now);
+        Core.BeginIteration(Now);
         inputs(Core);
-        Core.CompleteTurn();
+        Core.CompleteIteration();
         while (Core.TryDeliver(out _, out ReadOnlySpan<byte> entry))
             Delivered.Add(Entry.Read(entry));
         Transfers.AddRange(_outbox.Transfers);
@@ -69,7 +69,7 @@ internal sealed class CoreScript : IPeerEvents
         Notes.AddRange(_outbox.Trace);
         DiskCommandExecutor.AddRange(_outbox.Disk);
         SentTo.AddRange(_outbox.Dirty.Select(static link => link.Sid));
-        _held.AddRange(_outbox.Disk.Where(static order => order.IsAnswered));
+        _held.AddRange(_outbox.Disk.Where(static command => command.IsAnswered));
         _outbox.Clear();
         if (!HoldsDisk)
             Release();
@@ -84,10 +84,10 @@ internal sealed class CoreScript : IPeerEvents
             _held.Clear();
             bool held = HoldsDisk;
             HoldsDisk = true;
-            foreach (DiskCommand order in orders)
+            foreach (DiskCommand command in orders)
             {
                 RunIteration(core => core.Persisted(core.History.Last));
-                RunIteration(core => Complete(core, order));
+                RunIteration(core => Complete(core, command));
             }
 
             RunIteration(core => core.Persisted(core.History.Last));
@@ -98,7 +98,7 @@ internal sealed class CoreScript : IPeerEvents
     /// <summary>Completes the held truncation as failed.</summary>
     public void FailTruncation()
     {
-        Assert.Equal(1, _held.RemoveAll(static order => order.Kind == DiskCommandKind.Truncate));
+        Assert.Equal(1, _held.RemoveAll(static command => command.Kind == DiskCommandKind.Truncate));
         RunIteration(static core => core.TruncationFailed());
     }
 
@@ -116,8 +116,8 @@ internal sealed class CoreScript : IPeerEvents
         from, new ElectionNotification(PeerState.Looking, leader, zxid, core.Election.Round, epoch, ElectionNotification.CurrentVersion, "version=0")));
 
     /// <summary>Connects a Coordination or Apache learner to this server.</summary>
-    public ScriptLink AcceptLearner(bool isOwn, long sid, int accepted, bool isObserver = false, bool isForObservers = false) =>
-        AcceptLearner(isOwn ? LearnerInfo.OwnVersion : LearnerInfo.ApacheVersion, sid, accepted, isObserver, isForObservers);
+    public ScriptLink AcceptLearner(bool isCoordination, long sid, int accepted, bool isObserver = false, bool isForObservers = false) =>
+        AcceptLearner(isCoordination ? LearnerInfo.OwnVersion : LearnerInfo.ApacheVersion, sid, accepted, isObserver, isForObservers);
 
     /// <summary>Connects a learner with the given protocol version to this server.</summary>
     public ScriptLink AcceptLearner(int version, long sid, int accepted, bool isObserver = false, bool isForObservers = false)
@@ -195,18 +195,18 @@ internal sealed class CoreScript : IPeerEvents
     void IPeerEvents.ConfigurationActivated(QuorumConfiguration configuration) =>
         Reported.Add(string.Create(CultureInfo.InvariantCulture, $"configuration {configuration.Version:x}"));
 
-    private static void Complete(ZabPeer core, DiskCommand order)
+    private static void Complete(ZabPeer core, DiskCommand command)
     {
-        switch (order.Kind)
+        switch (command.Kind)
         {
             case DiskCommandKind.SaveEpochs:
-                core.EpochsSaved(order.AcceptedEpoch, order.CurrentEpoch);
+                core.EpochsSaved(command.AcceptedEpoch, command.CurrentEpoch);
                 break;
             case DiskCommandKind.Truncate:
-                core.Truncated(order.Zxid);
+                core.Truncated(command.Zxid);
                 break;
             default:
-                core.SnapshotInstalled(order.Zxid);
+                core.SnapshotInstalled(command.Zxid);
                 break;
         }
     }

@@ -35,7 +35,7 @@ internal sealed class FaultyEnsemble
         Cluster.StartAll();
         Cluster.Settle();
         if (Cluster.Leader is { Sid: not 1 } leader)
-            leader.RunIteration(static core => core.HandOverTo(1));
+            leader.RunIteration(static core => core.TransferLeadershipTo(1));
         Cluster.Until(() => this[1].IsLeader, "server 1 leads");
         Commit(1);
         Cluster.Settle();

@@ -89,7 +89,7 @@ internal sealed class RandomRun
         if (NextBool(_proposeRate / 4) && Pick(static peer => peer.IsLeader) is { } asked)
             asked.Sync();
         if (NextBool(_transferRate) && Pick(static peer => peer.IsLeader) is { } resigning)
-            resigning.RunIteration(core => core.HandOverTo(1 + _random.Next(Cluster.Peers.Count)));
+            resigning.RunIteration(core => core.TransferLeadershipTo(1 + _random.Next(Cluster.Peers.Count)));
         if (NextBool(_appointRate))
             Appoint(1 + _random.Next(Cluster.Peers.Count));
         if (NextBool(_timeRate))

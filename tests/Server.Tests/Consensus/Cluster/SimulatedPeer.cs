@@ -81,9 +81,9 @@ internal sealed class SimulatedPeer(SimulatedEnsemble cluster, long sid) : IPeer
     public void RunIteration(Action<ZabPeer> inputs)
     {
         ZabPeer core = Core!;
-        core.BeginTurn(cluster.Now);
+        core.BeginIteration(cluster.Now);
         inputs(core);
-        core.CompleteTurn();
+        core.CompleteIteration();
         while (core.TryDeliver(out Zxid zxid, out ReadOnlySpan<byte> bytes))
         {
             var entry = Entry.Read(bytes);
@@ -212,20 +212,20 @@ internal sealed class SimulatedPeer(SimulatedEnsemble cluster, long sid) : IPeer
         foreach (PeerTrace trace in cluster.IsTraced ? outbox.Trace : [])
             Trace.Add($"{cluster.Now} {trace.Kind} {trace.Sid} {trace.Detail}");
         Disk.Submit(outbox, Snapshot);
-        if (outbox.Disk.Exists(static order => order.Kind == DiskCommandKind.InstallSnapshot))
+        if (outbox.Disk.Exists(static command => command.Kind == DiskCommandKind.InstallSnapshot))
             Snapshot = null;
 
         // Buffered packets must be sent before a transfer starts on the same link.
         foreach (PeerLink link in outbox.Dirty)
             Flush(link);
-        foreach (TransferCommand order in outbox.Transfers)
-            Begin(order);
-        foreach (NetworkCommand order in outbox.Network)
+        foreach (TransferCommand command in outbox.Transfers)
+            Begin(command);
+        foreach (NetworkCommand command in outbox.Network)
         {
-            if (order.Kind == NetworkCommandKind.Connect)
-                ConnectingTo = order.Sid;
+            if (command.Kind == NetworkCommandKind.Connect)
+                ConnectingTo = command.Sid;
             else
-                cluster.Notify(this, order.Sid, order.Notification);
+                cluster.Notify(this, command.Sid, command.Notification);
         }
 
         outbox.Clear();
@@ -251,17 +251,17 @@ internal sealed class SimulatedPeer(SimulatedEnsemble cluster, long sid) : IPeer
         }
     }
 
-    private void Begin(TransferCommand order)
+    private void Begin(TransferCommand command)
     {
-        PeerLink link = order.Link;
+        PeerLink link = command.Link;
         var wire = (Wire)link.Owner!;
-        switch (order.Kind)
+        switch (command.Kind)
         {
             case TransferKind.LocateHistory:
-                Transfers.Add((link, () => RunIteration(core => core.HistoryLocated(link, Locate(order.After)))));
+                Transfers.Add((link, () => RunIteration(core => core.HistoryLocated(link, Locate(command.After)))));
                 break;
             case TransferKind.SendHistory:
-                Transfers.Add((link, () => SendHistory(wire, link, order)));
+                Transfers.Add((link, () => SendHistory(wire, link, command)));
                 break;
             case TransferKind.SendSnapshot:
                 List<Entry> image = [.. Tree];
@@ -281,9 +281,9 @@ internal sealed class SimulatedPeer(SimulatedEnsemble cluster, long sid) : IPeer
         return index < 0 || index + 1 < Disk.Fence ? null : Disk.Log[index].Zxid;
     }
 
-    private void SendHistory(Wire wire, PeerLink link, TransferCommand order)
+    private void SendHistory(Wire wire, PeerLink link, TransferCommand command)
     {
-        foreach (Entry entry in Disk.Log.Where(entry => entry.Zxid > order.After && entry.Zxid <= order.UpTo))
+        foreach (Entry entry in Disk.Log.Where(entry => entry.Zxid > command.After && entry.Zxid <= command.UpTo))
         {
             var writer = new JuteWriter(link.Output);
             QuorumPacketWriter.WriteEntry(ref writer, QuorumPacketType.Proposal, entry.Zxid, entry.ToBytes());
@@ -292,7 +292,7 @@ internal sealed class SimulatedPeer(SimulatedEnsemble cluster, long sid) : IPeer
         }
 
         Flush(link);
-        RunIteration(core => core.HistorySent(link, order.UpTo));
+        RunIteration(core => core.HistorySent(link, command.UpTo));
     }
 
     private void SendSnapshot(Wire wire, PeerLink link, List<Entry> image)

@@ -34,7 +34,7 @@ internal sealed class ElectingPeer(long id, Electorate electorate)
         LastZxid = last;
     }
 
-    public void Look(long now)
+    public void StartElection(long now)
     {
         Leader = null;
         IsEstablished = false;

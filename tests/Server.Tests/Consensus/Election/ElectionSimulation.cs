@@ -55,7 +55,7 @@ internal sealed class ElectionSimulation
         ElectingPeer peer = Peers[id];
         peer.IsUp = true;
         peer.Election = new LeaderElection(new ElectionOptions { MyId = id }, _electorate);
-        Look(peer);
+        StartElection(peer);
     }
 
     public void StartAll()
@@ -130,7 +130,7 @@ internal sealed class ElectionSimulation
         foreach (ElectingPeer peer in Peers.Values.Where(static peer => peer.IsUp))
         {
             if (peer.TimesOutAt <= Now)
-                Look(peer);
+                StartElection(peer);
             else
                 peer.Election.Tick(Now);
         }
@@ -149,15 +149,15 @@ internal sealed class ElectionSimulation
         }
     }
 
-    private void Look(ElectingPeer peer)
+    private void StartElection(ElectingPeer peer)
     {
-        peer.Look(Now);
+        peer.StartElection(Now);
         Elections++;
         Note(peer);
         foreach (ElectingPeer other in Peers.Values)
         {
             if (other.IsUp && other.Leader == peer.Id && other != peer)
-                Look(other);
+                StartElection(other);
         }
     }
 
@@ -255,7 +255,7 @@ internal sealed class ElectionSimulation
         if (peer.Leader != peer.Id)
         {
             if (peer.IsEstablished && !(Peers[peer.Leader!.Value].IsUp && CanReach(peer.Id, peer.Leader.Value) && Peers[peer.Leader.Value].IsEstablished))
-                Look(peer);
+                StartElection(peer);
             return;
         }
 
@@ -268,7 +268,7 @@ internal sealed class ElectionSimulation
         if (!tally.IsDecided)
         {
             if (peer.IsEstablished)
-                Look(peer);
+                StartElection(peer);
             return;
         }
 

@@ -107,8 +107,8 @@ public sealed class LookingTests
 
         election.Receive(3, NotificationOf(PeerState.Looking, Vote(3, counter: 9, round: 3)), 0);
         Assert.Equal(2, election.Current.Leader);
-        OutgoingNotification answer = Assert.Single(election.Outbox);
-        Assert.Equal((3, 2, 4), (answer.To, answer.Notification.Leader, answer.Notification.Round));
+        OutgoingNotification response = Assert.Single(election.Outbox);
+        Assert.Equal((3, 2, 4), (response.To, response.Notification.Leader, response.Notification.Round));
     }
 
     [Fact]

@@ -14,10 +14,10 @@ public sealed class NotificationReplyTests
     {
         LeaderElection election = Settled(state);
         election.Receive(3, NotificationOf(PeerState.Looking, Vote(3, round: 40)), 0);
-        OutgoingNotification answer = Assert.Single(election.Outbox);
-        Assert.Equal(3, answer.To);
+        OutgoingNotification response = Assert.Single(election.Outbox);
+        Assert.Equal(3, response.To);
         Assert.Equal(
-            new ElectionNotification(state, 2, Zxid.Create(1, 5), 7, 4, 2, election.Electorate.Text), answer.Notification);
+            new ElectionNotification(state, 2, Zxid.Create(1, 5), 7, 4, 2, election.Electorate.Text), response.Notification);
     }
 
     [Theory]
@@ -28,9 +28,9 @@ public sealed class NotificationReplyTests
     {
         LeaderElection election = Settled(state);
         election.Receive(9, NotificationOf(PeerState.Looking, Vote(long.MinValue)), 0);
-        OutgoingNotification answer = Assert.Single(election.Outbox);
+        OutgoingNotification response = Assert.Single(election.Outbox);
         Assert.Equal((9, state, 2L, 8L, 4L), (
-            answer.To, answer.Notification.State, answer.Notification.Leader, answer.Notification.Round, answer.Notification.PeerEpoch));
+            response.To, response.Notification.State, response.Notification.Leader, response.Notification.Round, response.Notification.PeerEpoch));
     }
 
     [Fact]
@@ -40,8 +40,8 @@ public sealed class NotificationReplyTests
         election.Receive(2, NotificationOf(PeerState.Looking, Vote(2)), 0);
         election.Outbox.Clear();
         election.Receive(9, NotificationOf(PeerState.Looking, Vote(long.MinValue)), 0);
-        OutgoingNotification answer = Assert.Single(election.Outbox);
-        Assert.Equal((9, PeerState.Looking, 2L, 1L), (answer.To, answer.Notification.State, answer.Notification.Leader, answer.Notification.Round));
+        OutgoingNotification response = Assert.Single(election.Outbox);
+        Assert.Equal((9, PeerState.Looking, 2L, 1L), (response.To, response.Notification.State, response.Notification.Leader, response.Notification.Round));
     }
 
     [Theory]

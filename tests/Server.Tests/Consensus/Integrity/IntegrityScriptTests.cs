@@ -53,7 +53,7 @@ public sealed class IntegrityScriptTests
         (CoreScript script, ScriptLink[] links) = Leader(followers: 2);
         script.RunIteration(core => core.Lost(links[1].Link));
         script.Vote(from: 2, leader: 2, Z(currentEpoch, 0), currentEpoch);
-        Assert.True(script.AcceptLearner(isOwn: true, sid: 2, accepted: 9).IsClosed);
+        Assert.True(script.AcceptLearner(isCoordination: true, sid: 2, accepted: 9).IsClosed);
         Assert.Equal((keepsLeading, keepsLeading ? 1 : 9), (script.Core.MayPropose, script.Core.Epochs.Accepted));
     }
 
@@ -118,15 +118,15 @@ public sealed class IntegrityScriptTests
         script.RunIteration(core => core.SnapshotLoaded(link.Link, epoch == 0 ? default : new IdentityView(true, Guid.Empty, default, Z(2, 7))));
         link.Receive("NewLeader 0x200000000");
         Assert.True(link.IsClosed);
-        Assert.DoesNotContain(script.DiskCommandExecutor, static order => order.Kind == DiskCommandKind.InstallSnapshot);
+        Assert.DoesNotContain(script.DiskCommandExecutor, static command => command.Kind == DiskCommandKind.InstallSnapshot);
     }
 
     [Theory]
     [InlineData(1, true)]
     [InlineData(0, false)]
-    public void History_without_a_commit_record_is_quarantined_if_the_leader_lacks_its_tail(int room, bool joins)
+    public void History_without_a_commit_record_is_quarantined_if_the_leader_lacks_its_tail(int slots, bool joins)
     {
-        CoreScript script = Member(Z(1, 1000), Zxid.Zero, room);
+        CoreScript script = Member(Z(1, 1000), Zxid.Zero, slots);
         ScriptLink link = Follow(script);
         LeaderHistory history = new(2, Z(2, 7), default, EpochGaps.None.With(Z(1, 500), 2));
         link.Receive(
@@ -135,7 +135,7 @@ public sealed class IntegrityScriptTests
         link.Receive("NewLeader 0x200000000");
         Assert.Equal(
             joins ? [DiskCommandKind.Suspect, DiskCommandKind.InstallSnapshot] : [],
-            script.DiskCommandExecutor.Select(static order => order.Kind).Where(static kind => kind != DiskCommandKind.SaveEpochs));
+            script.DiskCommandExecutor.Select(static command => command.Kind).Where(static kind => kind != DiskCommandKind.SaveEpochs));
         Assert.Equal(!joins, script.Notes.Exists(static note => note.Kind == PeerTraceKind.QuarantineFull));
     }
 
@@ -152,7 +152,7 @@ public sealed class IntegrityScriptTests
         links[1].Receive($"{IntegrityPackets.Digest} 0x0 {second:X16}");
         Assert.Equal([diverged == 1, false], links.Select(static link => link.TakeSent().Contains($"{IntegrityPackets.Diverged} 0x0", StringComparer.Ordinal)));
         Assert.Equal((diverged != 3, diverged != 3), (script.Core.IsTrusted, script.Core.MayPropose));
-        Assert.Equal(diverged == 3, script.DiskCommandExecutor.Exists(static order => order.Kind == DiskCommandKind.Suspect));
+        Assert.Equal(diverged == 3, script.DiskCommandExecutor.Exists(static command => command.Kind == DiskCommandKind.Suspect));
         Assert.Equal(first == 6, script.Notes.Exists(static note => note.Kind == PeerTraceKind.DigestsDisagree));
     }
 
@@ -250,13 +250,13 @@ public sealed class IntegrityScriptTests
     private static ZabOptions Extended(ZabOptions options) => options with { ProtocolVersion = LearnerInfo.ExtendedVersion };
 
     /// <summary>Creates server 1 of three, just after its start.</summary>
-    private static CoreScript Member(Zxid last, Zxid committed, int room = 3) => new(
+    private static CoreScript Member(Zxid last, Zxid committed, int slots = 3) => new(
         sid: 1, voters: 3, last: last, accepted: last.Epoch, current: last.Epoch, options: Extended, starts: start => start with
         {
             Record = committed.Epoch == 0
                 ? CommitRecord.None with { Committed = committed }
                 : new CommitRecord(committed, LocalIdentity, Z(1, 1), EpochGaps.None),
-            QuarantineSlots = room,
+            QuarantineSlots = slots,
         });
 
     private static ScriptLink Follow(CoreScript script)

@@ -30,7 +30,7 @@ public sealed class LossScriptTests
         Assert.Equal((Z(1, 3), Z(1, 2)), (script.Core.History.Last, script.Core.History.Committed));
 
         // The committed entries stay in the log and in the tree.
-        Assert.Equal(Z(1, 2), Assert.Single(script.DiskCommandExecutor, static order => order.Kind == DiskCommandKind.Truncate).Zxid);
+        Assert.Equal(Z(1, 2), Assert.Single(script.DiskCommandExecutor, static command => command.Kind == DiskCommandKind.Truncate).Zxid);
         Assert.Equal([Z(1, 1), Z(1, 2)], script.Delivered.Select(static entry => entry.Zxid));
     }
 
@@ -42,7 +42,7 @@ public sealed class LossScriptTests
         script.Network.Clear();
         script.Vote(from: 3, leader: 3, Z(1, 1), epoch: 2);
         script.Advance(1_000);
-        Assert.All(script.Network, static order => Assert.Equal((1L, Z(1, 3)), (order.Notification.Leader, order.Notification.Zxid)));
+        Assert.All(script.Network, static command => Assert.Equal((1L, Z(1, 3)), (command.Notification.Leader, command.Notification.Zxid)));
 
         // The former leader returns with the full history.
         script.Vote(from: 2, leader: 2, Z(1, 3), epoch: 2);

@@ -15,7 +15,7 @@ public sealed class BroadcastCostTests
         var leader = new CoreScript(sid: 3, voters: 3, options: static options => options with { MaxHistoryBytes = 64 * 1024 });
         leader.Vote(from: 1, leader: 3);
         leader.Vote(from: 2, leader: 3);
-        ScriptLink[] links = [leader.AcceptLearner(isOwn: true, 1, 0), leader.AcceptLearner(isOwn: true, 2, 0)];
+        ScriptLink[] links = [leader.AcceptLearner(isCoordination: true, 1, 0), leader.AcceptLearner(isCoordination: true, 2, 0)];
         foreach (ScriptLink link in links)
             link.Receive("AckEpoch 0x0 00000000");
         foreach (ScriptLink link in links)
@@ -37,7 +37,7 @@ public sealed class BroadcastCostTests
 
         void Round()
         {
-            core.BeginTurn(now);
+            core.BeginIteration(now);
             acks.Clear();
             var writer = new JuteWriter(acks);
             for (int i = 0; i < Batch; i++)
@@ -49,14 +49,14 @@ public sealed class BroadcastCostTests
             }
 
             writer.Flush();
-            core.CompleteTurn();
+            core.CompleteIteration();
             Clear();
 
-            core.BeginTurn(now);
+            core.BeginIteration(now);
             core.Persisted(core.History.Last);
             for (ReadOnlySpan<byte> rest = acks.WrittenSpan; QuorumPacketReader.TryRead(rest, 1000, out QuorumPacketView packet); rest = rest[packet.Length..])
                 core.Receive(links[0].Link, packet);
-            core.CompleteTurn();
+            core.CompleteIteration();
             int delivered = 0;
             while (core.TryDeliver(out _, out _))
                 delivered++;

@@ -12,16 +12,16 @@ public sealed class CatchUpTests
     [InlineData(true, false, true)]
     [InlineData(true, true, false)]
     [InlineData(false, false, false)]
-    public void Learner_catches_up_if_it_is_faster_than_the_writers(bool isOwn, bool isObserver, bool needsSnapshot)
+    public void Learner_catches_up_if_it_is_faster_than_the_writers(bool isCoordination, bool isObserver, bool needsSnapshot)
     {
         CoreScript leader = new(sid: 3, voters: 3, observers: 1, options: static options => options with { MaxHistoryBytes = 400 });
         leader.Vote(from: 1, leader: 3);
         leader.Vote(from: 2, leader: 3);
-        ScriptLink follower = leader.AcceptLearner(isOwn: true, sid: 1, accepted: 0);
+        ScriptLink follower = leader.AcceptLearner(isCoordination: true, sid: 1, accepted: 0);
         follower.Receive("AckEpoch 0x0 00000000", "Ack 0x100000000");
         Write(50);
 
-        ScriptLink late = leader.AcceptLearner(isOwn, sid: isObserver ? 4 : 2, accepted: 1, isObserver);
+        ScriptLink late = leader.AcceptLearner(isCoordination, sid: isObserver ? 4 : 2, accepted: 1, isObserver);
         Zxid sent = Zxid.Create(1, 5);
         late.Receive($"AckEpoch {(needsSnapshot ? Zxid.Zero : sent)} FFFFFFFF");
         leader.RunIteration(core =>
@@ -35,12 +35,12 @@ public sealed class CatchUpTests
         // The writers add one entry for every two that the learner receives.
         for (int round = 0; round < 10 && !late.Link.Learner!.IsLive; round++)
         {
-            TransferCommand order = leader.Transfers[^1];
-            Assert.Equal((TransferKind.SendHistory, sent), (order.Kind, order.After));
-            Assert.True(order.UpTo <= leader.Core.LastCommitted);
-            Write((order.UpTo.Counter - sent.Counter + 1) / 2);
-            sent = order.UpTo;
-            leader.RunIteration(core => core.HistorySent(late.Link, order.UpTo));
+            TransferCommand command = leader.Transfers[^1];
+            Assert.Equal((TransferKind.SendHistory, sent), (command.Kind, command.After));
+            Assert.True(command.UpTo <= leader.Core.LastCommitted);
+            Write((command.UpTo.Counter - sent.Counter + 1) / 2);
+            sent = command.UpTo;
+            leader.RunIteration(core => core.HistorySent(late.Link, command.UpTo));
         }
 
         string[] packets = late.TakeSent();

@@ -22,22 +22,22 @@ public sealed class CommitOrderTests
         void Explore()
         {
             // A match index sorts its values in place, so each interleaving gets its own instance.
-            var marks = new MatchIndex(quorum);
+            var matches = new MatchIndex(quorum);
             for (int i = 0; i < voters; i++)
-                marks.Set(i + 1, acknowledged[i]);
+                matches.Set(i + 1, acknowledged[i]);
             long[] sorted = [.. acknowledged.OrderDescending()];
-            Assert.Equal(sorted[voters / 2], marks.Reached);
+            Assert.Equal(sorted[voters / 2], matches.Reached);
             seen++;
             for (int i = 0; i < voters; i++)
             {
                 if (acknowledged[i] == proposals)
                     continue;
                 acknowledged[i]++;
-                marks.Set(i + 1, acknowledged[i]);
-                Assert.Equal(acknowledged.OrderDescending().ElementAt(voters / 2), marks.Reached);
+                matches.Set(i + 1, acknowledged[i]);
+                Assert.Equal(acknowledged.OrderDescending().ElementAt(voters / 2), matches.Reached);
                 Explore();
                 acknowledged[i]--;
-                marks.Set(i + 1, acknowledged[i]);
+                matches.Set(i + 1, acknowledged[i]);
             }
         }
     }
@@ -45,36 +45,36 @@ public sealed class CommitOrderTests
     [Fact]
     public void Match_index_reports_no_progress_without_a_quorum()
     {
-        var marks = new MatchIndex(Quorum.MajorityOf([1, 2, 3]));
-        Assert.Equal(long.MinValue, marks.Reached);
-        marks.Set(1, 9);
-        marks.Set(77, 9);
-        Assert.Equal(long.MinValue, marks.Reached);
-        marks.Set(3, 5);
-        Assert.Equal(5, marks.Reached);
-        marks.Set(3, long.MinValue);
-        Assert.Equal(long.MinValue, marks.Reached);
+        var matches = new MatchIndex(Quorum.MajorityOf([1, 2, 3]));
+        Assert.Equal(long.MinValue, matches.Reached);
+        matches.Set(1, 9);
+        matches.Set(77, 9);
+        Assert.Equal(long.MinValue, matches.Reached);
+        matches.Set(3, 5);
+        Assert.Equal(5, matches.Reached);
+        matches.Set(3, long.MinValue);
+        Assert.Equal(long.MinValue, matches.Reached);
     }
 
     [Fact]
     public void Joint_match_index_needs_both_quorums_during_a_reconfiguration()
     {
         var membership = new Membership(new SimulatedEnsemble(3).Configuration);
-        var marks = new JointMatchIndex(membership);
-        marks.Set(1, 10);
-        marks.Set(2, 8);
-        marks.Set(4, 7);
-        Assert.Equal(8, marks.Reached);
+        var matches = new JointMatchIndex(membership);
+        matches.Set(1, 10);
+        matches.Set(2, 8);
+        matches.Set(4, 7);
+        Assert.Equal(8, matches.Reached);
 
         membership.Propose(new SimulatedEnsemble(5).Configuration.WithVersion(9));
-        marks.Reconfigure(membership);
-        Assert.Equal(7, marks.Reached);
-        Assert.Equal(8, marks.ReachedByCommitted);
-        marks.Set(5, 9);
-        Assert.Equal(8, marks.Reached);
+        matches.Reconfigure(membership);
+        Assert.Equal(7, matches.Reached);
+        Assert.Equal(8, matches.ReachedByCommitted);
+        matches.Set(5, 9);
+        Assert.Equal(8, matches.Reached);
         membership.Activate(membership.Proposed!);
-        marks.Reconfigure(membership);
-        Assert.Equal(8, marks.Reached);
+        matches.Reconfigure(membership);
+        Assert.Equal(8, matches.Reached);
     }
 
     [Fact]

@@ -16,9 +16,9 @@ public sealed class EpochAgreementTests
     public void New_epoch_is_one_above_the_highest_accepted_epoch_in_the_quorum()
     {
         EpochAgreement agreement = Agreement(voters: 5);
-        Assert.False(agreement.Hear(2, 9));
+        Assert.False(agreement.Observe(2, 9));
         Assert.Equal(0, agreement.Epoch);
-        Assert.True(agreement.Hear(3, 4));
+        Assert.True(agreement.Observe(3, 4));
         Assert.Equal(10, agreement.Epoch);
     }
 
@@ -34,9 +34,9 @@ public sealed class EpochAgreementTests
     public void Non_voters_raise_the_epoch_but_do_not_count_toward_the_quorum()
     {
         EpochAgreement agreement = Agreement(voters: 3, observers: 1);
-        Assert.False(agreement.Hear(4, 20));
-        Assert.False(agreement.Hear(99, 30));
-        Assert.True(agreement.Hear(2, 3));
+        Assert.False(agreement.Observe(4, 20));
+        Assert.False(agreement.Observe(99, 30));
+        Assert.True(agreement.Observe(2, 3));
         Assert.Equal(31, agreement.Epoch);
     }
 
@@ -44,8 +44,8 @@ public sealed class EpochAgreementTests
     public void Learner_that_arrives_after_the_decision_does_not_change_the_epoch()
     {
         EpochAgreement agreement = Agreement();
-        Assert.True(agreement.Hear(2, 3));
-        Assert.False(agreement.Hear(3, 50));
+        Assert.True(agreement.Observe(2, 3));
+        Assert.False(agreement.Observe(3, 50));
         Assert.Equal(4, agreement.Epoch);
     }
 
@@ -53,8 +53,8 @@ public sealed class EpochAgreementTests
     public void Repeated_report_from_one_server_counts_once()
     {
         EpochAgreement agreement = Agreement(voters: 5);
-        Assert.False(agreement.Hear(2, 3));
-        Assert.False(agreement.Hear(2, 3));
+        Assert.False(agreement.Observe(2, 3));
+        Assert.False(agreement.Observe(2, 3));
         Assert.Equal(0, agreement.Epoch);
     }
 
@@ -67,7 +67,7 @@ public sealed class EpochAgreementTests
     internal void Promise_counts_only_if_it_is_new_and_the_follower_is_not_ahead(int current, uint counter, PromiseVerdict expected)
     {
         EpochAgreement agreement = Agreement();
-        agreement.Hear(2, 3);
+        agreement.Observe(2, 3);
         Assert.False(agreement.IsPromised);
         Assert.Equal(expected, agreement.Promise(2, new EpochPromise(current), Zxid.Create(3, counter)));
         Assert.Equal(expected == PromiseVerdict.Counted, agreement.IsPromised);
@@ -77,7 +77,7 @@ public sealed class EpochAgreementTests
     public void Epoch_acknowledgements_from_observers_and_members_with_untrusted_data_do_not_count()
     {
         EpochAgreement agreement = Agreement(voters: 3, observers: 1);
-        agreement.Hear(2, 3);
+        agreement.Observe(2, 3);
         Assert.Equal(PromiseVerdict.NotCounted, agreement.Promise(4, new EpochPromise(3), Last));
         Assert.Equal(PromiseVerdict.NotCounted, agreement.Promise(2, new EpochPromise(3), new Zxid(-1)));
         Assert.False(agreement.IsPromised);

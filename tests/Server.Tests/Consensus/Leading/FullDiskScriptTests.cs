@@ -49,7 +49,7 @@ public sealed class FullDiskScriptTests
         script.RunIteration(core => core.Lost(links[0].Link));
         script.Propose();
         links[1].Receive("Ack 0x100000001");
-        ScriptLink again = script.AcceptLearner(isOwn: true, sid: 1, accepted: 1);
+        ScriptLink again = script.AcceptLearner(isCoordination: true, sid: 1, accepted: 1);
         again.TakeSent();
         again.Receive(Full, "AckEpoch 0x0 FFFFFFFF");
         Assert.Equal([Rest], again.TakeSent());
@@ -57,7 +57,7 @@ public sealed class FullDiskScriptTests
 
         // Now the quorum needs this follower, so the leader synchronizes it despite its full disk.
         script.RunIteration(core => core.Lost(links[1].Link));
-        again = script.AcceptLearner(isOwn: true, sid: 1, accepted: 1);
+        again = script.AcceptLearner(isCoordination: true, sid: 1, accepted: 1);
         again.TakeSent();
         again.Receive(Full, "AckEpoch 0x100000001 FFFFFFFF");
         Assert.Contains("NewLeader 0x100000000 config", again.TakeSent());
@@ -69,7 +69,7 @@ public sealed class FullDiskScriptTests
         var script = new CoreScript(sid: 5, voters: 5, last: Zxid.Create(1, 1), accepted: 1, current: 1);
         for (long sid = 1; sid < 5; sid++)
             script.Vote(from: sid, leader: 5, Zxid.Create(1, 1), epoch: 1);
-        ScriptLink[] links = [.. Enumerable.Range(1, 3).Select(sid => script.AcceptLearner(isOwn: true, sid, accepted: 1))];
+        ScriptLink[] links = [.. Enumerable.Range(1, 3).Select(sid => script.AcceptLearner(isCoordination: true, sid, accepted: 1))];
         foreach (ScriptLink link in links)
             link.TakeSent();
         links[0].Receive(Full, "AckEpoch 0x0 00000000");
@@ -88,8 +88,8 @@ public sealed class FullDiskScriptTests
         var script = new CoreScript(sid: 3, voters: 3, last: Zxid.Create(1, 1), accepted: 1, current: 1);
         for (long sid = 1; sid < 3; sid++)
             script.Vote(from: sid, leader: 3, Zxid.Create(1, 1), epoch: 1);
-        ScriptLink full = script.AcceptLearner(isOwn: true, sid: 1, accepted: 1);
-        ScriptLink other = script.AcceptLearner(isOwn: true, sid: 2, accepted: 1);
+        ScriptLink full = script.AcceptLearner(isCoordination: true, sid: 1, accepted: 1);
+        ScriptLink other = script.AcceptLearner(isCoordination: true, sid: 2, accepted: 1);
         full.TakeSent();
         other.Receive("AckEpoch 0x100000001 00000001");
         full.Receive(Full, "AckEpoch 0x100000001 00000001");
@@ -172,7 +172,7 @@ public sealed class FullDiskScriptTests
     /// <summary>Reconnects a voter to the leader of epoch 1 with its history intact, and completes its synchronization.</summary>
     private static ScriptLink ReconnectVoter(CoreScript script, long sid, Zxid last, params string[] first)
     {
-        ScriptLink link = script.AcceptLearner(isOwn: true, sid, accepted: 1);
+        ScriptLink link = script.AcceptLearner(isCoordination: true, sid, accepted: 1);
         link.Receive([.. first, $"AckEpoch {last} FFFFFFFF"]);
         link.Receive("Ack 0x100000000");
         script.Advance(script.Core.Options.Tick / 2);
@@ -185,7 +185,7 @@ public sealed class FullDiskScriptTests
         var script = new CoreScript(sid: voters, voters, options: options);
         for (long sid = 1; sid < voters; sid++)
             script.Vote(from: sid, leader: voters);
-        ScriptLink[] links = [.. Enumerable.Range(1, voters - 1).Select(sid => script.AcceptLearner(isOwn: true, sid, accepted: 0))];
+        ScriptLink[] links = [.. Enumerable.Range(1, voters - 1).Select(sid => script.AcceptLearner(isCoordination: true, sid, accepted: 0))];
         foreach (ScriptLink link in links)
             link.Receive("AckEpoch 0x0 00000000");
         foreach (ScriptLink link in links)

@@ -9,21 +9,21 @@ public sealed class JointMatchIndexTests
     [Fact]
     public void Match_index_allocates_nothing_for_servers_without_progress()
     {
-        var marks = new JointMatchIndex(new Membership(new SimulatedEnsemble(3, 0).Configuration));
-        marks.Set(1, 7);
-        marks.Set(2, 7);
-        marks.Set(99, long.MinValue);
+        var matches = new JointMatchIndex(new Membership(new SimulatedEnsemble(3, 0).Configuration));
+        matches.Set(1, 7);
+        matches.Set(2, 7);
+        matches.Set(99, long.MinValue);
         long before = GC.GetAllocatedBytesForCurrentThread();
         for (long outsider = 100; outsider < 10_100; outsider++)
-            marks.Set(outsider, long.MinValue);
+            matches.Set(outsider, long.MinValue);
 
         // One entry per server would take about 500,000 bytes.
         Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 10_000);
-        Assert.Equal(7, marks.Reached);
+        Assert.Equal(7, matches.Reached);
 
         // A server that was reset must not regain its earlier progress after a reconfiguration.
-        marks.Set(2, long.MinValue);
-        marks.Reconfigure(new Membership(new SimulatedEnsemble(3, 0).Configuration));
-        Assert.Equal(long.MinValue, marks.Reached);
+        matches.Set(2, long.MinValue);
+        matches.Reconfigure(new Membership(new SimulatedEnsemble(3, 0).Configuration));
+        Assert.Equal(long.MinValue, matches.Reached);
     }
 }

@@ -19,7 +19,7 @@ public sealed class LeadershipTransferScriptTests
     {
         (CoreScript script, ScriptLink[] followers) = StartLeader();
         Assert.True(script.Core.HasSuccessor);
-        script.RunIteration(static core => Assert.True(core.HandOverTo(null)));
+        script.RunIteration(static core => Assert.True(core.TransferLeadershipTo(null)));
         Assert.Equal([CoreScript.Packet("Proposal", First)], followers[1].TakeSent());
         Assert.True(script.Core.MayPropose);
         followers[1].Receive($"Ack {First}");
@@ -31,7 +31,7 @@ public sealed class LeadershipTransferScriptTests
     public void Transfer_to_a_silent_follower_delays_no_write_and_fails_with_a_reason()
     {
         (CoreScript script, ScriptLink[] followers) = StartLeader();
-        script.RunIteration(static core => Assert.True(core.HandOverTo(1)));
+        script.RunIteration(static core => Assert.True(core.TransferLeadershipTo(1)));
         followers[1].Receive($"Ack {First}");
         Assert.Equal(PeerState.Leading, script.Core.Status.State);
         for (long end = script.Now + script.Core.Options.SyncMilliseconds; script.Now < end; script.Advance(500))
@@ -49,7 +49,7 @@ public sealed class LeadershipTransferScriptTests
     public void Writes_wait_at_most_one_tick_if_the_successors_disk_hangs_after_the_probe()
     {
         (CoreScript script, ScriptLink[] followers) = StartLeader();
-        script.RunIteration(static core => core.HandOverTo(1));
+        script.RunIteration(static core => core.TransferLeadershipTo(1));
         Zxid last = script.Propose();
         followers[0].Receive($"Ack {First}");
         Assert.False(script.Core.MayPropose);
@@ -66,7 +66,7 @@ public sealed class LeadershipTransferScriptTests
     public void Transfer_allows_more_catch_up_time_to_a_successor_that_acknowledged_the_probe_slowly()
     {
         (CoreScript script, ScriptLink[] followers) = StartLeader();
-        script.RunIteration(static core => core.HandOverTo(1));
+        script.RunIteration(static core => core.TransferLeadershipTo(1));
         Zxid last = script.Propose();
         script.Advance(script.Core.Options.Tick * 3 / 2);
         followers[0].Receive($"Ack {First}");
@@ -81,7 +81,7 @@ public sealed class LeadershipTransferScriptTests
     public void Transfer_without_a_target_picks_the_follower_that_catches_up_first()
     {
         (CoreScript script, ScriptLink[] followers) = StartLeader();
-        script.RunIteration(static core => core.HandOverTo(null));
+        script.RunIteration(static core => core.TransferLeadershipTo(null));
         Zxid last = script.Propose();
         followers[0].Receive($"Ack {First}");
         followers[1].Receive($"Ack {last}");
@@ -93,7 +93,7 @@ public sealed class LeadershipTransferScriptTests
     {
         (CoreScript script, ScriptLink[] followers) = StartLeader();
         script.Propose();
-        script.RunIteration(static core => core.HandOverTo(1));
+        script.RunIteration(static core => core.TransferLeadershipTo(1));
         followers[0].Receive($"Ack {First}", "Ping 0x100000000");
         Assert.True(script.Core.MayPropose);
         followers[0].Receive($"Ack {First.Next}");
@@ -105,7 +105,7 @@ public sealed class LeadershipTransferScriptTests
     public void Transfer_completes_when_all_entries_are_committed_and_the_successor_has_them()
     {
         (CoreScript script, ScriptLink[] followers) = StartLeader(voters: 5);
-        script.RunIteration(static core => core.HandOverTo(2));
+        script.RunIteration(static core => core.TransferLeadershipTo(2));
         Zxid last = script.Propose();
         followers[1].Receive($"Ack {First}", $"Ack {last}");
         Assert.Equal((false, PeerState.Leading), (script.Core.MayPropose, script.Core.Status.State));
@@ -121,12 +121,12 @@ public sealed class LeadershipTransferScriptTests
     public void Leader_resumes_writes_immediately_if_the_successor_disconnects_before_catching_up(bool comesAgain)
     {
         (CoreScript script, ScriptLink[] followers) = StartLeader();
-        script.RunIteration(static core => core.HandOverTo(1));
+        script.RunIteration(static core => core.TransferLeadershipTo(1));
         script.Propose();
         followers[0].Receive($"Ack {First}");
         Assert.False(script.Core.MayPropose);
         if (comesAgain)
-            script.AcceptLearner(isOwn: true, sid: 1, accepted: 1);
+            script.AcceptLearner(isCoordination: true, sid: 1, accepted: 1);
         else
             script.RunIteration(core => core.Lost(followers[0].Link));
         Assert.True(script.Core.MayPropose);
@@ -138,7 +138,7 @@ public sealed class LeadershipTransferScriptTests
     {
         (CoreScript script, ScriptLink[] followers) = StartLeader(voters: 5);
         followers[0].Receive(DiskFull);
-        script.RunIteration(static core => core.HandOverTo(null));
+        script.RunIteration(static core => core.TransferLeadershipTo(null));
         followers[0].Receive($"Ack {First}");
         followers[1].Receive("Ping 0x100000000");
         Assert.True(script.Core.MayPropose);
@@ -161,7 +161,7 @@ public sealed class LeadershipTransferScriptTests
         var script = new CoreScript(sid: voters, voters);
         for (long sid = 1; sid < voters; sid++)
             script.Vote(from: sid, leader: voters);
-        ScriptLink[] links = [.. Enumerable.Range(1, voters - 1).Select(sid => script.AcceptLearner(isOwn: true, sid, accepted: 0))];
+        ScriptLink[] links = [.. Enumerable.Range(1, voters - 1).Select(sid => script.AcceptLearner(isCoordination: true, sid, accepted: 0))];
         foreach (ScriptLink link in links)
             link.Receive("AckEpoch 0x0 00000000");
         foreach (ScriptLink link in links)

@@ -42,8 +42,8 @@ public sealed class SyncPlanTests
     [InlineData("5.0", false, "Snapshot!")]
     [InlineData("5.1", true, "Snapshot")]
     [InlineData("5.1", false, "Snapshot!")]
-    public void Sync_plan_is_chosen_from_the_history_in_memory(string learner, bool isOwn, string expected) =>
-        Assert.Equal(expected, Plan(learner, isOwn, asked: false));
+    public void Sync_plan_is_chosen_from_the_history_in_memory(string learner, bool isCoordination, string expected) =>
+        Assert.Equal(expected, Plan(learner, isCoordination, asked: false));
 
     [Theory]
     [InlineData("1.9", true, "Diff 1.9")]
@@ -54,14 +54,14 @@ public sealed class SyncPlanTests
     [InlineData("2.3", false, "Diff 2.3")]
     [InlineData("1.2", false, "Snapshot")] // older than the log files
     [InlineData("1.1", true, "Snapshot")]
-    public void Sync_plan_is_chosen_from_the_log_files_if_the_history_in_memory_is_too_short(string learner, bool isOwn, string expected) =>
-        Assert.Equal(expected, Plan(learner, isOwn, asked: true));
+    public void Sync_plan_is_chosen_from_the_log_files_if_the_history_in_memory_is_too_short(string learner, bool isCoordination, string expected) =>
+        Assert.Equal(expected, Plan(learner, isCoordination, asked: true));
 
     [Fact]
     public void Empty_learner_of_an_empty_leader_gets_an_empty_diff()
     {
         var empty = new HistoryBounds(Zxid.Zero, Zxid.Zero, Zxid.Zero);
-        Assert.Equal(new SyncPlan(SyncMethod.Diff, Zxid.Zero), SyncPlan.Make(Zxid.Zero, isOwn: false, empty, Zxid.Zero));
+        Assert.Equal(new SyncPlan(SyncMethod.Diff, Zxid.Zero), SyncPlan.Make(Zxid.Zero, isCoordination: false, empty, Zxid.Zero));
     }
 
     [Fact]
@@ -69,15 +69,15 @@ public sealed class SyncPlanTests
     {
         // The leader's only state for epoch 1 is a snapshot of its start.
         var bounds = new HistoryBounds(Z("1.0"), Z("1.0"), Z("1.0"));
-        Assert.Equal(SyncMethod.Snapshot, SyncPlan.Make(Z("1.3"), isOwn: true, bounds, Z("1.0")).Method);
+        Assert.Equal(SyncMethod.Snapshot, SyncPlan.Make(Z("1.3"), isCoordination: true, bounds, Z("1.0")).Method);
     }
 
-    private static string Plan(string learner, bool isOwn, bool asked)
+    private static string Plan(string learner, bool isCoordination, bool asked)
     {
         Zxid last = Z(learner);
         Zxid floor = Entries.Select(Z).Where(zxid => zxid <= last).LastOrDefault();
         LocatedHistory? files = !asked ? null : new LocatedHistory(floor > Z("1.2") ? floor : null);
-        SyncPlan plan = SyncPlan.Make(last, isOwn, Bounds, last < Bounds.Base ? default : floor, files);
+        SyncPlan plan = SyncPlan.Make(last, isCoordination, Bounds, last < Bounds.Base ? default : floor, files);
         string from = plan.From == Zxid.Zero ? "" : $" {plan.From.Epoch}.{plan.From.Counter}";
         return $"{plan.Method}{from}{(plan.NeedsEmptyEntry ? "!" : "")}";
     }

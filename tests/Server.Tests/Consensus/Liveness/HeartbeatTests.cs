@@ -163,7 +163,7 @@ public sealed class HeartbeatTests
 
         // The follower signals liveness on the election port, because a ping reply would also confirm a sync.
         Assert.Empty(leader.TakeSent());
-        Assert.Equal(10, script.Network.Count(static order => order is { Kind: NetworkCommandKind.Notify, Sid: 3 }));
+        Assert.Equal(10, script.Network.Count(static command => command is { Kind: NetworkCommandKind.Notify, Sid: 3 }));
         script.Advance(1499);
         Assert.Equal(PeerState.Following, script.Core.Status.State);
         script.Advance(1);
@@ -175,7 +175,7 @@ public sealed class HeartbeatTests
     {
         CoreScript script = new(sid: 2, options: FaultyEnsemble.Defaults);
         script.Vote(from: 1, leader: 2);
-        ScriptLink follower = script.AcceptLearner(isOwn: true, sid: 1, accepted: 0);
+        ScriptLink follower = script.AcceptLearner(isCoordination: true, sid: 1, accepted: 0);
         follower.Receive("AckEpoch 0x0 00000000", "Ack 0x100000000");
         script.RunIteration(static core => core.Receive(1, Notification(PeerState.Following) with { Leader = 2 }));
         script.RunIteration(static core => core.ConfirmSync(null));

@@ -358,7 +358,7 @@ public sealed class FollowerScriptTests
         link.Receive("Truncate 0x100000003");
         script.FailTruncation();
         script.Vote(from: 2, leader: 1, Z(1, 5), epoch: 1);
-        ScriptLink learner = script.AcceptLearner(isOwn: false, sid: 2, accepted: 2);
+        ScriptLink learner = script.AcceptLearner(isCoordination: false, sid: 2, accepted: 2);
         Assert.Equal(3, script.DiskCommandExecutor[^1].AcceptedEpoch);
         script.RunIteration(core => core.EpochsSaved(3, 1));
         Assert.Equal(["LeaderInfo 0x300000000 00010000"], learner.TakeSent());
@@ -377,7 +377,7 @@ public sealed class FollowerScriptTests
     public void Untrusted_server_reports_no_history_until_it_has_installed_a_snapshot(string plan, bool isRefused)
     {
         CoreScript script = new(sid: 1, voters: 3, starts: static start => start with { IsTrusted = false });
-        Assert.All(script.Network, static order => Assert.Equal(-1, order.Notification.Zxid.Value));
+        Assert.All(script.Network, static command => Assert.Equal(-1, command.Notification.Zxid.Value));
         foreach ((long from, PeerState state) in ((long, PeerState)[])[(3, PeerState.Following), (2, PeerState.Leading)])
         {
             script.RunIteration(core => core.Receive(
@@ -398,7 +398,7 @@ public sealed class FollowerScriptTests
         Assert.Equal(["Ack 0x200000000"], link.TakeSent());
         script.Network.Clear();
         script.RunIteration(core => core.Lost(link.Link));
-        Assert.All(script.Network, static order => Assert.Equal((Z(1, 7), 2L), (order.Notification.Zxid, order.Notification.PeerEpoch)));
+        Assert.All(script.Network, static command => Assert.Equal((Z(1, 7), 2L), (command.Notification.Zxid, command.Notification.PeerEpoch)));
     }
 
     [Fact]
@@ -418,7 +418,7 @@ public sealed class FollowerScriptTests
         Assert.Empty(script.DiskCommandExecutor);
         Assert.Equal(Z(1, 5), script.Core.History.Last);
         link.Receive("NewLeader 0x300000000");
-        Assert.Equal([DiskCommandKind.InstallSnapshot, DiskCommandKind.SaveEpochs], script.DiskCommandExecutor.Select(static order => order.Kind));
+        Assert.Equal([DiskCommandKind.InstallSnapshot, DiskCommandKind.SaveEpochs], script.DiskCommandExecutor.Select(static command => command.Kind));
         Assert.Equal([Z(2, 8)], script.DiskCommandExecutor[0].Entries!.Entries.Select(static span => span.Zxid));
         Assert.Equal((Z(2, 8), Z(2, 8)), (script.DiskCommandExecutor[0].Zxid, script.Core.History.Last));
         Assert.Equal(["Ack 0x300000000"], link.TakeSent());
@@ -450,7 +450,7 @@ public sealed class FollowerScriptTests
         script.RunIteration(core => core.Lost(link.Link));
         Assert.Equal(TransferKind.DiscardSnapshot, script.Transfers[^1].Kind);
         Assert.Equal(Z(1, 5), script.Core.History.Last);
-        Assert.DoesNotContain(script.DiskCommandExecutor, static order => order.Kind == DiskCommandKind.InstallSnapshot);
+        Assert.DoesNotContain(script.DiskCommandExecutor, static command => command.Kind == DiskCommandKind.InstallSnapshot);
     }
 
     [Fact]

@@ -11,12 +11,12 @@ public sealed class LeaderRelayTests
     private const string Header = "00000000000000070000000100000005";
 
     private static (CoreScript Script, ScriptLink[] Followers) Established(
-        bool isOwn = true, int followers = 2, int observers = 0, Func<ZabOptions, ZabOptions>? options = null)
+        bool isCoordination = true, int followers = 2, int observers = 0, Func<ZabOptions, ZabOptions>? options = null)
     {
         var script = new CoreScript(sid: followers + 1, voters: followers + 1, observers, options: options);
         for (long sid = 1; sid <= followers; sid++)
             script.Vote(from: sid, leader: followers + 1);
-        ScriptLink[] links = [.. Enumerable.Range(1, followers).Select(sid => script.AcceptLearner(isOwn, sid, accepted: 0))];
+        ScriptLink[] links = [.. Enumerable.Range(1, followers).Select(sid => script.AcceptLearner(isCoordination, sid, accepted: 0))];
         foreach (ScriptLink link in links)
             link.Receive("AckEpoch 0x0 00000000");
         foreach (ScriptLink link in links)
@@ -82,7 +82,7 @@ public sealed class LeaderRelayTests
     [Fact]
     public void Requests_from_an_Apache_follower_wait_for_its_pending_sync()
     {
-        (CoreScript script, ScriptLink[] followers) = Established(isOwn: false);
+        (CoreScript script, ScriptLink[] followers) = Established(isCoordination: false);
         script.RunIteration(core => core.ConfirmSync(followers[0].Link));
         followers[0].Receive($"Request -1 {Header}AA", $"Request -1 {Header}BB");
         followers[1].Receive($"Request -1 {Header}CC");
@@ -97,7 +97,7 @@ public sealed class LeaderRelayTests
     [Fact]
     public void Revalidation_does_not_overtake_queued_requests_of_an_Apache_follower()
     {
-        (CoreScript script, ScriptLink[] followers) = Established(isOwn: false);
+        (CoreScript script, ScriptLink[] followers) = Established(isCoordination: false);
         script.RunIteration(core => core.ConfirmSync(followers[0].Link));
         script.Reported.Clear();
         followers[0].Receive($"Request -1 {Header}AA", "Revalidate -1 000000000000000700000BB8");
@@ -109,7 +109,7 @@ public sealed class LeaderRelayTests
     [Fact]
     public void Malformed_request_after_a_pending_sync_closes_only_the_senders_link()
     {
-        (CoreScript script, ScriptLink[] followers) = Established(isOwn: false);
+        (CoreScript script, ScriptLink[] followers) = Established(isCoordination: false);
         script.RunIteration(core => core.ConfirmSync(followers[0].Link));
         followers[0].Receive("Request -1");
         Assert.Equal(LinkCloseReason.Violation, followers[0].Link.Close);
@@ -121,7 +121,7 @@ public sealed class LeaderRelayTests
     [Fact]
     public void Link_is_closed_when_requests_queued_behind_a_sync_exceed_the_byte_limit()
     {
-        (CoreScript script, ScriptLink[] followers) = Established(isOwn: false, options: static options => options with { MaxHeldBytes = 160 });
+        (CoreScript script, ScriptLink[] followers) = Established(isCoordination: false, options: static options => options with { MaxHeldBytes = 160 });
         script.RunIteration(core => core.ConfirmSync(followers[0].Link));
         for (int i = 0; i < 4; i++)
             followers[0].Receive($"Request -1 {Header}AABBCCDD");
@@ -142,7 +142,7 @@ public sealed class LeaderRelayTests
         followers[0].Receive("Ping 0x100000000 0000000000000007000003E8", "Revalidate -1 000000000000000900000BB8");
         Assert.Contains("touches 0000000000000007000003E8", script.Reported);
         Assert.Contains("revalidate 9", script.Reported);
-        script.RunIteration(core => core.Outbox.AnswerRevalidation(followers[0].Link, new RevalidateResponse(9, true)));
+        script.RunIteration(core => core.Outbox.RespondToRevalidation(followers[0].Link, new RevalidateResponse(9, true)));
         Assert.Equal(["Revalidate -1 000000000000000901"], followers[0].TakeSent());
     }
 
@@ -153,11 +153,11 @@ public sealed class LeaderRelayTests
     public void Apache_observer_master_receives_revalidation_responses_in_request_order()
     {
         (CoreScript script, ScriptLink[] followers) = Established(
-            isOwn: false, options: static options => options with { HasObserverMasters = true });
+            isCoordination: false, options: static options => options with { HasObserverMasters = true });
         followers[0].Receive(
             "Revalidate -1 0000000000000007000003E8", "Revalidate -1 0000000000000008000003E8", "Revalidate -1 0000000000000007000003E8");
         foreach (long session in new[] { 7L, 7L, 8L })
-            script.RunIteration(core => core.Outbox.AnswerRevalidation(followers[0].Link, new RevalidateResponse(session, true)));
+            script.RunIteration(core => core.Outbox.RespondToRevalidation(followers[0].Link, new RevalidateResponse(session, true)));
         Assert.Equal(
             ["Revalidate -1 000000000000000701", "Revalidate -1 000000000000000801", "Revalidate -1 000000000000000701"], followers[0].TakeSent());
     }
@@ -178,18 +178,18 @@ public sealed class LeaderRelayTests
     public void Leader_steps_down_immediately_when_its_voters_start_a_later_election()
     {
         (CoreScript script, ScriptLink[] followers) = Established();
-        Looks(1, later: 1);
+        SendLookingVote(1, later: 1);
         Assert.True(script.Core.MayPropose);
         script.RunIteration(core => core.Lost(followers[0].Link));
-        Looks(1, later: 1);
-        Looks(2, later: 0);
+        SendLookingVote(1, later: 1);
+        SendLookingVote(2, later: 0);
         script.RunIteration(core => core.Lost(followers[1].Link));
-        Looks(2, later: 0);
+        SendLookingVote(2, later: 0);
         Assert.True(script.Core.MayPropose);
-        Looks(2, later: 1);
+        SendLookingVote(2, later: 1);
         Assert.Equal(PeerState.Looking, script.Core.Status.State);
 
-        void Looks(long sid, long later) => script.RunIteration(core => core.Receive(
+        void SendLookingVote(long sid, long later) => script.RunIteration(core => core.Receive(
             sid, new ElectionNotification(PeerState.Looking, sid, default, core.Election.Round + later, 1, ElectionNotification.CurrentVersion, "version=0")));
     }
 
@@ -227,18 +227,18 @@ public sealed class LeaderRelayTests
     public void Learner_that_connects_during_an_election_is_dropped_unless_the_server_wins_in_time()
     {
         var script = new CoreScript(sid: 2);
-        ScriptLink early = script.AcceptLearner(isOwn: true, sid: 1, accepted: 0);
+        ScriptLink early = script.AcceptLearner(isCoordination: true, sid: 1, accepted: 0);
         Assert.False(early.IsClosed);
         script.Vote(from: 1, leader: 2);
         Assert.Equal(["LeaderInfo 0x100000000 00010001"], early.TakeSent());
 
         var late = new CoreScript(sid: 2);
-        ScriptLink left = late.AcceptLearner(isOwn: true, sid: 1, accepted: 0);
+        ScriptLink left = late.AcceptLearner(isCoordination: true, sid: 1, accepted: 0);
         late.Advance(1500);
         Assert.True(left.IsClosed);
 
         var other = new CoreScript(sid: 1);
-        ScriptLink wrong = other.AcceptLearner(isOwn: true, sid: 2, accepted: 0);
+        ScriptLink wrong = other.AcceptLearner(isCoordination: true, sid: 2, accepted: 0);
         other.Vote(from: 2, leader: 2);
         Assert.True(wrong.IsClosed);
     }
@@ -249,7 +249,7 @@ public sealed class LeaderRelayTests
         (CoreScript script, _) = Established();
         script.HoldsDisk = true;
         script.DiskCommandExecutor.Clear();
-        ScriptLink ahead = script.AcceptLearner(isOwn: true, sid: 1, accepted: 9);
+        ScriptLink ahead = script.AcceptLearner(isCoordination: true, sid: 1, accepted: 9);
         Assert.True(ahead.IsClosed);
         Assert.Equal((9, 1), (script.DiskCommandExecutor[0].AcceptedEpoch, script.DiskCommandExecutor[0].CurrentEpoch));
         Assert.Equal(PeerState.Leading, script.Core.Status.State);
@@ -264,7 +264,7 @@ public sealed class LeaderRelayTests
     public void Leader_ignores_a_higher_epoch_that_is_implausible_or_from_a_non_voter(long sid, int accepted)
     {
         (CoreScript script, _) = Established(observers: 1);
-        ScriptLink ahead = script.AcceptLearner(isOwn: true, sid, accepted, isObserver: sid == 4);
+        ScriptLink ahead = script.AcceptLearner(isCoordination: true, sid, accepted, isObserver: sid == 4);
         Assert.True(ahead.IsClosed);
         script.Advance(100);
         Assert.True(script.Core.MayPropose);
@@ -295,7 +295,7 @@ public sealed class LeaderRelayTests
 
         Assert.Equal(3u, last.Counter);
         Assert.Equal((PeerState.Leading, 3L, false), (script.Core.Status.State, script.Core.Status.Leader, script.Core.Status.IsEstablished));
-        ScriptLink[] again = [script.AcceptLearner(isOwn: true, 1, accepted: 1), script.AcceptLearner(isOwn: true, 2, accepted: 1)];
+        ScriptLink[] again = [script.AcceptLearner(isCoordination: true, 1, accepted: 1), script.AcceptLearner(isCoordination: true, 2, accepted: 1)];
         again[0].Receive($"AckEpoch {last} 00000001", "Ack 0x200000000");
         Assert.Equal(Zxid.Create(2, 1), script.Propose());
     }
@@ -304,9 +304,9 @@ public sealed class LeaderRelayTests
     public void Reconfiguration_is_committed_and_activated_only_with_both_quorums()
     {
         (CoreScript script, ScriptLink[] followers) = Established(options: static options => options with { ReconfigEnabled = true });
-        ScriptLink joiner = script.AcceptLearner(isOwn: true, sid: 4, accepted: 0);
+        ScriptLink joiner = script.AcceptLearner(isCoordination: true, sid: 4, accepted: 0);
         joiner.Receive("AckEpoch 0x0 00000000", "Ack 0x100000000", "Ack 0x100000000");
-        ScriptLink second = script.AcceptLearner(isOwn: true, sid: 5, accepted: 0);
+        ScriptLink second = script.AcceptLearner(isCoordination: true, sid: 5, accepted: 0);
         second.Receive("AckEpoch 0x0 00000000", "Ack 0x100000000", "Ack 0x100000000");
         Zxid before = script.Propose();
         Zxid change = before.Next;

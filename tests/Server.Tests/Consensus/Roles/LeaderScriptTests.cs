@@ -11,14 +11,14 @@ public sealed class LeaderScriptTests
 
     /// <summary>An established leader of epoch 1, and the link of its follower with ID 1.</summary>
     private static (CoreScript Leader, ScriptLink Follower) Established(
-        bool isOwn = true, int voters = 2, int observers = 0, Func<ZabOptions, ZabOptions>? options = null)
+        bool isCoordination = true, int voters = 2, int observers = 0, Func<ZabOptions, ZabOptions>? options = null)
     {
         var script = new CoreScript(sid: voters, voters, observers, options: options);
         for (long sid = 1; sid < voters; sid++)
             script.Vote(from: sid, leader: voters);
         List<ScriptLink> links = [];
         for (long sid = 1; sid < voters; sid++)
-            links.Add(script.AcceptLearner(isOwn, sid, accepted: 0));
+            links.Add(script.AcceptLearner(isCoordination, sid, accepted: 0));
         foreach (ScriptLink link in links)
             link.Receive("AckEpoch 0x0 00000000");
         foreach (ScriptLink link in links)
@@ -36,7 +36,7 @@ public sealed class LeaderScriptTests
     {
         var script = new CoreScript(sid: 2);
         script.Vote(from: 1, leader: 2);
-        ScriptLink follower = script.AcceptLearner(isOwn: false, sid: 1, accepted: 0);
+        ScriptLink follower = script.AcceptLearner(isCoordination: false, sid: 1, accepted: 0);
         Assert.Equal(["LeaderInfo 0x100000000 00010000"], follower.TakeSent());
         follower.Receive("AckEpoch 0x0 00000000");
         Assert.Equal(["Diff 0x0", "NewLeader 0x100000000 config"], follower.TakeSent());
@@ -56,12 +56,12 @@ public sealed class LeaderScriptTests
     public void Unknown_server_with_an_epoch_near_the_maximum_is_rejected_without_raising_the_epoch(bool comesEarly)
     {
         var script = new CoreScript(sid: 3, voters: 3);
-        ScriptLink? early = comesEarly ? script.AcceptLearner(isOwn: false, sid: 99, accepted: int.MaxValue - 1) : null;
+        ScriptLink? early = comesEarly ? script.AcceptLearner(isCoordination: false, sid: 99, accepted: int.MaxValue - 1) : null;
         script.Vote(from: 1, leader: 3);
         script.Vote(from: 2, leader: 3);
-        ScriptLink outsider = early ?? script.AcceptLearner(isOwn: false, sid: 99, accepted: int.MaxValue - 1);
+        ScriptLink outsider = early ?? script.AcceptLearner(isCoordination: false, sid: 99, accepted: int.MaxValue - 1);
         Assert.Equal((PeerState.Leading, true), (script.Core.Status.State, outsider.IsClosed));
-        Assert.Equal(["LeaderInfo 0x100000000 00010000"], script.AcceptLearner(isOwn: false, sid: 1, accepted: 0).TakeSent());
+        Assert.Equal(["LeaderInfo 0x100000000 00010000"], script.AcceptLearner(isCoordination: false, sid: 1, accepted: 0).TakeSent());
     }
 
     /// <summary>The followers may finish their elections before the leader does.</summary>
@@ -69,7 +69,7 @@ public sealed class LeaderScriptTests
     public void All_other_voters_can_connect_before_the_leader_finishes_its_election()
     {
         var script = new CoreScript(sid: Quorum.MaxVoters, voters: Quorum.MaxVoters);
-        ScriptLink[] early = [.. Enumerable.Range(1, Quorum.MaxVoters - 1).Select(sid => script.AcceptLearner(isOwn: true, sid, accepted: 0))];
+        ScriptLink[] early = [.. Enumerable.Range(1, Quorum.MaxVoters - 1).Select(sid => script.AcceptLearner(isCoordination: true, sid, accepted: 0))];
         Assert.DoesNotContain(early, static link => link.IsClosed);
     }
 
@@ -85,7 +85,7 @@ public sealed class LeaderScriptTests
         var script = new CoreScript(sid: 2, voters: 3, options: options => options with { Tick = tick });
         script.RunIteration(static core => core.SetReachable(3, isReachable: false));
         script.Vote(from: 1, leader: 2);
-        ScriptLink follower = script.AcceptLearner(isOwn: true, sid: 1, accepted: 0);
+        ScriptLink follower = script.AcceptLearner(isCoordination: true, sid: 1, accepted: 0);
         script.RunIteration(core => core.Lost(follower.Link));
         script.Vote(from: 1, leader: 1);
         script.Advance(script.Core.Election.FinalWait + tick - 1);
@@ -108,10 +108,10 @@ public sealed class LeaderScriptTests
         {
             script.Vote(from: 1, leader: 3);
             script.Vote(from: 2, leader: 3);
-            follower = script.AcceptLearner(isOwn: true, sid: 1, accepted: 0);
+            follower = script.AcceptLearner(isCoordination: true, sid: 1, accepted: 0);
         }
 
-        ScriptLink outsider = script.AcceptLearner(isOwn: false, sid: 99, accepted: 0);
+        ScriptLink outsider = script.AcceptLearner(isCoordination: false, sid: 99, accepted: 0);
         outsider.Receive("AckEpoch 0x7fffffffffffffff FFFFFFFF");
         follower?.Receive("AckEpoch 0x0 00000000", "Ack 0x100000000");
         Assert.True(outsider.IsClosed);
@@ -123,7 +123,7 @@ public sealed class LeaderScriptTests
     public void Learner_with_the_leaders_id_is_rejected_and_the_leader_keeps_its_vote()
     {
         (CoreScript script, ScriptLink follower) = Established();
-        ScriptLink outsider = script.AcceptLearner(isOwn: false, sid: 2, accepted: 1);
+        ScriptLink outsider = script.AcceptLearner(isCoordination: false, sid: 2, accepted: 1);
         bool isRejected = outsider.IsClosed;
         script.RunIteration(core => core.Lost(outsider.Link));
         script.RunIteration(static core => core.ConfirmSync(null));
@@ -142,7 +142,7 @@ public sealed class LeaderScriptTests
         }
 
         follower.TakeSent();
-        ScriptLink again = script.AcceptLearner(isOwn: false, sid: 1, accepted: 1);
+        ScriptLink again = script.AcceptLearner(isCoordination: false, sid: 1, accepted: 1);
         Assert.True(follower.IsClosed);
         Assert.Equal(["LeaderInfo 0x100000000 00010000"], again.TakeSent());
         again.Receive("AckEpoch 0x100000001 FFFFFFFF");
@@ -165,7 +165,7 @@ public sealed class LeaderScriptTests
         Zxid first = script.Propose();
         follower.Receive($"Ack {first}");
         Zxid open = script.Propose();
-        ScriptLink again = script.AcceptLearner(isOwn: false, sid: 2, accepted: 1);
+        ScriptLink again = script.AcceptLearner(isCoordination: false, sid: 2, accepted: 1);
         again.TakeSent();
         again.Receive("AckEpoch 0x0 FFFFFFFF");
         Assert.Equal(TransferKind.SendSnapshot, script.Transfers[^1].Kind);
@@ -183,7 +183,7 @@ public sealed class LeaderScriptTests
     {
         (CoreScript script, ScriptLink follower) = Established();
         follower.Receive($"Ack {script.Propose()}");
-        ScriptLink again = script.AcceptLearner(isOwn: true, sid: 1, accepted: 1);
+        ScriptLink again = script.AcceptLearner(isCoordination: true, sid: 1, accepted: 1);
         again.TakeSent();
         again.Receive("AckEpoch 0x100000003 FFFFFFFF");
         Assert.Equal(["Truncate 0x100000001", "NewLeader 0x100000000 config"], again.TakeSent());
@@ -195,12 +195,12 @@ public sealed class LeaderScriptTests
         var script = new CoreScript(sid: 3, voters: 3, last: Z(3, 40), accepted: 4, current: 4);
         script.Vote(from: 1, leader: 3, Z(3, 40), epoch: 4);
         script.Vote(from: 2, leader: 3, Z(3, 40), epoch: 4);
-        ScriptLink follower = script.AcceptLearner(isOwn: true, sid: 1, accepted: 4);
+        ScriptLink follower = script.AcceptLearner(isCoordination: true, sid: 1, accepted: 4);
         follower.Receive("AckEpoch 0x300000028 00000004", "Ack 0x500000000");
         Assert.True(script.Core.MayPropose);
         follower.TakeSent();
 
-        ScriptLink apache = script.AcceptLearner(isOwn: false, sid: 2, accepted: 4);
+        ScriptLink apache = script.AcceptLearner(isCoordination: false, sid: 2, accepted: 4);
         apache.TakeSent();
         apache.Receive("AckEpoch 0x30000002d 00000003");
         Assert.Empty(apache.TakeSent());
@@ -217,7 +217,7 @@ public sealed class LeaderScriptTests
     {
         var script = new CoreScript(sid: 2, last: Z(3, 40), accepted: 4, current: 4);
         script.Vote(from: 1, leader: 2, Z(3, 40), epoch: 4);
-        ScriptLink apache = script.AcceptLearner(isOwn: false, sid: 1, accepted: 4);
+        ScriptLink apache = script.AcceptLearner(isCoordination: false, sid: 1, accepted: 4);
         apache.TakeSent();
         apache.Receive("AckEpoch 0x30000002d 00000003");
         Assert.Equal(Z(5, 1), script.Core.History.Last);
@@ -237,7 +237,7 @@ public sealed class LeaderScriptTests
     {
         var script = new CoreScript(sid: 2, last: Z(2, 2), accepted: 2, current: 2);
         script.Vote(from: 1, leader: 2, Z(2, 2), epoch: 2);
-        ScriptLink apache = script.AcceptLearner(isOwn: false, sid: 1, accepted: 2);
+        ScriptLink apache = script.AcceptLearner(isCoordination: false, sid: 1, accepted: 2);
         apache.Receive("AckEpoch 0x200000001 00000002");
         script.RunIteration(core => core.HistoryLocated(apache.Link, Z(2, 1)));
         script.RunIteration(core => core.HistorySent(apache.Link, Z(2, 2)));
@@ -253,13 +253,13 @@ public sealed class LeaderScriptTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void First_synchronized_follower_stays_connected_while_the_leader_waits_for_a_quorum(bool isOwn)
+    public void First_synchronized_follower_stays_connected_while_the_leader_waits_for_a_quorum(bool isCoordination)
     {
         var script = new CoreScript(sid: 5, voters: 5);
         for (long sid = 1; sid < 5; sid++)
             script.Vote(from: sid, leader: 5);
-        ScriptLink first = script.AcceptLearner(isOwn, sid: 1, accepted: 0);
-        ScriptLink second = script.AcceptLearner(isOwn, sid: 2, accepted: 0);
+        ScriptLink first = script.AcceptLearner(isCoordination, sid: 1, accepted: 0);
+        ScriptLink second = script.AcceptLearner(isCoordination, sid: 2, accepted: 0);
         first.Receive("AckEpoch 0x0 00000000");
         second.Receive("AckEpoch 0x0 00000000");
         first.Receive("Ack 0x100000000");
@@ -288,7 +288,7 @@ public sealed class LeaderScriptTests
             starts: start => start with { Proposed = without });
         for (long sid = 1; sid < 5; sid++)
             script.Vote(from: sid, leader: 5, Z(1, 1), epoch: 1);
-        ScriptLink[] followers = [.. Enumerable.Range(1, 3).Select(sid => script.AcceptLearner(isOwn: true, sid, accepted: 1))];
+        ScriptLink[] followers = [.. Enumerable.Range(1, 3).Select(sid => script.AcceptLearner(isCoordination: true, sid, accepted: 1))];
         foreach (ScriptLink follower in followers)
             follower.Receive("AckEpoch 0x100000001 00000001");
         followers[0].Receive("Ack 0x200000000");
@@ -320,7 +320,7 @@ public sealed class LeaderScriptTests
     public void Leader_with_a_slow_disk_commits_on_follower_acks_and_delivers_after_its_own_write()
     {
         (CoreScript script, ScriptLink follower) = Established(voters: 3);
-        ScriptLink second = script.AcceptLearner(isOwn: true, sid: 2, accepted: 1);
+        ScriptLink second = script.AcceptLearner(isCoordination: true, sid: 2, accepted: 1);
         second.Receive("AckEpoch 0x0 FFFFFFFF", "Ack 0x100000000");
         script.HoldsDisk = true;
         Zxid zxid = script.Propose();
@@ -362,7 +362,7 @@ public sealed class LeaderScriptTests
         outsiders[0].TakeSent();
         outsiders[1].TakeSent();
         outsiders[1].Link.Unsent = 1001;
-        ScriptLink late = script.AcceptLearner(isOwn: true, sid: 6, accepted: 0, isObserver);
+        ScriptLink late = script.AcceptLearner(isCoordination: true, sid: 6, accepted: 0, isObserver);
         late.TakeSent();
         late.Receive("AckEpoch 0x0 00000000");
         Assert.Empty(script.Transfers);
@@ -374,7 +374,7 @@ public sealed class LeaderScriptTests
 
         ScriptLink AcceptLearner(long sid)
         {
-            ScriptLink link = script.AcceptLearner(isOwn: true, sid, accepted: 0, isObserver);
+            ScriptLink link = script.AcceptLearner(isCoordination: true, sid, accepted: 0, isObserver);
             link.Receive("AckEpoch 0x0 00000000", "Ack 0x100000000");
             link.TakeSent();
             return link;
@@ -386,7 +386,7 @@ public sealed class LeaderScriptTests
     {
         var script = new CoreScript(sid: 2, last: Z(1, 5), accepted: 1, current: 1);
         script.Vote(from: 1, leader: 2, Z(1, 5), epoch: 1);
-        ScriptLink follower = script.AcceptLearner(isOwn: true, sid: 1, accepted: 1);
+        ScriptLink follower = script.AcceptLearner(isCoordination: true, sid: 1, accepted: 1);
         follower.Receive($"AckEpoch {Z(1, 5)} 00000001", $"Ack {Z(2, 0)}");
         Zxid zxid = script.Propose();
 
@@ -400,7 +400,7 @@ public sealed class LeaderScriptTests
     public void Observer_receives_only_committed_entries_and_its_acknowledgements_do_not_count()
     {
         (CoreScript script, ScriptLink follower) = Established(observers: 1);
-        ScriptLink observer = script.AcceptLearner(isOwn: false, sid: 3, accepted: 0, isObserver: true);
+        ScriptLink observer = script.AcceptLearner(isCoordination: false, sid: 3, accepted: 0, isObserver: true);
         observer.Receive("AckEpoch 0x0 00000000");
         Assert.Equal(["LeaderInfo 0x100000000 00010000", "Diff 0x0", "NewLeader 0x100000000 config"], observer.TakeSent());
         observer.Receive("Ack 0x100000000", "Ack 0x100000000");

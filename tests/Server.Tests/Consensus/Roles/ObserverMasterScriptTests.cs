@@ -33,12 +33,12 @@ public sealed class ObserverMasterScriptTests
         return script;
     }
 
-    private static ScriptLink AcceptLearner(CoreScript script, long sid = 3, bool isOwn = true, int accepted = 0) =>
-        script.AcceptLearner(isOwn, sid, accepted, isObserver: true, isForObservers: true);
+    private static ScriptLink AcceptLearner(CoreScript script, long sid = 3, bool isCoordination = true, int accepted = 0) =>
+        script.AcceptLearner(isCoordination, sid, accepted, isObserver: true, isForObservers: true);
 
-    private static ScriptLink Served(CoreScript script, long sid = 3, bool isOwn = true)
+    private static ScriptLink Served(CoreScript script, long sid = 3, bool isCoordination = true)
     {
-        ScriptLink observer = AcceptLearner(script, sid, isOwn);
+        ScriptLink observer = AcceptLearner(script, sid, isCoordination);
         Zxid beginning = Z(script.Core.Status.Epoch, 0);
         observer.Receive($"AckEpoch {script.Core.History.Committed} 00000000", $"Ack {beginning}", $"Ack {beginning}");
         Assert.Equal("UpToDate -1", observer.TakeSent()[^1]);
@@ -117,7 +117,7 @@ public sealed class ObserverMasterScriptTests
         CoreScript script = new(sid: 3, voters: 3, observers: 1, options: static options => options with { HasObserverMasters = true });
         ScriptLink[] outsiders = [.. Enumerable.Range(300, 256).Select(sid => AcceptLearner(script, sid))];
         Assert.Equal((false, true), (outsiders[254].IsClosed, outsiders[255].IsClosed));
-        ScriptLink follower = script.AcceptLearner(isOwn: true, sid: 1, accepted: 0);
+        ScriptLink follower = script.AcceptLearner(isCoordination: true, sid: 1, accepted: 0);
         Assert.False(follower.IsClosed);
         script.Vote(from: 1, leader: 3);
         script.Vote(from: 2, leader: 3);
@@ -199,7 +199,7 @@ public sealed class ObserverMasterScriptTests
     public void Requests_and_revalidations_from_an_Apache_observer_wait_for_its_pending_sync()
     {
         (CoreScript script, ScriptLink leader) = Following();
-        ScriptLink observer = Served(script, isOwn: false);
+        ScriptLink observer = Served(script, isCoordination: false);
         const string Write = "Request -1 00000000000000070000000200000002000000022F61FFFFFFFF";
         const string Question = "Revalidate -1 0000000000000007000003E8";
         observer.Receive(Sync, Write, Question);
@@ -212,7 +212,7 @@ public sealed class ObserverMasterScriptTests
     public void Malformed_request_closes_only_the_observers_link()
     {
         (CoreScript script, ScriptLink leader) = Following();
-        ScriptLink observer = Served(script, isOwn: false);
+        ScriptLink observer = Served(script, isCoordination: false);
         ScriptLink other = Served(script, sid: 4);
         observer.Receive(Sync, "Request -1");
         Assert.Equal(LinkCloseReason.Violation, observer.Link.Close);
@@ -248,7 +248,7 @@ public sealed class ObserverMasterScriptTests
         Assert.True(AcceptLearner(script, sid: 5).IsClosed);
         ScriptLink again = AcceptLearner(script, sid: 4);
         Assert.Equal((false, true, false), (first.IsClosed, second.IsClosed, again.IsClosed));
-        Assert.True(script.AcceptLearner(isOwn: true, sid: 6, accepted: 0, isObserver: false, isForObservers: true).IsClosed);
+        Assert.True(script.AcceptLearner(isCoordination: true, sid: 6, accepted: 0, isObserver: false, isForObservers: true).IsClosed);
         Assert.True(AcceptLearner(script, sid: 3, accepted: 2).IsClosed);
     }
 
@@ -300,16 +300,16 @@ public sealed class ObserverMasterScriptTests
     {
         (CoreScript script, ScriptLink leader) = Following();
         ScriptLink silent = Served(script, sid: 3);
-        ScriptLink lively = Served(script, sid: 4);
+        ScriptLink active = Served(script, sid: 4);
         for (int i = 0; i < 12; i++)
         {
             leader.Receive("Ping 0x100000000");
             script.Advance(500);
-            Assert.Equal(["Ping 0x0"], lively.TakeSent());
-            lively.Receive("Ping 0x0 0000000000000007000003E8");
+            Assert.Equal(["Ping 0x0"], active.TakeSent());
+            active.Receive("Ping 0x0 0000000000000007000003E8");
         }
 
-        Assert.Equal((true, false), (silent.IsClosed, lively.IsClosed));
+        Assert.Equal((true, false), (silent.IsClosed, active.IsClosed));
         Assert.Contains("touches 0000000000000007000003E8", script.Reported);
         Assert.Equal(PeerState.Following, script.Core.Status.State);
     }

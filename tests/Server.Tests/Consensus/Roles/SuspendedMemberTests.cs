@@ -29,7 +29,7 @@ public sealed class SuspendedMemberTests
         SendLookingVote(3, round: 2);
         SendLookingVote(3, round: 2);
         Assert.True(_script.Core.Status.IsSuspendedForDisk);
-        Assert.All(_script.Network, static order => Assert.Equal((3L, PeerState.Following, 2L), (order.Sid, order.Notification.State, order.Notification.Leader)));
+        Assert.All(_script.Network, static command => Assert.Equal((3L, PeerState.Following, 2L), (command.Sid, command.Notification.State, command.Notification.Leader)));
         Assert.NotEmpty(_script.Network);
 
         // If the voter loses its link again much later, that counts as a separate election.

@@ -36,13 +36,13 @@ public sealed class LingeringCloseTests : IDisposable
     {
         _client.Send(new byte[3000]);
         Part();
-        byte[] answer = new byte[16];
-        Assert.Equal(3, _client.Receive(answer));
-        Assert.Equal(0, _client.Receive(answer));
+        byte[] response = new byte[16];
+        Assert.Equal(3, _client.Receive(response));
+        Assert.Equal(0, _client.Receive(response));
 
         // A client that has not noticed the close can keep sending without causing a reset.
         Assert.Equal(3000, _client.Send(new byte[3000]));
-        Assert.Equal(0, _client.Receive(answer));
+        Assert.Equal(0, _client.Receive(response));
         Task ended = End(waitsForPeer: true);
         _client.Close();
         await ended.WaitAsync(Hang.Limit, TestContext.Current.CancellationToken);
@@ -53,9 +53,9 @@ public sealed class LingeringCloseTests : IDisposable
     {
         Part();
         await End(waitsForPeer: false).WaitAsync(Hang.Limit, TestContext.Current.CancellationToken);
-        byte[] answer = new byte[16];
-        Assert.Equal(3, _client.Receive(answer));
-        Assert.Equal(0, _client.Receive(answer));
+        byte[] response = new byte[16];
+        Assert.Equal(3, _client.Receive(response));
+        Assert.Equal(0, _client.Receive(response));
     }
 
     /// <summary>Connection limits count descriptors, and a lingering connection still has one.</summary>
@@ -65,9 +65,9 @@ public sealed class LingeringCloseTests : IDisposable
         TaskCompletionSource released = new(TaskCreationOptions.RunContinuationsAsynchronously);
         Part(descriptor => new PolledConnection(
             descriptor, new IPEndPoint(IPAddress.Loopback, 0), events: null!, _parting, static _ => { }, () => released.TrySetResult()).Close());
-        byte[] answer = new byte[16];
-        Assert.Equal(3, _client.Receive(answer));
-        Assert.Equal(0, _client.Receive(answer));
+        byte[] response = new byte[16];
+        Assert.Equal(3, _client.Receive(response));
+        Assert.Equal(0, _client.Receive(response));
         TaskCompletionSource passed = new(TaskCreationOptions.RunContinuationsAsynchronously);
         _thread.Run(passed.SetResult);
         await passed.Task.WaitAsync(Hang.Limit, TestContext.Current.CancellationToken);

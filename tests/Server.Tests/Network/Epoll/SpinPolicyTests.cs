@@ -42,14 +42,14 @@ public sealed class SpinPolicyTests
     {
         for (int i = 0; i < 1_000; i++)
             _policy.RecordHit();
-        int looks = 0;
-        for (; _policy.ShouldSpin; looks++)
+        int checks = 0;
+        for (; _policy.ShouldSpin; checks++)
         {
             _policy.RecordMiss();
             _policy.RecordSleep(1_000_000);
         }
 
-        Assert.InRange(looks, 1, 5);
+        Assert.InRange(checks, 1, 5);
     }
 
     [Fact]

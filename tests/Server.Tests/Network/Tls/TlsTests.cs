@@ -19,8 +19,8 @@ public sealed class TlsTests
         using X509Certificate2 bob = fixture.Authority.Issue("CN=bob, O=\"Example, Inc.\"", use: TestAuthority.ClientUse);
         using RawClient client = await fixture.DialAsync(bob, protocols: version);
         await client.HandshakeAsync(new ConnectRequest(0, 0, 10_000, 0, new byte[16], false));
-        RawReply made = await client.CallAsync(OpCode.Create, new CreateRequest("/mine", [1], Acl.Creator, CreateMode.Persistent));
-        Assert.Equal(ErrorCode.Ok, made.Header.Error);
+        RawReply created = await client.CallAsync(OpCode.Create, new CreateRequest("/mine", [1], Acl.Creator, CreateMode.Persistent));
+        Assert.Equal(ErrorCode.Ok, created.Header.Error);
         GetAclResponse acl = (await client.CallAsync(OpCode.GetAcl, new GetAclRequest("/mine"))).As<GetAclResponse>();
         Assert.Equal([new Acl(Permissions.All, "x509", "CN=bob,O=Example\\, Inc.")], acl.Acl!);
 

@@ -132,7 +132,7 @@ public sealed class EnsembleFailoverTests
         for (int round = 0; round < 4; round++)
         {
             ScriptedMember successor = cluster.Followers[round % 2];
-            cluster.Leader.RunIteration(replica => replica.Ensemble!.HandOverTo(successor.Sid));
+            cluster.Leader.RunIteration(replica => replica.Ensemble!.TransferLeadershipTo(successor.Sid));
             cluster.Until(() => successor.IsLeading, "the successor leads");
             foreach (TestClient client in clients)
                 Assert.Equal($"/{round}-{client.SessionId >> 56}", client.CreateOrFail($"/{round}-{client.SessionId >> 56}"));
@@ -241,7 +241,7 @@ public sealed class EnsembleFailoverTests
         cluster.Settle();
 
         // A read that waits for its output budget blocks the write after it.
-        next.Replica!.AnswerShare = new NoShare();
+        next.Replica!.ResponseBudget = new NoShare();
         slow.Send(OpCode.Create, new CreateRequest("/a", [], Acl.Open, CreateMode.Persistent));
         slow.Send(OpCode.Exists, new ExistsRequest("/a", false));
         slow.Send(OpCode.Create, new CreateRequest("/b", [], Acl.Open, CreateMode.Persistent));
@@ -255,14 +255,14 @@ public sealed class EnsembleFailoverTests
         cluster.Drain();
         Assert.False(next.Replica.IsServing);
 
-        next.Replica.AnswerShare = null;
-        next.RunIteration(static replica => replica.AnswerWaiting());
+        next.Replica.ResponseBudget = null;
+        next.RunIteration(static replica => replica.ProcessWaiting());
         Assert.Equal("/c", writer.Next().Read<CreateResponse>().Path);
         Assert.Equal(moving.SessionId, moved.ReadConnectResponse().SessionId);
         cluster.Settle();
     }
 
-    private sealed class NoShare : IAnswerShare
+    private sealed class NoShare : IResponseBudget
     {
         public bool TryTake(ClientLink link, int length) => false;
     }

@@ -53,7 +53,7 @@ public sealed class EnsembleIdentityTests
     {
         ScriptedEnsemble cluster = Start(values);
         AssertIdentity(cluster, expected, values.Length + 1);
-        Assert.Equal(values.Length, Assert.Single(cluster.Leader.TraceEvents, static fact => fact.Kind == TraceKind.IdentityRecovered).Id);
+        Assert.Equal(values.Length, Assert.Single(cluster.Leader.TraceEvents, static trace => trace.Kind == TraceKind.IdentityRecovered).Id);
 
         cluster.Crash(cluster.Leader);
         AssertIdentity(cluster, expected, values.Length + 1);
@@ -68,7 +68,7 @@ public sealed class EnsembleIdentityTests
 
         GetDataResponse znode = cluster.Leader.Connect().GetData(Path).Read<GetDataResponse>();
         Assert.Equal((values[^1], values.Length), (Encoding.ASCII.GetString(znode.Data!), znode.Stat.Version));
-        Assert.Contains(cluster.Leader.TraceEvents, static fact => fact.Kind == TraceKind.IdentityLost);
+        Assert.Contains(cluster.Leader.TraceEvents, static trace => trace.Kind == TraceKind.IdentityLost);
     }
 
     private static void AssertIdentity(ScriptedEnsemble cluster, string id, int version)

@@ -21,7 +21,7 @@ public sealed class EnsembleLeadershipTransferTests
             int epoch = cluster.Leader.Replica!.Status.Epoch;
             cluster.Until(() => cluster.Followers.Count(member => member.Replica!.Status.Epoch == epoch) == 2, "both followers have joined");
             ScriptedMember[] followers = cluster.Followers;
-            cluster.Leader.RunIteration(replica => Assert.True(replica.Ensemble!.HandOverTo(followers[seed % followers.Length].Sid)));
+            cluster.Leader.RunIteration(replica => Assert.True(replica.Ensemble!.TransferLeadershipTo(followers[seed % followers.Length].Sid)));
             busy.Go(30);
             cluster.Until(() => cluster.Members.Any(static member => member.IsLeading), "somebody leads");
             cluster.Until(() => followers[seed % followers.Length].IsLeading, "the successor leads");
@@ -58,7 +58,7 @@ public sealed class EnsembleLeadershipTransferTests
         busy.Go(100);
         ScriptedMember successor = cluster.Followers[seed % 4];
         busy.Leave(successor);
-        cluster.Leader.RunIteration(replica => replica.Ensemble!.HandOverTo(successor.Sid));
+        cluster.Leader.RunIteration(replica => replica.Ensemble!.TransferLeadershipTo(successor.Sid));
         cluster.Until(() => !cluster.Members.Any(member => member != successor && member.IsLeading), "leadership is given up");
         cluster.Crash(successor);
         busy.Finish();
@@ -83,7 +83,7 @@ public sealed class EnsembleLeadershipTransferTests
         cluster.Drain();
         Assert.Equal(0, back.Waiting);
 
-        leader.RunIteration(replica => Assert.True(replica.Ensemble!.HandOverTo(successor.Sid)));
+        leader.RunIteration(replica => Assert.True(replica.Ensemble!.TransferLeadershipTo(successor.Sid)));
         cluster.Until(() => successor.IsLeading, "the successor leads");
         Assert.Equal(earlier.SessionId, back.ReadConnectResponse().SessionId);
         Assert.Equal("/b", back.CreateOrFail("/b"));
@@ -104,7 +104,7 @@ public sealed class EnsembleLeadershipTransferTests
         cluster.Drain();
         Assert.Equal(0, back.Waiting);
 
-        leader.RunIteration(replica => Assert.True(replica.Ensemble!.HandOverTo(successor.Sid)));
+        leader.RunIteration(replica => Assert.True(replica.Ensemble!.TransferLeadershipTo(successor.Sid)));
         cluster.Until(() => successor.IsLeading, "the successor leads");
         leader.IsDiskHeld = false;
         Assert.Equal(earlier.SessionId, back.ReadConnectResponse().SessionId);

@@ -71,7 +71,7 @@ public sealed class EnsembleSessionTests
         if (hasWritten)
             Assert.Equal(ErrorCode.Ok, moved.SetData("/a", [2]).Error);
         if (isGraceful)
-            leader.RunIteration(replica => replica.Ensemble!.HandOverTo(followers[1].Sid));
+            leader.RunIteration(replica => replica.Ensemble!.TransferLeadershipTo(followers[1].Sid));
         else
             cluster.Crash(leader);
         cluster.Until(() => followers.Any(static member => member.IsLeading), "another one leads");
@@ -95,7 +95,7 @@ public sealed class EnsembleSessionTests
         old.CreateOrFail("/a");
         cluster.Settle();
         TestClient moved = followers[0].Reattach(old);
-        former.RunIteration(replica => replica.Ensemble!.HandOverTo(followers[1].Sid));
+        former.RunIteration(replica => replica.Ensemble!.TransferLeadershipTo(followers[1].Sid));
         cluster.Until(() => followers[1].IsLeading, "the successor leads");
         cluster.Settle();
         old.Send(OpCode.SetData, new SetDataRequest("/a", [1], -1));
@@ -293,7 +293,7 @@ public sealed class EnsembleSessionTests
         TestClient moved = next.Reattach(old);
         if (!isPartitioned)
             cluster.Settle();
-        leader.RunIteration(replica => Assert.True(replica.Ensemble!.HandOverTo(next.Sid)));
+        leader.RunIteration(replica => Assert.True(replica.Ensemble!.TransferLeadershipTo(next.Sid)));
         if (isPartitioned)
         {
             cluster.Until(() => next.IsLeading, "the successor leads");
@@ -355,7 +355,7 @@ public sealed class EnsembleSessionTests
         cluster.Pass(2500);
         Assert.Equal(CloseReason.SessionExpired, client.Closed);
         cluster.Settle();
-        Assert.Single(cluster.Members, static member => member.TraceEvents.Exists(static fact => fact.Kind == TraceKind.SessionExpired));
+        Assert.Single(cluster.Members, static member => member.TraceEvents.Exists(static trace => trace.Kind == TraceKind.SessionExpired));
         foreach (ScriptedMember member in cluster.Members)
         {
             Assert.Null(member.Replica!.State.Tree.Find("/mine"));

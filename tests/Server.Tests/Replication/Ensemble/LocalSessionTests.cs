@@ -145,17 +145,17 @@ public sealed class LocalSessionTests
         ScriptedEnsemble cluster = NewEnsemble();
         Zxid before = cluster.Leader.Replica!.LastProcessed;
         TestClient silent = cluster[sid].Connect(timeout: 1000);
-        TestClient lively = cluster[sid].Connect(timeout: 1000);
+        TestClient active = cluster[sid].Connect(timeout: 1000);
         for (int i = 0; i < 10; i++)
         {
             cluster.Pass(400);
-            lively.Send(OpCode.Ping, default(EmptyRecord));
-            Assert.Equal(WellKnownXid.Ping, lively.Next().Header.Xid);
+            active.Send(OpCode.Ping, default(EmptyRecord));
+            Assert.Equal(WellKnownXid.Ping, active.Next().Header.Xid);
         }
 
         Assert.Equal(CloseReason.SessionExpired, silent.Closed);
         Assert.Equal(0, cluster[sid].Reattach(silent).SessionId);
-        Assert.Equal(ErrorCode.Ok, lively.Exists("/").Error);
+        Assert.Equal(ErrorCode.Ok, active.Exists("/").Error);
         Assert.Single(cluster[sid].Replica!.LocalSessions);
         Assert.Equal(before, cluster.Leader.Replica.LastProcessed);
     }

@@ -79,15 +79,15 @@ public sealed class ObserverMasterTests
     public void Session_on_an_observer_lives_only_while_its_client_is_active()
     {
         (ScriptedEnsemble cluster, ScriptedMember observer, _) = Begin();
-        TestClient lively = observer.Connect(timeout: 400);
+        TestClient active = observer.Connect(timeout: 400);
         TestClient silent = observer.Connect(timeout: 400);
         for (int i = 0; i < 40; i++)
         {
-            Assert.Equal(ErrorCode.Ok, lively.Exists("/").Error);
+            Assert.Equal(ErrorCode.Ok, active.Exists("/").Error);
             cluster.Pass(130);
         }
 
-        Assert.Equal(CloseReason.None, lively.Closed);
+        Assert.Equal(CloseReason.None, active.Closed);
         Assert.Equal(CloseReason.SessionExpired, silent.Closed);
     }
 
@@ -230,7 +230,7 @@ public sealed class ObserverMasterTests
         (ScriptedEnsemble cluster, ScriptedMember observer, _) = Begin();
         TestClient client = observer.Connect();
         ScriptedMember leader = cluster.Leader;
-        leader.RunIteration(static replica => replica.Ensemble!.HandOverTo(null));
+        leader.RunIteration(static replica => replica.Ensemble!.TransferLeadershipTo(null));
         client.Send(OpCode.Create, new CreateRequest("/during", [], Acl.Open, CreateMode.Persistent));
         cluster.Until(() => client.Waiting > 0 || client.Closed != CloseReason.None, "an answer");
         Assert.Equal(CloseReason.None, client.Closed);

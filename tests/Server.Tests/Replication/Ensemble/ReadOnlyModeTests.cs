@@ -92,8 +92,8 @@ public sealed class ReadOnlyModeTests
         {
             TestClient outsider = alone.Accept();
             outsider.SendConnect(request);
-            ConnectResponse answer = outsider.ReadConnectResponse();
-            Assert.Equal((0, 0L, true), (answer.TimeoutMilliseconds, answer.SessionId, answer.ReadOnly));
+            ConnectResponse response = outsider.ReadConnectResponse();
+            Assert.Equal((0, 0L, true), (response.TimeoutMilliseconds, response.SessionId, response.ReadOnly));
             Assert.Equal(CloseReason.HandshakeRefused, outsider.Closed);
         }
     }
@@ -183,8 +183,8 @@ public sealed class ReadOnlyModeTests
 
         TestClient back = alone.Accept();
         back.SendConnect(new ConnectRequest(0, 0, 10_000, client.SessionId, client.Handshake.Password, true));
-        ConnectResponse answer = back.ReadConnectResponse();
-        Assert.Equal((0L, false), (answer.SessionId, answer.ReadOnly));
+        ConnectResponse response = back.ReadConnectResponse();
+        Assert.Equal((0L, false), (response.SessionId, response.ReadOnly));
         TestClient fresh = alone.Accept();
         fresh.SendConnect(new ConnectRequest(0, 0, 10_000, 0, new byte[16], true));
         Assert.False(fresh.ReadConnectResponse().ReadOnly);

@@ -110,7 +110,7 @@ public sealed class ResumeRetryTests
         TestClient back = BeginResume(old, home);
 
         // The same leader starts a new epoch without having received the second revalidation.
-        leader.RunIteration(replica => Assert.True(replica.Ensemble!.HandOverTo(leader.Sid)));
+        leader.RunIteration(replica => Assert.True(replica.Ensemble!.TransferLeadershipTo(leader.Sid)));
         cluster.Until(() => !home.Replica!.IsServing, "its server has heard of it");
         home.IsDiskHeld = false;
         Assert.Equal(old.SessionId, back.ReadConnectResponse().SessionId);

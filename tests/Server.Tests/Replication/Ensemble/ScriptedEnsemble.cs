@@ -135,7 +135,7 @@ internal sealed class ScriptedEnsemble
     public void StallTransfer(ScriptedMember successor, TestClient client)
     {
         ZabPeer leader = Leader.Replica!.Ensemble!;
-        Leader.RunIteration(replica => Assert.True(replica.Ensemble!.HandOverTo(successor.Sid)));
+        Leader.RunIteration(replica => Assert.True(replica.Ensemble!.TransferLeadershipTo(successor.Sid)));
         Until(() => successor.LastDurable == leader.History.Last, "the successor has logged the probe");
         successor.IsDiskHeld = true;
         client.Send(OpCode.Create, new CreateRequest("/last", [], Acl.Open, CreateMode.Persistent));

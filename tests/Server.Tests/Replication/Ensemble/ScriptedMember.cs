@@ -14,7 +14,7 @@ internal sealed class ScriptedMember : IClientHost
     public ScriptedMember(ScriptedEnsemble ensemble, SimulatedServer server)
     {
         (_ensemble, Server) = (ensemble, server);
-        server.TurnCompleted += Record;
+        server.IterationCompleted += Record;
         server.PacketReceived += (type, zxid) => Received.Add((type, zxid));
     }
 

@@ -38,7 +38,7 @@ public sealed class WrongDigestTests
         cluster.Settle();
 
         Assert.Equal([1, 1], cluster.Followers.Select(static member => member.Replica!.Statistics.DigestMismatches));
-        Assert.All(cluster.Followers, static member => Assert.Contains(member.TraceEvents, static fact => fact.Kind == TraceKind.DigestMismatch));
+        Assert.All(cluster.Followers, static member => Assert.Contains(member.TraceEvents, static trace => trace.Kind == TraceKind.DigestMismatch));
     }
 
     [Fact]

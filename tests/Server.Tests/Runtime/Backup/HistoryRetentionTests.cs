@@ -36,7 +36,7 @@ public sealed class HistoryRetentionTests
             history.Write(5).Snapshot().Engine.Purge();
         long snapshot = history.Disk.Get(history.SnapshotPath(150)).Length;
 
-        history.Disk.Room = new DiskSpace(2 * (Reserve + snapshot), 1L << 30);
+        history.Disk.Available = new DiskSpace(2 * (Reserve + snapshot), 1L << 30);
         history.Write(5).Snapshot().Engine.Purge();
         Assert.Throws<BackupException>(() => history.CountAfter(1));
         Assert.Equal(100, history.CountAfter(100));

@@ -23,11 +23,11 @@ public sealed class IterationBudgetTests : IDisposable
 
         List<long> received = [];
         TaskCompletionSource all = new(TaskCreationOptions.RunContinuationsAsynchronously);
-        int LookOnceATurn(Replica replica, ClientTraffic traffic)
+        int CheckOncePerIteration(Replica replica, ClientTraffic traffic)
         {
             received.Add(replica.Statistics.PacketsReceived);
             if (received[^1] - received[0] < Requests)
-                _ = server.Host.CallAsync(LookOnceATurn);
+                _ = server.Host.CallAsync(CheckOncePerIteration);
             else
                 all.SetResult();
             return 0;
@@ -35,7 +35,7 @@ public sealed class IterationBudgetTests : IDisposable
 
         // Block the loop until the requests have arrived, so that the fast clock does not expire the session.
         using ManualResetEventSlim sent = new();
-        Task<int> begun = server.Host.CallAsync((replica, traffic) => sent.Wait(Hang.Limit) ? LookOnceATurn(replica, traffic) : -1);
+        Task<int> begun = server.Host.CallAsync((replica, traffic) => sent.Wait(Hang.Limit) ? CheckOncePerIteration(replica, traffic) : -1);
         using FrameBuffer pipeline = new();
         for (int i = 0; i < Requests; i++)
             RawClient.WriteFrame(pipeline, i, OpCode.GetAllChildrenNumber, new GetAllChildrenNumberRequest("/zookeeper"));
@@ -46,8 +46,8 @@ public sealed class IterationBudgetTests : IDisposable
             Assert.Equal(i, (await client.ReadReplyAsync())!.Header.Xid);
 
         await all.Task.WaitAsync(Hang.Limit, TestContext.Current.CancellationToken);
-        long most = received.Zip(received.Skip(1), static (before, after) => after - before).Max();
-        Assert.InRange(most, 1, 4);
+        long max = received.Zip(received.Skip(1), static (before, after) => after - before).Max();
+        Assert.InRange(max, 1, 4);
     }
 
     [Fact]
@@ -60,20 +60,20 @@ public sealed class IterationBudgetTests : IDisposable
 
         List<long> sent = [];
         TaskCompletionSource all = new(TaskCreationOptions.RunContinuationsAsynchronously);
-        int LookOnceATurn(Replica replica, ClientTraffic traffic)
+        int CheckOncePerIteration(Replica replica, ClientTraffic traffic)
         {
             // The fast clock also advances during the fsync, so keep the session from expiring.
-            replica.Excuse(replica.Links.Single());
+            replica.KeepAlive(replica.Links.Single());
             sent.Add(replica.Statistics.PacketsSent);
             if (sent[^1] - sent[0] < reads + 1)
-                _ = server.Host.CallAsync(LookOnceATurn);
+                _ = server.Host.CallAsync(CheckOncePerIteration);
             else
                 all.SetResult();
             return 0;
         }
 
         using ManualResetEventSlim written = new();
-        Task<int> begun = server.Host.CallAsync((replica, traffic) => written.Wait(Hang.Limit) ? LookOnceATurn(replica, traffic) : -1);
+        Task<int> begun = server.Host.CallAsync((replica, traffic) => written.Wait(Hang.Limit) ? CheckOncePerIteration(replica, traffic) : -1);
         using FrameBuffer pipeline = new();
         RawClient.WriteFrame(pipeline, 0, OpCode.Create, new CreateRequest("/a", [], Acl.Open, CreateMode.Persistent));
         for (int i = 1; i <= reads; i++)
@@ -85,8 +85,8 @@ public sealed class IterationBudgetTests : IDisposable
             Assert.Equal(i, (await client.ReadReplyAsync())!.Header.Xid);
 
         await all.Task.WaitAsync(Hang.Limit, TestContext.Current.CancellationToken);
-        long most = sent.Zip(sent.Skip(1), static (before, after) => after - before).Max();
-        Assert.InRange(most, 1, 6);
+        long max = sent.Zip(sent.Skip(1), static (before, after) => after - before).Max();
+        Assert.InRange(max, 1, 6);
     }
 
     /// <summary>A clock that jumps 3 ms ahead each time it is read.</summary>

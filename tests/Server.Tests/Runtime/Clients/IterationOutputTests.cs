@@ -17,13 +17,13 @@ public sealed class IterationOutputTests
     private const int Large = 32 << 10;
     private const int Bound = 8 * Large;
 
-    private static readonly TrafficLimits Limits = new() { MaxTurnOutput = Bound, PauseReadingAt = 100 * Large };
+    private static readonly TrafficLimits Limits = new() { MaxIterationOutput = Bound, PauseReadingAt = 100 * Large };
 
     private static readonly ReplicaOptions Options = new()
     {
         SessionIdSeedMilliseconds = 1,
         TickMilliseconds = 1_000_000,
-        MaxTurnOutputBytes = Bound,
+        MaxIterationOutputBytes = Bound,
     };
 
     [Theory]
@@ -57,7 +57,7 @@ public sealed class IterationOutputTests
     [InlineData(1 << 20)]
     public void Client_with_one_request_is_not_starved_by_clients_with_many(int budget)
     {
-        using TrafficDriver server = new(Limits with { TurnBudget = budget }, Options);
+        using TrafficDriver server = new(Limits with { BytesPerIteration = budget }, Options);
         ScriptedConnection[] clients = [.. Enumerable.Range(0, Clients).Select(_ => server.Connect())];
         Send(clients[0], OpCode.Create, new CreateRequest("/large", new byte[Large], Acl.Open, CreateMode.Persistent));
         server.RunAll();
@@ -172,7 +172,7 @@ public sealed class IterationOutputTests
         server.AutoPersist = true;
         server.Persist();
         server.RunAll();
-        Assert.InRange(server.Traffic.UnreadBytes, limits.MaxWaitingAnswers - Data, limits.MaxWaitingAnswers + Data);
+        Assert.InRange(server.Traffic.UnreadBytes, limits.MaxWaitingResponseBytes - Data, limits.MaxWaitingResponseBytes + Data);
 
         client.Take(long.MaxValue / 4);
         server.RunAll();
@@ -183,16 +183,16 @@ public sealed class IterationOutputTests
     /// <summary>Runs iterations until no work remains, and returns the most client output that one iteration produced.</summary>
     private static long MaxOutputPerIteration(TrafficDriver server)
     {
-        long most = 0;
+        long max = 0;
         for (int iterations = 0; server.HasWaiting; iterations++)
         {
             Assert.InRange(iterations, 0, 10_000);
             long before = server.Replica.Statistics.OutputBytes;
             server.RunIteration();
-            most = Math.Max(most, server.Replica.Statistics.OutputBytes - before);
+            max = Math.Max(max, server.Replica.Statistics.OutputBytes - before);
         }
 
-        return most;
+        return max;
     }
 
     private static void Send<T>(ScriptedConnection client, OpCode operation, T request)

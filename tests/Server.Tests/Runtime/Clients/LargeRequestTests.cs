@@ -77,9 +77,9 @@ public sealed class LargeRequestTests
     public void Clients_that_never_read_delay_other_large_reads_only_briefly()
     {
         using TrafficDriver server = WithLargeZnode(new TrafficLimits { MaxTotalUnread = 8 * Large });
-        ScriptedConnection[] deaf = Connect(server, 4);
+        ScriptedConnection[] nonReader = Connect(server, 4);
         ScriptedConnection reader = server.Connect();
-        foreach (ScriptedConnection client in deaf)
+        foreach (ScriptedConnection client in nonReader)
         {
             client.Window = 0;
             client.Arrive(Read);
@@ -89,7 +89,7 @@ public sealed class LargeRequestTests
         reader.Arrive(Read);
         server.RunAll();
         Assert.InRange(reader.SentBytes, 0, 1000);
-        server.Advance(LargeReadQueue.ReaderPatience);
+        server.Advance(LargeReadQueue.ReaderTimeout);
         Assert.InRange(reader.SentBytes, Large, Large + 1000);
     }
 

@@ -37,9 +37,9 @@ internal sealed class LoopDriver : IDisposable
             Clock = clock,
             Log = new ServerLog(NullLogger.Instance, clock),
             Metrics = _metrics,
-            Words = new FourLetterCommands(
+            Commands = new FourLetterCommands(
                 new HashSet<string>(), new CommandContext(replica, _storage, new CoordinationServerOptions(), _metrics, clock, new TraceMask())),
-            Chance = static () => 0.5,
+            NextRandom = static () => 0.5,
             Runner = new SameThreadRunner(clock),
             Sync = SyncStrategy.InPlace,
             Reserve = new DiskReserve(PhysicalDisk.Instance, files, bytes: 0),

@@ -35,9 +35,9 @@ internal sealed class TrafficDriver : IDisposable
             Log = new ServerLog(_loggers.CreateLogger("test"), clock),
             Metrics = Metrics,
             Clock = clock,
-            Words = new FourLetterCommands(
+            Commands = new FourLetterCommands(
                 new HashSet<string> { "*" }, new CommandContext(Replica, null!, new CoordinationServerOptions(), Metrics, clock, new TraceMask())),
-            Chance = static () => 0.5,
+            NextRandom = static () => 0.5,
             Storage = null!,
             Runner = null!,
             Reserve = null!,
@@ -64,7 +64,7 @@ internal sealed class TrafficDriver : IDisposable
     public IReadOnlyCollection<string> Log => _logger.Lines();
 
     /// <summary>Whether the next iteration has work.</summary>
-    public bool HasWaiting => _posted.Count > 0 || Replica.HasWaitingAnswers;
+    public bool HasWaiting => _posted.Count > 0 || Replica.HasWaitingResponses;
 
     public void Dispose()
     {
@@ -133,13 +133,13 @@ internal sealed class TrafficDriver : IDisposable
         List<LoopInput> inputs = _posted;
         _posted = [];
         ReplicaTime now = new(Now, Now);
-        Replica.BeginTurn(now);
+        Replica.BeginIteration(now);
         Traffic.BeginIteration(Now, _bytesToLog);
         foreach (LoopInput input in inputs)
             Handle(input);
         Traffic.EndInputs();
-        if (Replica.HasWaitingAnswers)
-            Replica.AnswerWaiting();
+        if (Replica.HasWaitingResponses)
+            Replica.ProcessWaiting();
         if (Traffic.NextDueAt <= Now)
             Traffic.CheckTime();
         if (Ticks && Replica.NextTickAt <= Now)
@@ -181,9 +181,9 @@ internal sealed class TrafficDriver : IDisposable
 
     private void Handle(in LoopInput input)
     {
-        if (input.Kind == LoopInputKind.AnswerNext)
+        if (input.Kind == LoopInputKind.ContinueResponse)
         {
-            Traffic.ContinueAnswers();
+            Traffic.ContinueResponses();
             return;
         }
 

@@ -24,24 +24,24 @@ public sealed class UnreadOutputTests
     public void Client_that_never_reads_is_paused_and_then_disconnected_after_maxUnreadTime(OpCode operation)
     {
         using TrafficDriver server = new(Limits);
-        ScriptedConnection deaf = server.Connect();
+        ScriptedConnection nonReader = server.Connect();
         ScriptedConnection other = server.Connect();
-        deaf.Window = 0;
+        nonReader.Window = 0;
 
         // Request ten times the limit in replies, one request at a time, as pings arrive.
         byte[] request = Frame(operation);
-        for (int asked = 0; asked < 10 * Bound / 16 && !deaf.IsCut; asked++)
+        for (int asked = 0; asked < 10 * Bound / 16 && !nonReader.IsCut; asked++)
         {
-            deaf.Arrive(request);
+            nonReader.Arrive(request);
             server.RunAll();
             Assert.InRange(server.Traffic.UnreadBytes, 0, 2 * Bound);
         }
 
-        Assert.True(deaf.Unconsumed > 0, "The server must stop reading at the limit.");
+        Assert.True(nonReader.Unconsumed > 0, "The server must stop reading at the limit.");
         server.Advance(30 * Seconds - 1);
-        Assert.False(deaf.IsCut);
+        Assert.False(nonReader.IsCut);
         server.Advance(1);
-        Assert.True(deaf.IsCut);
+        Assert.True(nonReader.IsCut);
         Assert.False(other.IsClosed);
         Assert.Equal(0, server.Traffic.UnreadBytes);
         Assert.Contains(server.Log, static line => line.StartsWith("211 ", StringComparison.Ordinal) && line.Contains("maxUnreadTime", StringComparison.Ordinal));
@@ -83,7 +83,7 @@ public sealed class UnreadOutputTests
     public void Large_reads_queued_after_a_write_are_all_answered_to_a_client_that_reads(bool reads)
     {
         const int Reads = 100;
-        using TrafficDriver server = new(Limits with { TurnBudget = 10 * TrafficLimits.RequestCost });
+        using TrafficDriver server = new(Limits with { BytesPerIteration = 10 * TrafficLimits.RequestCost });
         ScriptedConnection client = server.Connect();
         ScriptedConnection other = server.Connect();
         client.Arrive(Frame(OpCode.Create, new CreateRequest("/large", new byte[4 * Bound], Acl.Open, CreateMode.Persistent)));
@@ -187,22 +187,22 @@ public sealed class UnreadOutputTests
     public void Unread_events_over_the_backlog_limit_disconnect_the_client_immediately()
     {
         using TrafficDriver server = new(Limits);
-        ScriptedConnection deaf = server.Connect();
-        deaf.Arrive(Frame(OpCode.AddWatch, new AddWatchRequest("/", AddWatchMode.PersistentRecursive)));
+        ScriptedConnection nonReader = server.Connect();
+        nonReader.Arrive(Frame(OpCode.AddWatch, new AddWatchRequest("/", AddWatchMode.PersistentRecursive)));
         server.RunAll();
-        deaf.Window = 0;
+        nonReader.Window = 0;
         ScriptedConnection writer = server.Connect();
-        long most = 0;
-        for (int i = 0; i < 10_000 && !deaf.IsCut; i++)
+        long max = 0;
+        for (int i = 0; i < 10_000 && !nonReader.IsCut; i++)
         {
             writer.Arrive(Frame(OpCode.Create, new CreateRequest($"/n{i:d9}", [], Acl.Open, CreateMode.Persistent)));
             server.RunAll();
-            most = Math.Max(most, server.Traffic.UnreadBytes);
+            max = Math.Max(max, server.Traffic.UnreadBytes);
         }
 
-        Assert.True(deaf.IsCut);
+        Assert.True(nonReader.IsCut);
         Assert.False(writer.IsClosed);
-        Assert.InRange(most, Limits.MaxBacklog, Limits.MaxBacklog + Bound);
+        Assert.InRange(max, Limits.MaxBacklog, Limits.MaxBacklog + Bound);
         Assert.Contains(server.Log, static line => line.StartsWith("202 ", StringComparison.Ordinal));
     }
 
@@ -211,8 +211,8 @@ public sealed class UnreadOutputTests
     {
         const int Clients = 100;
         using TrafficDriver server = new(Limits with { MaxTotalUnread = Clients * Bound / 10 });
-        ScriptedConnection[] deaf = [.. Enumerable.Range(0, Clients).Select(_ => server.Connect())];
-        foreach (ScriptedConnection one in deaf)
+        ScriptedConnection[] nonReader = [.. Enumerable.Range(0, Clients).Select(_ => server.Connect())];
+        foreach (ScriptedConnection one in nonReader)
             one.Window = 0;
         ScriptedConnection modest = server.Connect();
         modest.Window = 0;
@@ -222,14 +222,14 @@ public sealed class UnreadOutputTests
         for (int i = 0; i < Clients; i++)
         {
             for (int sent = 0; sent < Bound / 20; sent++)
-                deaf[i].Arrive(Frame(OpCode.Ping));
+                nonReader[i].Arrive(Frame(OpCode.Ping));
             server.RunAll();
             Assert.InRange(server.Traffic.UnreadBytes, 0, Limits.MaxTotalUnread);
             Assert.InRange(server.Traffic.UnreadBytes, 0, Clients * Bound / 10);
             Assert.Equal(server.Traffic.UnreadBytes, server.Metrics.UnreadBytes);
         }
 
-        Assert.InRange(deaf.Count(static one => one.IsCut), Clients * 8 / 10, Clients - 1);
+        Assert.InRange(nonReader.Count(static one => one.IsCut), Clients * 8 / 10, Clients - 1);
         Assert.False(modest.IsClosed);
         Assert.Contains(server.Log, static line => line.StartsWith("212 ", StringComparison.Ordinal));
     }
@@ -261,7 +261,7 @@ public sealed class UnreadOutputTests
     public void Connection_is_limited_to_its_budget_per_iteration_so_that_others_are_served()
     {
         TrafficLimits limits = new();
-        int slice = limits.TurnBudget / TrafficLimits.RequestCost;
+        int slice = limits.BytesPerIteration / TrafficLimits.RequestCost;
         using TrafficDriver server = new(limits);
         ScriptedConnection greedy = server.Connect();
         ScriptedConnection other = server.Connect();

@@ -16,7 +16,7 @@ public sealed class HangingDiskTests
     public async Task Hanging_disk_blocks_only_writes_through_its_own_server(bool isLeaders)
     {
         using ManualResetEventSlim hangs = new();
-        using ManualResetEventSlim answers = new();
+        using ManualResetEventSlim responses = new();
         await using TestEnsemble ensemble = new(3) { Sync = SyncStrategy.InPlace };
         await ensemble.StartAsync();
         TestMember leader = await ensemble.WaitUntilServingAsync();
@@ -31,7 +31,7 @@ public sealed class HangingDiskTests
             slow.Store.Flushing = () =>
             {
                 hangs.Set();
-                answers.Wait(Hang.Limit);
+                responses.Wait(Hang.Limit);
             };
             Assert.Equal(ErrorCode.Ok, (await atQuick.CreateAsync("/meanwhile", [2])).Header.Error);
             Assert.True(hangs.Wait(Hang.Limit, TestContext.Current.CancellationToken));
@@ -43,7 +43,7 @@ public sealed class HangingDiskTests
         finally
         {
             slow.Store.Flushing = null;
-            answers.Set();
+            responses.Set();
         }
 
         await ensemble.WaitForAgreementAsync();

@@ -67,9 +67,9 @@ internal sealed class TestMember(TestEnsemble ensemble, long sid, MemoryStore st
             Log = log,
             Metrics = _metrics,
             Clock = clock,
-            Words = new FourLetterCommands(
+            Commands = new FourLetterCommands(
                 new HashSet<string> { "*" }, new CommandContext(replica, null!, new CoordinationServerOptions(), _metrics, clock, new TraceMask())),
-            Chance = static () => 0.5,
+            NextRandom = static () => 0.5,
             Storage = null!,
             Runner = clock.IsManual ? new ManualTimeRunner(runner, clock, isMember: true) : runner,
             Reserve = new DiskReserve(PhysicalDisk.Instance, new StorageOptions { DataDirectory = Path.GetTempPath() }, 0),
@@ -122,12 +122,12 @@ internal sealed class TestMember(TestEnsemble ensemble, long sid, MemoryStore st
     public Task<RawClient> ConnectAsync() => RawClient.ConnectAsync(Endpoint, SessionTimeout);
 
     /// <summary>Runs a function on the replica between loop iterations.</summary>
-    public async Task<T?> InspectAsync<T>(Func<Replica, T> look)
+    public async Task<T?> InspectAsync<T>(Func<Replica, T> inspect)
     {
         if (_loop is not { } loop)
             return default;
         Assert.False(loop.Faulted.IsCompleted, string.Join('\n', Log));
-        return await loop.CallAsync((replica, _) => look(replica));
+        return await loop.CallAsync((replica, _) => inspect(replica));
     }
 
     /// <summary>Delivers an election notification from another member.</summary>

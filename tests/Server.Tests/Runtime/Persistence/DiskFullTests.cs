@@ -21,7 +21,7 @@ public sealed class DiskFullTests : IDisposable
     [Fact]
     public async Task Server_below_its_disk_reserve_refuses_writes_and_serves_reads_until_space_is_freed()
     {
-        FailingDisk disk = new() { Room = AmpleSpace };
+        FailingDisk disk = new() { Available = AmpleSpace };
         CoordinationServerOptions options = TestServer.Options(_directory.Path);
         options.DiskReserve = 16 << 20;
         options.DiskReserveCheckInterval = TimeSpan.FromMilliseconds(20);
@@ -30,7 +30,7 @@ public sealed class DiskFullTests : IDisposable
         Assert.Equal(ErrorCode.Ok, (await client.CreateAsync("/a", [1])).Header.Error);
         Assert.Equal(ErrorCode.Ok, (await client.CreateAsync("/a/e", [], CreateMode.Ephemeral)).Header.Error);
 
-        disk.Room = LowSpace;
+        disk.Available = LowSpace;
         await WaitForValueAsync(server, "405 ");
         long zxid = (await client.CallAsync(OpCode.Exists, new ExistsRequest("/a", false))).Header.Zxid;
         Assert.Equal(ErrorCode.NotReadOnly, (await client.CreateAsync("/b", [1])).Header.Error);
@@ -47,7 +47,7 @@ public sealed class DiskFullTests : IDisposable
         Assert.NotNull(await other.ReadReplyAsync());
         Assert.Null(await other.ReadFrameAsync());
 
-        disk.Room = AmpleSpace;
+        disk.Available = AmpleSpace;
         await WaitForValueAsync(server, "406 ");
         Assert.Equal(ErrorCode.Ok, (await client.CreateAsync("/b", [1])).Header.Error);
     }
@@ -55,7 +55,7 @@ public sealed class DiskFullTests : IDisposable
     [Fact]
     public async Task Disk_full_error_is_sent_after_the_sessions_earlier_writes()
     {
-        FailingDisk disk = new() { Room = AmpleSpace };
+        FailingDisk disk = new() { Available = AmpleSpace };
         CoordinationServerOptions options = TestServer.Options(_directory.Path);
         options.DiskReserve = 16 << 20;
         options.DiskReserveCheckInterval = TimeSpan.FromMilliseconds(20);
@@ -72,7 +72,7 @@ public sealed class DiskFullTests : IDisposable
         };
         int write = await client.SendAsync(OpCode.Create, RawRequests.Create("/a", [1]));
         await Eventually.HoldsAsync(() => Volatile.Read(ref syncs) > 0, Hang.Limit, () => "no sync");
-        disk.Room = LowSpace;
+        disk.Available = LowSpace;
         await WaitForValueAsync(server, "405 ");
         int refused = await client.SendAsync(OpCode.Create, RawRequests.Create("/b", [1]));
         int read = await client.SendAsync(OpCode.Exists, new ExistsRequest("/a", false));
@@ -90,7 +90,7 @@ public sealed class DiskFullTests : IDisposable
     {
         CoordinationServerOptions options = TestServer.Options(_directory.Path);
         options.DiskReserve = 16 << 20;
-        FailingDisk disk = new() { Room = LowSpace };
+        FailingDisk disk = new() { Available = LowSpace };
         await using TestServer server = await TestServer.StartAsync(options, disk);
         using RawClient client = await server.ConnectAsync();
         Assert.Equal(ErrorCode.NotReadOnly, (await client.CreateAsync("/b", [1])).Header.Error);
@@ -100,7 +100,7 @@ public sealed class DiskFullTests : IDisposable
     [Fact]
     public async Task Last_quarter_of_the_disk_reserve_is_kept_for_existing_sessions()
     {
-        FailingDisk disk = new() { Room = LowSpace };
+        FailingDisk disk = new() { Available = LowSpace };
         CoordinationServerOptions options = TestServer.Options(_directory.Path);
         options.DiskReserve = 16 << 20;
         options.DiskReserveCheckInterval = TimeSpan.FromMilliseconds(20);
@@ -108,7 +108,7 @@ public sealed class DiskFullTests : IDisposable
         using RawClient first = await server.ConnectAsync();
         using RawClient second = await server.ConnectAsync();
 
-        disk.Room = new DiskSpace(3L << 20, 1L << 32);
+        disk.Available = new DiskSpace(3L << 20, 1L << 32);
         await Eventually.HoldsAsync(async () => !await TakesSessionAsync(server), Hang.Limit, () => string.Join('\n', server.Log));
         await WaitForValueAsync(server, "213 ");
         using RawClient again = await RawClient.ConnectAsync(server.Endpoint, 30_000, first.Session.SessionId, first.Session.Password);
@@ -117,7 +117,7 @@ public sealed class DiskFullTests : IDisposable
         await second.SendFrameAsync(new RequestHeader(9, OpCode.CloseSession));
         Assert.NotNull(await second.ReadReplyAsync());
 
-        disk.Room = LowSpace;
+        disk.Available = LowSpace;
         await Eventually.HoldsAsync(() => TakesSessionAsync(server), Hang.Limit, () => string.Join('\n', server.Log));
         Assert.Equal(ErrorCode.Ok, (await again.CallAsync(OpCode.Multi, Probe)).Header.Error);
     }
@@ -145,11 +145,11 @@ public sealed class DiskFullTests : IDisposable
             File.Copy(snapshot, Path.Combine(versions, $"snapshot.{i:x}00000000"));
 
         options.PurgeOldFiles = purge;
-        FailingDisk disk = new() { Room = AmpleSpace };
+        FailingDisk disk = new() { Available = AmpleSpace };
         await using TestServer server = await TestServer.StartAsync(options, disk);
         int before = Snapshots().Length;
         Assert.True(before >= 9);
-        disk.Room = LowSpace;
+        disk.Available = LowSpace;
         await WaitForValueAsync(server, "405 ");
         if (purge)
             await Eventually.HoldsAsync(() => Snapshots().Length == 1, Hang.Limit, () => string.Join('\n', Snapshots()));
@@ -163,7 +163,7 @@ public sealed class DiskFullTests : IDisposable
     [InlineData("pwrite")]
     public async Task Snapshot_is_abandoned_on_a_full_disk_and_writes_continue(string call)
     {
-        FailingDisk disk = new() { Room = AmpleSpace };
+        FailingDisk disk = new() { Available = AmpleSpace };
         CoordinationServerOptions options = TestServer.Options(_directory.Path);
         options.SnapshotEvery = 100;
         await using TestServer server = await TestServer.StartAsync(options, disk);
@@ -194,7 +194,7 @@ public sealed class DiskFullTests : IDisposable
     public async Task A_busy_server_whose_disk_is_nearly_full_writes_few_snapshots()
     {
         const long reserve = 256 << 20;
-        FailingDisk disk = new() { Room = new DiskSpace(reserve + (reserve / 10), 1L << 32) };
+        FailingDisk disk = new() { Available = new DiskSpace(reserve + (reserve / 10), 1L << 32) };
         CoordinationServerOptions options = TestServer.Options(_directory.Path);
         options.DiskReserve = reserve;
         options.DiskReserveCheckInterval = TimeSpan.FromMilliseconds(5);

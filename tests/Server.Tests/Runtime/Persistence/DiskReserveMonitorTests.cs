@@ -12,7 +12,7 @@ public sealed class DiskReserveMonitorTests
 {
     private const long Mark = 16 << 20;
 
-    private readonly FailingDisk _disk = new() { Room = new DiskSpace(Mark + (4 << 20), 1L << 32) };
+    private readonly FailingDisk _disk = new() { Available = new DiskSpace(Mark + (4 << 20), 1L << 32) };
     private readonly List<LoopInput> _posted = [];
     private readonly List<Action> _asked = [];
 
@@ -27,7 +27,7 @@ public sealed class DiskReserveMonitorTests
         Assert.Single(_asked);
         Assert.Empty(_posted);
 
-        _disk.Room = new DiskSpace(Mark - 1, 1L << 32);
+        _disk.Available = new DiskSpace(Mark - 1, 1L << 32);
         watch.Wrote(1 << 20);
         Assert.Equal((LoopInputKind.DiskReserve, 1L), (Assert.Single(_posted).Kind, _posted[0].Number));
     }

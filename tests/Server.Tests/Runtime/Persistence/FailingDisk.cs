@@ -42,9 +42,9 @@ internal sealed class FailingDisk : IDisk
     public void SyncDirectory(string path) => _disk.SyncDirectory(path);
 
     /// <summary>The free space to report, or null for the real value.</summary>
-    public DiskSpace? Room { get; set; }
+    public DiskSpace? Available { get; set; }
 
-    public DiskSpace Space(string directory) => Room ?? _disk.Space(directory);
+    public DiskSpace Space(string directory) => Available ?? _disk.Space(directory);
 
     public IDisposable? TryLock(string path, string holder) => _disk.TryLock(path, holder);
 

@@ -137,11 +137,11 @@ public sealed class SkippedDamageTests
         SimulatedDisk disk = ToSalvage();
         SortedDictionary<string, byte[]> before = History(disk, Files);
         long needed = before["snapshot.30000001e"].Length + FileHeader.Length + (14 * RecordLength);
-        disk.Room = new DiskSpace(needed - 1, 1 << 20);
+        disk.Available = new DiskSpace(needed - 1, 1 << 20);
         Assert.Contains($"{needed} bytes", Assert.Throws<DataDirectoryException>(() => MemberStore.Open(disk, Options)).Message, StringComparison.Ordinal);
         Assert.Equal(before, History(disk, Files));
 
-        disk.Room = new DiskSpace(needed, 1 << 20);
+        disk.Available = new DiskSpace(needed, 1 << 20);
         using var store = MemberStore.Open(disk, Options);
         Assert.Equal(Id(34), store.Engine.Last);
     }

@@ -67,7 +67,7 @@ public sealed class SlowDiskTests : IDisposable
     internal async Task Reads_are_answered_while_an_fsync_hangs(TransportKind transport, bool failsAtLast)
     {
         using ManualResetEventSlim hangs = new();
-        using ManualResetEventSlim answers = new();
+        using ManualResetEventSlim responses = new();
         FailingDisk disk = new();
         CoordinationServerOptions options = TestServer.Options(_directory.Path, transport);
         options.Sync = SyncStrategy.InPlace;
@@ -81,7 +81,7 @@ public sealed class SlowDiskTests : IDisposable
             disk.Delay = () =>
             {
                 hangs.Set();
-                answers.Wait(Hang.Limit);
+                responses.Wait(Hang.Limit);
                 return failsAtLast ? throw new DiskSyncException("fdatasync", "log", 5, "Input/output error") : 0;
             };
             await writer.SendAsync(OpCode.Create, RawRequests.Create("/first", [2]));
@@ -100,7 +100,7 @@ public sealed class SlowDiskTests : IDisposable
         finally
         {
             disk.Delay = null;
-            answers.Set();
+            responses.Set();
         }
 
         ErrorCode? outcome = failsAtLast ? null : ErrorCode.Ok;

@@ -26,7 +26,7 @@ public sealed class SyncInPlaceTests
         batch.Add(Zxid.Create(1, 1), []);
 
         Assert.True(pipeline.TryTakeInPlace(batch));
-        bool wasLeftEarly = isLeftBehind.Wait(5 * LogPipeline.LookInterval, TestContext.Current.CancellationToken);
+        bool wasLeftEarly = isLeftBehind.Wait(5 * LogPipeline.WatchdogInterval, TestContext.Current.CancellationToken);
         bool continues = pipeline.SyncInPlace();
 
         Assert.Equal((false, false), (wasLeftEarly, continues));
@@ -42,7 +42,7 @@ public sealed class SyncInPlaceTests
         using ManualResetEventSlim isReady = new(initialState: true);
         using ServerMetrics metrics = new(meters: null);
         ServerLog log = new(NullLogger.Instance, new MonotonicClock(TimeProvider.System));
-        DiskReserve space = new(new FailingDisk { Room = new DiskSpace(1 << 30, 1 << 30) }, new() { DataDirectory = "data" }, bytes: 0);
+        DiskReserve space = new(new FailingDisk { Available = new DiskSpace(1 << 30, 1 << 30) }, new() { DataDirectory = "data" }, bytes: 0);
         SyncObserver observer = new(log, metrics, TimeSpan.MaxValue, new(space, static _ => { }, static _ => { }, log));
         using LogPipeline pipeline = new(new HangingLog(isReady), static _ => { }, observer, static () => { });
         LogBatch batch = new();

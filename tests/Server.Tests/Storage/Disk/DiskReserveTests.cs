@@ -15,26 +15,26 @@ public sealed class DiskReserveTests
     [InlineData(20 * Mebi, Mebi)]
     public void Default_reserve_is_five_percent_of_the_file_system_and_at_most_one_GiB(long total, long mark)
     {
-        _disk.Room = new DiskSpace(total, total);
+        _disk.Available = new DiskSpace(total, total);
         DiskReserve reserve = Reserve(bytes: null);
         Assert.False(reserve.Check());
-        Assert.Equal((mark, total - mark), (reserve.Mark, reserve.Room));
+        Assert.Equal((mark, total - mark), (reserve.Mark, reserve.Available));
     }
 
     [Fact]
     public void Writes_stop_below_the_reserve_and_resume_at_125_percent_of_it()
     {
         DiskReserve reserve = Reserve(100 * Mebi);
-        Assert.Equal((false, false), Look(100 * Mebi));
-        Assert.Equal((true, true), Look((100 * Mebi) - 1));
-        Assert.Equal((false, true), Look(110 * Mebi));
-        Assert.Equal((false, true), Look((125 * Mebi) - 1));
-        Assert.Equal((true, false), Look(125 * Mebi));
-        Assert.Equal((false, false), Look(101 * Mebi));
+        Assert.Equal((false, false), CheckAt(100 * Mebi));
+        Assert.Equal((true, true), CheckAt((100 * Mebi) - 1));
+        Assert.Equal((false, true), CheckAt(110 * Mebi));
+        Assert.Equal((false, true), CheckAt((125 * Mebi) - 1));
+        Assert.Equal((true, false), CheckAt(125 * Mebi));
+        Assert.Equal((false, false), CheckAt(101 * Mebi));
 
-        (bool Changed, bool IsReached) Look(long free)
+        (bool Changed, bool IsReached) CheckAt(long free)
         {
-            _disk.Room = new DiskSpace(free, Gibi);
+            _disk.Available = new DiskSpace(free, Gibi);
             return (reserve.Check(), reserve.IsReached);
         }
     }
@@ -46,12 +46,12 @@ public sealed class DiskReserveTests
         foreach ((long free, bool isShort, bool sessions) in ((long, bool, bool)[])
             [(125 * Mebi, false, true), ((125 * Mebi) - 1, true, true), (25 * Mebi, true, true), ((25 * Mebi) - 1, true, false)])
         {
-            _disk.Room = new DiskSpace(free, Gibi);
+            _disk.Available = new DiskSpace(free, Gibi);
             reserve.Check();
             Assert.Equal((isShort, sessions), (reserve.IsShort, reserve.HasSpaceForSessions));
         }
 
-        _disk.Room = new DiskSpace(110 * Mebi, Gibi);
+        _disk.Available = new DiskSpace(110 * Mebi, Gibi);
         Assert.True(reserve.HasSpaceForSnapshot(10 * Mebi, freesSpace: false));
         Assert.False(reserve.HasSpaceForSnapshot(11 * Mebi, freesSpace: false));
         Assert.True(reserve.HasSpaceForSnapshot(85 * Mebi, freesSpace: true));
@@ -62,12 +62,12 @@ public sealed class DiskReserveTests
     public void Snapshot_uses_the_reserve_only_if_writes_are_already_refused()
     {
         DiskReserve reserve = Reserve(100 * Mebi);
-        _disk.Room = new DiskSpace(120 * Mebi, Gibi);
+        _disk.Available = new DiskSpace(120 * Mebi, Gibi);
         reserve.Check();
         Assert.True(reserve.HasSpaceForSnapshot(20 * Mebi, freesSpace: true));
         Assert.False(reserve.HasSpaceForSnapshot(30 * Mebi, freesSpace: true));
 
-        _disk.Room = new DiskSpace(99 * Mebi, Gibi);
+        _disk.Available = new DiskSpace(99 * Mebi, Gibi);
         reserve.Check();
         Assert.True(reserve.HasSpaceForSnapshot(30 * Mebi, freesSpace: true));
     }
@@ -76,9 +76,9 @@ public sealed class DiskReserveTests
     public void Snapshot_needs_free_inodes_for_itself_and_the_next_log()
     {
         DiskReserve reserve = Reserve(100 * Mebi);
-        _disk.Room = new DiskSpace(Gibi, Gibi, 4);
+        _disk.Available = new DiskSpace(Gibi, Gibi, 4);
         Assert.True(reserve.HasSpaceForSnapshot(Mebi, freesSpace: true));
-        _disk.Room = new DiskSpace(Gibi, Gibi, 3);
+        _disk.Available = new DiskSpace(Gibi, Gibi, 3);
         Assert.False(reserve.HasSpaceForSnapshot(Mebi, freesSpace: true));
     }
 
@@ -91,7 +91,7 @@ public sealed class DiskReserveTests
     public void Snapshot_is_worthwhile_only_if_it_frees_at_least_its_own_size_or_ends_the_shortage(long free, long length, long gain, bool isWorthIt)
     {
         DiskReserve reserve = Reserve(100 * Mebi);
-        _disk.Room = new DiskSpace(free * Mebi, Gibi);
+        _disk.Available = new DiskSpace(free * Mebi, Gibi);
         reserve.Check();
         Assert.Equal(isWorthIt, reserve.IsWorthSnapshot(length * Mebi, gain * Mebi));
     }
@@ -103,7 +103,7 @@ public sealed class DiskReserveTests
         foreach ((long files, bool isReached, bool sessions) in ((long, bool, bool)[])
             [(16, false, true), (15, true, true), (4, true, true), (3, true, false), (19, true, true), (20, false, true)])
         {
-            _disk.Room = new DiskSpace(Gibi, Gibi, files);
+            _disk.Available = new DiskSpace(Gibi, Gibi, files);
             reserve.Check();
             Assert.Equal((files, isReached, sessions), (files, reserve.IsReached, reserve.HasSpaceForSessions));
         }
@@ -113,7 +113,7 @@ public sealed class DiskReserveTests
     public void A_reserve_of_zero_never_stops_writes()
     {
         DiskReserve reserve = Reserve(0);
-        _disk.Room = new DiskSpace(0, Gibi);
+        _disk.Available = new DiskSpace(0, Gibi);
         Assert.False(reserve.Check());
         Assert.False(reserve.IsReached);
     }

@@ -176,9 +176,9 @@ public sealed class EnsembleRestoreTests : IAsyncLifetime
         foreach (EmbeddedMember member in _ensemble.Members)
         {
             await _ensemble.WaitForMemberAsync(member.Id, Cancellation);
-            Exception? refusal = await Record.ExceptionAsync(
+            Exception? rejection = await Record.ExceptionAsync(
                 async () => (await RawClient.ConnectAsync(IPEndPoint.Parse(member.ConnectionString), 60_000)).Dispose());
-            Assert.True(refusal is IOException or SocketException, $"Member {member.Id} did not refuse a session: {refusal}");
+            Assert.True(rejection is IOException or SocketException, $"Member {member.Id} did not refuse a session: {rejection}");
         }
     }
 

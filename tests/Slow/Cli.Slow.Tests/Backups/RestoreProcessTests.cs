@@ -68,10 +68,10 @@ public sealed class RestoreProcessTests : IAsyncLifetime
     {
         await _tool.SucceedAsync("restore", await RestoreAsync("first"), "--join", "--data-dir", "joined");
 
-        InvalidOperationException refusal = await Assert.ThrowsAsync<InvalidOperationException>(
+        InvalidOperationException rejection = await Assert.ThrowsAsync<InvalidOperationException>(
             async () => await (await CoordinationProcess.StartAsync(Standalone("joined"), Cancellation)).DisposeAsync());
 
-        Assert.Contains("fencing tokens", refusal.Message, StringComparison.Ordinal);
+        Assert.Contains("fencing tokens", rejection.Message, StringComparison.Ordinal);
     }
 
     [Theory]

@@ -73,7 +73,7 @@ public sealed class DiagnosisTests : IAsyncDisposable
         await earlier.Members[1].KillAsync();
         await using ProcessEnsemble ensemble = ProcessEnsemble.Create(
             new() { Configuration = new Dictionary<string, string> { ["coordination.heartbeatTimeout"] = "0" } });
-        (MemberProcess first, MemberProcess second, MemberProcess stranger) = (ensemble.Members[0], ensemble.Members[1], ensemble.Members[2]);
+        (MemberProcess first, MemberProcess second, MemberProcess outsider) = (ensemble.Members[0], ensemble.Members[1], ensemble.Members[2]);
 
         first.Start();
         await LoggedAsync(first, "Cannot reach a quorum");
@@ -82,14 +82,14 @@ public sealed class DiagnosisTests : IAsyncDisposable
         second.Start();
         await ensemble.ServesAsync(Cancellation);
         await _tool.SucceedAsync("create", "/current", "--server", first.ConnectionString);
-        string volume = Directory.CreateDirectory(Path.Combine(stranger.DataDirectory, "version-2")).FullName;
+        string volume = Directory.CreateDirectory(Path.Combine(outsider.DataDirectory, "version-2")).FullName;
         foreach (string file in Directory.GetFiles(Path.Combine(earlier.Members[0].DataDirectory, "version-2")))
             File.Copy(file, Path.Combine(volume, Path.GetFileName(file)));
-        stranger.Start();
-        await LoggedAsync(stranger, "have data of different ensembles");
+        outsider.Start();
+        await LoggedAsync(outsider, "have data of different ensembles");
 
         ILookup<string, string> findings = await FindingsAsync(ensemble.ConnectionString);
-        Assert.Contains(findings["serving error"], Mentions(stranger.ConnectionString, "wrong volume"));
+        Assert.Contains(findings["serving error"], Mentions(outsider.ConnectionString, "wrong volume"));
         Assert.DoesNotContain(findings.SelectMany(static check => check), Mentions(first.ConnectionString, "Cannot reach a quorum"));
         Assert.Contains("wrong volume", (await _tool.RunAsync("status", "--server", ensemble.ConnectionString)).Error, StringComparison.Ordinal);
     }

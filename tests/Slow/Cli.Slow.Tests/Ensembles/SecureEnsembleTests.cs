@@ -17,14 +17,14 @@ public sealed class SecureEnsembleTests
     {
         await using var tool = new TestTool();
         string Ports() => string.Join(',', LoopbackPort.Free(3));
-        JsonElement made = (await tool.SucceedAsync(
+        JsonElement created = (await tool.SucceedAsync(
             "init", "--client-port", Ports(), "--quorum-port", Ports(), "--election-port", Ports(), "--admin-port", Ports(), "--json")).Json;
         RunningCommand[] members = [.. Enumerable.Range(1, 3).Select(id => tool.Start(["serve", $"ensemble/member-{id}/zoo.cfg", .. Steady]))];
         tool.Variables["COORDINATION_CONTEXT"] = "ensemble/context.json";
         long leader = (await tool.WaitForMembersAsync(3)).GetProperty("leaderId").GetInt64();
-        string[] admin = made.GetProperty("admin").GetString()!.Split(',');
+        string[] admin = created.GetProperty("admin").GetString()!.Split(',');
 
-        await UseAsApplicationAsync(tool, made);
+        await UseAsApplicationAsync(tool, created);
         await tool.SucceedAsync("quota", "set", "/greeting", "--count", "1");
         (await tool.RunAsync("create", "/greeting/child")).Expect(ExitCodes.Rejected, "QuotaExceeded");
         await TransferAsync(tool, leader, admin);
@@ -46,9 +46,9 @@ public sealed class SecureEnsembleTests
         Assert.Equal("hello", (await tool.SucceedAsync("get", "/greeting")).Output);
     }
 
-    private static async Task UseAsApplicationAsync(TestTool tool, JsonElement made)
+    private static async Task UseAsApplicationAsync(TestTool tool, JsonElement created)
     {
-        CoordinationOptions options = new ConfigurationBuilder().AddJsonFile(made.GetProperty("applicationSettings").GetString()!).Build()
+        CoordinationOptions options = new ConfigurationBuilder().AddJsonFile(created.GetProperty("applicationSettings").GetString()!).Build()
             .GetSection("Coordination").Get<CoordinationOptions>()!;
         options.OperationTimeout = options.ConnectTimeout = Hang.Limit;
         await using (var application = new CoordinationClient(options))

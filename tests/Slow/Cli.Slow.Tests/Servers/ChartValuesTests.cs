@@ -87,9 +87,9 @@ public sealed class ChartValuesTests : IDisposable
     [InlineData(@"podLabels.app\.kubernetes\.io/name=other", "podLabels must not set app.kubernetes.io/name")]
     public async Task A_value_that_would_be_ignored_or_unsafe_is_refused(string values, string message)
     {
-        InvalidOperationException refusal = await Assert.ThrowsAsync<InvalidOperationException>(() => HelmChart.RenderAsync(_home, values));
+        InvalidOperationException rejection = await Assert.ThrowsAsync<InvalidOperationException>(() => HelmChart.RenderAsync(_home, values));
 
-        Assert.Contains(message, refusal.Message.Split("Error:")[^1], StringComparison.Ordinal);
+        Assert.Contains(message, rejection.Message.Split("Error:")[^1], StringComparison.Ordinal);
     }
 
     [Theory]

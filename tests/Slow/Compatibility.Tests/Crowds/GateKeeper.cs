@@ -8,26 +8,26 @@ internal sealed class GateKeeper : IAsyncDisposable
 {
     private static readonly TimeSpan Rest = TimeSpan.FromMilliseconds(20);
 
-    private readonly CancellationTokenSource _over = new();
+    private readonly CancellationTokenSource _stop = new();
     private readonly Task _work;
 
-    public GateKeeper(CoordinationClient client, Referee referee) =>
-        _work = WorkAsync(client.CreateBarrier("/crowd/gate"), referee);
+    public GateKeeper(CoordinationClient client, ExclusionChecker checker) =>
+        _work = WorkAsync(client.CreateBarrier("/crowd/gate"), checker);
 
     public async ValueTask DisposeAsync()
     {
-        await _over.CancelAsync();
+        await _stop.CancelAsync();
         await _work;
     }
 
-    private async Task WorkAsync(IDistributedBarrier gate, Referee referee)
+    private async Task WorkAsync(IDistributedBarrier gate, ExclusionChecker checker)
     {
-        while (!_over.IsCancellationRequested)
+        while (!_stop.IsCancellationRequested)
         {
             Assert.True(await gate.CloseAsync());
-            referee.CloseGate();
+            checker.CloseGate();
             await Task.Delay(Rest);
-            referee.OpenGate();
+            checker.OpenGate();
             Assert.True(await gate.OpenAsync());
             await Task.Delay(Rest);
         }

@@ -31,8 +31,8 @@ internal sealed class Numbers : IAsyncDisposable
         return numbers;
     }
 
-    /// <summary>Asserts that each value matches the increments that were reported to <see cref="Referee"/>.</summary>
-    public async Task AreRightAsync(Referee referee)
+    /// <summary>Asserts that each value matches the increments that were reported to <see cref="ExclusionChecker"/>.</summary>
+    public async Task VerifyAsync(ExclusionChecker checker)
     {
         IsRight("long", await _long.GetAsync());
         IsRight("count", (await _count.GetAsync()).Value);
@@ -40,7 +40,7 @@ internal sealed class Numbers : IAsyncDisposable
 
         void IsRight(string section, long number)
         {
-            (int begun, int done) = referee.WorkIn(section);
+            (int begun, int done) = checker.WorkIn(section);
             Assert.InRange(number, done, begun);
             Assert.True(done > 0);
         }

@@ -71,12 +71,12 @@ internal sealed class AcknowledgedWrites(ProcessEnsemble ensemble, int number, i
     /// <returns>The path and zxid of every znode.</returns>
     public async Task<IEnumerable<string>> VerifyAsync(RawClient client, string where)
     {
-        string[] names = await EnsembleLook.ChildrenAsync(client, Parent);
+        string[] names = await EnsembleInspector.ChildrenAsync(client, Parent);
         string[] paths = Array.ConvertAll(names, name => $"{Parent}/{name}");
-        List<GetDataResponse> znodes = await EnsembleLook.ReadAsync(client, paths);
+        List<GetDataResponse> znodes = await EnsembleInspector.ReadAsync(client, paths);
         foreach ((string path, GetDataResponse znode) in paths.Zip(znodes))
             Assert.True(
-                znode.Data.AsSpan().SequenceEqual(EnsembleLook.DataOf(path)), $"{where}: {path} does not have the data that was written");
+                znode.Data.AsSpan().SequenceEqual(EnsembleInspector.DataOf(path)), $"{where}: {path} does not have the data that was written");
         Dictionary<string, long> there = names.Zip(znodes).ToDictionary(static pair => pair.First, static pair => pair.Second.Stat.Czxid, StringComparer.Ordinal);
         foreach ((string name, long zxid) in _acknowledged)
         {
@@ -106,13 +106,13 @@ internal sealed class AcknowledgedWrites(ProcessEnsemble ensemble, int number, i
         int run = _connections;
         for (int sent = 0, answered = 0; ;)
         {
-            bool isOver = enough.IsCancellationRequested;
-            if (isOver && sent == answered)
+            bool hasEnded = enough.IsCancellationRequested;
+            if (hasEnded && sent == answered)
                 return;
 
-            if (!isOver && sent - answered < window)
+            if (!hasEnded && sent - answered < window)
             {
-                await client.SendAsync(OpCode.Create, EnsembleLook.Create($"{Parent}/{Name(run, sent++)}"));
+                await client.SendAsync(OpCode.Create, EnsembleInspector.Create($"{Parent}/{Name(run, sent++)}"));
                 continue;
             }
 

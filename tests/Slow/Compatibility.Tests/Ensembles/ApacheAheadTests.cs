@@ -23,28 +23,28 @@ public sealed class ApacheAheadTests
         };
         await using ProcessEnsemble ensemble = await ProcessEnsemble.StartAsync(options, Cancellation);
         MemberProcess apache = ensemble.Members[2];
-        MemberProcess[] ours = [ensemble.Members[0], ensemble.Members[1]];
+        MemberProcess[] coordination = [ensemble.Members[0], ensemble.Members[1]];
         await LetLeadAsync(ensemble, apache);
-        using (RawClient client = await EnsembleLook.ConnectAsync(apache))
+        using (RawClient client = await EnsembleInspector.ConnectAsync(apache))
         {
-            await EnsembleLook.CreateAsync(client, "/before");
-            foreach (MemberProcess member in ours)
+            await EnsembleInspector.CreateAsync(client, "/before");
+            foreach (MemberProcess member in coordination)
                 member.Pause();
             await client.SendAsync(OpCode.Create, new CreateRequest(Lonely, [], Acl.Open, CreateMode.Persistent));
             await Eventually.HoldsAsync(() => HasLogged(apache), apache.ToString);
         }
 
         await Task.WhenAll(ensemble.Members.Select(static member => member.KillAsync()));
-        foreach (MemberProcess member in ours)
+        foreach (MemberProcess member in coordination)
             member.Start();
         MemberProcess leader = await ensemble.ServesAsync(Cancellation);
         for (int start = 1; start <= 2; start++)
         {
             apache.Start();
             Assert.Equal(leader, await ensemble.ServesAsync(Cancellation));
-            using RawClient client = await EnsembleLook.ConnectAsync(apache);
-            await EnsembleLook.SyncAsync(client);
-            string[] found = await EnsembleLook.ChildrenAsync(client, "/");
+            using RawClient client = await EnsembleInspector.ConnectAsync(apache);
+            await EnsembleInspector.SyncAsync(client);
+            string[] found = await EnsembleInspector.ChildrenAsync(client, "/");
             Assert.Contains("before", found);
             Assert.False(found.Contains(Lonely[1..]), $"The uncommitted write reappeared after start {start}.\n{ensemble}");
             await apache.KillAsync();

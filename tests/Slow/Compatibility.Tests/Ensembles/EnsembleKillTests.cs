@@ -73,7 +73,7 @@ public sealed class EnsembleKillTests
         }
 
         if (options.Kinds.Contains(MemberKind.Current) && options.Kinds.Contains(MemberKind.Apache))
-            await EnsembleLook.ApacheOpensAllAsync(ensemble);
+            await EnsembleInspector.ApacheOpensAllAsync(ensemble);
         TestReport.Line($"{what}: {rounds}, seed {seed}, {work.Acknowledged} acknowledged writes, {work.Fired} watches fired");
     }
 

@@ -50,14 +50,14 @@ internal sealed class EphemeralCensus(ProcessEnsemble ensemble) : IDisposable
             async () =>
             {
                 await _keeping.StayAsync();
-                await EnsembleLook.SyncAsync(client);
-                found = await EnsembleLook.ChildrenAsync(client, Parent);
+                await EnsembleInspector.SyncAsync(client);
+                found = await EnsembleInspector.ChildrenAsync(client, Parent);
                 return _kept.SetEquals(found);
             },
             TimeSpan.FromSeconds(20),
             () => $"{where}: found the ephemerals {string.Join(", ", found)}, expected {string.Join(", ", _kept)}\n{ensemble}",
             TestContext.Current.CancellationToken);
-        foreach (ZnodeStat stat in await EnsembleLook.StatsAsync(client, [.. _kept.Select(static name => $"{Parent}/{name}")]))
+        foreach (ZnodeStat stat in await EnsembleInspector.StatsAsync(client, [.. _kept.Select(static name => $"{Parent}/{name}")]))
             Assert.Equal(_keeping.Id, stat.EphemeralOwner);
     }
 

@@ -29,17 +29,17 @@ internal sealed class FaultRounds(ProcessEnsemble ensemble, Random random, Divid
     private const string Watched = "/watched";
 
     /// <summary>The number of writes that must be acknowledged before a round's fault, as a multiple of the window.</summary>
-    private const int LeastWrites = 25;
+    private const int MinWrites = 25;
 
     private readonly AcknowledgedWrites[] _writers = [.. Enumerable.Range(0, ensemble.Members.Count).Select(number => new AcknowledgedWrites(ensemble, number, window))];
     private readonly EphemeralCensus _census = new(ensemble);
     private readonly SteadySession _changing = new(ensemble, 60_000);
-    private readonly List<WatchWitness> _witnesses = [];
+    private readonly List<WatchChecker> _checkers = [];
 
     public int Acknowledged => _writers.Sum(static writer => writer.Total);
 
     /// <summary>The number of watches that have fired.</summary>
-    public int Fired => _witnesses.Sum(static witness => witness.Fired);
+    public int Fired => _checkers.Sum(static checker => checker.Fired);
 
     public async Task BeginAsync()
     {
@@ -47,8 +47,8 @@ internal sealed class FaultRounds(ProcessEnsemble ensemble, Random random, Divid
         await _census.BeginAsync();
         foreach (MemberProcess member in ensemble.Members)
         {
-            await LookAsync(member, "at the beginning", EnsembleLook.SyncAsync);
-            _witnesses.Add(new WatchWitness(ensemble, Watched));
+            await InspectAsync(member, "at the beginning", EnsembleInspector.SyncAsync);
+            _checkers.Add(new WatchChecker(ensemble, Watched));
         }
     }
 
@@ -59,7 +59,7 @@ internal sealed class FaultRounds(ProcessEnsemble ensemble, Random random, Divid
         foreach (AcknowledgedWrites writer in _writers)
             await writer.BeginAsync(_changing, round);
         await _census.PrepareAsync(round);
-        int enoughAtRisk = Acknowledged + (LeastWrites * window);
+        int enoughAtRisk = Acknowledged + (MinWrites * window);
         using CancellationTokenSource enough = new();
         Task[] working = [.. _writers.Select(writer => Task.Run(() => writer.RunAsync(enough.Token))), Task.Run(() => ChangeAsync(enough.Token))];
 
@@ -78,14 +78,14 @@ internal sealed class FaultRounds(ProcessEnsemble ensemble, Random random, Divid
     /// <summary>Stops the watchers, and fails if any of them saw a violation.</summary>
     public async Task EndAsync()
     {
-        foreach (WatchWitness witness in _witnesses)
-            await witness.EndAsync();
+        foreach (WatchChecker checker in _checkers)
+            await checker.EndAsync();
     }
 
     /// <inheritdoc/>
     public void Dispose()
     {
-        _witnesses.ForEach(static witness => witness.Dispose());
+        _checkers.ForEach(static checker => checker.Dispose());
         _census.Dispose();
         _changing.Dispose();
     }
@@ -100,8 +100,8 @@ internal sealed class FaultRounds(ProcessEnsemble ensemble, Random random, Divid
                 await Task.WhenAll(ensemble.Members.Select(static member => member.KillAsync()));
                 break;
             case MemberFault.StopAll:
-                bool[] orderly = await Task.WhenAll(ensemble.Members.Select(static member => member.StopAsync()));
-                Assert.True(Array.TrueForAll(orderly, static one => one), $"not all members stopped gracefully\n{ensemble}");
+                bool[] isGraceful = await Task.WhenAll(ensemble.Members.Select(static member => member.StopAsync()));
+                Assert.True(Array.TrueForAll(isGraceful, static one => one), $"not all members stopped gracefully\n{ensemble}");
                 break;
             case MemberFault.KillLeader or MemberFault.KillFollower:
                 await (fault == MemberFault.KillLeader ? leader : follower).KillAsync();
@@ -146,19 +146,19 @@ internal sealed class FaultRounds(ProcessEnsemble ensemble, Random random, Divid
     /// </summary>
     private async Task VerifyAsync(string where)
     {
-        const int Looks = 3;
+        const int MaxChecks = 3;
         int version;
         for (int look = 1; ; look++)
         {
             (string? difference, version) = await CompareAsync(where);
             if (difference is null)
                 break;
-            Assert.True(look < Looks, $"{where}: {difference}\n{ensemble}");
+            Assert.True(look < MaxChecks, $"{where}: {difference}\n{ensemble}");
         }
 
-        foreach (WatchWitness witness in _witnesses)
-            await witness.SeesAsync(version);
-        await EnsembleLook.HaveOneTreeAsync(ensemble);
+        foreach (WatchChecker checker in _checkers)
+            await checker.SeesAsync(version);
+        await EnsembleInspector.HaveOneTreeAsync(ensemble);
     }
 
     /// <summary>Compares all members. Returns the first difference, if any, and the watched znode's version.</summary>
@@ -182,9 +182,9 @@ internal sealed class FaultRounds(ProcessEnsemble ensemble, Random random, Divid
     {
         List<string> found = [];
         int version = 0;
-        await LookAsync(member, where, async client =>
+        await InspectAsync(member, where, async client =>
         {
-            await EnsembleLook.SyncAsync(client);
+            await EnsembleInspector.SyncAsync(client);
 
             // Pings the session, because on a busy machine these checks take longer than its timeout.
             await _changing.StayAsync();
@@ -193,8 +193,8 @@ internal sealed class FaultRounds(ProcessEnsemble ensemble, Random random, Divid
             foreach (AcknowledgedWrites writer in _writers)
                 found.AddRange(await writer.VerifyAsync(client, where));
             if (ensemble.Members.Any(static one => one.Kind == MemberKind.Apache))
-                found.AddRange(await EnsembleLook.TreeAsync(client, "/"));
-            version = (await EnsembleLook.StatsAsync(client, [Watched]))[0].Version;
+                found.AddRange(await EnsembleInspector.TreeAsync(client, "/"));
+            version = (await EnsembleInspector.StatsAsync(client, [Watched]))[0].Version;
         });
         return (found, version);
     }
@@ -202,13 +202,13 @@ internal sealed class FaultRounds(ProcessEnsemble ensemble, Random random, Divid
     /// <summary>
     /// Retries, because a member that was paused may notice only now that it lost its quorum, and disconnect its clients.
     /// </summary>
-    private async Task LookAsync(MemberProcess member, string where, Func<RawClient, Task> look)
+    private async Task InspectAsync(MemberProcess member, string where, Func<RawClient, Task> look)
     {
         for (int attempt = 1; ; attempt++)
         {
             try
             {
-                using RawClient client = await EnsembleLook.ConnectAsync(member);
+                using RawClient client = await EnsembleInspector.ConnectAsync(member);
                 await look(client);
                 return;
             }

@@ -67,12 +67,12 @@ public sealed class HalfwayFollowerTests
             Configuration = new Dictionary<string, string> { ["initLimit"] = "120" },
         };
         ProcessEnsemble ensemble = await ProcessEnsemble.StartAsync(options, Cancellation);
-        using (RawClient client = await EnsembleLook.ConnectAsync(ensemble.Members[0]))
-            await EnsembleLook.CreateAsync(client, "/earlier");
+        using (RawClient client = await EnsembleInspector.ConnectAsync(ensemble.Members[0]))
+            await EnsembleInspector.CreateAsync(client, "/earlier");
         await ensemble.Members[0].KillAsync();
         await ensemble.ServesAsync(Cancellation);
-        using (RawClient client = await EnsembleLook.ConnectAsync(ensemble.Members[1]))
-            await EnsembleLook.CreateManyAsync(client, Acknowledged, Missed);
+        using (RawClient client = await EnsembleInspector.ConnectAsync(ensemble.Members[1]))
+            await EnsembleInspector.CreateManyAsync(client, Acknowledged, Missed);
         return ensemble;
     }
 
@@ -146,8 +146,8 @@ public sealed class HalfwayFollowerTests
 
     private static async Task<int> CountAsync(MemberProcess member)
     {
-        using RawClient client = await EnsembleLook.ConnectAsync(member);
-        await EnsembleLook.SyncAsync(client);
-        return (await EnsembleLook.ChildrenAsync(client, Acknowledged)).Length;
+        using RawClient client = await EnsembleInspector.ConnectAsync(member);
+        await EnsembleInspector.SyncAsync(client);
+        return (await EnsembleInspector.ChildrenAsync(client, Acknowledged)).Length;
     }
 }

@@ -65,8 +65,8 @@ internal sealed class MigrationLoad : IAsyncDisposable
     /// <summary>Asserts that a member has every acknowledged write with its zxid, and every session's ephemeral znode.</summary>
     public async Task VerifyAsync(MemberProcess member)
     {
-        using RawClient client = await EnsembleLook.ConnectAsync(member);
-        await EnsembleLook.SyncAsync(client);
+        using RawClient client = await EnsembleInspector.ConnectAsync(member);
+        await EnsembleInspector.SyncAsync(client);
         foreach (Application application in _applications)
             await application.VerifyAsync(client, member.ToString());
     }
@@ -123,19 +123,19 @@ internal sealed class MigrationLoad : IAsyncDisposable
             }
         }
 
-        public async Task VerifyAsync(RawClient look, string where)
+        public async Task VerifyAsync(RawClient reader, string where)
         {
             // The znode is read first, because a session that is alive now was also alive during the read.
-            RawReply held = await look.CallAsync(OpCode.Exists, new ExistsRequest(Held, Watch: false));
+            RawReply held = await reader.CallAsync(OpCode.Exists, new ExistsRequest(Held, Watch: false));
             long session = _session!.Id;
             Assert.True(client.Session.Id == session && !_session.Lost.IsCancellationRequested, $"session {session:x} was lost\n{log}\n{where}");
             Assert.True(
                 held.Header.Error == ErrorCode.Ok, $"{Held}: {held.Header.Error}, although session {session:x} is alive\n{log}\n{where}");
-            string[] names = await EnsembleLook.ChildrenAsync(look, Parent);
+            string[] names = await EnsembleInspector.ChildrenAsync(reader, Parent);
             Assert.True(
                 Enumerable.Range(0, _transactions.Count).Select(static i => $"{i:D8}").SequenceEqual(names, StringComparer.Ordinal),
                 $"{Parent} has {names.Length} children after {_transactions.Count} writes\n{where}");
-            List<ZnodeStat> stats = await EnsembleLook.StatsAsync(look, [.. names.Select(name => $"{Parent}/{name}"), Held]);
+            List<ZnodeStat> stats = await EnsembleInspector.StatsAsync(reader, [.. names.Select(name => $"{Parent}/{name}"), Held]);
             for (int i = 0; i < _transactions.Count; i++)
             {
                 if (_transactions[i] is { } zxid && zxid != stats[i].Czxid)
@@ -154,7 +154,7 @@ internal sealed class MigrationLoad : IAsyncDisposable
             {
                 try
                 {
-                    Znode created = await client.CreateAsync(path, EnsembleLook.DataOf(path), cancellationToken: CancellationToken.None);
+                    Znode created = await client.CreateAsync(path, EnsembleInspector.DataOf(path), cancellationToken: CancellationToken.None);
                     return created.Stat.Czxid;
                 }
                 catch (ZnodeExistsException) when (isRepeated)

@@ -26,15 +26,15 @@ public sealed class MigrationTests
             Template = StockConfiguration,
         };
         await using ProcessEnsemble ensemble = await ProcessEnsemble.StartAsync(options, Cancellation);
-        using (RawClient client = await EnsembleLook.ConnectAsync(ensemble.Members[0]))
-            await EnsembleLook.CreateManyAsync(client, Before, 100);
+        using (RawClient client = await EnsembleInspector.ConnectAsync(ensemble.Members[0]))
+            await EnsembleInspector.CreateManyAsync(client, Before, 100);
         List<string> before = await TreeAsync(ensemble.Members[0], Before);
 
         await using MigrationLoad load = await MigrationLoad.StartAsync(ensemble.ConnectionString);
         for (int pass = 1; pass <= passes; pass++)
         {
             await ExchangeAsync(ensemble, load, MemberKind.Current, emptied);
-            await EnsembleLook.ApacheOpensAllAsync(ensemble);
+            await EnsembleInspector.ApacheOpensAllAsync(ensemble);
             if (goesBack)
                 await ExchangeAsync(ensemble, load, MemberKind.Apache, emptied);
         }
@@ -67,8 +67,8 @@ public sealed class MigrationTests
 
     private static async Task<List<string>> TreeAsync(MemberProcess member, string root)
     {
-        using RawClient client = await EnsembleLook.ConnectAsync(member);
-        await EnsembleLook.SyncAsync(client);
-        return await EnsembleLook.TreeAsync(client, root);
+        using RawClient client = await EnsembleInspector.ConnectAsync(member);
+        await EnsembleInspector.SyncAsync(client);
+        return await EnsembleInspector.TreeAsync(client, root);
     }
 }

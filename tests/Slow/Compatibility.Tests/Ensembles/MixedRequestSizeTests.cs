@@ -22,8 +22,8 @@ public sealed class MixedRequestSizeTests
         first.Start();
         leader = await ensemble.ServesAsync(Cancellation);
         Assert.Equal(ErrorCode.BadArguments, await WriteLargeAsync(leader, "/rejected"));
-        using (RawClient client = await EnsembleLook.ConnectAsync(first))
-            await EnsembleLook.CreateAsync(client, "/apache");
+        using (RawClient client = await EnsembleInspector.ConnectAsync(first))
+            await EnsembleInspector.CreateAsync(client, "/apache");
 
         await first.KillAsync();
         first.Kind = MemberKind.Current;
@@ -69,9 +69,9 @@ public sealed class MixedRequestSizeTests
     /// <summary>Writes 3 MB, and checks that the same connection can still write afterward.</summary>
     private static async Task<ErrorCode> WriteLargeAsync(MemberProcess member, string path)
     {
-        using RawClient client = await EnsembleLook.ConnectAsync(member);
+        using RawClient client = await EnsembleInspector.ConnectAsync(member);
         RawReply reply = await client.CallAsync(OpCode.Create, new CreateRequest(path, new byte[3_000_000], Acl.Open, CreateMode.Persistent));
-        await EnsembleLook.CreateAsync(client, "/small", CreateMode.PersistentSequential);
+        await EnsembleInspector.CreateAsync(client, "/small", CreateMode.PersistentSequential);
         return reply.Header.Error;
     }
 

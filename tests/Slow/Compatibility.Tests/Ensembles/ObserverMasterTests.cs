@@ -29,20 +29,20 @@ public sealed class ObserverMasterTests
         MemberProcess observer = ensemble.Members[Observer - 1];
         MemberProcess master = await MasterBesideAsync(ensemble, observer, leader);
         Assert.NotEqual(leader, master);
-        Assert.Equal("1", await FigureAsync(master, "zk_synced_observers"));
-        Assert.Equal("0", await FigureAsync(leader, "zk_synced_observers"));
+        Assert.Equal("1", await MetricAsync(master, "zk_synced_observers"));
+        Assert.Equal("0", await MetricAsync(leader, "zk_synced_observers"));
 
-        RawClient client = await EnsembleLook.ConnectAsync(observer);
-        using RawClient atMaster = await EnsembleLook.ConnectAsync(master);
+        RawClient client = await EnsembleInspector.ConnectAsync(observer);
+        using RawClient atMaster = await EnsembleInspector.ConnectAsync(master);
         await WorksAsync(client, atMaster, "/first");
-        await EnsembleLook.CreateAsync(client, "/mine", CreateMode.Ephemeral);
+        await EnsembleInspector.CreateAsync(client, "/mine", CreateMode.Ephemeral);
         await KeepsSessionsAliveAsync(observer);
 
         await master.KillAsync();
 
         // An Apache observer reports the master ID -1 while it searches for a new observer master.
         await Eventually.HoldsAsync(
-            async () => await FigureOrNullAsync(observer, MasterId) is { } other and not "-1" && MemberOf(ensemble, other) != master,
+            async () => await MetricOrNullAsync(observer, MasterId) is { } other and not "-1" && MemberOf(ensemble, other) != master,
             ensemble.ToString);
         if (MemberKind.Apache == observing || MemberKind.Apache == voters)
         {
@@ -54,14 +54,14 @@ public sealed class ObserverMasterTests
             earlier.Dispose();
         }
 
-        using RawClient atLeader = await EnsembleLook.ConnectAsync(leader);
+        using RawClient atLeader = await EnsembleInspector.ConnectAsync(leader);
         await WorksAsync(client, atLeader, "/second");
-        Assert.Contains("mine", await EnsembleLook.ChildrenAsync(atLeader, "/"));
+        Assert.Contains("mine", await EnsembleInspector.ChildrenAsync(atLeader, "/"));
         client.Dispose();
 
         master.Start();
         await ensemble.ServesAsync(Cancellation);
-        Assert.True(await EnsembleLook.HaveOneTreeAsync(ensemble) > 0);
+        Assert.True(await EnsembleInspector.HaveOneTreeAsync(ensemble) > 0);
     }
 
     /// <summary>A Coordination follower relays between an Apache leader and an observer.</summary>
@@ -80,20 +80,20 @@ public sealed class ObserverMasterTests
         Assert.Equal(ensemble.Members[1], await ensemble.ServesAsync(Cancellation));
         MemberProcess observer = ensemble.Members[2];
         Assert.Equal(ensemble.Members[0], await MasterBesideAsync(ensemble, observer, ensemble.Members[1]));
-        using RawClient client = await EnsembleLook.ConnectAsync(observer);
-        using RawClient atLeader = await EnsembleLook.ConnectAsync(ensemble.Members[1]);
+        using RawClient client = await EnsembleInspector.ConnectAsync(observer);
+        using RawClient atLeader = await EnsembleInspector.ConnectAsync(ensemble.Members[1]);
         await WorksAsync(client, atLeader, "/first");
         await KeepsSessionsAliveAsync(observer);
         await MovesAsync(observer, ensemble.Members[0]);
 
         // The observer catches up from the follower's log or from a snapshot.
         await observer.KillAsync();
-        await EnsembleLook.CreateManyAsync(atLeader, "/meanwhile", 300);
+        await EnsembleInspector.CreateManyAsync(atLeader, "/meanwhile", 300);
         observer.Start();
-        using RawClient back = await EnsembleLook.ConnectAsync(observer);
-        await EnsembleLook.SyncAsync(back);
-        Assert.Equal(300, (await EnsembleLook.ChildrenAsync(back, "/meanwhile")).Length);
-        Assert.True(await EnsembleLook.HaveOneTreeAsync(ensemble) > 0);
+        using RawClient back = await EnsembleInspector.ConnectAsync(observer);
+        await EnsembleInspector.SyncAsync(back);
+        Assert.Equal(300, (await EnsembleInspector.ChildrenAsync(back, "/meanwhile")).Length);
+        Assert.True(await EnsembleInspector.HaveOneTreeAsync(ensemble) > 0);
     }
 
     /// <summary>
@@ -102,29 +102,29 @@ public sealed class ObserverMasterTests
     /// </summary>
     private static async Task MovesAsync(MemberProcess observer, MemberProcess master)
     {
-        using RawClient old = await EnsembleLook.ConnectAsync(observer);
-        await EnsembleLook.CreateAsync(old, "/moving");
+        using RawClient old = await EnsembleInspector.ConnectAsync(observer);
+        await EnsembleInspector.CreateAsync(old, "/moving");
         using RawClient moved = await RawClient.ConnectAsync(master.Endpoint, 40_000, old.Session.SessionId, old.Session.Password);
         Assert.Equal(old.Session.SessionId, moved.Session.SessionId);
         await old.SendAsync(OpCode.SetData, new SetDataRequest("/moving", [1], -1));
         Assert.Equal(ErrorCode.BadArguments, (await old.ReadReplyAsync())?.Header.Error);
-        Assert.Equal(0, (await EnsembleLook.StatsAsync(moved, ["/moving"]))[0].Version);
-        using RawClient other = await EnsembleLook.ConnectAsync(observer);
-        await EnsembleLook.CreateAsync(other, "/behind-it");
+        Assert.Equal(0, (await EnsembleInspector.StatsAsync(moved, ["/moving"]))[0].Version);
+        using RawClient other = await EnsembleInspector.ConnectAsync(observer);
+        await EnsembleInspector.CreateAsync(other, "/behind-it");
     }
 
-    private static async Task<string> FigureAsync(MemberProcess member, string key)
+    private static async Task<string> MetricAsync(MemberProcess member, string key)
     {
-        string? figure = await FigureOrNullAsync(member, key);
-        Assert.True(figure is not null, $"{member} has no {key}");
-        return figure;
+        string? metric = await MetricOrNullAsync(member, key);
+        Assert.True(metric is not null, $"{member} has no {key}");
+        return metric;
     }
 
     /// <summary>Returns a value from <c>mntr</c>, or null if the server is not serving or its role has no such value.</summary>
-    private static async Task<string?> FigureOrNullAsync(MemberProcess member, string key)
+    private static async Task<string?> MetricOrNullAsync(MemberProcess member, string key)
     {
-        string answer = await member.SendCommandAsync("mntr", Cancellation);
-        string? line = answer.Split('\n').FirstOrDefault(line => line.StartsWith($"{key}\t", StringComparison.Ordinal));
+        string response = await member.SendCommandAsync("mntr", Cancellation);
+        string? line = response.Split('\n').FirstOrDefault(line => line.StartsWith($"{key}\t", StringComparison.Ordinal));
 
         // Apache prints these values as decimals.
         return line is null
@@ -148,19 +148,19 @@ public sealed class ObserverMasterTests
     }
 
     private static async Task<MemberProcess> MasterOfAsync(ProcessEnsemble ensemble, MemberProcess observer) =>
-        MemberOf(ensemble, await FigureAsync(observer, MasterId));
+        MemberOf(ensemble, await MetricAsync(observer, MasterId));
 
     private static MemberProcess MemberOf(ProcessEnsemble ensemble, string id) => ensemble.Members[int.Parse(id, CultureInfo.InvariantCulture) - 1];
 
     private static async Task WorksAsync(RawClient atObserver, RawClient elsewhere, string path)
     {
-        await EnsembleLook.CreateManyAsync(atObserver, $"{path}-here", 200);
-        await EnsembleLook.CreateManyAsync(elsewhere, $"{path}-there", 200);
+        await EnsembleInspector.CreateManyAsync(atObserver, $"{path}-here", 200);
+        await EnsembleInspector.CreateManyAsync(elsewhere, $"{path}-there", 200);
         foreach (RawClient client in new[] { atObserver, elsewhere })
         {
-            await EnsembleLook.SyncAsync(client);
-            Assert.Equal(200, (await EnsembleLook.ChildrenAsync(client, $"{path}-here")).Length);
-            Assert.Equal(200, (await EnsembleLook.ChildrenAsync(client, $"{path}-there")).Length);
+            await EnsembleInspector.SyncAsync(client);
+            Assert.Equal(200, (await EnsembleInspector.ChildrenAsync(client, $"{path}-here")).Length);
+            Assert.Equal(200, (await EnsembleInspector.ChildrenAsync(client, $"{path}-there")).Length);
         }
     }
 
@@ -170,19 +170,19 @@ public sealed class ObserverMasterTests
     private static async Task KeepsSessionsAliveAsync(MemberProcess observer)
     {
         const int Timeout = 6000;
-        using RawClient lively = await EnsembleLook.ConnectAsync(observer, Timeout);
-        using RawClient silent = await EnsembleLook.ConnectAsync(observer, Timeout);
+        using RawClient active = await EnsembleInspector.ConnectAsync(observer, Timeout);
+        using RawClient silent = await EnsembleInspector.ConnectAsync(observer, Timeout);
 
         // The active session is older, so it would expire first if its pings did not reach the leader.
         Task<byte[]> end = silent.ReadToEndAsync();
         while (!end.IsCompleted)
         {
-            await lively.CallAsync(OpCode.Ping, default(EmptyRecord));
+            await active.CallAsync(OpCode.Ping, default(EmptyRecord));
             await Task.Delay(Timeout / 10, Cancellation);
         }
 
         Assert.Empty(await end);
-        await EnsembleLook.SyncAsync(lively);
-        Assert.Equal(ErrorCode.Ok, (await lively.CallAsync(OpCode.CloseSession, default(EmptyRecord))).Header.Error);
+        await EnsembleInspector.SyncAsync(active);
+        Assert.Equal(ErrorCode.Ok, (await active.CallAsync(OpCode.CloseSession, default(EmptyRecord))).Header.Error);
     }
 }

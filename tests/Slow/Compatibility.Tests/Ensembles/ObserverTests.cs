@@ -23,54 +23,54 @@ public sealed class ObserverTests
         MemberProcess leader = await ensemble.ServesAsync(Cancellation);
         Assert.NotEqual(observer, leader);
 
-        using RawClient atObserver = await EnsembleLook.ConnectAsync(observer);
-        using RawClient atLeader = await EnsembleLook.ConnectAsync(leader);
+        using RawClient atObserver = await EnsembleInspector.ConnectAsync(observer);
+        using RawClient atLeader = await EnsembleInspector.ConnectAsync(leader);
         Assert.Equal(3, atObserver.Session.SessionId >> 56);
-        await EnsembleLook.CreateManyAsync(atObserver, "/through-observer", 300);
-        await EnsembleLook.CreateManyAsync(atLeader, "/through-leader", 300);
-        await EnsembleLook.SyncAsync(atObserver);
-        await EnsembleLook.SyncAsync(atLeader);
+        await EnsembleInspector.CreateManyAsync(atObserver, "/through-observer", 300);
+        await EnsembleInspector.CreateManyAsync(atLeader, "/through-leader", 300);
+        await EnsembleInspector.SyncAsync(atObserver);
+        await EnsembleInspector.SyncAsync(atLeader);
         foreach (RawClient client in new[] { atObserver, atLeader })
         {
-            Assert.Equal(300, (await EnsembleLook.ChildrenAsync(client, "/through-observer")).Length);
-            Assert.Equal(300, (await EnsembleLook.ChildrenAsync(client, "/through-leader")).Length);
+            Assert.Equal(300, (await EnsembleInspector.ChildrenAsync(client, "/through-observer")).Length);
+            Assert.Equal(300, (await EnsembleInspector.ChildrenAsync(client, "/through-leader")).Length);
         }
 
         await KeepsSessionsAliveAsync(observer, leader, atLeader);
 
         // The observer catches up after it restarts, and rejoins after the leader restarts.
         await observer.KillAsync();
-        await EnsembleLook.CreateManyAsync(atLeader, "/meanwhile", 300);
+        await EnsembleInspector.CreateManyAsync(atLeader, "/meanwhile", 300);
         observer.Start();
-        using RawClient back = await EnsembleLook.ConnectAsync(observer);
-        await EnsembleLook.SyncAsync(back);
-        Assert.Equal(300, (await EnsembleLook.ChildrenAsync(back, "/meanwhile")).Length);
+        using RawClient back = await EnsembleInspector.ConnectAsync(observer);
+        await EnsembleInspector.SyncAsync(back);
+        Assert.Equal(300, (await EnsembleInspector.ChildrenAsync(back, "/meanwhile")).Length);
         await leader.KillAsync();
         leader.Start();
         await ensemble.ServesAsync(Cancellation);
-        using RawClient after = await EnsembleLook.ConnectAsync(observer);
-        await EnsembleLook.CreateManyAsync(after, "/after", 300);
-        Assert.True(await EnsembleLook.HaveOneTreeAsync(ensemble) > 0);
+        using RawClient after = await EnsembleInspector.ConnectAsync(observer);
+        await EnsembleInspector.CreateManyAsync(after, "/after", 300);
+        Assert.True(await EnsembleInspector.HaveOneTreeAsync(ensemble) > 0);
     }
 
     /// <summary>Session activity reaches the leader through the observer's ping replies. A silent session expires on all members.</summary>
     private static async Task KeepsSessionsAliveAsync(MemberProcess observer, MemberProcess leader, RawClient atLeader)
     {
         const int Timeout = 6000;
-        RawClient lively = await EnsembleLook.ConnectAsync(observer, Timeout);
-        using RawClient silent = await EnsembleLook.ConnectAsync(observer, Timeout);
-        await EnsembleLook.CreateAsync(lively, "/lively", CreateMode.Ephemeral);
-        await EnsembleLook.CreateAsync(silent, "/silent", CreateMode.Ephemeral);
+        RawClient active = await EnsembleInspector.ConnectAsync(observer, Timeout);
+        using RawClient silent = await EnsembleInspector.ConnectAsync(observer, Timeout);
+        await EnsembleInspector.CreateAsync(active, "/lively", CreateMode.Ephemeral);
+        await EnsembleInspector.CreateAsync(silent, "/silent", CreateMode.Ephemeral);
 
         // The active session is older, so it would expire first if its pings did not reach the leader.
         string[] children = [];
         await Eventually.HoldsAsync(
             async () =>
             {
-                await lively.CallAsync(OpCode.Ping, default(EmptyRecord));
+                await active.CallAsync(OpCode.Ping, default(EmptyRecord));
                 await Task.Delay(Timeout / 10, Cancellation);
-                await EnsembleLook.SyncAsync(atLeader);
-                children = await EnsembleLook.ChildrenAsync(atLeader, "/");
+                await EnsembleInspector.SyncAsync(atLeader);
+                children = await EnsembleInspector.ChildrenAsync(atLeader, "/");
                 return !children.Contains("silent");
             },
             observer.ToString);
@@ -78,11 +78,11 @@ public sealed class ObserverTests
         Assert.Empty(await silent.ReadToEndAsync());
 
         // After a session has moved away from the observer, its old connection can no longer write.
-        using RawClient moved = await RawClient.ConnectAsync(leader.Endpoint, Timeout, lively.Session.SessionId, lively.Session.Password);
-        Assert.Equal(lively.Session.SessionId, moved.Session.SessionId);
-        await lively.SendAsync(OpCode.SetData, new SetDataRequest("/lively", [1], -1));
-        Assert.Empty(await lively.ReadToEndAsync());
-        lively.Dispose();
+        using RawClient moved = await RawClient.ConnectAsync(leader.Endpoint, Timeout, active.Session.SessionId, active.Session.Password);
+        Assert.Equal(active.Session.SessionId, moved.Session.SessionId);
+        await active.SendAsync(OpCode.SetData, new SetDataRequest("/lively", [1], -1));
+        Assert.Empty(await active.ReadToEndAsync());
+        active.Dispose();
         Assert.Equal(ErrorCode.Ok, (await moved.CallAsync(OpCode.CloseSession, default(EmptyRecord))).Header.Error);
     }
 }

@@ -44,7 +44,7 @@ public sealed class OneWayCutTests
         await using ProcessEnsemble ensemble = await StartAsync(network, syncLimit: 20);
         MemberProcess leader = await ensemble.ServesAsync(Cancellation);
         MemberProcess[] followers = [.. ensemble.Members.Where(member => member != leader)];
-        using RawClient client = await EnsembleLook.ConnectAsync(followers[1]);
+        using RawClient client = await EnsembleInspector.ConnectAsync(followers[1]);
         foreach (bool isHeard in (bool[])[false, true])
         {
             await (isHeard ? network.SilenceAsync(leader.Id, by: followers[0].Id) : network.SilenceAsync(followers[0].Id, by: leader.Id));
@@ -53,7 +53,7 @@ public sealed class OneWayCutTests
             // The follower keeps calling for an election, and the other members receive its votes.
             for (int i = 0; i < 20; i++)
             {
-                await EnsembleLook.CreateAsync(client, $"/heard-{isHeard}-{i}");
+                await EnsembleInspector.CreateAsync(client, $"/heard-{isHeard}-{i}");
                 await Task.Delay(100, Cancellation);
             }
 

@@ -12,18 +12,18 @@ public sealed class ProcessEnsembleTests
         await using ProcessEnsemble ensemble = await ProcessEnsemble.StartAsync(new(), TestContext.Current.CancellationToken);
         List<RawClient> clients = [];
         foreach (MemberProcess member in ensemble.Members)
-            clients.Add(await EnsembleLook.ConnectAsync(member));
+            clients.Add(await EnsembleInspector.ConnectAsync(member));
         for (int i = 0; i < clients.Count; i++)
-            await EnsembleLook.CreateManyAsync(clients[i], $"/from-{i}", 500);
+            await EnsembleInspector.CreateManyAsync(clients[i], $"/from-{i}", 500);
 
         foreach (RawClient client in clients)
         {
-            await EnsembleLook.SyncAsync(client);
+            await EnsembleInspector.SyncAsync(client);
             for (int i = 0; i < clients.Count; i++)
-                Assert.Equal(500, (await EnsembleLook.ChildrenAsync(client, $"/from-{i}")).Length);
+                Assert.Equal(500, (await EnsembleInspector.ChildrenAsync(client, $"/from-{i}")).Length);
         }
 
-        Assert.True(await EnsembleLook.HaveOneTreeAsync(ensemble) > 0);
+        Assert.True(await EnsembleInspector.HaveOneTreeAsync(ensemble) > 0);
         clients.ForEach(static client => client.Dispose());
     }
 
@@ -78,12 +78,12 @@ public sealed class ProcessEnsembleTests
             // With equal weights, this member would be elected, because it has the highest ID.
             MemberProcess leader = await ensemble.ServesAsync(TestContext.Current.CancellationToken);
             Assert.NotEqual(weightless, leader);
-            using (RawClient client = await EnsembleLook.ConnectAsync(weightless))
-                await EnsembleLook.CreateAsync(client, $"/with-{round}");
+            using (RawClient client = await EnsembleInspector.ConnectAsync(weightless))
+                await EnsembleInspector.CreateAsync(client, $"/with-{round}");
 
             await weightless.KillAsync();
-            using (RawClient client = await EnsembleLook.ConnectAsync(leader))
-                await EnsembleLook.CreateAsync(client, $"/without-{round}");
+            using (RawClient client = await EnsembleInspector.ConnectAsync(leader))
+                await EnsembleInspector.CreateAsync(client, $"/without-{round}");
             weightless.Start();
             await ensemble.ServesAsync(TestContext.Current.CancellationToken);
 

@@ -24,8 +24,8 @@ public sealed class ReadOnlyClientTests
         Assert.Equal(SessionState.ConnectedReadOnly, client.State);
         SessionInfo session = client.Session;
         Assert.Equal("data"u8.ToArray(), (await client.TryGetAsync("/a", Cancellation))!.Data.ToArray());
-        CoordinationException refusal = await Assert.ThrowsAsync<CoordinationException>(async () => await client.SetAsync("/a", default, null, Cancellation));
-        Assert.Equal(ErrorCode.NotReadOnly, refusal.Code);
+        CoordinationException rejection = await Assert.ThrowsAsync<CoordinationException>(async () => await client.SetAsync("/a", default, null, Cancellation));
+        Assert.Equal(ErrorCode.NotReadOnly, rejection.Code);
         Assert.False(session.Lost.IsCancellationRequested);
 
         // A client that does not allow read-only mode cannot connect.
@@ -124,10 +124,10 @@ public sealed class ReadOnlyClientTests
     {
         MemberProcess leader = await ensemble.ServesAsync(Cancellation);
         MemberProcess alone = ensemble.Members.First(member => member != leader);
-        using (RawClient client = await EnsembleLook.ConnectAsync(alone))
+        using (RawClient client = await EnsembleInspector.ConnectAsync(alone))
             await client.CallAsync(OpCode.Create, new CreateRequest("/a", "data"u8.ToArray(), Acl.Open, CreateMode.Persistent));
         foreach (MemberProcess member in ensemble.Members.Where(member => member != alone))
             await member.KillAsync();
-        await SessionScript.AnswersAsync(alone, "isro", "ro");
+        await SessionScript.AssertResponseAsync(alone, "isro", "ro");
     }
 }

@@ -29,11 +29,11 @@ public sealed class ReconfigurationTests
         // The leader is removed, designates a successor, and follows without a vote. The request goes to a Coordination member, because a
         // designated Apache server disconnects its clients, sometimes before it responds.
         MemberProcess asked = ensemble.Members.First(member => member != old && member.Kind == MemberKind.Current);
-        string said = await SendCommandAsync(asked, "reconfig", "-remove", $"{old.Id}");
-        Assert.True(said.Contains("Committed new configuration", StringComparison.Ordinal), $"{said}\n{ensemble}");
+        string output = await SendCommandAsync(asked, "reconfig", "-remove", $"{old.Id}");
+        Assert.True(output.Contains("Committed new configuration", StringComparison.Ordinal), $"{output}\n{ensemble}");
         await NextAsync(seen, ensemble);
         Assert.Null(seen.Current.Find(old.Id));
-        Assert.Contains($"version={seen.Current.Version:x}", said, StringComparison.Ordinal);
+        Assert.Contains($"version={seen.Current.Version:x}", output, StringComparison.Ordinal);
         MemberProcess next = await ensemble.ServesAsync(Cancellation);
         Assert.NotEqual(old.Id, next.Id);
         await WriteAsync(client, "/without");
@@ -99,9 +99,9 @@ public sealed class ReconfigurationTests
         await using ProcessEnsemble ensemble = await StartAsync("oooo");
         await using CoordinationClient administrator = new(new CoordinationOptions { ConnectionString = ensemble.ConnectionString });
         await ChangeAsync(administrator, new Reconfiguration { Leaving = [3, 4] }, static whole => whole.Members.Count == 2);
-        string told = $"{ensemble.Members[0].ConnectionString},{ensemble.Members[1].ConnectionString}";
-        await using CoordinationClient follower = new(new CoordinationOptions { ConnectionString = told, FollowEnsemble = true });
-        await using CoordinationClient other = new(new CoordinationOptions { ConnectionString = told, OperationTimeout = TimeSpan.FromSeconds(3) });
+        string reported = $"{ensemble.Members[0].ConnectionString},{ensemble.Members[1].ConnectionString}";
+        await using CoordinationClient follower = new(new CoordinationOptions { ConnectionString = reported, FollowEnsemble = true });
+        await using CoordinationClient other = new(new CoordinationOptions { ConnectionString = reported, OperationTimeout = TimeSpan.FromSeconds(3) });
         await other.ConnectAsync(Cancellation);
         long session = (await follower.ConnectAsync(Cancellation)).Id;
         await using IAsyncEnumerator<QuorumConfiguration> seen = follower.WatchConfigAsync(Cancellation).GetAsyncEnumerator(Cancellation);
@@ -213,8 +213,8 @@ public sealed class ReconfigurationTests
         }
     }
 
-    private static bool IsTooEarly(CoordinationException refusal) =>
-        refusal is ConnectionUnavailableException || refusal.Code == ErrorCode.NewConfigNoQuorum;
+    private static bool IsTooEarly(CoordinationException rejection) =>
+        rejection is ConnectionUnavailableException || rejection.Code == ErrorCode.NewConfigNoQuorum;
 
     /// <summary>Creates a znode, and retries through a change of leader.</summary>
     internal static async Task WriteAsync(CoordinationClient client, ZnodePath path)

@@ -74,12 +74,12 @@ public sealed class ReconfigurationUnderLoadTests
     {
         // An Apache server disconnects its clients during a change, sometimes before it responds.
         MemberProcess asked = ensemble.Members.First(member => member != old && member.Kind == MemberKind.Current);
-        string said;
+        string output;
         long started = Stopwatch.GetTimestamp();
         do
-            said = await ReconfigurationTests.SendCommandAsync(asked, ["reconfig", .. words]);
-        while (said.Contains("No quorum of new config", StringComparison.Ordinal) && Stopwatch.GetElapsedTime(started) < Hang.Limit);
-        Assert.True(said.Contains("Committed new configuration", StringComparison.Ordinal), $"{string.Join(' ', words)}: {said}\n{ensemble}");
+            output = await ReconfigurationTests.SendCommandAsync(asked, ["reconfig", .. words]);
+        while (output.Contains("No quorum of new config", StringComparison.Ordinal) && Stopwatch.GetElapsedTime(started) < Hang.Limit);
+        Assert.True(output.Contains("Committed new configuration", StringComparison.Ordinal), $"{string.Join(' ', words)}: {output}\n{ensemble}");
     }
 
     private static IEnumerable<QuorumMember> Others(ProcessEnsemble ensemble, MemberProcess one) =>

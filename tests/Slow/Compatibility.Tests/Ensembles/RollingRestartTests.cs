@@ -8,12 +8,12 @@ namespace Coordination.Compatibility.Tests.Ensembles;
 public sealed class RollingRestartTests
 {
     private const int Clients = 3;
-    private const string HandedOver = "): transferring leadership to";
+    private const string TransferMessage = "): transferring leadership to";
 
     /// <summary>
     /// A leader stops without transferring leadership if its successor needs more than a tick to catch up, as can happen on a busy machine.
     /// </summary>
-    private static readonly int TriesToHandOver = TestScale.Of(quick: 3, middle: 3, full: 1);
+    private static readonly int TransferAttempts = TestScale.Of(quick: 3, middle: 3, full: 1);
 
     [Fact]
     public async Task A_rolling_restart_transfers_leadership_and_every_session_keeps_writing()
@@ -43,10 +43,10 @@ public sealed class RollingRestartTests
                 await RestartAsync(ensemble, follower, writes);
 
             // The length of the pause in writes is measured by `bench ensemble`.
-            string said = "";
-            for (int tries = 0; tries < TriesToHandOver && !said.Contains(HandedOver, StringComparison.Ordinal); tries++)
-                said = await RestartAsync(ensemble, await ensemble.ServesAsync(TestContext.Current.CancellationToken), writes);
-            Assert.Contains(HandedOver, said, StringComparison.Ordinal);
+            string output = "";
+            for (int tries = 0; tries < TransferAttempts && !output.Contains(TransferMessage, StringComparison.Ordinal); tries++)
+                output = await RestartAsync(ensemble, await ensemble.ServesAsync(TestContext.Current.CancellationToken), writes);
+            Assert.Contains(TransferMessage, output, StringComparison.Ordinal);
         }
 
         await enough.CancelAsync();
@@ -61,12 +61,12 @@ public sealed class RollingRestartTests
     private static async Task<string> RestartAsync(ProcessEnsemble ensemble, MemberProcess member, long[] writes)
     {
         Assert.True(await member.StopAsync(), member.ToString());
-        string said = member.ToString();
+        string output = member.ToString();
         long[] before = [.. writes];
         member.Start();
         await ensemble.ServesAsync(TestContext.Current.CancellationToken);
         await Eventually.HoldsAsync(() => writes.Zip(before).All(static count => count.First > count.Second + 1), ensemble.ToString);
-        return said;
+        return output;
     }
 
     private static async Task WriteAsync(CoordinationClient client, ZnodePath path, Action written, CancellationToken enough)

@@ -39,9 +39,9 @@ public sealed class SecureEnsembleTests : IDisposable
 
         foreach (MemberProcess member in ensemble.Members)
         {
-            string said = string.Join('\n', member.Process.Output, member.Process.Error, await member.SendCommandAsync("conf"), await member.SendCommandAsync("envi"));
-            Assert.Contains("TLS is required and SASL is required", said, StringComparison.Ordinal);
-            Assert.DoesNotContain(MemberCredentials.Secret, said, StringComparison.Ordinal);
+            string output = string.Join('\n', member.Process.Output, member.Process.Error, await member.SendCommandAsync("conf"), await member.SendCommandAsync("envi"));
+            Assert.Contains("TLS is required and SASL is required", output, StringComparison.Ordinal);
+            Assert.DoesNotContain(MemberCredentials.Secret, output, StringComparison.Ordinal);
         }
 
         // One member is rolled back, so that an Apache follower joins a Coordination leader.
@@ -107,18 +107,18 @@ public sealed class SecureEnsembleTests : IDisposable
         _credentials.Configure(observer, round: 3, $"ssl.quorum.keyStore.location={_credentials.KeyStoreOf(first)}");
         observer.Start();
         await ensemble.ServesAsync([.. ensemble.Members.Take(2)], Cancellation);
-        using RawClient writer = await EnsembleLook.ConnectAsync(first);
-        await EnsembleLook.CreateManyAsync(writer, "/many", 2000);
-        List<string> expected = await EnsembleLook.TreeAsync(writer, "/many");
+        using RawClient writer = await EnsembleInspector.ConnectAsync(first);
+        await EnsembleInspector.CreateManyAsync(writer, "/many", 2000);
+        List<string> expected = await EnsembleInspector.TreeAsync(writer, "/many");
         await LogsAsync(first, "does not contain the host of server 3");
         Assert.Null(await observer.ModeAsync(Cancellation));
 
         await observer.KillAsync();
         _credentials.Configure(observer, round: 3);
         observer.Start();
-        using RawClient reader = await EnsembleLook.ConnectAsync(observer);
-        await EnsembleLook.SyncAsync(reader);
-        Assert.Equal(expected, await EnsembleLook.TreeAsync(reader, "/many"));
+        using RawClient reader = await EnsembleInspector.ConnectAsync(observer);
+        await EnsembleInspector.SyncAsync(reader);
+        Assert.Equal(expected, await EnsembleInspector.TreeAsync(reader, "/many"));
     }
 
     private static async Task RestartAsync(ProcessEnsemble ensemble, MemberProcess member, MigrationLoad load, Action change)
@@ -167,8 +167,8 @@ public sealed class SecureEnsembleTests : IDisposable
     private static async Task AssertOperableAsync(MemberProcess member, int adminPort)
     {
         string path = $"/audited-{member.Kind}-{member.Id}";
-        using (RawClient client = await EnsembleLook.ConnectAsync(member))
-            await EnsembleLook.CreateAsync(client, path);
+        using (RawClient client = await EnsembleInspector.ConnectAsync(member))
+            await EnsembleInspector.CreateAsync(client, path);
         await LogsAsync(member, $"operation=create\tznode={path}\tznode_type=persistent\tresult=success");
 
         // Coordination opens the AdminServer's port after the client port, so a member can serve before that.

@@ -94,7 +94,7 @@ internal sealed class SessionScript(ProcessEnsemble ensemble) : IDisposable
     public async Task AwaitEndAsync(string what, RawClient client) => Note($"{what}: {(await client.ReadToEndAsync()).Length} bytes, then closed");
 
     /// <summary>Waits until a member's response to a four-letter command contains a text.</summary>
-    public static Task AnswersAsync(MemberProcess member, string word, string answer) => Eventually.HoldsAsync(
+    public static Task AssertResponseAsync(MemberProcess member, string word, string answer) => Eventually.HoldsAsync(
         async () =>
         {
             try

@@ -26,31 +26,31 @@ public sealed class SessionScriptTests
     {
         // With equal histories, the member with the highest ID leads. The script uses the first member as its follower.
         List<string> mixed = await RunAsync([first, first, last], LocalSessionsAsync, upgrades: true);
-        List<string> ours = await RunAsync([MemberKind.Current, MemberKind.Current, MemberKind.Current], LocalSessionsAsync, upgrades: true);
-        Assert.Equal(string.Join('\n', ours), string.Join('\n', mixed));
+        List<string> coordination = await RunAsync([MemberKind.Current, MemberKind.Current, MemberKind.Current], LocalSessionsAsync, upgrades: true);
+        Assert.Equal(string.Join('\n', coordination), string.Join('\n', mixed));
     }
 
     [Fact]
     public async Task A_read_only_member_responds_as_in_Apache()
     {
-        (List<string> theirs, List<string> ours) = await RunBothAsync(ReadOnlyAsync, upgrades: true);
-        int chosen = theirs.FindIndex(static line => line.StartsWith(Unheard, StringComparison.Ordinal));
-        Assert.StartsWith(Unheard + ": timeout 0, no session", theirs[chosen], StringComparison.Ordinal);
-        Assert.Equal(Unheard + ": closed", ours[chosen]);
+        (List<string> apache, List<string> coordination) = await RunBothAsync(ReadOnlyAsync, upgrades: true);
+        int chosen = apache.FindIndex(static line => line.StartsWith(Unheard, StringComparison.Ordinal));
+        Assert.StartsWith(Unheard + ": timeout 0, no session", apache[chosen], StringComparison.Ordinal);
+        Assert.Equal(Unheard + ": closed", coordination[chosen]);
 
-        theirs.RemoveAt(chosen);
-        ours.RemoveAt(chosen);
-        Assert.Equal(string.Join('\n', theirs), string.Join('\n', ours));
+        apache.RemoveAt(chosen);
+        coordination.RemoveAt(chosen);
+        Assert.Equal(string.Join('\n', apache), string.Join('\n', coordination));
     }
 
     private static async Task CompareAsync(Func<ProcessEnsemble, SessionScript, Task> run, bool upgrades)
     {
-        (List<string> theirs, List<string> ours) = await RunBothAsync(run, upgrades);
-        Assert.Equal(string.Join('\n', theirs), string.Join('\n', ours));
-        Assert.NotEmpty(theirs);
+        (List<string> apache, List<string> coordination) = await RunBothAsync(run, upgrades);
+        Assert.Equal(string.Join('\n', apache), string.Join('\n', coordination));
+        Assert.NotEmpty(apache);
     }
 
-    private static async Task<(List<string> Theirs, List<string> Ours)> RunBothAsync(Func<ProcessEnsemble, SessionScript, Task> run, bool upgrades) =>
+    private static async Task<(List<string> Apache, List<string> Coordination)> RunBothAsync(Func<ProcessEnsemble, SessionScript, Task> run, bool upgrades) =>
         (await RunAsync([MemberKind.Apache, MemberKind.Apache, MemberKind.Apache], run, upgrades),
             await RunAsync([MemberKind.Current, MemberKind.Current, MemberKind.Current], run, upgrades));
 
@@ -123,12 +123,12 @@ public sealed class SessionScriptTests
         RawClient owner = await script.ConnectAsync("owner", alone);
         await script.SendCommandAsync(owner, OpCode.Create, Create("/e", CreateMode.Ephemeral));
         await script.SendCommandAsync(owner, OpCode.Create, Create("/a", CreateMode.Persistent));
-        RawClient stranger = await script.ConnectAsync("stranger", other);
+        RawClient outsider = await script.ConnectAsync("stranger", other);
         script.Note($"isro {await alone.SendCommandAsync("isro")}");
         await leader.KillAsync();
         await other.KillAsync();
         await script.AwaitEndAsync("owner", owner);
-        await SessionScript.AnswersAsync(alone, "isro", "ro");
+        await SessionScript.AssertResponseAsync(alone, "isro", "ro");
         string[] lines = (await alone.SendCommandAsync("srvr")).Split('\n');
         script.Note(string.Join(", ", lines.Where(static line => line.StartsWith("READ", StringComparison.Ordinal) || line.StartsWith("Mode", StringComparison.Ordinal))));
 
@@ -137,7 +137,7 @@ public sealed class SessionScriptTests
         await script.ConnectAsync("a client with a newer zxid", alone, readOnly: true, seen: long.MaxValue);
         await script.ConnectAsync("owner", alone, owner, readOnly: true);
         await script.ConnectAsync("owner, wrong password", alone, owner, readOnly: true, password: new byte[16]);
-        await script.ConnectAsync(Unheard, alone, stranger, readOnly: true);
+        await script.ConnectAsync(Unheard, alone, outsider, readOnly: true);
         RawClient reader = await script.ConnectAsync("reader", alone, readOnly: true);
         await ReadAndWriteAsync(script, reader);
         RawClient again = await script.ConnectAsync("reader, again", alone, reader, readOnly: true);
@@ -153,7 +153,7 @@ public sealed class SessionScriptTests
         leader.Start();
         other.Start();
         await script.AwaitEndAsync("last", last);
-        await SessionScript.AnswersAsync(alone, "isro", "rw");
+        await SessionScript.AssertResponseAsync(alone, "isro", "rw");
         await script.ConnectAsync("last, again", alone, last, readOnly: true);
         RawClient back = await script.ConnectAsync("owner, again", alone, owner, readOnly: true);
         await script.SendCommandAsync(back, OpCode.Exists, new ExistsRequest("/e", false));

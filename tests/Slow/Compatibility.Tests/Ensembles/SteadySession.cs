@@ -10,7 +10,7 @@ namespace Coordination.Compatibility.Tests.Ensembles;
 /// </summary>
 internal sealed class SteadySession(ProcessEnsemble ensemble, int timeout) : IDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan ResponseTimeout = TimeSpan.FromSeconds(3);
     private RawClient? _client;
     private static int _created;
 
@@ -40,7 +40,7 @@ internal sealed class SteadySession(ProcessEnsemble ensemble, int timeout) : IDi
         try
         {
             int xid = await client.SendAsync(operation, request);
-            return await AnswerAsync(client, xid);
+            return await ReadResponseAsync(client, xid);
         }
         catch (Exception e) when (IsLoss(e))
         {
@@ -134,14 +134,14 @@ internal sealed class SteadySession(ProcessEnsemble ensemble, int timeout) : IDi
             {
                 if (!member.IsRunning || member.IsPaused)
                     throw new IOException("The member is not running.");
-                client = await RawClient.DialAsync(member.Endpoint).WaitAsync(Patience);
-                ConnectResponse session = await client.HandshakeAsync(new ConnectRequest(0, LastSeen, timeout, Id, Password, false)).WaitAsync(Patience);
+                client = await RawClient.DialAsync(member.Endpoint).WaitAsync(ResponseTimeout);
+                ConnectResponse session = await client.HandshakeAsync(new ConnectRequest(0, LastSeen, timeout, Id, Password, false)).WaitAsync(ResponseTimeout);
                 if (session.SessionId == 0)
                     throw new SessionEndedException($"Session 0x{Id:x} has ended at server {member.Id}.\n{ensemble}");
 
                 (Id, Password) = (session.SessionId, session.Password!);
                 if (Watches?.Invoke() is { } watches)
-                    await AnswerAsync(client, await client.SendAsync(OpCode.SetWatches, watches with { RelativeZxid = LastSeen }));
+                    await ReadResponseAsync(client, await client.SendAsync(OpCode.SetWatches, watches with { RelativeZxid = LastSeen }));
                 return _client = client;
             }
             catch (Exception e) when (IsLoss(e))
@@ -152,11 +152,11 @@ internal sealed class SteadySession(ProcessEnsemble ensemble, int timeout) : IDi
         }
     }
 
-    private async Task<RawReply> AnswerAsync(RawClient client, int xid)
+    private async Task<RawReply> ReadResponseAsync(RawClient client, int xid)
     {
         while (true)
         {
-            RawReply reply = await client.ReadReplyAsync().WaitAsync(Patience)
+            RawReply reply = await client.ReadReplyAsync().WaitAsync(ResponseTimeout)
                 ?? throw new IOException("The server closed the connection.");
             if (reply.Header.Zxid > LastSeen)
                 LastSeen = reply.Header.Zxid;

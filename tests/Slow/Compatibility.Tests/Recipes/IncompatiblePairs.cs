@@ -13,103 +13,103 @@ internal static class IncompatiblePairs
     /// <summary>
     /// One entry per row of the documented table. Each demonstrates the failure on its own path. Peer 0 is Curator and peer 1 is kazoo.
     /// </summary>
-    public static IReadOnlyDictionary<string, Func<RecipeScene, string, Task>> All { get; } =
-        new Dictionary<string, Func<RecipeScene, string, Task>>(StringComparer.Ordinal)
+    public static IReadOnlyDictionary<string, Func<MixedRecipeFixture, string, Task>> All { get; } =
+        new Dictionary<string, Func<MixedRecipeFixture, string, Task>>(StringComparer.Ordinal)
         {
-            ["kazoo's `Lock`; our lock or Curator's"] = static async (scene, path) =>
+            ["kazoo's `Lock`; our lock or Curator's"] = static async (fixture, path) =>
             {
-                await using IDistributedLockHandle held = await scene.Client.CreateLock(path).AcquireAsync();
-                Assert.Equal("True", await scene[1].SendCommandAsync($"lock-try {path}"));
+                await using IDistributedLockHandle held = await fixture.Client.CreateLock(path).AcquireAsync();
+                Assert.Equal("True", await fixture[1].SendCommandAsync($"lock-try {path}"));
                 Assert.True(await held.ConfirmAsync());
             },
-            ["kazoo's `Lock` with `extra_lock_patterns=[\"lock-\"]`; our lock or Curator's"] = static async (scene, path) =>
+            ["kazoo's `Lock` with `extra_lock_patterns=[\"lock-\"]`; our lock or Curator's"] = static async (fixture, path) =>
             {
-                Assert.Equal("True", await scene[1].SendCommandAsync($"patient-lock-try {path}"));
+                Assert.Equal("True", await fixture[1].SendCommandAsync($"patient-lock-try {path}"));
                 foreach (ContenderNaming naming in (ContenderNaming[])[ContenderNaming.Curator, ContenderNaming.Medallion])
                 {
-                    await using IDistributedLockHandle held = await scene.Client.CreateLock(path, new() { Naming = naming }).AcquireAsync(Hang.Limit);
+                    await using IDistributedLockHandle held = await fixture.Client.CreateLock(path, new() { Naming = naming }).AcquireAsync(Hang.Limit);
                     Assert.True(await held.ConfirmAsync());
                 }
             },
-            ["ZooKeeper's own `WriteLock`, also that of ZooKeeperNetEx; our lock or Curator's"] = static async (scene, path) =>
+            ["ZooKeeper's own `WriteLock`, also that of ZooKeeperNetEx; our lock or Curator's"] = static async (fixture, path) =>
             {
-                Assert.Equal("true", await scene[0].SendCommandAsync($"write-lock-try {path}"));
-                await using IDistributedLockHandle held = await scene.Client.CreateLock(path).AcquireAsync(Hang.Limit);
+                Assert.Equal("true", await fixture[0].SendCommandAsync($"write-lock-try {path}"));
+                await using IDistributedLockHandle held = await fixture.Client.CreateLock(path).AcquireAsync(Hang.Limit);
                 Assert.True(await held.ConfirmAsync());
             },
-            ["our lock with `ContenderNaming.Kazoo`; Curator's"] = static async (scene, path) =>
+            ["our lock with `ContenderNaming.Kazoo`; Curator's"] = static async (fixture, path) =>
             {
-                await using IDistributedLockHandle held = await scene.Client.CreateLock(path, new() { Naming = ContenderNaming.Kazoo }).AcquireAsync();
-                Assert.Equal("true", await scene[0].SendCommandAsync($"mutex-try {path}"));
+                await using IDistributedLockHandle held = await fixture.Client.CreateLock(path, new() { Naming = ContenderNaming.Kazoo }).AcquireAsync();
+                Assert.Equal("true", await fixture[0].SendCommandAsync($"mutex-try {path}"));
                 Assert.True(await held.ConfirmAsync());
             },
             ["our reader-writer lock with `ContenderNaming.Kazoo`; kazoo's `ReadLock`"] = WaitForEachOtherAsync,
-            ["kazoo's `Semaphore`; our semaphore or Curator's"] = static async (scene, path) =>
+            ["kazoo's `Semaphore`; our semaphore or Curator's"] = static async (fixture, path) =>
             {
-                await using (await scene.Client.CreateSemaphore(path, 1).AcquireAsync())
+                await using (await fixture.Client.CreateSemaphore(path, 1).AcquireAsync())
                 {
                     // Even after the release, kazoo counts the semaphore's two parent znodes as holders.
                 }
 
-                Assert.Equal("False", await scene[1].SendCommandAsync($"semaphore-try {path}"));
+                Assert.Equal("False", await fixture[1].SendCommandAsync($"semaphore-try {path}"));
             },
-            ["kazoo's `Election`; our latch or Curator's"] = static async (scene, path) =>
+            ["kazoo's `Election`; our latch or Curator's"] = static async (fixture, path) =>
             {
-                await using ILeaderLatch latch = scene.Client.CreateLeaderLatch(path);
+                await using ILeaderLatch latch = fixture.Client.CreateLeaderLatch(path);
                 await using LeaderTerm term = await latch.WaitForLeadershipAsync();
-                Assert.Equal("led", await scene[1].SendCommandAsync($"election-run {path}"));
+                Assert.Equal("led", await fixture[1].SendCommandAsync($"election-run {path}"));
                 Assert.True(await term.ConfirmAsync());
             },
-            ["a latch; a selector"] = static async (scene, path) =>
+            ["a latch; a selector"] = static async (fixture, path) =>
             {
-                await using ILeaderLatch latch = scene.Client.CreateLeaderLatch(path, new LeaderLatchOptions { Layout = ElectionLayout.Latch });
-                await using ILeaderLatch selector = scene.Client.CreateLeaderLatch(path, new LeaderLatchOptions { Layout = ElectionLayout.Selector });
+                await using ILeaderLatch latch = fixture.Client.CreateLeaderLatch(path, new LeaderLatchOptions { Layout = ElectionLayout.Latch });
+                await using ILeaderLatch selector = fixture.Client.CreateLeaderLatch(path, new LeaderLatchOptions { Layout = ElectionLayout.Selector });
                 await using LeaderTerm one = await latch.WaitForLeadershipAsync();
                 await using LeaderTerm other = await selector.WaitForLeadershipAsync();
                 Assert.True(await one.ConfirmAsync() && await other.ConfirmAsync());
             },
             ["Curator 5.4's writer that goes on as a reader; any writer"] = WriteBesideReaderAsync,
-            ["kazoo's `Counter` with `support_curator`, created first; Curator's `SharedCount`"] = static async (scene, path) =>
+            ["kazoo's `Counter` with `support_curator`, created first; Curator's `SharedCount`"] = static async (fixture, path) =>
             {
-                Assert.Equal("0", await scene[1].SendCommandAsync($"count-look {path}"));
-                Assert.Contains("Exception", await scene[0].SendCommandAsync($"count-add {path} 1"), StringComparison.Ordinal);
-                Assert.Equal(0, await scene.Client.CreateCounter(path, CounterLayout.Int32).GetAsync());
+                Assert.Equal("0", await fixture[1].SendCommandAsync($"count-look {path}"));
+                Assert.Contains("Exception", await fixture[0].SendCommandAsync($"count-add {path} 1"), StringComparison.Ordinal);
+                Assert.Equal(0, await fixture.Client.CreateCounter(path, CounterLayout.Int32).GetAsync());
             },
-            ["kazoo's `Counter` without `support_curator`; any other counter"] = static async (scene, path) =>
+            ["kazoo's `Counter` without `support_curator`; any other counter"] = static async (fixture, path) =>
             {
-                Assert.Equal("7", await scene[1].SendCommandAsync($"text-add {path} 7"));
-                await Assert.ThrowsAsync<UnreadableValueException>(async () => await scene.Client.CreateCounter(path, CounterLayout.Int32).GetAsync());
+                Assert.Equal("7", await fixture[1].SendCommandAsync($"text-add {path} 7"));
+                await Assert.ThrowsAsync<UnreadableValueException>(async () => await fixture.Client.CreateCounter(path, CounterLayout.Int32).GetAsync());
             },
-            ["a count of four bytes; one of eight"] = static async (scene, path) =>
+            ["a count of four bytes; one of eight"] = static async (fixture, path) =>
             {
-                await scene.Client.CreateCounter(path, CounterLayout.Int32).SetAsync(7);
-                await Assert.ThrowsAsync<UnreadableValueException>(async () => await scene.Client.CreateCounter(path).GetAsync());
-                Assert.Contains("Exception", await scene[0].SendCommandAsync($"long-add {path} 1"), StringComparison.Ordinal);
+                await fixture.Client.CreateCounter(path, CounterLayout.Int32).SetAsync(7);
+                await Assert.ThrowsAsync<UnreadableValueException>(async () => await fixture.Client.CreateCounter(path).GetAsync());
+                Assert.Contains("Exception", await fixture[0].SendCommandAsync($"long-add {path} 1"), StringComparison.Ordinal);
             },
-            ["kazoo's `Party`; our group or Curator's `GroupMember`"] = static async (scene, path) =>
+            ["kazoo's `Party`; our group or Curator's `GroupMember`"] = static async (fixture, path) =>
             {
-                await using IPersistentNode member = scene.Client.CreateGroup(path).Join("dotnet");
+                await using IPersistentNode member = fixture.Client.CreateGroup(path).Join("dotnet");
                 await member.WaitUntilPresentAsync();
-                Assert.Equal("kazoo", await scene[1].SendCommandAsync($"party-join {path}"));
-                Assert.Equal(2, (await scene.Client.CreateGroup(path).GetMembersAsync()).Count);
+                Assert.Equal("kazoo", await fixture[1].SendCommandAsync($"party-join {path}"));
+                Assert.Equal(2, (await fixture.Client.CreateGroup(path).GetMembersAsync()).Count);
             },
-            ["kazoo's `Queue` and `LockingQueue`; our queues or Curator's"] = static async (scene, path) =>
+            ["kazoo's `Queue` and `LockingQueue`; our queues or Curator's"] = static async (fixture, path) =>
             {
-                await scene[1].SendCommandAsync($"queue-put {path} job");
-                Assert.Equal(0, await scene.Client.CreateQueue(path).CountAsync());
+                await fixture[1].SendCommandAsync($"queue-put {path} job");
+                Assert.Equal(0, await fixture.Client.CreateQueue(path).CountAsync());
             },
-            ["a Curator queue built without `lockPath`; our consumers"] = TakeFromUnderOurHandsAsync,
+            ["a Curator queue built without `lockPath`; our consumers"] = TakeClaimedItemAsync,
         };
 
-    private static async Task WaitForEachOtherAsync(RecipeScene scene, string path)
+    private static async Task WaitForEachOtherAsync(MixedRecipeFixture fixture, string path)
     {
-        IDistributedReaderWriterLock shared = scene.Client.CreateReaderWriterLock(path, new() { Naming = ContenderNaming.Kazoo });
+        IDistributedReaderWriterLock shared = fixture.Client.CreateReaderWriterLock(path, new() { Naming = ContenderNaming.Kazoo });
         await using IDistributedWriteLockHandle first = await shared.AcquireWriteLockAsync(Hang.Limit);
-        Task<string> reads = scene[1].SendCommandAsync($"read-among {path}");
-        await scene.Client.WaitForChildrenAsync(path, static names => names?.Count == 2);
+        Task<string> reads = fixture[1].SendCommandAsync($"read-among {path}");
+        await fixture.Client.WaitForChildrenAsync(path, static names => names?.Count == 2);
         using CancellationTokenSource enough = new();
         Task<IDistributedWriteLockHandle?> second = shared.TryAcquireWriteLockAsync(Timeout.InfiniteTimeSpan, enough.Token).AsTask();
-        await scene.Client.WaitForChildrenAsync(path, static names => names?.Count == 3);
+        await fixture.Client.WaitForChildrenAsync(path, static names => names?.Count == 3);
         await first.DisposeAsync();
 
         // No client holds the lock, yet the writer keeps waiting. The reader acquires only after the writer has cancelled.
@@ -118,27 +118,27 @@ internal static class IncompatiblePairs
         Assert.Equal("1", await reads);
     }
 
-    private static async Task WriteBesideReaderAsync(RecipeScene scene, string path)
+    private static async Task WriteBesideReaderAsync(MixedRecipeFixture fixture, string path)
     {
-        Task<string> reads = scene[0].SendCommandAsync($"write-then-read {path}");
-        await scene[0].HearOfAsync("writes");
+        Task<string> reads = fixture[0].SendCommandAsync($"write-then-read {path}");
+        await fixture[0].ExpectTextAsync("writes");
 
         // Curator's reader is queued after this writer, but reads anyway.
-        await using IDistributedWriteLockHandle writes = await scene.Client.CreateReaderWriterLock(path).AcquireWriteLockAsync(Hang.Limit);
+        await using IDistributedWriteLockHandle writes = await fixture.Client.CreateReaderWriterLock(path).AcquireWriteLockAsync(Hang.Limit);
         Assert.Equal("reads", await reads);
         Assert.True(await writes.ConfirmAsync());
     }
 
-    private static async Task TakeFromUnderOurHandsAsync(RecipeScene scene, string path)
+    private static async Task TakeClaimedItemAsync(MixedRecipeFixture fixture, string path)
     {
         using var limit = new CancellationTokenSource(Hang.Limit);
-        IDistributedQueue queue = scene.Client.CreateQueue(path);
+        IDistributedQueue queue = fixture.Client.CreateQueue(path);
         await queue.PutAsync("job"u8.ToArray(), cancellationToken: limit.Token);
         await using IAsyncEnumerator<IQueueItem> items = queue.TakeAsync(limit.Token).GetAsyncEnumerator(limit.Token);
         Assert.True(await items.MoveNextAsync());
 
-        Assert.Equal("started", await scene[0].SendCommandAsync($"queue-take-unlocked {path}"));
-        await scene[0].HearOfAsync("took job");
+        Assert.Equal("started", await fixture[0].SendCommandAsync($"queue-take-unlocked {path}"));
+        await fixture[0].ExpectTextAsync("took job");
         Assert.False(await items.Current.CompleteAsync(limit.Token));
     }
 }

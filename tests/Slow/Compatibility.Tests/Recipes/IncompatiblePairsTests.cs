@@ -8,14 +8,14 @@ public sealed class IncompatiblePairsTests
     [Fact]
     public async Task Each_incompatible_pair_of_recipes_fails_as_documented()
     {
-        await using RecipeScene scene = await RecipeScene.SetAsync(apache: false, Peer.Curator, Peer.Kazoo);
+        await using MixedRecipeFixture fixture = await MixedRecipeFixture.SetAsync(apache: false, Peer.Curator, Peer.Kazoo);
         List<string> others = [];
         int number = 0;
-        foreach ((string pair, Func<RecipeScene, string, Task> mistake) in IncompatiblePairs.All)
+        foreach ((string pair, Func<MixedRecipeFixture, string, Task> mistake) in IncompatiblePairs.All)
         {
             try
             {
-                await mistake(scene, $"/pair{number++}");
+                await mistake(fixture, $"/pair{number++}");
             }
             catch (Exception e)
             {

@@ -28,12 +28,12 @@ internal sealed class RecipePeer : IAsyncDisposable
     {
         string number = $"> {Interlocked.Increment(ref _asked)} ";
         await _process.WriteInputAsync($"{number[2..]}{command}\n");
-        return (await HearAsync(number))[number.Length..];
+        return (await ExpectLineAsync(number))[number.Length..];
     }
 
     /// <summary>Waits until a running command prints a progress line that ends with a text.</summary>
-    public Task HearOfAsync(string text) =>
-        HearAsync(line => line.EndsWith(" " + text, StringComparison.Ordinal));
+    public Task ExpectTextAsync(string text) =>
+        ExpectLineAsync(line => line.EndsWith(" " + text, StringComparison.Ordinal));
 
     /// <summary>Kills the process, and returns the ID of the session that it leaves open.</summary>
     public async Task<long> KillAsync()
@@ -51,12 +51,12 @@ internal sealed class RecipePeer : IAsyncDisposable
     private static async Task<RecipePeer> StartAsync(string program, params string[] arguments)
     {
         var peer = new RecipePeer(RunningProcess.Start(program, arguments));
-        await peer.HearAsync("> ready");
+        await peer.ExpectLineAsync("> ready");
         return peer;
     }
 
-    private Task<string> HearAsync(string beginning) => HearAsync(line => line.StartsWith(beginning, StringComparison.Ordinal));
+    private Task<string> ExpectLineAsync(string beginning) => ExpectLineAsync(line => line.StartsWith(beginning, StringComparison.Ordinal));
 
-    private Task<string> HearAsync(Func<string, bool> wanted) =>
+    private Task<string> ExpectLineAsync(Func<string, bool> wanted) =>
         _process.WaitForLineAsync(wanted, Hang.Limit, TestContext.Current.CancellationToken);
 }

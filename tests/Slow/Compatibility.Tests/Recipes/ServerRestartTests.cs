@@ -23,12 +23,12 @@ public sealed class ServerRestartTests
             server.ConnectionString, static o => o.SessionTimeout = TimeSpan.FromSeconds(SessionTimeout));
         await client.CreateAsync(Path);
         IDistributedLock mutex = client.CreateLock(Path);
-        IDistributedLockHandle? ours = null;
+        IDistributedLockHandle? coordination = null;
         (Func<Task> Take, Func<Task> Give)[] all =
         [
             StepsOf(curator),
             StepsOf(kazoo),
-            (async () => ours = await mutex.AcquireAsync(Hang.Limit), async () => await ours!.DisposeAsync()),
+            (async () => coordination = await mutex.AcquireAsync(Hang.Limit), async () => await coordination!.DisposeAsync()),
         ];
 
         // Each client is the holder during one restart and a waiter during the other two.

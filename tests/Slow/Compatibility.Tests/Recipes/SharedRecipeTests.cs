@@ -22,13 +22,13 @@ public sealed class SharedRecipeTests
     [InlineData(true)]
     public async Task A_counter_shared_with_Curator_and_kazoo_loses_no_increment(bool apache)
     {
-        await using RecipeScene scene = await RecipeScene.SetAsync(apache, Peer.Curator, Peer.Kazoo);
-        await using ISharedValue<int> count = scene.Client.CreateSharedCount("/count");
-        IDistributedCounter counter = scene.Client.CreateCounter("/count", CounterLayout.Int32);
+        await using MixedRecipeFixture fixture = await MixedRecipeFixture.SetAsync(apache, Peer.Curator, Peer.Kazoo);
+        await using ISharedValue<int> count = fixture.Client.CreateSharedCount("/count");
+        IDistributedCounter counter = fixture.Client.CreateCounter("/count", CounterLayout.Int32);
         await count.SetAsync(1000);
 
-        Task<string> java = scene[0].SendCommandAsync($"count-add /count {Each}");
-        Task<string> python = scene[1].SendCommandAsync($"count-add /count {Each}");
+        Task<string> java = fixture[0].SendCommandAsync($"count-add /count {Each}");
+        Task<string> python = fixture[1].SendCommandAsync($"count-add /count {Each}");
         for (int i = 0; i < Each; i++)
         {
             await count.UpdateAsync(static n => n + 1);
@@ -45,25 +45,25 @@ public sealed class SharedRecipeTests
     [InlineData(true)]
     public async Task Curators_atomic_long_and_shared_value_interoperate_with_Coordinations(bool apache)
     {
-        await using RecipeScene scene = await RecipeScene.SetAsync(apache, Peer.Curator);
-        IDistributedCounter counter = scene.Client.CreateCounter("/long");
-        Task<string> java = scene[0].SendCommandAsync($"long-add /long {Each}");
+        await using MixedRecipeFixture fixture = await MixedRecipeFixture.SetAsync(apache, Peer.Curator);
+        IDistributedCounter counter = fixture.Client.CreateCounter("/long");
+        Task<string> java = fixture[0].SendCommandAsync($"long-add /long {Each}");
         for (int i = 0; i < Each; i++)
             Assert.True((await counter.AddAsync(1)).IsApplied);
         Assert.True(long.Parse(await java, CultureInfo.InvariantCulture) >= Each);
         Assert.Equal(2 * Each, await counter.GetAsync());
 
-        await using ISharedValue<long> number = scene.Client.CreateSharedLongCount("/long");
+        await using ISharedValue<long> number = fixture.Client.CreateSharedLongCount("/long");
         Versioned<long> read = await number.GetAsync();
         Assert.NotNull(await number.TrySetAsync(read, 1L << 40));
         Assert.Null(await number.TrySetAsync(read, 7));
-        Assert.Equal($"{(1L << 40) + 1}", await scene[0].SendCommandAsync("long-add /long 1"));
+        Assert.Equal($"{(1L << 40) + 1}", await fixture[0].SendCommandAsync("long-add /long 1"));
 
-        await using ISharedValue<string> text = scene.Client.CreateSharedText("/text");
-        Versioned<string> ours = await text.SetAsync("dotnet");
-        Assert.Equal("dotnet", await scene[0].SendCommandAsync("value-set /text java"));
+        await using ISharedValue<string> text = fixture.Client.CreateSharedText("/text");
+        Versioned<string> coordination = await text.SetAsync("dotnet");
+        Assert.Equal("dotnet", await fixture[0].SendCommandAsync("value-set /text java"));
         await text.FirstAsync(static v => v.Value == "java").Timeout(Hang.Limit).ToTask();
-        Assert.Null(await text.TrySetAsync(ours, "late"));
+        Assert.Null(await text.TrySetAsync(coordination, "late"));
     }
 
     [Theory]
@@ -71,26 +71,26 @@ public sealed class SharedRecipeTests
     [InlineData(true)]
     public async Task A_barrier_blocks_clients_in_all_languages_and_any_of_them_can_open_it(bool apache)
     {
-        await using RecipeScene scene = await RecipeScene.SetAsync(apache, Peer.Curator, Peer.Kazoo);
-        IDistributedBarrier gate = scene.Client.CreateBarrier("/gate");
+        await using MixedRecipeFixture fixture = await MixedRecipeFixture.SetAsync(apache, Peer.Curator, Peer.Kazoo);
+        IDistributedBarrier gate = fixture.Client.CreateBarrier("/gate");
 
         Assert.True(await gate.CloseAsync());
-        Task<string>[] waiting = [scene[0].SendCommandAsync("barrier-wait /gate"), scene[1].SendCommandAsync("barrier-wait /gate")];
-        await scene[0].SendCommandAsync("barrier-set /gate");
-        await scene[1].SendCommandAsync("barrier-set /gate");
+        Task<string>[] waiting = [fixture[0].SendCommandAsync("barrier-wait /gate"), fixture[1].SendCommandAsync("barrier-wait /gate")];
+        await fixture[0].SendCommandAsync("barrier-set /gate");
+        await fixture[1].SendCommandAsync("barrier-set /gate");
         Assert.DoesNotContain(waiting, static w => w.IsCompleted);
         Assert.True(await gate.OpenAsync());
         Assert.Equal(["through", "through"], await Task.WhenAll(waiting));
 
         foreach ((int closes, int opens) in new[] { (0, 1), (1, 0) })
         {
-            await scene[closes].SendCommandAsync("barrier-set /gate");
-            await scene.Client.SyncAsync("/gate");
-            Task ours = gate.WaitAsync(Hang.Limit).AsTask();
+            await fixture[closes].SendCommandAsync("barrier-set /gate");
+            await fixture.Client.SyncAsync("/gate");
+            Task coordination = gate.WaitAsync(Hang.Limit).AsTask();
             await Assert.ThrowsAsync<TimeoutException>(async () => await gate.WaitAsync(TimeSpan.FromMilliseconds(100)));
-            Assert.False(ours.IsCompleted);
-            Assert.Equal("removed", await scene[opens].SendCommandAsync("barrier-remove /gate"));
-            await ours;
+            Assert.False(coordination.IsCompleted);
+            Assert.Equal("removed", await fixture[opens].SendCommandAsync("barrier-remove /gate"));
+            await coordination;
         }
     }
 
@@ -99,35 +99,35 @@ public sealed class SharedRecipeTests
     [InlineData(true)]
     public async Task Clients_in_three_languages_enter_and_leave_a_double_barrier_together(bool apache)
     {
-        await using RecipeScene scene = await RecipeScene.SetAsync(apache, Peer.Curator, Peer.Kazoo);
-        IDistributedDoubleBarrier meeting = scene.Client.CreateDoubleBarrier("/meeting", 3);
+        await using MixedRecipeFixture fixture = await MixedRecipeFixture.SetAsync(apache, Peer.Curator, Peer.Kazoo);
+        IDistributedDoubleBarrier meeting = fixture.Client.CreateDoubleBarrier("/meeting", 3);
         for (int last = 0; last < 3; last++)
         {
             // The participants take turns: in each round, a different one enters and leaves last.
             Func<Task>[] enter =
             [
-                async () => Assert.Equal("entered", await scene[0].SendCommandAsync("meeting-enter /meeting 3")),
-                async () => Assert.Equal("entered", await scene[1].SendCommandAsync("meeting-enter /meeting 3")),
+                async () => Assert.Equal("entered", await fixture[0].SendCommandAsync("meeting-enter /meeting 3")),
+                async () => Assert.Equal("entered", await fixture[1].SendCommandAsync("meeting-enter /meeting 3")),
                 async () => _stay = await meeting.EnterAsync(Hang.Limit),
             ];
             Func<Task>[] leave =
             [
-                async () => Assert.Equal("left", await scene[0].SendCommandAsync("meeting-leave /meeting")),
-                async () => Assert.Equal("left", await scene[1].SendCommandAsync("meeting-leave /meeting")),
+                async () => Assert.Equal("left", await fixture[0].SendCommandAsync("meeting-leave /meeting")),
+                async () => Assert.Equal("left", await fixture[1].SendCommandAsync("meeting-leave /meeting")),
                 async () => await _stay!.LeaveAsync(Hang.Limit),
             ];
             Task[] entering = [.. enter.Where((_, i) => i != last).Select(static e => e())];
-            await UntilChildrenAsync(scene.Client, "/meeting", static n => n == 2);
+            await UntilChildrenAsync(fixture.Client, "/meeting", static n => n == 2);
             Assert.DoesNotContain(entering, static e => e.IsCompleted);
             await enter[last]();
             await Task.WhenAll(entering);
 
             Task[] leaving = [.. leave.Where((_, i) => i != last).Select(static l => l())];
-            await UntilChildrenAsync(scene.Client, "/meeting", static n => n <= 3);
+            await UntilChildrenAsync(fixture.Client, "/meeting", static n => n <= 3);
             Assert.DoesNotContain(leaving, static l => l.IsCompleted);
             await leave[last]();
             await Task.WhenAll(leaving);
-            await UntilChildrenAsync(scene.Client, "/meeting", static n => n == 0);
+            await UntilChildrenAsync(fixture.Client, "/meeting", static n => n == 0);
         }
     }
 
@@ -136,24 +136,24 @@ public sealed class SharedRecipeTests
     [InlineData(true)]
     public async Task Curator_and_Coordination_members_form_one_group(bool apache)
     {
-        await using RecipeScene scene = await RecipeScene.SetAsync(apache, Peer.Curator);
-        IGroup group = scene.Client.CreateGroup("/group");
-        IPersistentNode ours = group.Join("dotnet", "8080"u8.ToArray());
-        await ours.WaitUntilPresentAsync();
-        await scene[0].SendCommandAsync("group-join /group java 9090");
+        await using MixedRecipeFixture fixture = await MixedRecipeFixture.SetAsync(apache, Peer.Curator);
+        IGroup group = fixture.Client.CreateGroup("/group");
+        IPersistentNode coordination = group.Join("dotnet", "8080"u8.ToArray());
+        await coordination.WaitUntilPresentAsync();
+        await fixture[0].SendCommandAsync("group-join /group java 9090");
 
         await group.FirstAsync(static v => v.Members.Count == 2).Timeout(Hang.Limit).ToTask();
         Assert.Equal(
             [("dotnet", "8080"), ("java", "9090")],
             (await group.GetMembersAsync()).Select(static m => (m.Id, Encoding.UTF8.GetString(m.Data.Span))));
         await Eventually.HoldsAsync(
-            async () => await scene[0].SendCommandAsync("group-list /group") == "dotnet=8080;java=9090;",
+            async () => await fixture[0].SendCommandAsync("group-list /group") == "dotnet=8080;java=9090;",
             static () => "Curator does not list both members");
-        await ours.DisposeAsync();
+        await coordination.DisposeAsync();
         await Eventually.HoldsAsync(
-            async () => await scene[0].SendCommandAsync("group-list /group") == "java=9090;",
+            async () => await fixture[0].SendCommandAsync("group-list /group") == "java=9090;",
             static () => "Curator still lists the removed member");
-        await scene[0].SendCommandAsync("group-leave /group");
+        await fixture[0].SendCommandAsync("group-leave /group");
         await group.FirstAsync(static v => v.Members.Count == 0).Timeout(Hang.Limit).ToTask();
     }
 
@@ -162,40 +162,40 @@ public sealed class SharedRecipeTests
     [InlineData(true)]
     public async Task Curator_and_Coordination_acquire_several_leases_of_one_semaphore(bool apache)
     {
-        await using RecipeScene scene = await RecipeScene.SetAsync(apache, Peer.Curator);
-        IDistributedSemaphore semaphore = scene.Client.CreateSemaphore("/leases", 3);
+        await using MixedRecipeFixture fixture = await MixedRecipeFixture.SetAsync(apache, Peer.Curator);
+        IDistributedSemaphore semaphore = fixture.Client.CreateSemaphore("/leases", 3);
 
-        Assert.Equal("2", await scene[0].SendCommandAsync("leases-take /leases 3 2 60000"));
+        Assert.Equal("2", await fixture[0].SendCommandAsync("leases-take /leases 3 2 60000"));
         Assert.Null(await semaphore.TryAcquireAsync(2));
         Task<IDistributedSemaphoreLeases> waiting = semaphore.AcquireAsync(2, Hang.Limit).AsTask();
-        await UntilChildrenAsync(scene.Client, "/leases/leases", static n => n == 4);
+        await UntilChildrenAsync(fixture.Client, "/leases/leases", static n => n == 4);
         Assert.False(waiting.IsCompleted);
-        Assert.Equal("returned", await scene[0].SendCommandAsync("leases-return /leases"));
+        Assert.Equal("returned", await fixture[0].SendCommandAsync("leases-return /leases"));
 
-        await using IDistributedSemaphoreLeases ours = await waiting;
-        Assert.Equal("0", await scene[0].SendCommandAsync("leases-take /leases 3 2 500"));
-        await ours.Leases[0].DisposeAsync();
-        Assert.Equal("2", await scene[0].SendCommandAsync("leases-take /leases 3 2 60000"));
+        await using IDistributedSemaphoreLeases coordination = await waiting;
+        Assert.Equal("0", await fixture[0].SendCommandAsync("leases-take /leases 3 2 500"));
+        await coordination.Leases[0].DisposeAsync();
+        Assert.Equal("2", await fixture[0].SendCommandAsync("leases-take /leases 3 2 60000"));
     }
 
     [Fact]
     public async Task Coordination_takes_over_and_refreshes_a_TTL_znode_created_by_Curator()
     {
-        await using RecipeScene scene = await RecipeScene.SetAsync(apache: true, Peer.Curator);
-        Assert.Equal("true", await scene[0].SendCommandAsync("ttl-keep /kept/ttl java 2000"));
-        await UntilChildrenAsync(scene.Client, "/kept/ttl", static n => n == 1);
-        long czxid = (await scene.Client.ExistsAsync("/kept/ttl"))!.Value.Czxid;
+        await using MixedRecipeFixture fixture = await MixedRecipeFixture.SetAsync(apache: true, Peer.Curator);
+        Assert.Equal("true", await fixture[0].SendCommandAsync("ttl-keep /kept/ttl java 2000"));
+        await UntilChildrenAsync(fixture.Client, "/kept/ttl", static n => n == 1);
+        long czxid = (await fixture.Client.ExistsAsync("/kept/ttl"))!.Value.Czxid;
 
-        await using IPersistentNode ours =
-            scene.Client.KeepNode("/kept/ttl", "dotnet"u8.ToArray(), new() { TimeToLive = TimeSpan.FromSeconds(2) });
-        await ours.WaitUntilPresentAsync();
-        Assert.Equal("left", await scene[0].SendCommandAsync("ttl-leave /kept/ttl"));
-        int touched = (await scene.Client.ExistsAsync("/kept/ttl/touch"))!.Value.Version;
+        await using IPersistentNode coordination =
+            fixture.Client.KeepNode("/kept/ttl", "dotnet"u8.ToArray(), new() { TimeToLive = TimeSpan.FromSeconds(2) });
+        await coordination.WaitUntilPresentAsync();
+        Assert.Equal("left", await fixture[0].SendCommandAsync("ttl-leave /kept/ttl"));
+        int touched = (await fixture.Client.ExistsAsync("/kept/ttl/touch"))!.Value.Version;
         await Eventually.HoldsAsync(
-            async () => (await scene.Client.ExistsAsync("/kept/ttl/touch"))!.Value.Version > touched + 1,
+            async () => (await fixture.Client.ExistsAsync("/kept/ttl/touch"))!.Value.Version > touched + 1,
             static () => "Coordination did not refresh the znode");
 
-        Znode znode = (await scene.Client.TryGetAsync("/kept/ttl"))!;
+        Znode znode = (await fixture.Client.TryGetAsync("/kept/ttl"))!;
         Assert.Equal((czxid, "dotnet"), (znode.Stat.Czxid, Encoding.UTF8.GetString(znode.Data.Span)));
     }
 
@@ -204,7 +204,7 @@ public sealed class SharedRecipeTests
     [InlineData(true)]
     public async Task Queue_items_pass_between_Curator_and_Coordination_in_both_directions(bool apache)
     {
-        await using RecipeScene scene = await RecipeScene.SetAsync(apache, Peer.Curator);
+        await using MixedRecipeFixture fixture = await MixedRecipeFixture.SetAsync(apache, Peer.Curator);
         long now = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
         string[] puts =
         [
@@ -215,23 +215,23 @@ public sealed class SharedRecipeTests
             "simple-put /q/Simple one", "simple-put /q/Simple two",
         ];
         foreach (string put in puts)
-            Assert.Equal("true", await scene[0].SendCommandAsync(put));
+            Assert.Equal("true", await fixture[0].SendCommandAsync(put));
 
         foreach (QueueKind kind in Enum.GetValues<QueueKind>())
         {
-            IDistributedQueue queue = scene.Client.CreateQueue($"/q/{kind}", new() { Kind = kind });
+            IDistributedQueue queue = fixture.Client.CreateQueue($"/q/{kind}", new() { Kind = kind });
             Assert.Equal(2, await queue.CountAsync());
             Assert.Equal(["one", "two"], await TakeAsync(queue, 2));
             Assert.Equal(0, await queue.CountAsync());
         }
 
-        IDistributedQueue shared = scene.Client.CreateQueue("/q/Fifo");
-        Assert.Equal("started", await scene[0].SendCommandAsync("queue-take /q/Fifo /q/Fifo-locks"));
+        IDistributedQueue shared = fixture.Client.CreateQueue("/q/Fifo");
+        Assert.Equal("started", await fixture[0].SendCommandAsync("queue-take /q/Fifo /q/Fifo-locks"));
         await shared.PutAsync("back"u8.ToArray());
-        await scene[0].HearOfAsync("took back");
-        await UntilChildrenAsync(scene.Client, "/q/Fifo", static n => n == 0);
-        await scene.Client.CreateQueue("/q/Simple", new() { Kind = QueueKind.Simple }).PutAsync("raw"u8.ToArray());
-        Assert.Equal("raw", await scene[0].SendCommandAsync("simple-take /q/Simple"));
+        await fixture[0].ExpectTextAsync("took back");
+        await UntilChildrenAsync(fixture.Client, "/q/Fifo", static n => n == 0);
+        await fixture.Client.CreateQueue("/q/Simple", new() { Kind = QueueKind.Simple }).PutAsync("raw"u8.ToArray());
+        Assert.Equal("raw", await fixture[0].SendCommandAsync("simple-take /q/Simple"));
     }
 
     private static async Task<List<string>> TakeAsync(IDistributedQueue queue, int count)

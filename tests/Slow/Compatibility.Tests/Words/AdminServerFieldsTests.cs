@@ -19,42 +19,42 @@ public sealed partial class AdminServerFieldsTests
         int[] ports = LoopbackPort.Free(2);
         await using ApacheServer apache = await ApacheServer.StartAsync(Options(ports[0]), Cancellation);
         await using CoordinationProcess own = await CoordinationProcess.StartAsync(Options(ports[1]), Cancellation);
-        using WordScene theirScene = await WordScene.PlayAsync(IPEndPoint.Parse(apache.ConnectionString));
-        using WordScene ourScene = await WordScene.PlayAsync(IPEndPoint.Parse(own.ConnectionString));
+        using CommandFixture apacheFixture = await CommandFixture.RunWorkloadAsync(IPEndPoint.Parse(apache.ConnectionString));
+        using CommandFixture coordinationFixture = await CommandFixture.RunWorkloadAsync(IPEndPoint.Parse(own.ConnectionString));
         await own.Process.WaitForTextAsync("The AdminServer is listening", TimeSpan.FromMinutes(1), Cancellation);
         using HttpClient client = new(new SocketsHttpHandler { UseProxy = false });
 
-        (string theirIndex, string ourIndex) = await BothAsync("");
-        string[] commands = [.. Link().Matches(theirIndex).Select(static match => match.Value)];
+        (string apacheIndex, string coordinationIndex) = await BothAsync("");
+        string[] commands = [.. Link().Matches(apacheIndex).Select(static match => match.Value)];
         Assert.Equal(
             ["end_restore_hold", "restore", "snapshot", "transfer_leadership"],
-            Link().Matches(ourIndex).Select(static match => match.Value).Except(commands));
+            Link().Matches(coordinationIndex).Select(static match => match.Value).Except(commands));
         Assert.Equal(26, commands.Length);
 
         foreach (string command in commands.Except(Open).Except(Protected).Append("unknown"))
         {
-            (string theirs, string ours) = await BothAsync($"/{command}");
+            (string fromApache, string fromCoordination) = await BothAsync($"/{command}");
 
             // If a request moves a session to the next expiry time, Apache still lists the previous time, without sessions.
             Assert.Equal(
-                Shape(theirs).Where(line => !line.Contains("non_mtls", StringComparison.Ordinal) && (command, line.Trim()) != ("dump", "\"0\" : [ ]")),
-                Shape(ours));
+                Shape(fromApache).Where(line => !line.Contains("non_mtls", StringComparison.Ordinal) && (command, line.Trim()) != ("dump", "\"0\" : [ ]")),
+                Shape(fromCoordination));
         }
 
         foreach (string command in (string[])["ruok", "isro", "wchs", "gtmk", "lead", "voting_view", "zabstate", "obsr", "unknown"])
         {
-            (string theirs, string ours) = await BothAsync($"/{command}");
-            Assert.Equal(theirs, ours);
+            (string fromApache, string fromCoordination) = await BothAsync($"/{command}");
+            Assert.Equal(fromApache, fromCoordination);
         }
 
-        (string theirMonitor, string ourMonitor) = await BothAsync("/monitor");
+        (string apacheMonitor, string coordinationMonitor) = await BothAsync("/monitor");
         string[] ownKeys = ["ready", "unread_bytes", "disk_rejected_writes", "fsync_threshold_exceed_count", "memory_", "admin_users"];
-        Assert.Equal([], Shape(ourMonitor).Except(Shape(theirMonitor))
+        Assert.Equal([], Shape(coordinationMonitor).Except(Shape(apacheMonitor))
             .Where(line => !ownKeys.Any(key => line.Contains($"\"{key}", StringComparison.Ordinal))));
         foreach (string key in (string[])["znode_count", "watch_count", "approximate_data_size", "sum_a_write_per_namespace", "server_state"])
-            Assert.Equal($"{key} {JsonElement.Parse(theirMonitor).GetProperty(key)}", $"{key} {JsonElement.Parse(ourMonitor).GetProperty(key)}");
+            Assert.Equal($"{key} {JsonElement.Parse(apacheMonitor).GetProperty(key)}", $"{key} {JsonElement.Parse(coordinationMonitor).GetProperty(key)}");
 
-        async Task<(string Theirs, string Ours)> BothAsync(string path) => (
+        async Task<(string Apache, string Coordination)> BothAsync(string path) => (
             await client.GetStringAsync($"http://127.0.0.1:{ports[0]}/commands{path}", Cancellation),
             await client.GetStringAsync($"http://127.0.0.1:{ports[1]}/commands{path}", Cancellation));
     }

@@ -4,7 +4,7 @@ using Coordination.Protocol;
 namespace Coordination.Fuzz.Tests.Decoding;
 
 /// <summary>Decodes bytes as a record, and encodes the record again into a buffer.</summary>
-internal delegate void Recode(ReadOnlySpan<byte> bytes, FrameBuffer output);
+internal delegate void RoundTrip(ReadOnlySpan<byte> bytes, FrameBuffer output);
 
 /// <summary>Selects the codec for each recorded message.</summary>
 internal static class Codecs
@@ -12,7 +12,7 @@ internal static class Codecs
     /// <summary>The maximum length of a string or buffer, as in the server's request parser.</summary>
     public const int MaxLength = 2 * 0xfffff;
 
-    public static Recode Of(Seed seed) => (seed.ToServer, seed.Type) switch
+    public static RoundTrip Of(Seed seed) => (seed.ToServer, seed.Type) switch
     {
         (true, null) => Record<ConnectRequest>,
         (false, null) => Record<ConnectResponse>,
@@ -20,7 +20,7 @@ internal static class Codecs
         (false, { } type) => seed.Fields.Length == 0 ? Record<EmptyRecord> : OfReply(type),
     };
 
-    private static Recode OfRequest(OpCode type) => type switch
+    private static RoundTrip OfRequest(OpCode type) => type switch
     {
         OpCode.Create or OpCode.Create2 or OpCode.CreateContainer => Record<CreateRequest>,
         OpCode.CreateTtl => Record<CreateTtlRequest>,
@@ -50,7 +50,7 @@ internal static class Codecs
         _ => throw new InvalidDataException($"{type} is not a request"),
     };
 
-    private static Recode OfReply(OpCode type) => type switch
+    private static RoundTrip OfReply(OpCode type) => type switch
     {
         OpCode.Notification => Record<WatcherEvent>,
         OpCode.Create => Record<CreateResponse>,

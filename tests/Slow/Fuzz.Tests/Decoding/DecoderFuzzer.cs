@@ -6,10 +6,10 @@ namespace Coordination.Fuzz.Tests.Decoding;
 /// <summary>
 /// The statistics of a fuzzer run. <paramref name="Accepted"/> and <paramref name="Canonical"/> count the valid and the canonical frames.
 /// </summary>
-internal sealed record DecoderFigures(long Frames, long Accepted, long Canonical, long Bytes, TimeSpan Time);
+internal sealed record DecoderStatistics(long Frames, long Accepted, long Canonical, long Bytes, TimeSpan Time);
 
 /// <summary>Feeds mutated records to the codecs on one thread. The same seed produces the same frames.</summary>
-internal sealed class DecoderFuzzer(int seed, Func<Seed, Recode> codecOf)
+internal sealed class DecoderFuzzer(int seed, Func<Seed, RoundTrip> codecOf)
 {
     private static readonly TimeSpan ShrinkTime = TimeSpan.FromSeconds(10);
 
@@ -17,12 +17,12 @@ internal sealed class DecoderFuzzer(int seed, Func<Seed, Recode> codecOf)
 
     /// <summary>Runs the given number of frames, or as many as fit into the time budget.</summary>
     /// <exception cref="FuzzFailure">A rule was violated. The message contains the shrunk frame.</exception>
-    public DecoderFigures Run(long frames, TimeSpan budget)
+    public DecoderStatistics Run(long frames, TimeSpan budget)
     {
         using var rules = new DecoderRules();
         var random = new Random(seed);
         var mutator = new Mutator(_corpus, random);
-        Recode[] codecs = Array.ConvertAll(_corpus.All, codec => codecOf(codec));
+        RoundTrip[] codecs = Array.ConvertAll(_corpus.All, codec => codecOf(codec));
         long started = Stopwatch.GetTimestamp();
         long bytes = 0;
         long i = 0;
@@ -45,11 +45,11 @@ internal sealed class DecoderFuzzer(int seed, Func<Seed, Recode> codecOf)
             }
         }
 
-        return new DecoderFigures(i, rules.Accepted, rules.Canonical, bytes, Stopwatch.GetElapsedTime(started));
+        return new DecoderStatistics(i, rules.Accepted, rules.Canonical, bytes, Stopwatch.GetElapsedTime(started));
     }
 
     /// <summary>Removes every range of bytes that is not needed to reproduce the failure.</summary>
-    private static byte[] Shrink(FuzzFailure failure, Seed seed, Recode codec, byte[] bytes)
+    private static byte[] Shrink(FuzzFailure failure, Seed seed, RoundTrip codec, byte[] bytes)
     {
         using var rules = new DecoderRules();
         long started = Stopwatch.GetTimestamp();

@@ -38,29 +38,29 @@ internal sealed class DecoderRules : IDisposable
 
     /// <summary>Checks one record.</summary>
     /// <exception cref="FuzzFailure">A rule was violated.</exception>
-    public void Check(Seed seed, Recode recode, byte[] bytes, int length)
+    public void Check(Seed seed, RoundTrip roundTrip, byte[] bytes, int length)
     {
         Verdict verdict = _parser.Parse(bytes, 0, length, seed.Fields);
-        bool accepted = Decode(recode, bytes.AsSpan(0, length), out long allocated);
+        bool accepted = Decode(roundTrip, bytes.AsSpan(0, length), out long allocated);
 
         // Measures again, to exclude the runtime's one-time allocations.
         for (int i = 0; i < 3 && allocated > Allowance(seed, length); i++)
-            Decode(recode, bytes.AsSpan(0, length), out allocated);
+            Decode(roundTrip, bytes.AsSpan(0, length), out allocated);
         if (allocated > Allowance(seed, length))
             throw new FuzzFailure("allocation is proportional to the input size", $"{allocated} bytes for a frame of {length}");
         if (accepted != (verdict != Verdict.Malformed))
             throw new FuzzFailure("only valid records are accepted", $"{(accepted ? "accepted" : "rejected")}, but {verdict}");
         if (accepted)
-            CheckWritten(seed, recode, bytes.AsSpan(0, length), verdict);
+            CheckWritten(seed, roundTrip, bytes.AsSpan(0, length), verdict);
     }
 
-    private bool Decode(Recode recode, ReadOnlySpan<byte> bytes, out long allocated)
+    private bool Decode(RoundTrip roundTrip, ReadOnlySpan<byte> bytes, out long allocated)
     {
         _output.Clear();
         long before = GC.GetAllocatedBytesForCurrentThread();
         try
         {
-            recode(bytes, _output);
+            roundTrip(bytes, _output);
             return true;
         }
         catch (JuteFormatException)
@@ -83,7 +83,7 @@ internal sealed class DecoderRules : IDisposable
         _again.Dispose();
     }
 
-    private void CheckWritten(Seed seed, Recode recode, ReadOnlySpan<byte> bytes, Verdict verdict)
+    private void CheckWritten(Seed seed, RoundTrip roundTrip, ReadOnlySpan<byte> bytes, Verdict verdict)
     {
         Accepted++;
         if (verdict == Verdict.Canonical)
@@ -99,7 +99,7 @@ internal sealed class DecoderRules : IDisposable
             throw new FuzzFailure("the encoded output is canonical", Convert.ToHexString(written));
 
         _again.Clear();
-        recode(written, _again);
+        roundTrip(written, _again);
         if (!_again.WrittenSpan.SequenceEqual(written))
             throw new FuzzFailure("a canonical record round-trips unchanged", $"as {Convert.ToHexString(_again.WrittenSpan)}");
     }

@@ -15,23 +15,23 @@ public sealed class DecoderTests
     {
         int first = TestSeed.Value;
         int threads = Math.Clamp(Environment.ProcessorCount, 1, 4);
-        DecoderFigures[] figures = await Task.WhenAll(Enumerable.Range(0, threads).Select(thread =>
+        DecoderStatistics[] statistics = await Task.WhenAll(Enumerable.Range(0, threads).Select(thread =>
             Task.Factory.StartNew(
                 () => new DecoderFuzzer(first + thread, Codecs.Of).Run(Frames / threads, TestScale.Budget(seconds: 4)),
                 TestContext.Current.CancellationToken,
                 TaskCreationOptions.LongRunning,
                 TaskScheduler.Default)));
 
-        double perSecond = figures.Average(static one => one.Frames / one.Time.TotalSeconds);
+        double perSecond = statistics.Average(static one => one.Frames / one.Time.TotalSeconds);
         TestContext.Current.SendDiagnosticMessage(
             "fuzz, codec: seeds {0}..{1}, {2:n0} frames, {3:p0} records, {4:p0} canonical, {5:n0} MB, {6:n0} frames/s per thread",
-            first, first + threads - 1, figures.Sum(static one => one.Frames),
-            (double)figures.Sum(static one => one.Accepted) / figures.Sum(static one => one.Frames),
-            (double)figures.Sum(static one => one.Canonical) / figures.Sum(static one => one.Frames),
-            figures.Sum(static one => one.Bytes) / 1_000_000, perSecond);
+            first, first + threads - 1, statistics.Sum(static one => one.Frames),
+            (double)statistics.Sum(static one => one.Accepted) / statistics.Sum(static one => one.Frames),
+            (double)statistics.Sum(static one => one.Canonical) / statistics.Sum(static one => one.Frames),
+            statistics.Sum(static one => one.Bytes) / 1_000_000, perSecond);
 
         // About half of the frames must be valid. A fuzzer whose frames always or never fail covers little of the decoder.
-        Assert.InRange((double)figures.Sum(static one => one.Accepted) / figures.Sum(static one => one.Frames), 0.2, 0.8);
+        Assert.InRange((double)statistics.Sum(static one => one.Accepted) / statistics.Sum(static one => one.Frames), 0.2, 0.8);
     }
 
     /// <summary>Defects that the fuzzer must detect. Each one wraps the real codec.</summary>
@@ -53,7 +53,7 @@ public sealed class DecoderTests
         TestContext.Current.SendDiagnosticMessage("fuzz, planted: {0}: {1}", defect, failure.Message);
     }
 
-    private static Recode Plant(string defect, Recode real) => (bytes, output) =>
+    private static RoundTrip Plant(string defect, RoundTrip real) => (bytes, output) =>
     {
         int first = bytes.Length >= sizeof(int) ? BinaryPrimitives.ReadInt32BigEndian(bytes) : 0;
         switch (defect)

@@ -15,15 +15,15 @@ internal sealed class EpisodeWriter(Random random)
     private readonly Queue<FuzzAction> _next = new();
     private int _xid = 1000;
 
-    public FuzzAction Next(FuzzWorld world)
+    public FuzzAction Next(FuzzFixture fixture)
     {
         if (_next.TryDequeue(out FuzzAction? planned))
             return planned;
 
-        int slot = random.Next(1, FuzzWorld.Slots);
+        int slot = random.Next(1, FuzzFixture.Slots);
         switch (random.Next(1000))
         {
-            case < 870 when world.IsOpen(slot):
+            case < 870 when fixture.IsOpen(slot):
                 return new FuzzAction(FuzzActionKind.Send, slot, Request());
             case < 885:
                 return new FuzzAction(FuzzActionKind.Disconnect, slot);
@@ -41,7 +41,7 @@ internal sealed class EpisodeWriter(Random random)
                 // One connection in twenty sends a request before its handshake.
                 if (random.Next(20) == 0)
                     _next.Enqueue(new FuzzAction(FuzzActionKind.Send, slot, Request()));
-                _next.Enqueue(new FuzzAction(FuzzActionKind.Send, slot, Handshake(world)));
+                _next.Enqueue(new FuzzAction(FuzzActionKind.Send, slot, Handshake(fixture)));
                 return new FuzzAction(FuzzActionKind.Accept, slot);
         }
     }
@@ -91,15 +91,15 @@ internal sealed class EpisodeWriter(Random random)
         _ => (int)(seed.Type ?? OpCode.Ping),
     };
 
-    private byte[] Handshake(FuzzWorld world)
+    private byte[] Handshake(FuzzFixture fixture)
     {
         switch (random.Next(10))
         {
             case 0:
                 _mutator.Make(Corpus.Golden.Handshakes[random.Next(Corpus.Golden.Handshakes.Length)], random.Next(1, 3), commonPaths: false);
                 return _mutator.Bytes.AsSpan(0, _mutator.Length).ToArray();
-            case < 4 when world.Sessions.Count > 0:
-                (long id, byte[] password) = world.Sessions[random.Next(world.Sessions.Count)];
+            case < 4 when fixture.Sessions.Count > 0:
+                (long id, byte[] password) = fixture.Sessions[random.Next(fixture.Sessions.Count)];
                 byte[] shown = random.Next(4) == 0 ? [.. password.Reverse()] : password;
                 return FuzzFrames.Record(new ConnectRequest(0, 0, random.Next(2000, 30_000), id, shown, false));
             default:

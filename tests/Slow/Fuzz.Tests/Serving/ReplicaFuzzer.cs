@@ -5,7 +5,7 @@ namespace Coordination.Fuzz.Tests.Serving;
 /// <summary>
 /// Runs episodes on one thread. An episode is a sequence of random actions with its own seed, applied to an empty replica.
 /// </summary>
-internal sealed class ReplicaFuzzer(int firstSeed, Func<FuzzWorld> worldOf)
+internal sealed class ReplicaFuzzer(int firstSeed, Func<FuzzFixture> createFixture)
 {
     private const int ActionsPerEpisode = 3000;
     private const int ActionsPerCheck = 500;
@@ -32,19 +32,19 @@ internal sealed class ReplicaFuzzer(int firstSeed, Func<FuzzWorld> worldOf)
     private void RunEpisode(int seed)
     {
         var writer = new EpisodeWriter(new Random(seed));
-        FuzzWorld world = worldOf();
+        FuzzFixture fixture = createFixture();
         var done = new List<FuzzAction>(ActionsPerEpisode);
         try
         {
             while (done.Count < ActionsPerEpisode)
             {
-                FuzzAction action = writer.Next(world);
+                FuzzAction action = writer.Next(fixture);
                 done.Add(action);
                 if (action.Kind == FuzzActionKind.Send)
                     Frames++;
-                world.Do(action);
+                fixture.Do(action);
                 if (done.Count % ActionsPerCheck == 0)
-                    world.Check();
+                    fixture.Check();
             }
         }
         catch (FuzzFailure failure)
@@ -54,8 +54,8 @@ internal sealed class ReplicaFuzzer(int firstSeed, Func<FuzzWorld> worldOf)
             throw new FuzzFailure(failure.Rule, $"{failure.Message}; episode {seed}, {shortest.Count} of {done.Count} actions, in {file}");
         }
 
-        Received += world.Replica.Statistics.PacketsReceived;
-        Transactions += world.Replica.LastProcessed.Value;
+        Received += fixture.Replica.Statistics.PacketsReceived;
+        Transactions += fixture.Replica.LastProcessed.Value;
     }
 
     /// <summary>Removes every action that is not needed to reproduce the failure.</summary>
@@ -79,11 +79,11 @@ internal sealed class ReplicaFuzzer(int firstSeed, Func<FuzzWorld> worldOf)
 
     private bool FailsLike(FuzzFailure failure, List<FuzzAction> actions)
     {
-        FuzzWorld world = worldOf();
+        FuzzFixture fixture = createFixture();
         try
         {
-            actions.ForEach(world.Do);
-            world.Check();
+            actions.ForEach(fixture.Do);
+            fixture.Check();
             return false;
         }
         catch (FuzzFailure again)

@@ -13,7 +13,7 @@ public sealed class ReplicaTests
     {
         int first = TestSeed.Value;
         int threads = Math.Clamp(Environment.ProcessorCount, 1, 4);
-        ReplicaFuzzer[] fuzzers = [.. Enumerable.Range(0, threads).Select(thread => new ReplicaFuzzer(first + (thread * 1_000_000), static () => new FuzzWorld()))];
+        ReplicaFuzzer[] fuzzers = [.. Enumerable.Range(0, threads).Select(thread => new ReplicaFuzzer(first + (thread * 1_000_000), static () => new FuzzFixture()))];
         long started = Stopwatch.GetTimestamp();
         TimeSpan cpu = Environment.CpuUsage.TotalTime;
         await Task.WhenAll(fuzzers.Select(fuzzer => Task.Factory.StartNew(
@@ -37,14 +37,14 @@ public sealed class ReplicaTests
     }
 
     [Fact]
-    public void The_fuzzer_detects_a_lost_reply() => IsFound(static () => new FuzzWorld { LosesReplies = 200 }, "one for each");
+    public void The_fuzzer_detects_a_lost_reply() => IsFound(static () => new FuzzFixture { LosesReplies = 200 }, "one for each");
 
     [Fact]
-    public void The_fuzzer_detects_a_missing_log_entry() => IsFound(static () => new FuzzWorld { LosesEntries = 200 }, "the log");
+    public void The_fuzzer_detects_a_missing_log_entry() => IsFound(static () => new FuzzFixture { LosesEntries = 200 }, "the log");
 
-    private static void IsFound(Func<FuzzWorld> world, string rule)
+    private static void IsFound(Func<FuzzFixture> fixture, string rule)
     {
-        FuzzFailure failure = Assert.Throws<FuzzFailure>(() => new ReplicaFuzzer(1, world).Run(20_000, TimeSpan.MaxValue));
+        FuzzFailure failure = Assert.Throws<FuzzFailure>(() => new ReplicaFuzzer(1, fixture).Run(20_000, TimeSpan.MaxValue));
         Assert.Contains(rule, failure.Rule, StringComparison.Ordinal);
         TestContext.Current.SendDiagnosticMessage("fuzz, planted: {0}", failure.Message);
     }

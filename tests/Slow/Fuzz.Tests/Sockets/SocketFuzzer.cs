@@ -43,7 +43,7 @@ internal sealed class SocketFuzzer(IPEndPoint server, int seed, int framesPerSec
                 socket.Connect(server);
                 Connections++;
                 socket.Send(Handshake());
-                while (!stop.IsCancellationRequested && !IsOver(socket))
+                while (!stop.IsCancellationRequested && !IsClosed(socket))
                 {
                     SendAll(socket, Burst());
                     long due = started + (Frames * 1000 / framesPerSecond);
@@ -58,7 +58,7 @@ internal sealed class SocketFuzzer(IPEndPoint server, int seed, int framesPerSec
     }
 
     /// <summary>Drains the socket so that the server can keep writing, and returns whether the server has closed the connection.</summary>
-    private bool IsOver(Socket socket)
+    private bool IsClosed(Socket socket)
     {
         while (socket.Poll(0, SelectMode.SelectRead))
         {
@@ -77,7 +77,7 @@ internal sealed class SocketFuzzer(IPEndPoint server, int seed, int framesPerSec
         socket.SendTimeout = 1000;
         while (!bytes.IsEmpty)
         {
-            if (!socket.Poll(100_000, SelectMode.SelectWrite) && IsOver(socket))
+            if (!socket.Poll(100_000, SelectMode.SelectWrite) && IsClosed(socket))
                 return;
             int count = socket.Send(bytes, SocketFlags.None, out SocketError error);
             if (error is not (SocketError.Success or SocketError.WouldBlock or SocketError.TimedOut))

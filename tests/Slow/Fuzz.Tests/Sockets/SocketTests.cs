@@ -10,7 +10,7 @@ public sealed class SocketTests
 {
     private const int FramesPerSecond = 20_000;
     private const int Fuzzers = 4;
-    private const long MostGrowth = 160L << 20;
+    private const long MaxGrowth = 160L << 20;
 
     private static TimeSpan Length => TimeSpan.FromSeconds(TestScale.Of(quick: 4, middle: 5, full: 120));
 
@@ -32,7 +32,7 @@ public sealed class SocketTests
         Task[] running = [.. fuzzers.Select(fuzzer => Task.Factory.StartNew(
             () => fuzzer.Run(stop.Token), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default))];
         using var machine = new StallGauge();
-        (int answers, TimeSpan p99, TimeSpan longest) = await MeasureAsync(healthy, Length);
+        (int responses, TimeSpan p99, TimeSpan longest) = await MeasureAsync(healthy, Length);
         TimeSpan stalled = machine.Longest;
         long peak = server.ResidentBytes();
         await stop.CancelAsync();
@@ -40,15 +40,15 @@ public sealed class SocketTests
 
         await Eventually.HoldsAsync(() => server.Descriptors() <= descriptors + 2, () => $"{server.Descriptors()} descriptors");
         await SessionsEndAsync(server);
-        long received = Figure(await FourLetterWord.SendCommandAsync(server.Port, "mntr", Cancellation), "zk_packets_received");
+        long received = MetricOf(await FourLetterWord.SendCommandAsync(server.Port, "mntr", Cancellation), "zk_packets_received");
         TestContext.Current.SendDiagnosticMessage(
             "fuzz, sockets: {0:n0} frames ({1:n0}/s, {13:n0} taken), {2:n0} MB, {3} connections, {4:n0} MB back; healthy client {5} answers, p99 {6:n1} ms, longest {7:n1} ms"
             + " ({14:n1} alone, the machine stalls up to {8:n1} ms); memory {9} -> {10} MiB, threads {11} -> {12}",
             fuzzers.Sum(static fuzzer => fuzzer.Frames), fuzzers.Sum(static fuzzer => fuzzer.Frames) / Length.TotalSeconds,
             fuzzers.Sum(static fuzzer => fuzzer.Bytes) / 1_000_000, fuzzers.Sum(static fuzzer => fuzzer.Connections),
-            fuzzers.Sum(static fuzzer => fuzzer.Received) / 1_000_000, answers, p99.TotalMilliseconds, longest.TotalMilliseconds,
+            fuzzers.Sum(static fuzzer => fuzzer.Received) / 1_000_000, responses, p99.TotalMilliseconds, longest.TotalMilliseconds,
             stalled.TotalMilliseconds, memory >> 20, peak >> 20, threads, server.Threads(), received, alone.TotalMilliseconds);
-        Assert.InRange(peak, 0, memory + MostGrowth);
+        Assert.InRange(peak, 0, memory + MaxGrowth);
         Assert.InRange(server.Threads(), 0, threads + 4);
         Assert.Equal(ErrorCode.Ok, (await healthy.CallAsync(OpCode.GetData, new GetDataRequest("/healthy", false))).Header.Error);
     }
@@ -78,11 +78,11 @@ public sealed class SocketTests
     private static Task SessionsEndAsync(CoordinationProcess server) => Eventually.HoldsAsync(
         async () =>
         {
-            string figures = await FourLetterWord.SendCommandAsync(server.Port, "mntr", Cancellation);
-            return Figure(figures, "zk_global_sessions") <= 1 && Figure(figures, "zk_watch_count") == 0 && Figure(figures, "zk_ephemerals_count") == 0;
+            string statistics = await FourLetterWord.SendCommandAsync(server.Port, "mntr", Cancellation);
+            return MetricOf(statistics, "zk_global_sessions") <= 1 && MetricOf(statistics, "zk_watch_count") == 0 && MetricOf(statistics, "zk_ephemerals_count") == 0;
         },
         server.Describe);
 
-    private static long Figure(string figures, string name) =>
-        figures.Split('\n').Where(line => line.StartsWith(name + "\t", StringComparison.Ordinal)).Select(line => long.Parse(line.Split('\t')[1])).FirstOrDefault();
+    private static long MetricOf(string statistics, string name) =>
+        statistics.Split('\n').Where(line => line.StartsWith(name + "\t", StringComparison.Ordinal)).Select(line => long.Parse(line.Split('\t')[1])).FirstOrDefault();
 }

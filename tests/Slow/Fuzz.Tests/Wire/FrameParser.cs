@@ -122,7 +122,7 @@ internal sealed class FrameParser(int maxLength)
         return true;
     }
 
-    private bool Vector(int leastElement, Func<FrameParser, bool> element)
+    private bool Vector(int minElement, Func<FrameParser, bool> element)
     {
         int at = _position;
         if (!Fixed(TokenKind.Count, sizeof(int)))
@@ -130,7 +130,7 @@ internal sealed class FrameParser(int maxLength)
 
         int count = BinaryPrimitives.ReadInt32BigEndian(_bytes.AsSpan(at));
         _isLoose |= count < -1;
-        if (count > (_end - _position) / leastElement)
+        if (count > (_end - _position) / minElement)
             return false;
 
         for (int i = 0; i < count; i++)

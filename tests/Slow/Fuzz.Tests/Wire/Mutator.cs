@@ -9,7 +9,7 @@ namespace Coordination.Fuzz.Tests.Wire;
 /// </summary>
 internal sealed class Mutator(Corpus corpus, Random random)
 {
-    private const int MostPieces = 2000;
+    private const int MaxPieces = 2000;
     private const int Capacity = 1 << 20;
 
     private readonly List<Piece> _pieces = [];
@@ -100,7 +100,7 @@ internal sealed class Mutator(Corpus corpus, Random random)
         int length = Math.Min(random.Next(1, 6), _pieces.Count - at);
         int times = random.Next(4) == 0 ? random.Next(1, 40) : 1;
         Piece[] range = [.. _pieces.Skip(at).Take(length)];
-        for (int i = 0; i < times && _pieces.Count < MostPieces; i++)
+        for (int i = 0; i < times && _pieces.Count < MaxPieces; i++)
             _pieces.InsertRange(at, range);
         int count = _pieces.FindLastIndex(at, static piece => piece.Kind == TokenKind.Count);
         if (count >= 0 && random.Next(2) == 0)
@@ -134,7 +134,7 @@ internal sealed class Mutator(Corpus corpus, Random random)
         Seed other = Any();
         byte[] header = [.. HostileValues.Encode((int)(other.Type ?? OpCode.Error)), 0, 0xff, 0xff, 0xff, 0xff];
         int times = random.Next(8) == 0 ? random.Next(1, 60) : 1;
-        for (int i = 0; i < times && _pieces.Count < MostPieces; i++)
+        for (int i = 0; i < times && _pieces.Count < MaxPieces; i++)
         {
             _pieces.InsertRange(at, other.Tokens.Select(token => new Piece(other.Bytes, token.Start, token.Length, token.Kind)));
             _pieces.Insert(at, new Piece(header, 0, header.Length, TokenKind.Raw));

@@ -58,7 +58,7 @@ internal sealed record DeadlineOutcome(DeadlinePlan Plan, TimeSpan BlackHoled, T
 /// </summary>
 internal sealed class DeadlineTrial(string server, ZnodePath path, DeadlinePlan plan)
 {
-    private static readonly TimeSpan RivalTimeout = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan CompetitorTimeout = TimeSpan.FromSeconds(20);
 
     /// <summary>Runs the trial with the Coordination client as the holder.</summary>
     public async Task<DeadlineOutcome> RunAsync(CancellationToken cancellationToken)
@@ -80,19 +80,19 @@ internal sealed class DeadlineTrial(string server, ZnodePath path, DeadlinePlan 
         await using FaultProxy proxy = FaultProxy.Start(server);
         (proxy.DelayToServer, proxy.DelayToClient) = (plan.DelayToServer, plan.DelayToClient);
         await using NaiveHolder holder = await NaiveHolder.AcquireAsync(proxy.ConnectionString, path, plan.SessionTimeout);
-        return await RunAsync(holder, proxy, () => holder.AnswerAsync(cancellationToken), cancellationToken);
+        return await RunAsync(holder, proxy, () => holder.WaitForResponseAsync(cancellationToken), cancellationToken);
     }
 
     private async Task<DeadlineOutcome> RunAsync(IFenced holder, FaultProxy proxy, Func<Task> phase, CancellationToken cancellationToken)
     {
         var fired = new TaskCompletionSource<TimeSpan>(TaskCreationOptions.RunContinuationsAsynchronously);
         await using CancellationTokenRegistration registration = holder.HandleLostToken.Register(() => fired.TrySetResult(BootClock.Now));
-        await using CoordinationClient rivalClient = await Clients.ConnectAsync(server, RivalTimeout, cancellationToken);
-        Task<TimeSpan> rival = AcquireAsync(rivalClient, cancellationToken);
+        await using CoordinationClient competitorClient = await Clients.ConnectAsync(server, CompetitorTimeout, cancellationToken);
+        Task<TimeSpan> competitor = AcquireAsync(competitorClient, cancellationToken);
         using (var queued = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken))
         {
             // If the holder has already lost its session, the waiter acquires at once and the queue never has two entries.
-            await await Task.WhenAny(rival, AwaitQueueAsync(rivalClient, queued.Token));
+            await await Task.WhenAny(competitor, AwaitQueueAsync(competitorClient, queued.Token));
             await queued.CancelAsync();
         }
 
@@ -106,7 +106,7 @@ internal sealed class DeadlineTrial(string server, ZnodePath path, DeadlinePlan 
         TimeSpan acquired;
         try
         {
-            acquired = await rival.WaitAsync(Hang.Limit, cancellationToken);
+            acquired = await competitor.WaitAsync(Hang.Limit, cancellationToken);
         }
         catch (TimeoutException e)
         {
@@ -120,16 +120,16 @@ internal sealed class DeadlineTrial(string server, ZnodePath path, DeadlinePlan 
         return new DeadlineOutcome(plan, blackHoled, firedAt, acquired);
     }
 
-    private async Task<TimeSpan> AcquireAsync(CoordinationClient rival, CancellationToken cancellationToken)
+    private async Task<TimeSpan> AcquireAsync(CoordinationClient competitor, CancellationToken cancellationToken)
     {
         if (plan.IsTerm)
-            await rival.CreateLeaderLatch(path).WaitForLeadershipAsync(cancellationToken);
+            await competitor.CreateLeaderLatch(path).WaitForLeadershipAsync(cancellationToken);
         else
-            await rival.CreateLock(path).AcquireAsync(cancellationToken: cancellationToken);
+            await competitor.CreateLock(path).AcquireAsync(cancellationToken: cancellationToken);
         return BootClock.Now;
     }
 
     /// <summary>Waits until the waiter is queued after the holder, which must happen before the black hole begins.</summary>
-    private Task AwaitQueueAsync(CoordinationClient rival, CancellationToken cancellationToken) =>
-        rival.WaitForChildrenAsync(path, static names => names?.Count == 2, cancellationToken);
+    private Task AwaitQueueAsync(CoordinationClient competitor, CancellationToken cancellationToken) =>
+        competitor.WaitForChildrenAsync(path, static names => names?.Count == 2, cancellationToken);
 }

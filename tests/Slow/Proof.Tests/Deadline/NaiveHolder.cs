@@ -16,7 +16,7 @@ internal sealed class NaiveHolder : IFenced, IAsyncDisposable
     private readonly TimeSpan _timeout;
     private readonly CancellationTokenSource _lost = new();
     private readonly CancellationTokenSource _stopping = new();
-    private readonly SemaphoreSlim _answers = new(0);
+    private readonly SemaphoreSlim _responses = new(0);
     private long _lastAnswer = BootClock.Now.Ticks;
     private Task _life = Task.CompletedTask;
 
@@ -48,15 +48,15 @@ internal sealed class NaiveHolder : IFenced, IAsyncDisposable
     }
 
     /// <summary>Waits for the next ping response.</summary>
-    public async Task AnswerAsync(CancellationToken cancellationToken)
+    public async Task WaitForResponseAsync(CancellationToken cancellationToken)
     {
-        while (await _answers.WaitAsync(0, cancellationToken))
+        while (await _responses.WaitAsync(0, cancellationToken))
         {
             // Discards earlier responses.
         }
 
         // No response arrives if the session has already ended.
-        await await Task.WhenAny(_answers.WaitAsync(cancellationToken), _life);
+        await await Task.WhenAny(_responses.WaitAsync(cancellationToken), _life);
     }
 
     public ValueTask<bool> ConfirmAsync(CancellationToken cancellationToken = default) => new(SafeFor > TimeSpan.Zero);
@@ -68,7 +68,7 @@ internal sealed class NaiveHolder : IFenced, IAsyncDisposable
         await _life;
         _lost.Dispose();
         _stopping.Dispose();
-        _answers.Dispose();
+        _responses.Dispose();
     }
 
     private async Task PingAsync()
@@ -94,7 +94,7 @@ internal sealed class NaiveHolder : IFenced, IAsyncDisposable
             while (await _client.ReadReplyAsync() is not null)
             {
                 Interlocked.Exchange(ref _lastAnswer, BootClock.Now.Ticks);
-                _answers.Release();
+                _responses.Release();
             }
         }
         catch (Exception exception) when (IsEnd(exception))

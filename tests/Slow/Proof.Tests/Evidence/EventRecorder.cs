@@ -14,7 +14,7 @@ internal sealed class EventRecorder : IAsyncDisposable
     private readonly TcpListener _listener = new(IPAddress.Loopback, 0);
     private readonly CancellationTokenSource _stopping = new();
     private readonly Lock _gate = new();
-    private readonly List<ProofEvent> _events = [];
+    private readonly List<WorkerEvent> _events = [];
     private readonly Task _accepting;
 
     public EventRecorder()
@@ -26,7 +26,7 @@ internal sealed class EventRecorder : IAsyncDisposable
     public int Port => ((IPEndPoint)_listener.LocalEndpoint).Port;
 
     /// <summary>All events so far, in order of arrival.</summary>
-    public IReadOnlyList<ProofEvent> Events
+    public IReadOnlyList<WorkerEvent> Events
     {
         get
         {
@@ -36,14 +36,14 @@ internal sealed class EventRecorder : IAsyncDisposable
     }
 
     /// <summary>The enter event of the current lock holder, or null if no holder is in the critical section.</summary>
-    public ProofEvent? Inside
+    public WorkerEvent? Inside
     {
         get
         {
             lock (_gate)
             {
-                ProofEvent? last = _events.FindLast(fact => fact.Kind is ProofEventKind.Enter or ProofEventKind.Leave or ProofEventKind.Gone);
-                return last?.Kind == ProofEventKind.Enter ? last : null;
+                WorkerEvent? last = _events.FindLast(report => report.Kind is WorkerEventKind.Enter or WorkerEventKind.Leave or WorkerEventKind.Gone);
+                return last?.Kind == WorkerEventKind.Enter ? last : null;
             }
         }
     }
@@ -51,29 +51,29 @@ internal sealed class EventRecorder : IAsyncDisposable
     public bool HasLeft(string section)
     {
         lock (_gate)
-            return _events.Exists(fact => fact.Kind == ProofEventKind.Leave && string.Equals(fact.Section, section, StringComparison.Ordinal));
+            return _events.Exists(report => report.Kind == WorkerEventKind.Leave && string.Equals(report.Section, section, StringComparison.Ordinal));
     }
 
     /// <summary>
     /// Whether the guarded resource has accepted an operation with a higher fencing token than the given critical section's.
     /// </summary>
-    public bool WasOvertaken(ProofEvent section)
+    public bool WasOvertaken(WorkerEvent section)
     {
         lock (_gate)
-            return _events.Exists(fact => fact.Kind == ProofEventKind.Accepted && fact.FencingToken > section.FencingToken);
+            return _events.Exists(report => report.Kind == WorkerEventKind.Accepted && report.FencingToken > section.FencingToken);
     }
 
     /// <summary>Whether an exited process entered a section and never left it.</summary>
     public bool DiedInside(int process)
     {
         lock (_gate)
-            return _events.FindLast(fact => fact.Process == process && fact.Kind is ProofEventKind.Enter or ProofEventKind.Leave)?.Kind == ProofEventKind.Enter;
+            return _events.FindLast(report => report.Process == process && report.Kind is WorkerEventKind.Enter or WorkerEventKind.Leave)?.Kind == WorkerEventKind.Enter;
     }
 
-    public int Count(ProofEventKind kind)
+    public int Count(WorkerEventKind kind)
     {
         lock (_gate)
-            return _events.Count(fact => fact.Kind == kind);
+            return _events.Count(report => report.Kind == kind);
     }
 
     public async ValueTask DisposeAsync()
@@ -90,10 +90,10 @@ internal sealed class EventRecorder : IAsyncDisposable
         {
             while (true)
             {
-                TcpClient witness = await _listener.AcceptTcpClientAsync(_stopping.Token);
+                TcpClient reporter = await _listener.AcceptTcpClientAsync(_stopping.Token);
 
                 // Uses a dedicated thread, because noticing a closed connection late would make a dead process appear alive.
-                new Thread(() => Listen(witness)) { IsBackground = true }.Start();
+                new Thread(() => Listen(reporter)) { IsBackground = true }.Start();
             }
         }
         catch (Exception exception) when (exception is OperationCanceledException or SocketException or ObjectDisposedException)
@@ -102,22 +102,22 @@ internal sealed class EventRecorder : IAsyncDisposable
         }
     }
 
-    private void Listen(TcpClient witness)
+    private void Listen(TcpClient reporter)
     {
         int process = 0;
         try
         {
-            using (witness)
+            using (reporter)
             {
-                witness.NoDelay = true;
-                using var reader = new StreamReader(witness.GetStream());
-                using var writer = new StreamWriter(witness.GetStream()) { AutoFlush = true };
+                reporter.NoDelay = true;
+                using var reader = new StreamReader(reporter.GetStream());
+                using var writer = new StreamWriter(reporter.GetStream()) { AutoFlush = true };
                 while (reader.ReadLine() is { } line)
                 {
-                    var fact = ProofEvent.FromLine(line);
-                    process = fact.Process;
-                    Add(fact);
-                    if (fact.Kind == ProofEventKind.Enter)
+                    var report = WorkerEvent.FromLine(line);
+                    process = report.Process;
+                    Add(report);
+                    if (report.Kind == WorkerEventKind.Enter)
                         writer.WriteLine("noted");
                 }
             }
@@ -127,12 +127,12 @@ internal sealed class EventRecorder : IAsyncDisposable
             // The worker was killed, possibly in the middle of a line.
         }
 
-        Add(new ProofEvent { Kind = ProofEventKind.Gone, At = BootClock.Now, Process = process });
+        Add(new WorkerEvent { Kind = WorkerEventKind.Gone, At = BootClock.Now, Process = process });
     }
 
-    private void Add(ProofEvent fact)
+    private void Add(WorkerEvent report)
     {
         lock (_gate)
-            _events.Add(fact);
+            _events.Add(report);
     }
 }

@@ -15,81 +15,81 @@ internal sealed record ProcessPause(int Process, TimeSpan Stopped, TimeSpan Resu
 /// </summary>
 /// <param name="events">All events in order of arrival. The resource's events arrive in the order in which it processed them.</param>
 /// <param name="sessionTimeout">A holder that was paused for longer than this has lost its session.</param>
-internal sealed class FencingHistory(IReadOnlyList<ProofEvent> events, IReadOnlyList<ProcessPause> pauses, TimeSpan sessionTimeout)
+internal sealed class FencingHistory(IReadOnlyList<WorkerEvent> events, IReadOnlyList<ProcessPause> pauses, TimeSpan sessionTimeout)
 {
-    public IReadOnlyList<ProofEvent> Accepted { get; } = [.. events.Where(fact => fact.Kind == ProofEventKind.Accepted)];
+    public IReadOnlyList<WorkerEvent> Accepted { get; } = [.. events.Where(report => report.Kind == WorkerEventKind.Accepted)];
 
-    public IReadOnlyList<ProofEvent> Refused { get; } = [.. events.Where(fact => fact.Kind == ProofEventKind.Refused)];
+    public IReadOnlyList<WorkerEvent> Refused { get; } = [.. events.Where(report => report.Kind == WorkerEventKind.Refused)];
 
     /// <summary>Each holder's first check of its lock handle after a pause longer than the session timeout.</summary>
-    public IReadOnlyList<ProofEvent> LooksAfterLongPauses { get; } =
+    public IReadOnlyList<WorkerEvent> ChecksAfterLongPauses { get; } =
     [
-        .. pauses.Where(pause => pause.Length > sessionTimeout).SelectMany(pause => FirstLooksAfter(events, pause)),
+        .. pauses.Where(pause => pause.Length > sessionTimeout).SelectMany(pause => FirstChecksAfter(events, pause)),
     ];
 
     /// <summary>Each holder's first check of its lock handle after a pause no longer than the session timeout.</summary>
-    public IReadOnlyList<ProofEvent> LooksAfterShortPauses { get; } =
+    public IReadOnlyList<WorkerEvent> ChecksAfterShortPauses { get; } =
     [
-        .. pauses.Where(pause => pause.Length <= sessionTimeout).SelectMany(pause => FirstLooksAfter(events, pause)),
+        .. pauses.Where(pause => pause.Length <= sessionTimeout).SelectMany(pause => FirstChecksAfter(events, pause)),
     ];
 
-    public IReadOnlyList<string> Violations() => [.. OrderViolations(), .. RefusalViolations(), .. LookViolations()];
+    public IReadOnlyList<string> Violations() => [.. OrderViolations(), .. RejectionViolations(), .. CheckViolations()];
 
     private IEnumerable<string> OrderViolations()
     {
         long highest = long.MinValue;
         var owners = new Dictionary<long, string>();
-        foreach (ProofEvent fact in Accepted)
+        foreach (WorkerEvent report in Accepted)
         {
-            if (fact.FencingToken < highest)
-                yield return $"an operation of {fact.Section} with token {fact.FencingToken} was accepted after one with {highest}";
-            if (owners.TryGetValue(fact.FencingToken, out string? owner) && !string.Equals(owner, fact.Section, StringComparison.Ordinal))
-                yield return $"{fact.Section} and {owner} both used token {fact.FencingToken}";
-            owners[fact.FencingToken] = fact.Section;
-            highest = Math.Max(highest, fact.FencingToken);
+            if (report.FencingToken < highest)
+                yield return $"an operation of {report.Section} with token {report.FencingToken} was accepted after one with {highest}";
+            if (owners.TryGetValue(report.FencingToken, out string? owner) && !string.Equals(owner, report.Section, StringComparison.Ordinal))
+                yield return $"{report.Section} and {owner} both used token {report.FencingToken}";
+            owners[report.FencingToken] = report.Section;
+            highest = Math.Max(highest, report.FencingToken);
         }
     }
 
-    private IEnumerable<string> RefusalViolations()
+    private IEnumerable<string> RejectionViolations()
     {
-        foreach (ProofEvent fact in Refused)
+        foreach (WorkerEvent report in Refused)
         {
-            if (fact.FencingToken >= fact.HighestToken)
-                yield return $"{fact.Section} was rejected with token {fact.FencingToken}, but the highest seen was {fact.HighestToken}";
-            if (fact.SessionAlive)
-                yield return $"{fact.Section} was rejected with token {fact.FencingToken} while its session was alive";
+            if (report.FencingToken >= report.HighestToken)
+                yield return $"{report.Section} was rejected with token {report.FencingToken}, but the highest seen was {report.HighestToken}";
+            if (report.SessionAlive)
+                yield return $"{report.Section} was rejected with token {report.FencingToken} while its session was alive";
         }
     }
 
-    private IEnumerable<string> LookViolations()
+    private IEnumerable<string> CheckViolations()
     {
-        foreach (ProofEvent fact in LooksAfterLongPauses)
+        foreach (WorkerEvent report in ChecksAfterLongPauses)
         {
-            HoldLook look = fact.Look!;
-            if (look.SafeFor > TimeSpan.Zero)
-                yield return $"{fact.Section} had {look.SafeFor.TotalMilliseconds:f0} ms of safe time after its session timed out";
-            if (look.Confirmed)
-                yield return $"{fact.Section} was confirmed after a pause longer than its session timeout";
+            HoldCheck check = report.Look!;
+            if (check.SafeFor > TimeSpan.Zero)
+                yield return $"{report.Section} had {check.SafeFor.TotalMilliseconds:f0} ms of safe time after its session timed out";
+            if (check.Confirmed)
+                yield return $"{report.Section} was confirmed after a pause longer than its session timeout";
         }
 
         // A guarded transaction must not commit if the holder knew that its lock was lost, or if the resource had already rejected the
         // holder.
-        ILookup<string, ProofEvent> refusals = Refused.ToLookup(fact => fact.Section, StringComparer.Ordinal);
-        foreach (ProofEvent fact in events.Where(fact => fact.Kind == ProofEventKind.Look && fact.Look!.GuardedWriteDone))
+        ILookup<string, WorkerEvent> rejections = Refused.ToLookup(report => report.Section, StringComparer.Ordinal);
+        foreach (WorkerEvent report in events.Where(report => report.Kind == WorkerEventKind.Look && report.Look!.GuardedWriteDone))
         {
-            if (fact.Look!.SafeFor <= TimeSpan.Zero || refusals[fact.Section].Any(refusal => refusal.At < fact.Look.Before))
-                yield return $"a guarded transaction of {fact.Section} was committed although its lock was lost";
+            if (report.Look!.SafeFor <= TimeSpan.Zero || rejections[report.Section].Any(rejection => rejection.At < report.Look.Before))
+                yield return $"a guarded transaction of {report.Section} was committed although its lock was lost";
         }
     }
 
-    private static IEnumerable<ProofEvent> FirstLooksAfter(IReadOnlyList<ProofEvent> events, ProcessPause pause) =>
+    private static IEnumerable<WorkerEvent> FirstChecksAfter(IReadOnlyList<WorkerEvent> events, ProcessPause pause) =>
         events
-            .Where(fact => fact.Kind == ProofEventKind.Look && fact.Process == pause.Process)
-            .GroupBy(fact => fact.Section, StringComparer.Ordinal)
+            .Where(report => report.Kind == WorkerEventKind.Look && report.Process == pause.Process)
+            .GroupBy(report => report.Section, StringComparer.Ordinal)
             .Where(section => events.Any(enter =>
-                enter.Kind == ProofEventKind.Enter
+                enter.Kind == WorkerEventKind.Enter
                 && string.Equals(enter.Section, section.Key, StringComparison.Ordinal)
                 && enter.At < pause.Stopped))
-            .Select(section => section.Where(look => look.Look!.Before > pause.Stopped).MinBy(look => look.Look!.Before))
-            .OfType<ProofEvent>();
+            .Select(section => section.Where(check => check.Look!.Before > pause.Stopped).MinBy(check => check.Look!.Before))
+            .OfType<WorkerEvent>();
 }

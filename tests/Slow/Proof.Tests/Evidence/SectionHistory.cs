@@ -21,14 +21,14 @@ internal static class SectionHistory
     /// Builds the critical sections from the reported events, ordered by start time. Sections that are still open end at
     /// <paramref name="end"/>.
     /// </summary>
-    public static IReadOnlyList<GuardedSection> Sections(IReadOnlyList<ProofEvent> events, TimeSpan end)
+    public static IReadOnlyList<GuardedSection> Sections(IReadOnlyList<WorkerEvent> events, TimeSpan end)
     {
-        Dictionary<string, TimeSpan> left = Instants(events, ProofEventKind.Leave, fact => fact.Section);
-        Dictionary<string, TimeSpan> lost = Instants(events, ProofEventKind.Lost, fact => fact.Section);
-        Dictionary<int, TimeSpan> gone = Instants(events, ProofEventKind.Gone, fact => fact.Process);
+        Dictionary<string, TimeSpan> left = Instants(events, WorkerEventKind.Leave, report => report.Section);
+        Dictionary<string, TimeSpan> lost = Instants(events, WorkerEventKind.Lost, report => report.Section);
+        Dictionary<int, TimeSpan> gone = Instants(events, WorkerEventKind.Gone, report => report.Process);
         return
         [
-            .. events.Where(fact => fact.Kind == ProofEventKind.Enter)
+            .. events.Where(report => report.Kind == WorkerEventKind.Enter)
                 .Select(enter => new GuardedSection(
                     enter.Section,
                     enter.Process,
@@ -68,7 +68,7 @@ internal static class SectionHistory
         return violations;
     }
 
-    private static Dictionary<TKey, TimeSpan> Instants<TKey>(IReadOnlyList<ProofEvent> events, ProofEventKind kind, Func<ProofEvent, TKey> key)
+    private static Dictionary<TKey, TimeSpan> Instants<TKey>(IReadOnlyList<WorkerEvent> events, WorkerEventKind kind, Func<WorkerEvent, TKey> key)
         where TKey : notnull =>
-        events.Where(fact => fact.Kind == kind).GroupBy(key).ToDictionary(group => group.Key, group => group.Min(fact => fact.At));
+        events.Where(report => report.Kind == kind).GroupBy(key).ToDictionary(group => group.Key, group => group.Min(report => report.At));
 }

@@ -23,9 +23,9 @@ internal sealed record FleetOptions
     /// <summary>A planted defect: holders ignore the lost token.</summary>
     public bool IgnoresToken { get; init; }
 
-    public int Workers { get; init; } = ProofCounts.Workers;
+    public int Workers { get; init; } = WorkloadSizes.Workers;
 
-    public int ContendersPerWorker { get; init; } = ProofCounts.ContendersPerWorker;
+    public int ContendersPerWorker { get; init; } = WorkloadSizes.ContendersPerWorker;
 }
 
 /// <summary>Several processes that compete for one lock.</summary>
@@ -82,7 +82,7 @@ internal sealed class WorkerFleet : IAsyncDisposable
         TimeSpan now = BootClock.Now;
         IEnumerable<string> last = recorder.Events
             .TakeLast(30)
-            .Select(fact => $"{(fact.At - now).TotalSeconds:f3} s {fact.Kind} {fact.Process} {fact.Section} {fact.FencingToken} {fact.Look} {fact.Text}");
+            .Select(report => $"{(report.At - now).TotalSeconds:f3} s {report.Kind} {report.Process} {report.Section} {report.FencingToken} {report.Look} {report.Text}");
         return string.Join('\n', [Obituaries(), $"fleet: {string.Join(' ', _workers.Select(worker => worker.Process.Id))}", .. last]);
     }
 

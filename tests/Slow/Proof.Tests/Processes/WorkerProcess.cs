@@ -30,7 +30,7 @@ internal sealed class WorkerProcess : IAsyncDisposable
         Process.Signal(PosixSignalNumber.Stop);
         try
         {
-            while (!StandsStill())
+            while (!IsPaused())
                 await Task.Delay(1, cancellationToken);
             TimeSpan stopped = BootClock.Now;
 
@@ -56,7 +56,7 @@ internal sealed class WorkerProcess : IAsyncDisposable
         await Process.DisposeAsync();
     }
 
-    private bool StandsStill() =>
+    private bool IsPaused() =>
         Directory.EnumerateDirectories($"/proc/{Process.Id}/task").All(thread =>
         {
             string stat = File.ReadAllText(Path.Combine(thread, "stat"));

@@ -6,5 +6,5 @@ namespace Coordination.Proof.Worker.Crowds;
 internal static class SilentSockets
 {
     public static Task RunAsync(Settings settings, CancellationToken stop) =>
-        Crowd.RunAsync("silent", IPEndPoint.Parse(settings.Text("server")), settings.Number("count"), (_, _, _) => Task.CompletedTask, stop);
+        LoadClients.RunAsync("silent", IPEndPoint.Parse(settings.Text("server")), settings.Number("count"), (_, _, _) => Task.CompletedTask, stop);
 }

@@ -10,34 +10,34 @@ internal interface ISection
     /// <summary>
     /// Does the work, and reports entering and leaving the critical section. <paramref name="enter"/> records when the lock was acquired.
     /// </summary>
-    Task RunAsync(IDistributedLockHandle hold, ProofEvent enter);
+    Task RunAsync(IDistributedLockHandle hold, WorkerEvent enter);
 }
 
 /// <summary>Acquires one lock repeatedly.</summary>
-internal sealed class Contender(ICoordinationClient client, string path, int number, ISection section, Witness witness)
+internal sealed class Contender(ICoordinationClient client, string path, int number, ISection section, EventReporter reporter)
 {
     private static readonly TimeSpan PauseAfterFailure = TimeSpan.FromMilliseconds(50);
 
     public async Task RunAsync(CancellationToken stop)
     {
         IDistributedLock exclusion = client.CreateLock(path);
-        for (int turn = 1; !stop.IsCancellationRequested; turn++)
+        for (int iteration = 1; !stop.IsCancellationRequested; iteration++)
         {
             try
             {
                 await using IDistributedLockHandle hold = await exclusion.AcquireAsync(timeout: null, stop);
-                await section.RunAsync(hold, new ProofEvent
+                await section.RunAsync(hold, new WorkerEvent
                 {
-                    Kind = ProofEventKind.Enter,
+                    Kind = WorkerEventKind.Enter,
                     At = BootClock.Now,
-                    Section = $"{Environment.ProcessId}/{number}/{turn}",
+                    Section = $"{Environment.ProcessId}/{number}/{iteration}",
                     Contender = number,
                     FencingToken = hold.FencingToken,
                 });
             }
             catch (Exception exception) when (exception is CoordinationException or TimeoutException)
             {
-                await witness.ReportAsync(new ProofEvent { Kind = ProofEventKind.Failed, At = BootClock.Now, Text = $"{exception.GetType().Name}: {exception.Message}" });
+                await reporter.ReportAsync(new WorkerEvent { Kind = WorkerEventKind.Failed, At = BootClock.Now, Text = $"{exception.GetType().Name}: {exception.Message}" });
                 await Task.Delay(PauseAfterFailure, stop);
             }
         }

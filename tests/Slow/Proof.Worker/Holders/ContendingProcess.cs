@@ -10,17 +10,17 @@ internal static class ContendingProcess
     {
         await using CoordinationClient client = CoordinationClient.Create(
             settings.Text("server"), options => options.SessionTimeout = settings.Milliseconds("session-timeout"));
-        using Witness witness = await Witness.ConnectAsync(settings.Number("recorder"));
+        using EventReporter reporter = await EventReporter.ConnectAsync(settings.Number("recorder"));
         using ResourceConnection? resource = settings.Has("resource") ? ResourceConnection.Open(settings.Number("resource")) : null;
 
-        var marks = new SessionMarks(client, settings.Text("marks"));
+        var markers = new SessionMarkers(client, settings.Text("marks"));
         IEnumerable<Task> contenders = Enumerable.Range(1, settings.Number("contenders")).Select(number =>
         {
             Random random = new(settings.Number("seed") + number);
             ISection section = resource is null
-                ? new TimedSection(witness, settings.Flag("ignore-token"), settings.Milliseconds("linger"), settings.Number("lingers-one-in"), random)
-                : new FencedSection(client, witness, resource, marks, random);
-            return new Contender(client, settings.Text("lock"), number, section, witness).RunAsync(stop);
+                ? new TimedSection(reporter, settings.Flag("ignore-token"), settings.Milliseconds("linger"), settings.Number("lingers-one-in"), random)
+                : new FencedSection(client, reporter, resource, markers, random);
+            return new Contender(client, settings.Text("lock"), number, section, reporter).RunAsync(stop);
         });
         await Task.WhenAll(contenders.ToArray());
     }

@@ -11,15 +11,15 @@ namespace Coordination.Proof.Worker.Holders;
 /// The guarded resource, which rejects a fencing token lower than one it has seen. After a rejection it uses its own session to check
 /// whether the holder's session is still alive. With fencing disabled, it is a planted defect that the checker must report.
 /// </summary>
-internal sealed class FencedResource(IPEndPoint server, Witness witness, bool fences) : IDisposable
+internal sealed class FencedResource(IPEndPoint server, EventReporter reporter, bool fences) : IDisposable
 {
     private readonly SemaphoreSlim _oneAtATime = new(1, 1);
     private long _highest;
 
     public static async Task RunAsync(Settings settings, CancellationToken stop)
     {
-        using Witness witness = await Witness.ConnectAsync(settings.Number("recorder"));
-        using var resource = new FencedResource(IPEndPoint.Parse(settings.Text("server")), witness, fences: !settings.Flag("no-fence"));
+        using EventReporter reporter = await EventReporter.ConnectAsync(settings.Number("recorder"));
+        using var resource = new FencedResource(IPEndPoint.Parse(settings.Text("server")), reporter, fences: !settings.Flag("no-fence"));
         var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();
         await Console.Out.WriteLineAsync($"port {((IPEndPoint)listener.LocalEndpoint).Port}.");
@@ -57,19 +57,19 @@ internal sealed class FencedResource(IPEndPoint server, Witness witness, bool fe
         try
         {
             bool refused = fences && write.FencingToken < _highest;
-            var fact = new ProofEvent
+            var report = new WorkerEvent
             {
-                Kind = refused ? ProofEventKind.Refused : ProofEventKind.Accepted,
+                Kind = refused ? WorkerEventKind.Refused : WorkerEventKind.Accepted,
                 At = BootClock.Now,
                 Section = write.Section,
                 FencingToken = write.FencingToken,
                 HighestToken = _highest,
             };
             if (refused)
-                fact = fact with { SessionAlive = await IsAliveAsync(write.Mark) };
+                report = report with { SessionAlive = await IsAliveAsync(write.Mark) };
             _highest = Math.Max(_highest, write.FencingToken);
-            await witness.ReportAsync(fact);
-            return refused ? $"refused: {_highest} has been seen" : ResourceConnection.AcceptedAnswer;
+            await reporter.ReportAsync(report);
+            return refused ? $"refused: {_highest} has been seen" : ResourceConnection.AcceptedResponse;
         }
         finally
         {

@@ -11,7 +11,7 @@ namespace Coordination.Proof.Worker.Holders;
 /// lock then writes once more, so that the resource has to reject a stale write.
 /// </summary>
 internal sealed class FencedSection(
-    ICoordinationClient client, Witness witness, ResourceConnection resource, SessionMarks marks, Random random) : ISection
+    ICoordinationClient client, EventReporter reporter, ResourceConnection resource, SessionMarkers markers, Random random) : ISection
 {
     /// <summary>A section is measured in steps, not in time, so that a paused holder continues where it stopped.</summary>
     private const int MaxSteps = 80;
@@ -19,11 +19,11 @@ internal sealed class FencedSection(
     /// <summary>Much longer than a write and a check, and much shorter than any pause that the test injects.</summary>
     private static readonly TimeSpan Gap = TimeSpan.FromMilliseconds(100);
 
-    public async Task RunAsync(IDistributedLockHandle hold, ProofEvent enter)
+    public async Task RunAsync(IDistributedLockHandle hold, WorkerEvent enter)
     {
-        string mark = await marks.EnsureAsync(hold);
-        await witness.EnterAsync(enter);
-        TimeSpan lookedAt = enter.At;
+        string mark = await markers.EnsureAsync(hold);
+        await reporter.EnterAsync(enter);
+        TimeSpan checkedAt = enter.At;
         for (int steps = random.Next(5, MaxSteps); steps > 0; steps--)
         {
             await Task.Delay(2);
@@ -31,7 +31,7 @@ internal sealed class FencedSection(
             TimeSpan before = BootClock.Now;
             TimeSpan safeFor = hold.SafeFor;
             bool lost = safeFor <= TimeSpan.Zero || hold.HandleLostToken.IsCancellationRequested || !accepted;
-            if (lost || before - lookedAt > Gap)
+            if (lost || before - checkedAt > Gap)
                 await ReportAsync(hold, enter, before, safeFor);
             if (lost)
             {
@@ -39,22 +39,22 @@ internal sealed class FencedSection(
                 break;
             }
 
-            lookedAt = BootClock.Now;
+            checkedAt = BootClock.Now;
         }
 
-        await witness.ReportAsync(enter with { Kind = ProofEventKind.Leave, At = BootClock.Now });
+        await reporter.ReportAsync(enter with { Kind = WorkerEventKind.Leave, At = BootClock.Now });
     }
 
-    private async Task ReportAsync(IDistributedLockHandle hold, ProofEvent enter, TimeSpan before, TimeSpan safeFor)
+    private async Task ReportAsync(IDistributedLockHandle hold, WorkerEvent enter, TimeSpan before, TimeSpan safeFor)
     {
         bool fired = hold.HandleLostToken.IsCancellationRequested;
         bool confirmed = await hold.ConfirmAsync();
         bool written = await TryGuardedWriteAsync(hold, enter.Section);
-        await witness.ReportAsync(enter with
+        await reporter.ReportAsync(enter with
         {
-            Kind = ProofEventKind.Look,
+            Kind = WorkerEventKind.Look,
             At = BootClock.Now,
-            Look = new HoldLook(before, safeFor, fired, confirmed, written),
+            Look = new HoldCheck(before, safeFor, fired, confirmed, written),
         });
     }
 
@@ -64,7 +64,7 @@ internal sealed class FencedSection(
         {
             TransactionOutcome outcome = await client.BeginTransaction()
                 .GuardedBy(hold)
-                .Set(marks.Parent, Encoding.UTF8.GetBytes(section))
+                .Set(markers.Parent, Encoding.UTF8.GetBytes(section))
                 .CommitAsync();
             return outcome.Committed;
         }

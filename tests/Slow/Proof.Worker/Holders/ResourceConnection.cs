@@ -10,7 +10,7 @@ internal sealed record ResourceWrite(string Section, int Process, long FencingTo
 /// <summary>A holder's connection to the guarded resource. It sends one request at a time.</summary>
 internal sealed class ResourceConnection : IDisposable
 {
-    public const string AcceptedAnswer = "accepted";
+    public const string AcceptedResponse = "accepted";
 
     private readonly TcpClient _connection = new() { NoDelay = true };
     private readonly SemaphoreSlim _gate = new(1, 1);
@@ -34,8 +34,8 @@ internal sealed class ResourceConnection : IDisposable
         {
             await _writer.WriteLineAsync(JsonSerializer.Serialize(new ResourceWrite(section, Environment.ProcessId, fencingToken, mark)));
             await _writer.FlushAsync();
-            string answer = await _reader.ReadLineAsync() ?? throw new IOException("The resource closed the connection.");
-            return string.Equals(answer, AcceptedAnswer, StringComparison.Ordinal);
+            string response = await _reader.ReadLineAsync() ?? throw new IOException("The resource closed the connection.");
+            return string.Equals(response, AcceptedResponse, StringComparison.Ordinal);
         }
         finally
         {

@@ -7,21 +7,21 @@ namespace Coordination.Proof.Worker.Holders;
 /// Stays in the critical section for a while, and checks the lost token every one to two milliseconds. A worker that ignores the token is a
 /// planted defect that the checker must report.
 /// </summary>
-internal sealed class TimedSection(Witness witness, bool ignoresToken, TimeSpan linger, int lingersOneIn, Random random) : ISection
+internal sealed class TimedSection(EventReporter reporter, bool ignoresToken, TimeSpan linger, int lingersOneIn, Random random) : ISection
 {
-    public async Task RunAsync(IDistributedLockHandle hold, ProofEvent enter)
+    public async Task RunAsync(IDistributedLockHandle hold, WorkerEvent enter)
     {
-        await witness.EnterAsync(enter);
+        await reporter.EnterAsync(enter);
 
         // The registration is never disposed. The loop below can see the token before the callback runs, and disposal would then cancel the
         // callback.
         _ = hold.HandleLostToken.Register(
-            () => _ = witness.ReportAsync(enter with { Kind = ProofEventKind.Lost, At = BootClock.Now }));
+            () => _ = reporter.ReportAsync(enter with { Kind = WorkerEventKind.Lost, At = BootClock.Now }));
 
         // Most sections are short, so that the lock changes hands often. Some are long enough for a fault to hit them.
         TimeSpan stay = random.Next(lingersOneIn) == 0 ? linger : TimeSpan.FromMilliseconds(random.Next(1, 8));
         while (BootClock.Now - enter.At < stay && (ignoresToken || !hold.HandleLostToken.IsCancellationRequested))
             await Task.Delay(1);
-        await witness.ReportAsync(enter with { Kind = ProofEventKind.Leave, At = BootClock.Now });
+        await reporter.ReportAsync(enter with { Kind = WorkerEventKind.Leave, At = BootClock.Now });
     }
 }

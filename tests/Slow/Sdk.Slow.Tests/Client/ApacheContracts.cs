@@ -10,7 +10,7 @@ public sealed class ApacheFaultContract(ApacheFixture server) : FaultContract(se
 
 [Collection(nameof(ApacheFixture))]
 [Trait("Category", "Gate")]
-public sealed class ApacheInquiryContract(ApacheFixture server) : InquiryContract(server);
+public sealed class ApacheQueryContract(ApacheFixture server) : QueryContract(server);
 
 [Collection(nameof(ApacheFixture))]
 [Trait("Category", "Gate")]

@@ -26,9 +26,9 @@ public sealed class ChangeCostTests(ITestOutputHelper output) : IAsyncDisposable
         (long Single, long Full) small = await MeasureAsync(reader, 100);
         (long Single, long Full) large = await MeasureAsync(reader, 1000);
 
-        string figures = $"Bytes for a single and a full change: {small} at size 100, {large} at size 1000.";
-        output.WriteLine(figures);
-        Assert.True(large.Single <= 2 * small.Single && large.Full <= 12 * small.Full, figures);
+        string statistics = $"Bytes for a single and a full change: {small} at size 100, {large} at size 1000.";
+        output.WriteLine(statistics);
+        Assert.True(large.Single <= 2 * small.Single && large.Full <= 12 * small.Full, statistics);
     }
 
     private static string Id(int number) => $"m{number:D6}";

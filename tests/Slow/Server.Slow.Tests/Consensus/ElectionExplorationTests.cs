@@ -47,9 +47,9 @@ public sealed class ElectionExplorationTests
 
     private static ExploredElection Replay(int[] path, Vote[] initial)
     {
-        var world = new ExploredElection(initial, agreed: initial[2].PeerEpoch > 1 ? Zxid.Create(1, 1) : default);
+        var election = new ExploredElection(initial, agreed: initial[2].PeerEpoch > 1 ? Zxid.Create(1, 1) : default);
         foreach (int action in path)
-            world.Do(action);
-        return world;
+            election.Do(action);
+        return election;
     }
 }

@@ -14,7 +14,7 @@ public sealed class CheckerTests
 
     private static Dictionary<string, Func<List<HistoryOperation>, Random, bool>> Planted { get; } = new(StringComparer.Ordinal)
     {
-        ["a write returns the wrong version"] = TellAnotherVersion,
+        ["a write returns the wrong version"] = ReportAnotherVersion,
         ["a synced read returns an overwritten value"] = ReadThePast,
         ["an acknowledged write is lost"] = LoseAWrite,
         ["two writes are applied against real-time order"] = SwapTimes,
@@ -26,7 +26,7 @@ public sealed class CheckerTests
     {
         for (int seed = 0; seed < Histories; seed++)
         {
-            InventedHistory history = new(seed, Length, unknownInHundred: seed % 5);
+            GeneratedHistory history = new(seed, Length, unknownInHundred: seed % 5);
             Assert.Empty(new ZxidChecker(history.Operations, history.Log).Check());
             Assert.Equal(SearchVerdict.Linearizable, SearchChecker.Check(history.Operations));
         }
@@ -40,7 +40,7 @@ public sealed class CheckerTests
         for (int seed = 0; planted < Histories / 5; seed++)
         {
             Assert.True(seed < 1000, "Too few histories allow this anomaly.");
-            InventedHistory history = new(seed, Length, unknownInHundred: 0);
+            GeneratedHistory history = new(seed, Length, unknownInHundred: 0);
             List<HistoryOperation> operations = history.Operations;
             if (!Planted[lie](operations, new Random(seed)))
                 continue;
@@ -54,7 +54,7 @@ public sealed class CheckerTests
     [Fact]
     public void The_zxid_checker_detects_a_session_that_reads_an_older_state()
     {
-        InventedHistory history = new(seed: 1, Length, unknownInHundred: 0);
+        GeneratedHistory history = new(seed: 1, Length, unknownInHundred: 0);
         int at = history.Operations.FindLastIndex(static operation => !operation.IsWrite && !operation.IsSynced);
         history.Operations[at] = history.Operations[at] with { SeenBefore = history.Operations[at].Zxid + 1 };
         Assert.Single(new ZxidChecker(history.Operations, history.Log).Check());
@@ -81,7 +81,7 @@ public sealed class CheckerTests
         Assert.Equal(SearchVerdict.Linearizable, SearchChecker.Check([late, later]));
     }
 
-    private static bool TellAnotherVersion(List<HistoryOperation> operations, Random random)
+    private static bool ReportAnotherVersion(List<HistoryOperation> operations, Random random)
     {
         if (Pick(operations, random, IsSet) is not { } at)
             return false;

@@ -17,7 +17,7 @@ internal sealed class HistoryClient(int number, int seed, IReadOnlyList<Embedded
     /// <summary>The number of registers. A multi changes a pair of them (0 and 1, 2 and 3, and so on).</summary>
     public const int Registers = 16;
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan ResponseTimeout = TimeSpan.FromSeconds(2);
 
     private readonly Random _random = new(seed);
     private readonly int[] _versions = new int[Registers];
@@ -73,7 +73,7 @@ internal sealed class HistoryClient(int number, int seed, IReadOnlyList<Embedded
         try
         {
             Task<RawClient> connecting = RawClient.ConnectAsync(IPEndPoint.Parse(member.ConnectionString), 15_000, _session, _password, _seen);
-            RawClient connection = await connecting.WaitAsync(Patience);
+            RawClient connection = await connecting.WaitAsync(ResponseTimeout);
             if (connection.Session.SessionId == 0)
             {
                 // The session has expired, so the next handshake opens a new one.
@@ -102,7 +102,7 @@ internal sealed class HistoryClient(int number, int seed, IReadOnlyList<Embedded
         var operation = new HistoryOperation(number, steps) { Session = _session, Xid = ++_xid, SeenBefore = _seen, Called = Stopwatch.GetTimestamp() };
         try
         {
-            RawReply reply = await SendAsync(steps).WaitAsync(Patience);
+            RawReply reply = await SendAsync(steps).WaitAsync(ResponseTimeout);
             long returned = Stopwatch.GetTimestamp();
             (ErrorCode error, int[] versions) = Outcome(steps, reply);
             for (int i = 0; i < versions.Length; i++)
@@ -169,13 +169,13 @@ internal sealed class HistoryClient(int number, int seed, IReadOnlyList<Embedded
             if (isSynced)
             {
                 _xid++;
-                RawReply synced = await _connection!.CallAsync(OpCode.Sync, new SyncRequest(PathOf(register))).WaitAsync(Patience);
+                RawReply synced = await _connection!.CallAsync(OpCode.Sync, new SyncRequest(PathOf(register))).WaitAsync(ResponseTimeout);
                 if (synced.Header.Error != ErrorCode.Ok)
                     throw new IOException($"sync: {synced.Header.Error}");
             }
 
             _xid++;
-            RawReply reply = await _connection!.CallAsync(OpCode.GetData, new GetDataRequest(PathOf(register), false)).WaitAsync(Patience);
+            RawReply reply = await _connection!.CallAsync(OpCode.GetData, new GetDataRequest(PathOf(register), false)).WaitAsync(ResponseTimeout);
             long returned = Stopwatch.GetTimestamp();
             See(reply);
             operation = operation with { Returned = returned, Zxid = reply.Header.Zxid, Error = reply.Header.Error };

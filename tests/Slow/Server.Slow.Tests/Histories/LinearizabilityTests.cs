@@ -32,7 +32,7 @@ public sealed class LinearizabilityTests(ITestOutputHelper output)
                 Assert.Fail($"history {seed}: {verdict}, {violations.Count} violations\n{string.Join('\n', violations.Take(20))}");
             }
 
-            AssertItSaysSomething(history);
+            AssertIsMeaningful(history);
             (int withoutReply, int inLog) = CountWithoutReply(history);
             (open, done) = (open + withoutReply, done + inLog);
         }
@@ -42,7 +42,7 @@ public sealed class LinearizabilityTests(ITestOutputHelper output)
             Assert.True(open >= 10 && done > 0 && done < open, $"{open} writes without a reply, of which {done} are in the log");
     }
 
-    private static void AssertItSaysSomething(RecordedHistory history)
+    private static void AssertIsMeaningful(RecordedHistory history)
     {
         IReadOnlyList<HistoryOperation> all = history.Operations;
         Assert.True(all.Count >= Operations);

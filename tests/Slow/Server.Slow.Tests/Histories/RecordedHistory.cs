@@ -15,7 +15,7 @@ internal sealed class RecordedHistory
     /// Caps the history at this multiple of the requested length. A fast machine keeps adding operations during a fault, and the search
     /// checker has a size limit.
     /// </summary>
-    private const int MostTimes = 3;
+    private const int MaxTimes = 3;
 
     private readonly ConcurrentQueue<HistoryOperation> _operations = new();
     private readonly TaskCompletionSource _enough = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -98,7 +98,7 @@ internal sealed class RecordedHistory
         int count = Interlocked.Increment(ref _count);
         if (count == _wanted)
             _enough.TrySetResult();
-        if (count == MostTimes * _wanted)
+        if (count == MaxTimes * _wanted)
             _tooMany.TrySetResult();
     }
 

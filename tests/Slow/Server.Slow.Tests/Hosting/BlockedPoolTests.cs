@@ -22,19 +22,19 @@ public sealed class BlockedPoolTests
         try
         {
             // Use a dedicated thread and blocking calls, so that the test does not need the thread pool either.
-            byte[] answer = new byte[4];
+            byte[] response = new byte[4];
             Thread asking = new(() =>
             {
                 using Socket socket = new(SocketType.Stream, ProtocolType.Tcp);
                 socket.Connect(endpoint);
                 socket.ReceiveTimeout = 20_000;
                 socket.Send("ruok"u8);
-                for (int got = 0; got < answer.Length;)
-                    got += socket.Receive(answer, got, answer.Length - got, SocketFlags.None);
+                for (int got = 0; got < response.Length;)
+                    got += socket.Receive(response, got, response.Length - got, SocketFlags.None);
             });
             asking.Start();
             Assert.True(asking.Join(TimeSpan.FromSeconds(20)));
-            Assert.Equal("imok"u8.ToArray(), answer);
+            Assert.Equal("imok"u8.ToArray(), response);
         }
         finally
         {

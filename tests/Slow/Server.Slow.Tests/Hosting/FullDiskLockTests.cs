@@ -17,7 +17,7 @@ public sealed class FullDiskLockTests : IDisposable
     [Fact]
     public async Task A_lock_stays_held_while_the_disk_is_full()
     {
-        FailingDisk disk = new() { Room = AmpleSpace };
+        FailingDisk disk = new() { Available = AmpleSpace };
         CoordinationServerOptions options = TestServer.Options(_directory.Path);
         options.DiskReserve = 16 << 20;
         options.DiskReserveCheckInterval = TimeSpan.FromMilliseconds(20);
@@ -27,7 +27,7 @@ public sealed class FullDiskLockTests : IDisposable
             $"127.0.0.1:{server.Endpoint.Port}", static given => given.SessionTimeout = TimeSpan.FromSeconds(6));
         await using IDistributedLockHandle hold = await client.CreateLock("/lock").AcquireAsync(
             cancellationToken: TestContext.Current.CancellationToken);
-        disk.Room = LowSpace;
+        disk.Available = LowSpace;
         await WaitForValueAsync(server, "405 ");
 
         // Only heartbeats create transactions now, five per session timeout. Without them, the lock would be lost after three quarters of
@@ -36,7 +36,7 @@ public sealed class FullDiskLockTests : IDisposable
         await Eventually.HoldsAsync(
             async () => hold.HandleLostToken.IsCancellationRequested || await LastAsync() >= last, () => string.Join('\n', server.Log));
         Assert.True(await hold.ConfirmAsync(TestContext.Current.CancellationToken));
-        disk.Room = AmpleSpace;
+        disk.Available = AmpleSpace;
         await WaitForValueAsync(server, "406 ");
 
         async Task<long> LastAsync() => (await other.CallAsync(OpCode.Exists, new ExistsRequest("/", false))).Header.Zxid;

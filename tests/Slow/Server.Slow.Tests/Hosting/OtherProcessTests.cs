@@ -41,10 +41,10 @@ public sealed class OtherProcessTests : IDisposable
             await making.WaitForExitAsync(TestContext.Current.CancellationToken);
 
         Task<TestServer> starting = Task.Run(() => TestServer.StartAsync(TestServer.Options(_directory.Path)), TestContext.Current.CancellationToken);
-        StorageException refusal = await Assert.ThrowsAnyAsync<StorageException>(
+        StorageException rejection = await Assert.ThrowsAnyAsync<StorageException>(
             () => starting.WaitAsync(Hang.Limit, TestContext.Current.CancellationToken));
-        Assert.Contains(path, refusal.Message, StringComparison.Ordinal);
-        Assert.Contains("not a regular file", refusal.Message, StringComparison.Ordinal);
+        Assert.Contains(path, rejection.Message, StringComparison.Ordinal);
+        Assert.Contains("not a regular file", rejection.Message, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -114,12 +114,12 @@ public sealed partial class ProgramTests : IDisposable
         (RunningProcess process, IPEndPoint endpoint) = await StartAsync("maxClientCnxns=0\nsnapCount=20", descriptors: 250);
         await using RunningProcess server = process;
         using RawClient client = await RawClient.ConnectAsync(endpoint, 30_000);
-        List<RawClient> strangers = [];
+        List<RawClient> outsiders = [];
         for (int i = 0; i < 300; i++)
         {
             try
             {
-                strangers.Add(await RawClient.DialAsync(endpoint));
+                outsiders.Add(await RawClient.DialAsync(endpoint));
             }
             catch (System.Net.Sockets.SocketException)
             {
@@ -130,7 +130,7 @@ public sealed partial class ProgramTests : IDisposable
         // These writes create several logs and snapshots.
         for (int i = 0; i < 100; i++)
             Assert.Equal(ErrorCode.Ok, (await client.CreateAsync($"/n{i}", [1])).Header.Error);
-        strangers.ForEach(static stranger => stranger.Dispose());
+        outsiders.ForEach(static outsider => outsider.Dispose());
         Assert.True(await server.StopAsync(Hang.Limit));
         Assert.Equal(0, server.ExitCode);
     }

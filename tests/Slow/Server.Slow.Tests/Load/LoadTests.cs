@@ -55,8 +55,8 @@ public sealed class LoadTests
     {
         const int Timeout = 20_000;
         int count = TestScale.Of(quick: 3_000, middle: 20_000, full: 200_000);
-        TestClient witness = _driver.Connect(40_000);
-        witness.CreateOrFail("/sessions");
+        TestClient bystander = _driver.Connect(40_000);
+        bystander.CreateOrFail("/sessions");
         TestClient[] lost = [.. Enumerable.Range(0, count).Select(_ => _driver.Connect(Timeout))];
         for (int i = 0; i < count; i++)
             lost[i].CreateOrFail($"/sessions/{i}", CreateMode.Ephemeral);
@@ -71,22 +71,22 @@ public sealed class LoadTests
                 _driver.Replica.Receive(back[i].Link, requests[i]);
         }));
         Assert.Equal(lost.Select(static client => client.SessionId), back.Select(static client => client.ReadConnectResponse().SessionId));
-        Assert.Equal(count, witness.Stat("/sessions").NumChildren);
+        Assert.Equal(count, bystander.Stat("/sessions").NumChildren);
 
         // Sessions expire in batches, because so many closes would be too much for one iteration's log batch.
-        int turns = 1;
+        int iterations = 1;
         TimeSpan expiring = Work(() =>
         {
             _driver.Advance(Timeout + 5_000);
-            for (; _driver.Replica.Statistics.SessionsExpired < count && turns < 10; turns++)
+            for (; _driver.Replica.Statistics.SessionsExpired < count && iterations < 10; iterations++)
                 _driver.Advance(1);
         });
         Assert.All(back, static client => Assert.Equal(CloseReason.SessionExpired, client.Closed));
-        Assert.Equal(0, witness.Stat("/sessions").NumChildren);
+        Assert.Equal(0, bystander.Stat("/sessions").NumChildren);
         RecoveredState recovered = _driver.Recover();
         Assert.Equal((1, _driver.Replica.State.Tree.Digest), (recovered.Sessions.Ordered().Length, recovered.Tree.Digest));
 
-        Report($"session storm in process: {count} came back in {returning.TotalMilliseconds:f0} ms of CPU, expired with an ephemeral each in {expiring.TotalMilliseconds:f0} ms and {turns} iterations");
+        Report($"session storm in process: {count} came back in {returning.TotalMilliseconds:f0} ms of CPU, expired with an ephemeral each in {expiring.TotalMilliseconds:f0} ms and {iterations} iterations");
         Assert.True(returning < Generous && expiring < Generous, $"{returning}, {expiring}");
     }
 
@@ -169,16 +169,16 @@ public sealed class LoadTests
             refused += greedy.Exists(i < perSession ? paths[i] : $"/more/{i}", watch: true).Error == ErrorCode.BadArguments ? 1 : 0;
         Assert.Equal(9 * perSession, refused);
 
-        TestClient[] crowd = [.. Enumerable.Range(1, sessions).Select(_ => driver.Connect(40_000))];
-        int[] answers = Array.ConvertAll(crowd, client => (int)client.Error(OpCode.SetWatches2, new SetWatches2(long.MaxValue, [], paths, [], [], [])));
-        Assert.Equal(sessions - 1, answers.Count(static error => error == 0));
-        Assert.Equal((int)ErrorCode.BadArguments, answers[^1]);
+        TestClient[] load = [.. Enumerable.Range(1, sessions).Select(_ => driver.Connect(40_000))];
+        int[] responses = Array.ConvertAll(load, client => (int)client.Error(OpCode.SetWatches2, new SetWatches2(long.MaxValue, [], paths, [], [], [])));
+        Assert.Equal(sessions - 1, responses.Count(static error => error == 0));
+        Assert.Equal((int)ErrorCode.BadArguments, responses[^1]);
         Assert.Equal(perSession * sessions, driver.Replica.Statistics.WatchCount);
         long live = GC.GetTotalMemory(forceFullCollection: true) - before;
 
         Report($"watches: {perSession} of a session, {refused} refused; {perSession * sessions} of the server, {(double)live / (perSession * sessions):f0} B live each");
         Assert.InRange(live, 0, (120L * perSession * sessions) + (16 << 20));
-        GC.KeepAlive(crowd);
+        GC.KeepAlive(load);
     }
 
     private static string Child(int i) => $"/parent/child-{i:D10}";

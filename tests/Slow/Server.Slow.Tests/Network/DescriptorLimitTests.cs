@@ -13,12 +13,12 @@ public sealed class DescriptorLimitTests
         if (!OperatingSystem.IsLinux())
             return;
 
-        int most = Read().Largest;
-        using (var limit = Process.Start("prlimit", ["--pid", $"{Environment.ProcessId}", $"--nofile={most - 1}:"]))
+        int max = Read().Largest;
+        using (var limit = Process.Start("prlimit", ["--pid", $"{Environment.ProcessId}", $"--nofile={max - 1}:"]))
             await limit.WaitForExitAsync(TestContext.Current.CancellationToken);
         int possible = DescriptorLimit.Within(0);
-        Assert.Equal((most, most), Read());
-        Assert.Equal(DescriptorLimit.Possible(most), possible);
+        Assert.Equal((max, max), Read());
+        Assert.Equal(DescriptorLimit.Possible(max), possible);
     }
 
     private static (int Current, int Largest) Read()

@@ -37,9 +37,9 @@ public sealed class KeytoolTests : IDisposable
         Assert.Equal([("CN=Test Root", false), ("CN=a", true)], all.Select(static one => (one.Subject, one.HasPrivateKey)).Order());
 
         file.Password = "canary";
-        ServerConfigurationException refusal = Assert.Throws<ServerConfigurationException>(() => CertificateFiles.Load(file));
-        Assert.Contains(store, refusal.Message, StringComparison.Ordinal);
-        Assert.DoesNotContain("canary", refusal.Message, StringComparison.Ordinal);
+        ServerConfigurationException rejection = Assert.Throws<ServerConfigurationException>(() => CertificateFiles.Load(file));
+        Assert.Contains(store, rejection.Message, StringComparison.Ordinal);
+        Assert.DoesNotContain("canary", rejection.Message, StringComparison.Ordinal);
         if (type == "JKS")
             AssertEveryDamageIsNoticed(File.ReadAllBytes(store));
     }

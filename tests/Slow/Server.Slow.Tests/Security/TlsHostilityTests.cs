@@ -18,53 +18,53 @@ public sealed class TlsHostilityTests
     [Fact]
     public async Task Plaintext_on_the_TLS_port_closes_the_connection()
     {
-        await using TlsFixture world = await TlsFixture.StartAsync();
-        using RawClient client = await RawClient.DialAsync(world.Secure);
+        await using TlsFixture fixture = await TlsFixture.StartAsync();
+        using RawClient client = await RawClient.DialAsync(fixture.Secure);
         await client.SendFrameAsync(new ConnectRequest(0, 0, 10_000, 0, new byte[16], false));
-        byte[] answer = await client.ReadToEndAsync();
-        Assert.True(answer.Length < 16, "The server sent more than a TLS alert.");
-        await world.Server.AssertServesNewClientAsync();
+        byte[] response = await client.ReadToEndAsync();
+        Assert.True(response.Length < 16, "The server sent more than a TLS alert.");
+        await fixture.Server.AssertServesNewClientAsync();
     }
 
     [Fact]
     public async Task TLS_on_the_plaintext_port_closes_the_connection()
     {
-        await using TlsFixture world = await TlsFixture.StartAsync();
-        await Assert.ThrowsAnyAsync<Exception>(() => world.DialAsync(null, world.Server.Endpoint));
-        await world.Server.AssertServesNewClientAsync();
+        await using TlsFixture fixture = await TlsFixture.StartAsync();
+        await Assert.ThrowsAnyAsync<Exception>(() => fixture.DialAsync(null, fixture.Server.Endpoint));
+        await fixture.Server.AssertServesNewClientAsync();
     }
 
     [Fact]
     public async Task A_client_that_stalls_during_the_handshake_is_disconnected()
     {
-        await using TlsFixture world = await TlsFixture.StartAsync((options, _) => options.Tls.HandshakeTimeout = TimeSpan.FromSeconds(4), TimeProvider.System);
-        using RawClient silent = await RawClient.DialAsync(world.Secure);
-        using RawClient client = await RawClient.DialAsync(world.Secure);
+        await using TlsFixture fixture = await TlsFixture.StartAsync((options, _) => options.Tls.HandshakeTimeout = TimeSpan.FromSeconds(4), TimeProvider.System);
+        using RawClient silent = await RawClient.DialAsync(fixture.Secure);
+        using RawClient client = await RawClient.DialAsync(fixture.Secure);
         await client.SendBytesAsync(HalfHello);
         Assert.Empty(await silent.ReadToEndAsync());
         Assert.Empty(await client.ReadToEndAsync());
-        Assert.True(await world.IsServedAsync(world.Authority.Issue("CN=bob")));
+        Assert.True(await fixture.IsServedAsync(fixture.Authority.Issue("CN=bob")));
     }
 
     [Fact]
     public async Task Stalled_handshakes_in_all_slots_do_not_lock_out_other_clients()
     {
         const int Slots = 4;
-        await using TlsFixture world = await TlsFixture.StartAsync((options, _) => options.Tls.MaxHandshakes = Slots, TimeProvider.System);
+        await using TlsFixture fixture = await TlsFixture.StartAsync((options, _) => options.Tls.MaxHandshakes = Slots, TimeProvider.System);
         List<RawClient> silent = [];
         for (int i = 0; i < 10 * Slots; i++)
         {
-            RawClient client = await RawClient.DialAsync(world.Secure);
+            RawClient client = await RawClient.DialAsync(fixture.Secure);
             await client.SendBytesAsync(HalfHello);
             silent.Add(client);
         }
 
         // A stalled handshake can be evicted after one second. Until then, new connections may be rejected.
-        X509Certificate2 bob = world.Authority.Issue("CN=bob");
+        X509Certificate2 bob = fixture.Authority.Issue("CN=bob");
         bool served = false;
         using CancellationTokenSource limit = new(TimeSpan.FromSeconds(30));
         while (!served && !limit.IsCancellationRequested)
-            served = await world.IsServedAsync(bob);
+            served = await fixture.IsServedAsync(bob);
         Assert.True(served);
         silent.ForEach(static client => client.Dispose());
     }
@@ -73,17 +73,17 @@ public sealed class TlsHostilityTests
     public async Task An_exception_in_the_handshake_callback_is_logged_and_the_next_handshake_succeeds()
     {
         int handshakes = -1;
-        await using TlsFixture world = await TlsFixture.StartAsync((options, _) => options.Tls.ConfigureHandshake = _ =>
+        await using TlsFixture fixture = await TlsFixture.StartAsync((options, _) => options.Tls.ConfigureHandshake = _ =>
         {
             // Call 0 is the trial handshake that runs when the certificates are loaded.
             if (Interlocked.Increment(ref handshakes) == 1)
                 throw new InvalidOperationException("callback failed");
         });
-        X509Certificate2 bob = world.Authority.Issue("CN=bob");
-        Assert.False(await world.IsServedAsync(bob));
-        Assert.Contains(world.Server.Log, static line =>
+        X509Certificate2 bob = fixture.Authority.Issue("CN=bob");
+        Assert.False(await fixture.IsServedAsync(bob));
+        Assert.Contains(fixture.Server.Log, static line =>
             line.StartsWith("205 ", StringComparison.Ordinal) && line.Contains("callback failed", StringComparison.Ordinal));
-        Assert.True(await world.IsServedAsync(bob));
+        Assert.True(await fixture.IsServedAsync(bob));
     }
 
     [Fact]
@@ -109,14 +109,14 @@ public sealed class TlsHostilityTests
     [Fact]
     public async Task The_connection_limit_counts_both_ports_together()
     {
-        await using TlsFixture world = await TlsFixture.StartAsync((options, _) => options.MaxConnectionsPerAddress = 2);
-        X509Certificate2 bob = world.Authority.Issue("CN=bob");
-        using RawClient plain = await world.Server.ConnectAsync();
-        RawClient secure = await world.ConnectAsync(bob);
-        Assert.False(await world.IsServedAsync(bob));
+        await using TlsFixture fixture = await TlsFixture.StartAsync((options, _) => options.MaxConnectionsPerAddress = 2);
+        X509Certificate2 bob = fixture.Authority.Issue("CN=bob");
+        using RawClient plain = await fixture.Server.ConnectAsync();
+        RawClient secure = await fixture.ConnectAsync(bob);
+        Assert.False(await fixture.IsServedAsync(bob));
         secure.Dispose();
         using CancellationTokenSource limit = new(TimeSpan.FromSeconds(30));
-        while (!await world.IsServedAsync(bob))
+        while (!await fixture.IsServedAsync(bob))
             limit.Token.ThrowIfCancellationRequested();
     }
 
@@ -124,22 +124,22 @@ public sealed class TlsHostilityTests
     public async Task The_limits_of_the_plaintext_port_apply_over_TLS()
     {
         FakeTimeProvider time = new();
-        await using TlsFixture world = await TlsFixture.StartAsync((options, _) => options.SessionlessTimeout = TimeSpan.FromMilliseconds(500), time);
-        X509Certificate2 bob = world.Authority.Issue("CN=bob");
+        await using TlsFixture fixture = await TlsFixture.StartAsync((options, _) => options.SessionlessTimeout = TimeSpan.FromMilliseconds(500), time);
+        X509Certificate2 bob = fixture.Authority.Issue("CN=bob");
 
-        using RawClient idle = await world.DialAsync(bob);
+        using RawClient idle = await fixture.DialAsync(bob);
         await Eventually.HoldsAsync(
-            async () => await world.Server.Host.CallAsync(static (_, traffic) => traffic.SessionlessCount) == 1,
+            async () => await fixture.Server.Host.CallAsync(static (_, traffic) => traffic.SessionlessCount) == 1,
             TimeSpan.FromSeconds(30),
             () => "The connection was not accepted.");
         time.Advance(TimeSpan.FromMilliseconds(500));
         Assert.Empty(await idle.ReadToEndAsync());
 
-        using RawClient greedy = await world.ConnectAsync(bob);
+        using RawClient greedy = await fixture.ConnectAsync(bob);
         await greedy.SendBytesAsync(new byte[] { 0x7f, 0xff, 0xff, 0xff });
         Assert.Empty(await greedy.ReadToEndAsync());
 
-        using RawClient word = await world.DialAsync(bob);
+        using RawClient word = await fixture.DialAsync(bob);
         await word.SendBytesAsync(Encoding.ASCII.GetBytes("isro"));
         Assert.Equal("rw", Encoding.ASCII.GetString(await word.ReadToEndAsync()));
     }
@@ -147,10 +147,10 @@ public sealed class TlsHostilityTests
     [Fact]
     public async Task Large_requests_and_replies_and_a_session_close_work_over_TLS()
     {
-        await using TlsFixture world = await TlsFixture.StartAsync();
+        await using TlsFixture fixture = await TlsFixture.StartAsync();
         byte[] large = new byte[900_000];
         new Random(1).NextBytes(large);
-        using RawClient client = await world.ConnectAsync(world.Authority.Issue("CN=bob"));
+        using RawClient client = await fixture.ConnectAsync(fixture.Authority.Issue("CN=bob"));
         for (int i = 0; i < 4; i++)
             Assert.Equal(ErrorCode.Ok, (await client.CreateAsync($"/large{i}", large)).Header.Error);
         for (int i = 0; i < 4; i++)
@@ -162,30 +162,30 @@ public sealed class TlsHostilityTests
     [Fact]
     public async Task A_changed_certificate_is_reloaded_and_an_invalid_one_is_ignored()
     {
-        await using TlsFixture world = await TlsFixture.StartAsync((options, w) =>
+        await using TlsFixture fixture = await TlsFixture.StartAsync((options, w) =>
         {
             options.Tls.Certificate = null;
             options.Tls.KeyStore.Location = w.Directory.Combine("server.pem");
             options.Tls.ReloadCertificates = true;
             TestAuthority.WritePem(options.Tls.KeyStore.Location, w.Authority.Issue("CN=first"));
         }, TimeProvider.System);
-        string file = world.Directory.Combine("server.pem");
-        X509Certificate2 bob = world.Authority.Issue("CN=bob");
-        using RawClient old = await world.ConnectAsync(bob);
+        string file = fixture.Directory.Combine("server.pem");
+        X509Certificate2 bob = fixture.Authority.Issue("CN=bob");
+        using RawClient old = await fixture.ConnectAsync(bob);
         Assert.Equal("CN=first", old.ServerCertificate!.Subject);
 
         await File.WriteAllTextAsync(file, "-----BEGIN CERTIFICATE-----\nbroken\n", TestContext.Current.CancellationToken);
-        await SaysAsync(world.Server, "502 ");
-        using (RawClient still = await world.ConnectAsync(bob))
+        await WaitForLogAsync(fixture.Server, "502 ");
+        using (RawClient still = await fixture.ConnectAsync(bob))
             Assert.Equal("CN=first", still.ServerCertificate!.Subject);
 
-        TestAuthority.WritePem(file, world.Authority.Issue("CN=second"));
-        await SaysAsync(world.Server, "501 ");
-        using RawClient renewed = await world.ConnectAsync(bob);
+        TestAuthority.WritePem(file, fixture.Authority.Issue("CN=second"));
+        await WaitForLogAsync(fixture.Server, "501 ");
+        using RawClient renewed = await fixture.ConnectAsync(bob);
         Assert.Equal("CN=second", renewed.ServerCertificate!.Subject);
         Assert.Equal(ErrorCode.Ok, (await old.CreateAsync("/a", [1])).Header.Error);
     }
 
-    private static Task SaysAsync(TestServer server, string start) => Eventually.HoldsAsync(
+    private static Task WaitForLogAsync(TestServer server, string start) => Eventually.HoldsAsync(
         () => server.Log.Any(line => line.StartsWith(start, StringComparison.Ordinal)), TimeSpan.FromSeconds(60), () => string.Join("\n", server.Log));
 }

@@ -27,7 +27,7 @@ public sealed class ScenarioTests
         {
             RunResult result = scenario.Run((ulong)run);
             Assert.True(result.Failure is null, $"Seed {run}: {result.Failure}");
-            missing.ExceptWith(result.World.Probes.Hits.Keys);
+            missing.ExceptWith(result.Cluster.Probes.Hits.Keys);
         }
 
         Assert.Empty(missing);

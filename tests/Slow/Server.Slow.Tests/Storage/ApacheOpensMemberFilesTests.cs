@@ -116,7 +116,7 @@ public sealed class ApacheOpensMemberFilesTests : IDisposable
 
         await using ApacheServer server = await ApacheServer.StartAsync(
             new ServerProcessOptions { DataDirectory = _directory.Path }, TestContext.Current.CancellationToken);
-        string answer = await server.SendCommandAsync("srvr", TestContext.Current.CancellationToken);
-        Assert.True(answer.Contains($"Zxid: {zxid}\n", StringComparison.Ordinal), $"{zxid} is expected: {answer}");
+        string response = await server.SendCommandAsync("srvr", TestContext.Current.CancellationToken);
+        Assert.True(response.Contains($"Zxid: {zxid}\n", StringComparison.Ordinal), $"{zxid} is expected: {response}");
     }
 }

@@ -33,8 +33,8 @@ public sealed class BackupExchangeTests
 
             foreach (EmbeddedMember member in ensemble.Members)
             {
-                BackupException refusal = await Assert.ThrowsAsync<BackupException>(() => member.Host!.RestoreAsync(file));
-                Assert.Equal(BackupFailure.EnsembleMember, refusal.Failure);
+                BackupException rejection = await Assert.ThrowsAsync<BackupException>(() => member.Host!.RestoreAsync(file));
+                Assert.Equal(BackupFailure.EnsembleMember, rejection.Failure);
             }
         }
 

@@ -192,11 +192,11 @@ public sealed class FlipTests : IDisposable
         {
             outcome = golden.Open(disk).Last == golden.Last ? Outcome.Whole : Outcome.Prefix;
         }
-        catch (StorageException refusal)
+        catch (StorageException rejection)
         {
             outcome = Outcome.Refused;
-            Assert.True(refusal.Message.Contains("/golden/version-2", StringComparison.Ordinal), $"{what}: {refusal.Message}");
-            Assert.True(refusal is not CorruptLogException { Offset: < 0 }, what);
+            Assert.True(rejection.Message.Contains("/golden/version-2", StringComparison.Ordinal), $"{what}: {rejection.Message}");
+            Assert.True(rejection is not CorruptLogException { Offset: < 0 }, what);
         }
         catch (Exception error)
         {

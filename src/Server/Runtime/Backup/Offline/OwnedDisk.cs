@@ -42,7 +42,7 @@ internal sealed class OwnedDisk(IDisk disk, uint user, uint group) : IDisk
         if (!TryGive(path))
         {
             Directory.Delete(path);
-            throw Refusal(path);
+            throw RejectionError(path);
         }
     }
 
@@ -68,11 +68,11 @@ internal sealed class OwnedDisk(IDisk disk, uint user, uint group) : IDisk
 
         open.Dispose();
         disk.Delete(path);
-        throw Refusal(path);
+        throw RejectionError(path);
     }
 
     private bool TryGive(string path) => Posix.OwnerOf(path)?.User == user || Posix.ChangeOwner(path, user, group) == 0;
 
-    private DataDirectoryException Refusal(string path) =>
+    private DataDirectoryException RejectionError(string path) =>
         new($"Cannot give '{path}' to user {user}, who owns the data directory. The server could not open it. Run the command as that user.");
 }

@@ -14,7 +14,7 @@ internal sealed record Observation(ObservationKind Kind, ScriptRequest? Request,
     {
         ObservationKind.End => "end of the connection",
         ObservationKind.Silence => "nothing",
-        _ => $"{Kind}{(Request is null ? "" : $" to {Request}")}: {string.Join(' ', Answer.Decode(this))}",
+        _ => $"{Kind}{(Request is null ? "" : $" to {Request}")}: {string.Join(' ', ResponseFields.Decode(this))}",
     };
 }
 

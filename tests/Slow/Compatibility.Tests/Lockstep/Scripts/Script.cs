@@ -3,7 +3,7 @@ using System.Text;
 namespace Coordination.Compatibility.Tests.Lockstep.Scripts;
 
 /// <summary>A sequence of steps by several clients. Each step completes on both servers before the next begins.</summary>
-internal sealed record Script(World World, IReadOnlyList<ScriptStep> Steps)
+internal sealed record Script(ScriptKind ScriptKind, IReadOnlyList<ScriptStep> Steps)
 {
     /// <summary>The number of clients in a script.</summary>
     public const int Sessions = 4;
@@ -28,7 +28,7 @@ internal sealed record Script(World World, IReadOnlyList<ScriptStep> Steps)
     public override string ToString()
     {
         var text = new StringBuilder();
-        text.AppendLine().AppendLine($"world {World}");
+        text.AppendLine().AppendLine($"world {ScriptKind}");
         foreach (ScriptStep step in Steps)
             text.AppendLine($"  {step}");
         return text.ToString();
@@ -49,7 +49,7 @@ internal sealed record Script(World World, IReadOnlyList<ScriptStep> Steps)
 /// The feature set that a script uses. The sets are tested separately, because in some combinations the two servers' states diverge, not
 /// just their responses.
 /// </summary>
-internal enum World
+internal enum ScriptKind
 {
     /// <summary>Watches of all modes, on znodes that every client may read.</summary>
     Watching,

@@ -8,30 +8,30 @@ internal sealed record ScriptDifference(string Row, Func<ScriptRequest, ErrorCod
 {
     public static IReadOnlyList<ScriptDifference> All { get; } =
     [
-        new("exists without the right", static (request, theirs, ours) =>
-            request.Operation == OpCode.Exists && theirs == ErrorCode.Ok && ours == ErrorCode.NoAuth),
-        new("flags 9 in a multi", static (request, theirs, ours) =>
-            request.Operation == OpCode.Multi && theirs == ErrorCode.Ok && ours == ErrorCode.MarshallingError && HasUnknownFlags(request)),
-        new("null ACL in a multi", static (request, theirs, ours) =>
-            request.Operation == OpCode.Multi && theirs == ErrorCode.Ok && ours == ErrorCode.MarshallingError && HasNullList(request)),
-        new("checkWatches of type 5", static (request, theirs, ours) =>
+        new("exists without the right", static (request, apache, coordination) =>
+            request.Operation == OpCode.Exists && apache == ErrorCode.Ok && coordination == ErrorCode.NoAuth),
+        new("flags 9 in a multi", static (request, apache, coordination) =>
+            request.Operation == OpCode.Multi && apache == ErrorCode.Ok && coordination == ErrorCode.MarshallingError && HasUnknownFlags(request)),
+        new("null ACL in a multi", static (request, apache, coordination) =>
+            request.Operation == OpCode.Multi && apache == ErrorCode.Ok && coordination == ErrorCode.MarshallingError && HasNullList(request)),
+        new("checkWatches of type 5", static (request, apache, coordination) =>
             request.Operation is OpCode.CheckWatches or OpCode.RemoveWatches && request.Parts[^1] is 4 or 5
-            && theirs == ErrorCode.MarshallingError && ours is ErrorCode.NoWatcher or ErrorCode.Ok),
-        new("checkWatches of a watch of another session", static (request, theirs, ours) =>
-            request.Operation == OpCode.CheckWatches && theirs == ErrorCode.Ok && ours == ErrorCode.NoWatcher),
-        new("a write that cannot be decoded", static (request, theirs, ours) =>
-            IsWrite(request.Operation) && theirs == ErrorCode.MarshallingError && ours == theirs)
+            && apache == ErrorCode.MarshallingError && coordination is ErrorCode.NoWatcher or ErrorCode.Ok),
+        new("checkWatches of a watch of another session", static (request, apache, coordination) =>
+            request.Operation == OpCode.CheckWatches && apache == ErrorCode.Ok && coordination == ErrorCode.NoWatcher),
+        new("a write that cannot be decoded", static (request, apache, coordination) =>
+            IsWrite(request.Operation) && apache == ErrorCode.MarshallingError && coordination == apache)
         { OneTakesAZxid = true },
-        new("create of null with flags that do not exist", static (request, theirs, ours) =>
-            IsWrite(request.Operation) && request.Parts[0] is null && theirs == ErrorCode.BadArguments && ours == ErrorCode.MarshallingError),
-        new("multi or multiRead that cannot be answered", static (request, theirs, ours) =>
-            request.Operation is OpCode.Multi or OpCode.MultiRead && theirs == ErrorCode.MarshallingError && ours == theirs)
+        new("create of null with flags that do not exist", static (request, apache, coordination) =>
+            IsWrite(request.Operation) && request.Parts[0] is null && apache == ErrorCode.BadArguments && coordination == ErrorCode.MarshallingError),
+        new("multi or multiRead that cannot be answered", static (request, apache, coordination) =>
+            request.Operation is OpCode.Multi or OpCode.MultiRead && apache == ErrorCode.MarshallingError && coordination == apache)
         { OneTakesAZxid = true },
-        new("ACL with a null id", static (request, theirs, ours) =>
-            theirs == ErrorCode.MarshallingError && HasNullIdentity(request.Parts)
-            && (ours == ErrorCode.InvalidAcl || (ours == ErrorCode.Ok && request.Operation == OpCode.Multi))),
-        new("deleteContainer from a client", static (request, theirs, ours) =>
-            request.Operation == OpCode.DeleteContainer && theirs == ErrorCode.BadArguments && ours == ErrorCode.Unimplemented)
+        new("ACL with a null id", static (request, apache, coordination) =>
+            apache == ErrorCode.MarshallingError && HasNullIdentity(request.Parts)
+            && (coordination == ErrorCode.InvalidAcl || (coordination == ErrorCode.Ok && request.Operation == OpCode.Multi))),
+        new("deleteContainer from a client", static (request, apache, coordination) =>
+            request.Operation == OpCode.DeleteContainer && apache == ErrorCode.BadArguments && coordination == ErrorCode.Unimplemented)
         { OneTakesAZxid = true },
     ];
 
@@ -42,11 +42,11 @@ internal sealed record ScriptDifference(string Row, Func<ScriptRequest, ErrorCod
     public bool OneTakesAZxid { get; private init; }
 
     /// <summary>Returns the accepted difference that matches two replies, or null.</summary>
-    public static ScriptDifference? Met(Observation theirs, Observation ours)
+    public static ScriptDifference? Met(Observation apache, Observation coordination)
     {
-        ErrorCode their = Answer.ErrorOf(theirs);
-        ErrorCode our = Answer.ErrorOf(ours);
-        if (All.FirstOrDefault(difference => difference.Holds(theirs.Request!, their, our)) is not { } met)
+        ErrorCode apacheError = ResponseFields.ErrorOf(apache);
+        ErrorCode coordinationError = ResponseFields.ErrorOf(coordination);
+        if (All.FirstOrDefault(difference => difference.Holds(apache.Request!, apacheError, coordinationError)) is not { } met)
             return null;
 
         met.Count++;
@@ -56,25 +56,25 @@ internal sealed record ScriptDifference(string Row, Func<ScriptRequest, ErrorCod
     /// <summary>
     /// Whether this is the "auth cut short" difference: Apache just closes the connection, and Coordination sends an error first.
     /// </summary>
-    public static bool IsAuthCutShort(Observation? theirs, Observation? ours) =>
-        theirs is { Kind: ObservationKind.End }
-        && ours is { Kind: ObservationKind.Reply, Request: { Operation: OpCode.Auth, Damage: not null } }
-        && Answer.ErrorOf(ours) == ErrorCode.AuthFailed;
+    public static bool IsAuthCutShort(Observation? apache, Observation? coordination) =>
+        apache is { Kind: ObservationKind.End }
+        && coordination is { Kind: ObservationKind.Reply, Request: { Operation: OpCode.Auth, Damage: not null } }
+        && ResponseFields.ErrorOf(coordination) == ErrorCode.AuthFailed;
 
     /// <summary>
     /// Whether Apache failed to close a session's old connection. When Apache closes a connection, it unregisters the session's current
     /// connection, even if that is already a newer one. This happens only if Apache is slow to notice the previous close.
     /// </summary>
-    public static bool IsForgottenConnection(ScriptStep step, List<Observation> theirs, List<Observation> ours) =>
+    public static bool IsForgottenConnection(ScriptStep step, List<Observation> apache, List<Observation> coordination) =>
         step switch
         {
-            Handshake { Kind: HandshakeKind.Takeover } => theirs is [{ Kind: ObservationKind.Handshake }, .., { Kind: ObservationKind.Silence }]
-                && ours is [{ Kind: ObservationKind.Handshake }, .., { Kind: ObservationKind.End }],
+            Handshake { Kind: HandshakeKind.Takeover } => apache is [{ Kind: ObservationKind.Handshake }, .., { Kind: ObservationKind.Silence }]
+                && coordination is [{ Kind: ObservationKind.Handshake }, .., { Kind: ObservationKind.End }],
 
             // The rejected connection's close is observed last.
             Handshake { Kind: HandshakeKind.WrongPassword } =>
-                theirs is [{ Kind: ObservationKind.Handshake }, .., { Kind: ObservationKind.Silence }, { Kind: ObservationKind.End }]
-                && ours is [{ Kind: ObservationKind.Handshake }, .., { Kind: ObservationKind.End }, { Kind: ObservationKind.End }],
+                apache is [{ Kind: ObservationKind.Handshake }, .., { Kind: ObservationKind.Silence }, { Kind: ObservationKind.End }]
+                && coordination is [{ Kind: ObservationKind.Handshake }, .., { Kind: ObservationKind.End }, { Kind: ObservationKind.End }],
             _ => false,
         };
 

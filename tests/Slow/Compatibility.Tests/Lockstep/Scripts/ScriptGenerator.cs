@@ -9,25 +9,25 @@ namespace Coordination.Compatibility.Tests.Lockstep.Scripts;
 internal static class ScriptGenerator
 {
     public static readonly Gen<Script> Scripts =
-        from world in Gen.Frequency((5, Gen.Constant(World.Watching)), (4, Gen.Constant(World.Guarded)), (2, Gen.Constant(World.Limited)))
-        from count in world == World.Limited ? Gen.Choose(40, 120) : Gen.Choose(8, 40)
-        from steps in Step(world).ArrayOf(count)
-        select new Script(world, steps);
+        from scriptKind in Gen.Frequency((5, Gen.Constant(ScriptKind.Watching)), (4, Gen.Constant(ScriptKind.Guarded)), (2, Gen.Constant(ScriptKind.Limited)))
+        from count in scriptKind == ScriptKind.Limited ? Gen.Choose(40, 120) : Gen.Choose(8, 40)
+        from steps in Step(scriptKind).ArrayOf(count)
+        select new Script(scriptKind, steps);
 
-    private static Gen<ScriptStep> Step(World world) =>
+    private static Gen<ScriptStep> Step(ScriptKind scriptKind) =>
         from session in Gen.Choose(0, Script.Sessions - 1)
         from step in Gen.Frequency(
-            (60, Pipelines(world, session)),
+            (60, Pipelines(scriptKind, session)),
             (4, Alone(session, Credentials)),
             (2, Alone(session, Gen.Constant(ScriptRequests.Close))),
             (3, Alone(session, Odd)),
             (5, Handshakes(session)))
         select step;
 
-    private static Gen<ScriptStep> Pipelines(World world, int session)
+    private static Gen<ScriptStep> Pipelines(ScriptKind scriptKind, int session)
     {
-        Gen<ScriptRequest> request = new ScriptRequestGenerator(world, session).Any;
-        if (world == World.Limited)
+        Gen<ScriptRequest> request = new ScriptRequestGenerator(scriptKind, session).Any;
+        if (scriptKind == ScriptKind.Limited)
             return Gen.Frequency((5, request), (1, Quotas)).Select(one => (ScriptStep)new Pipeline(session, [one]));
 
         return from count in Gen.Frequency((2, Gen.Choose(1, 4)), (3, Gen.Choose(4, 20)))

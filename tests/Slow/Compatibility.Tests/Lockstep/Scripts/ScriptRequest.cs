@@ -25,9 +25,9 @@ internal sealed record ScriptRequest(OpCode Operation, params object?[] Parts)
     /// <summary>Returns the frame with the placeholders resolved for one server.</summary>
     public byte[] Frame(int xid, string root, Func<int, long> zxidOfAge)
     {
-        byte[] body = LockstepRequest.Bytes(Resolve(Parts, root, zxidOfAge));
+        byte[] body = DifferentialRequest.Bytes(Resolve(Parts, root, zxidOfAge));
         body = Damage?.Apply(body) ?? body;
-        return LockstepRequest.Bytes(IsBareFrame ? [body] : [LockstepRequest.Bytes(Xid ?? xid, (int)Operation).Concat(body).ToArray()]);
+        return DifferentialRequest.Bytes(IsBareFrame ? [body] : [DifferentialRequest.Bytes(Xid ?? xid, (int)Operation).Concat(body).ToArray()]);
     }
 
     /// <inheritdoc/>
@@ -80,7 +80,7 @@ internal readonly record struct Damage(DamageKind Kind, int At, int Value)
             case DamageKind.Cut:
                 return body[..at];
             case DamageKind.Extend:
-                return [.. body, .. LockstepRequest.Bytes(Value)];
+                return [.. body, .. DifferentialRequest.Bytes(Value)];
             default:
                 byte[] changed = [.. body];
                 if (at + sizeof(int) <= changed.Length)

@@ -5,18 +5,18 @@ using static Coordination.Compatibility.Tests.Lockstep.Scripts.ScriptValues;
 
 namespace Coordination.Compatibility.Tests.Lockstep.Scripts;
 
-/// <summary>Generates random requests for one client and one <see cref="World"/>.</summary>
+/// <summary>Generates random requests for one client and one <see cref="ScriptKind"/>.</summary>
 internal sealed class ScriptRequestGenerator
 {
-    private readonly World _world;
+    private readonly ScriptKind _scriptKind;
     private readonly int _session;
     private readonly Gen<ScriptRequest> _one;
 
-    public ScriptRequestGenerator(World world, int session)
+    public ScriptRequestGenerator(ScriptKind scriptKind, int session)
     {
-        _world = world;
+        _scriptKind = scriptKind;
         _session = session;
-        int watches = world == World.Watching ? 16 : 1;
+        int watches = scriptKind == ScriptKind.Watching ? 16 : 1;
         _one = Gen.Frequency((24, Creates), (30, Writes), (28, Reads), (9, Multis), (3, MultiReads), (watches, Watches));
     }
 
@@ -59,14 +59,14 @@ internal sealed class ScriptRequestGenerator
         from mode in Modes
         from path in mode is 2 or 3 ? Prefixes : Paths
         from data in Data
-        from acl in AccessLists(_world, nulls)
+        from acl in AccessLists(_scriptKind, nulls)
         select new object?[] { path, data, acl, path is null && mode is < 0 or > 6 ? 0 : mode };
 
     private Gen<ScriptRequest> Writes => Gen.Frequency(
         (10, from path in Paths from version in Versions select new ScriptRequest(OpCode.Delete, path, version)),
         (12, SetParts.Select(static parts => new ScriptRequest(OpCode.SetData, parts))),
         (4, from path in GoodPaths
-            from acl in AccessLists(_world)
+            from acl in AccessLists(_scriptKind)
             from version in Versions
             select new ScriptRequest(OpCode.SetAcl, path, acl, version)),
         (1, Gen.Constant(new ScriptRequest(OpCode.Reconfig, null, null, null, -1L))),
@@ -90,7 +90,7 @@ internal sealed class ScriptRequestGenerator
     private Gen<ScriptRequest> Watchable(OpCode operation) =>
         from path in Paths
         from watch in Gen.Elements(true, false)
-        let mayWatch = _world == World.Watching && path is not null && ModeOf(path) == WatchMode.Standard
+        let mayWatch = _scriptKind == ScriptKind.Watching && path is not null && ModeOf(path) == WatchMode.Standard
         select new ScriptRequest(operation, path, watch && mayWatch);
 
     private Gen<ScriptRequest> Multis => Gen.Frequency(
@@ -134,7 +134,7 @@ internal sealed class ScriptRequestGenerator
                        select new object?[] { (int)operation, false, -1, path, watch }).ArrayOf(count)
         select new ScriptRequest(OpCode.MultiRead, [.. parts, ScriptRequests.EndOfMulti]);
 
-    private Gen<ScriptRequest> Watches => _world == World.Watching
+    private Gen<ScriptRequest> Watches => _scriptKind == ScriptKind.Watching
         ? Gen.Frequency(
             (6, AddWatches), (3, ChecksOf(OpCode.CheckWatches)), (3, ChecksOf(OpCode.RemoveWatches)), (3, SetWatches), (3, SetWatches2))
         : Gen.OneOf(
@@ -200,7 +200,7 @@ internal sealed class ScriptRequestGenerator
     /// </summary>
     private bool IsHarmless(OpCode operation) => operation switch
     {
-        OpCode.Create or OpCode.Create2 or OpCode.CreateContainer => _world != World.Watching,
+        OpCode.Create or OpCode.Create2 or OpCode.CreateContainer => _scriptKind != ScriptKind.Watching,
         _ => operation is OpCode.Delete or OpCode.SetData or OpCode.GetAcl or OpCode.GetEphemerals or OpCode.GetAllChildrenNumber,
     };
 

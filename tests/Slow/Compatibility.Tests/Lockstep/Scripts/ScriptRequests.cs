@@ -24,15 +24,15 @@ internal static class ScriptRequests
     public static readonly ScriptRequest Close = new(OpCode.CloseSession) { MayEndConnection = true };
 
     /// <summary>The requests that create a script's initial znodes.</summary>
-    public static IEnumerable<ScriptRequest> Preparations(World world)
+    public static IEnumerable<ScriptRequest> Preparations(ScriptKind scriptKind)
     {
         yield return new ScriptRequest(OpCode.Create, "~", null, Open, 0);
-        if (world == World.Limited)
+        if (scriptKind == ScriptKind.Limited)
             yield return new ScriptRequest(OpCode.Create, "!", null, Open, 0);
     }
 
     /// <summary>The requests that read a znode's children, data and ACL.</summary>
-    public static IEnumerable<ScriptRequest> Look(string path) =>
+    public static IEnumerable<ScriptRequest> Inspect(string path) =>
     [
         new ScriptRequest(OpCode.GetChildren2, path, false),
         new ScriptRequest(OpCode.GetData, path, false),

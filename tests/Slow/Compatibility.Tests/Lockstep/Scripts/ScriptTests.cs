@@ -20,8 +20,8 @@ public sealed class ScriptTests
         int operations = TestScale.Of("COORDINATION_LOCKSTEP_OPERATIONS", quick: 6_000, middle: 200_000, full: 500_000);
         int seed = TestSeed.Value;
 
-        await using LockstepPair pair = await LockstepPair.StartAsync(TestContext.Current.CancellationToken);
-        Exception? failure = await Task.Run(() => Record.Exception(() => Play(pair, seed, operations)));
+        await using ServerPair pair = await ServerPair.StartAsync(TestContext.Current.CancellationToken);
+        Exception? failure = await Task.Run(() => Record.Exception(() => Execute(pair, seed, operations)));
         Assert.True(failure is null, $"{TestSeed.Variable}={seed}\n{failure}");
         TestReport.Line(
             $"random scripts on both servers: {pair.Operations} operations, {pair.Events} events, {pair.Znodes} znodes; answers "
@@ -30,7 +30,7 @@ public sealed class ScriptTests
             + string.Join(", ", ScriptDifference.All.Select(static difference => $"{difference.Row}: {difference.Count}")));
     }
 
-    private static void Play(LockstepPair pair, int seed, int operations)
+    private static void Execute(ServerPair pair, int seed, int operations)
     {
         long started = Stopwatch.GetTimestamp();
         TimeSpan budget = TestScale.Budget(seconds: 10);
@@ -38,12 +38,12 @@ public sealed class ScriptTests
         {
             Config config = Config.QuickThrowOnFailure.WithMaxTest(ScriptsPerRound).WithQuietOnSuccess(true)
                 .WithReplay(new Replay(new Rnd(((ulong)seed << 20) + round), FSharpOption<int>.None));
-            Check.One(config, Prop.ForAll(Arb.From(ScriptGenerator.Scripts, static script => script.Smaller()), Once(pair.Play)));
+            Check.One(config, Prop.ForAll(Arb.From(ScriptGenerator.Scripts, static script => script.Smaller()), Once(pair.Execute)));
         }
     }
 
     /// <summary>Limits the time spent on shrinking after the first failure.</summary>
-    private static Action<Script> Once(Action<Script> play)
+    private static Action<Script> Once(Action<Script> run)
     {
         long failedAt = 0;
         return script =>
@@ -52,7 +52,7 @@ public sealed class ScriptTests
                 return;
             try
             {
-                play(script);
+                run(script);
             }
             catch
             {

@@ -80,16 +80,16 @@ internal static class ScriptValues
             : ScriptRequests.Entry(permissions, "world", "anyone");
 
     /// <summary>Generates ACLs.</summary>
-    /// <param name="world">Selects the entry that every ACL must end with.</param>
+    /// <param name="scriptKind">Selects the entry that every ACL must end with.</param>
     /// <param name="nulls">
     /// Whether an ID may be null. Inside a multi, Apache then fails without rolling back the earlier operations.
     /// </param>
-    public static Gen<object?[]> AccessLists(World world, bool nulls = true) => Gen.Frequency(
-        (world == World.Guarded ? 2 : 12, Gen.Constant(ScriptRequests.Open)),
+    public static Gen<object?[]> AccessLists(ScriptKind scriptKind, bool nulls = true) => Gen.Frequency(
+        (scriptKind == ScriptKind.Guarded ? 2 : 12, Gen.Constant(ScriptRequests.Open)),
         (6, from more in Gen.Choose(0, 2)
             from entry in Entry(nulls)
             from entries in Entry(nulls: false).ArrayOf(more)
-            let last = world == World.Guarded ? ScriptRequests.WalkerEntry : ScriptRequests.ReaderEntry
+            let last = scriptKind == ScriptKind.Guarded ? ScriptRequests.WalkerEntry : ScriptRequests.ReaderEntry
             select (object?[])[more + 2, entry, .. entries, last]),
         (1, Gen.Elements<object?[]>([0], [null], [-5])));
 

@@ -66,11 +66,11 @@ public sealed class EveryFrameTests
         bool mustHappen, Contention contention, EmbeddedServer server, CoordinationClient observer, Func<FaultProxy, CoordinationClient, Task> fault, string where)
     {
         await using FaultProxy proxy = FaultProxy.Start(server.ConnectionString);
-        await using var rivals = CoordinationClient.Create(server.ConnectionString);
+        await using var competitors = CoordinationClient.Create(server.ConnectionString);
         await using var client = CoordinationClient.Create(proxy.ConnectionString);
         await client.ConnectAsync();
         if (contention.CompeteAsync is not null)
-            await contention.CompeteAsync(rivals);
+            await contention.CompeteAsync(competitors);
         IReadOnlyList<string> before = await RecipeFixture.ChildrenAsync(observer, contention.Queues[^1]);
         Task met = fault(proxy, client);
 
@@ -81,7 +81,7 @@ public sealed class EveryFrameTests
             async () => met.IsCompleted || acquiring.IsCompleted
                 || (await RecipeFixture.ChildrenAsync(observer, contention.Queues[^1])).Except(before, StringComparer.Ordinal).Any(),
             $"{where}: the fault has triggered or the client is waiting");
-        await rivals.DisposeAsync();
+        await competitors.DisposeAsync();
         try
         {
             Acquired acquired = await acquiring.WaitAsync(Hang.Limit);

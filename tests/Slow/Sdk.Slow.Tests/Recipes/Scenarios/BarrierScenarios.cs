@@ -8,24 +8,24 @@ internal sealed class BarrierScenario : Scenario
 {
     private Task _waiting = Task.CompletedTask;
 
-    public override async Task PlayAsync(Stage stage, CancellationToken cancellationToken)
+    public override async Task RunWorkloadAsync(ScenarioContext context, CancellationToken cancellationToken)
     {
-        IDistributedBarrier gate = stage.Client.CreateBarrier(stage.Root / "gate");
+        IDistributedBarrier gate = context.Client.CreateBarrier(context.Root / "gate");
         await gate.CloseAsync(cancellationToken);
-        _waiting = stage.Others.CreateBarrier(stage.Root / "gate").WaitAsync(Hang.Limit, CancellationToken.None).AsTask();
-        Task ours = gate.WaitAsync(cancellationToken: cancellationToken).AsTask();
+        _waiting = context.Others.CreateBarrier(context.Root / "gate").WaitAsync(Hang.Limit, CancellationToken.None).AsTask();
+        Task local = gate.WaitAsync(cancellationToken: cancellationToken).AsTask();
         await gate.OpenAsync(cancellationToken);
-        await ours;
+        await local;
     }
 
-    public override async Task AfterwardsAsync(Stage stage)
+    public override async Task AfterwardsAsync(ScenarioContext context)
     {
         // A cancelled participant may have left the barrier closed. It has no owner, so any client can open it.
-        await stage.Others.CreateBarrier(stage.Root / "gate").OpenAsync();
+        await context.Others.CreateBarrier(context.Root / "gate").OpenAsync();
         await _waiting;
     }
 
-    public override async Task CheckAsync(Stage stage) => Assert.Null(await stage.Others.ExistsAsync(stage.Root / "gate"));
+    public override async Task CheckAsync(ScenarioContext context) => Assert.Null(await context.Others.ExistsAsync(context.Root / "gate"));
 }
 
 /// <summary>Enters and leaves a double barrier together with another participant.</summary>
@@ -36,30 +36,30 @@ internal sealed class DoubleBarrierScenario : Scenario
     /// <summary>
     /// Waits for the first participant, and then enters the barrier repeatedly, because a fault may make either participant miss a round.
     /// </summary>
-    public override async Task MeanwhileAsync(Stage stage, CancellationToken over)
+    public override async Task RunCompetitorAsync(ScenarioContext context, CancellationToken stop)
     {
-        await foreach (ChildrenView view in stage.Others.WatchChildrenAsync(stage.Root / "meeting", over))
+        await foreach (ChildrenView view in context.Others.WatchChildrenAsync(context.Root / "meeting", stop))
         {
             if (view.Current is { Names.Count: > 0 })
                 break;
         }
 
         _otherComes = true;
-        IDistributedDoubleBarrier meeting = stage.Others.CreateDoubleBarrier(stage.Root / "meeting", 2);
+        IDistributedDoubleBarrier meeting = context.Others.CreateDoubleBarrier(context.Root / "meeting", 2);
         while (true)
         {
-            await using IBarrierStay stay = await meeting.EnterAsync(cancellationToken: over);
-            await stay.LeaveAsync(cancellationToken: over);
+            await using IBarrierStay stay = await meeting.EnterAsync(cancellationToken: stop);
+            await stay.LeaveAsync(cancellationToken: stop);
         }
     }
 
-    public override async Task PlayAsync(Stage stage, CancellationToken cancellationToken)
+    public override async Task RunWorkloadAsync(ScenarioContext context, CancellationToken cancellationToken)
     {
-        await using IBarrierStay stay = await stage.Client.CreateDoubleBarrier(stage.Root / "meeting", 2)
+        await using IBarrierStay stay = await context.Client.CreateDoubleBarrier(context.Root / "meeting", 2)
             .EnterAsync(cancellationToken: cancellationToken);
         Assert.True(_otherComes, "The barrier opened before the other participant entered.");
         await stay.LeaveAsync(cancellationToken: cancellationToken);
     }
 
-    public override Task CheckAsync(Stage stage) => RecipeFixture.UntilChildrenAsync(stage.Others, $"{stage.Root}/meeting", 0);
+    public override Task CheckAsync(ScenarioContext context) => RecipeFixture.UntilChildrenAsync(context.Others, $"{context.Root}/meeting", 0);
 }

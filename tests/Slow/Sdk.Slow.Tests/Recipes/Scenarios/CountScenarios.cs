@@ -15,29 +15,29 @@ internal abstract class CountScenario : Scenario
     private int _sure;
     private int _unsure;
 
-    public override async Task MeanwhileAsync(Stage stage, CancellationToken over)
+    public override async Task RunCompetitorAsync(ScenarioContext context, CancellationToken stop)
     {
-        while (!over.IsCancellationRequested)
+        while (!stop.IsCancellationRequested)
         {
-            await CountAsync(stage.Others, stage, CancellationToken.None);
-            await Task.Delay(3, over);
+            await CountAsync(context.Others, context, CancellationToken.None);
+            await Task.Delay(3, stop);
         }
     }
 
-    public override async Task PlayAsync(Stage stage, CancellationToken cancellationToken)
+    public override async Task RunWorkloadAsync(ScenarioContext context, CancellationToken cancellationToken)
     {
         for (int i = 0; i < Additions; i++)
         {
-            await CountAsync(stage.Client, stage, cancellationToken);
+            await CountAsync(context.Client, context, cancellationToken);
             cancellationToken.ThrowIfCancellationRequested();
         }
     }
 
-    public override async Task CheckAsync(Stage stage)
+    public override async Task CheckAsync(ScenarioContext context)
     {
-        long value = await GetAsync(stage.Others, stage.Root / "count");
+        long value = await GetAsync(context.Others, context.Root / "count");
         Assert.InRange(value, _sure, _sure + _unsure);
-        await FollowAsync(stage.Client, stage.Root / "count", value);
+        await FollowAsync(context.Client, context.Root / "count", value);
     }
 
     /// <summary>Adds one, and returns whether the addition is known to have been applied.</summary>
@@ -48,10 +48,10 @@ internal abstract class CountScenario : Scenario
     /// <summary>Waits until a subscriber of the number has received its final value.</summary>
     protected virtual Task FollowAsync(ICoordinationClient client, ZnodePath path, long value) => Task.CompletedTask;
 
-    private async Task CountAsync(ICoordinationClient client, Stage stage, CancellationToken cancellationToken)
+    private async Task CountAsync(ICoordinationClient client, ScenarioContext context, CancellationToken cancellationToken)
     {
         bool isSure = false;
-        if (await Stage.IsSureAsync(async () => isSure = await AddAsync(client, stage.Root / "count", cancellationToken)) && isSure)
+        if (await ScenarioContext.IsSureAsync(async () => isSure = await AddAsync(client, context.Root / "count", cancellationToken)) && isSure)
             Interlocked.Increment(ref _sure);
         else
             Interlocked.Increment(ref _unsure);

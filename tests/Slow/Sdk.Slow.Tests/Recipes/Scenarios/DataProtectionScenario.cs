@@ -12,9 +12,9 @@ namespace Coordination.Recipes.Tests;
 /// </summary>
 internal sealed class DataProtectionScenario : Scenario
 {
-    public override async Task PlayAsync(Stage stage, CancellationToken cancellationToken)
+    public override async Task RunWorkloadAsync(ScenarioContext context, CancellationToken cancellationToken)
     {
-        IXmlRepository repository = RepositoryOf(stage.Client, stage);
+        IXmlRepository repository = RepositoryOf(context.Client, context);
         IReadOnlyCollection<XElement> keys = await OnOwnThreadAsync(() =>
         {
             repository.StoreElement(new XElement("key", "secret"), "key-1");
@@ -23,19 +23,19 @@ internal sealed class DataProtectionScenario : Scenario
         Assert.Equal("secret", Assert.Single(keys).Value);
     }
 
-    public override async Task CheckAsync(Stage stage)
+    public override async Task CheckAsync(ScenarioContext context)
     {
-        IReadOnlyCollection<XElement> keys = await OnOwnThreadAsync(RepositoryOf(stage.Others, stage).GetAllElements);
+        IReadOnlyCollection<XElement> keys = await OnOwnThreadAsync(RepositoryOf(context.Others, context).GetAllElements);
         Assert.Equal("secret", Assert.Single(keys).Value);
     }
 
-    private static IXmlRepository RepositoryOf(ICoordinationClient client, Stage stage)
+    private static IXmlRepository RepositoryOf(ICoordinationClient client, ScenarioContext context)
     {
         // The registered client replaces the one that AddCoordination would create.
         using ServiceProvider services = new ServiceCollection()
             .AddLogging()
             .AddSingleton(client)
-            .AddCoordination("127.0.0.1:1").PersistDataProtectionKeys($"{stage.Root}/keys").Services
+            .AddCoordination("127.0.0.1:1").PersistDataProtectionKeys($"{context.Root}/keys").Services
             .BuildServiceProvider();
         return services.GetRequiredService<IOptions<KeyManagementOptions>>().Value.XmlRepository!;
     }

@@ -8,37 +8,37 @@ internal sealed class ElectedServiceScenario : Scenario
 {
     private const int Runs = 2;
 
-    public override async Task MeanwhileAsync(Stage stage, CancellationToken over)
+    public override async Task RunCompetitorAsync(ScenarioContext context, CancellationToken stop)
     {
-        await using Instance competitor = await StartAsync(stage, stage.Others, async (term, stopping) =>
+        await using Instance competitor = await StartAsync(context, context.Others, async (term, stopping) =>
         {
-            using IDisposable work = stage.CompetitorWork("elected", term.HandleLostToken);
+            using IDisposable work = context.CompetitorWork("elected", term.HandleLostToken);
             await Task.Delay(1, stopping);
         });
-        await Task.Delay(Timeout.Infinite, over);
+        await Task.Delay(Timeout.Infinite, stop);
     }
 
-    public override async Task PlayAsync(Stage stage, CancellationToken cancellationToken)
+    public override async Task RunWorkloadAsync(ScenarioContext context, CancellationToken cancellationToken)
     {
         var enough = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         int runs = 0;
-        await using Instance instance = await StartAsync(stage, stage.Client, async (term, stopping) =>
+        await using Instance instance = await StartAsync(context, context.Client, async (term, stopping) =>
         {
-            using IDisposable work = stage.Work("elected", term.HandleLostToken);
+            using IDisposable work = context.Work("elected", term.HandleLostToken);
             if (await term.ConfirmAsync(stopping) && ++runs == Runs)
                 enough.SetResult();
         });
         await enough.Task.WaitAsync(cancellationToken);
     }
 
-    public override Task CheckAsync(Stage stage) => RecipeFixture.UntilChildrenAsync(stage.Others, $"{stage.Root}/elected", 0);
+    public override Task CheckAsync(ScenarioContext context) => RecipeFixture.UntilChildrenAsync(context.Others, $"{context.Root}/elected", 0);
 
-    private static async Task<Instance> StartAsync(Stage stage, ICoordinationClient client, Func<LeaderTerm, CancellationToken, Task> body)
+    private static async Task<Instance> StartAsync(ScenarioContext context, ICoordinationClient client, Func<LeaderTerm, CancellationToken, Task> body)
     {
         var options = new ElectedServiceOptions { RestartDelay = TimeSpan.Zero };
         var instance = new Instance(body);
         instance.Attach(
-            new LeaderLatch(RecipeContext.Of(client), stage.Root / "elected", options), NullLogger.Instance, TimeProvider.System, options);
+            new LeaderLatch(RecipeContext.Of(client), context.Root / "elected", options), NullLogger.Instance, TimeProvider.System, options);
         await instance.StartAsync(CancellationToken.None);
         return instance;
     }

@@ -14,7 +14,7 @@ public sealed class EveryAwaitTests
 
     private static readonly int Places = TestScale.Of(8, int.MaxValue, int.MaxValue);
 
-    private delegate void Fault(Stage stage, FakeClient client, CancellationTokenSource cancel, ZnodePath path, bool isAnswer);
+    private delegate void Fault(ScenarioContext context, FakeClient client, CancellationTokenSource cancel, ZnodePath path, bool isResponse);
 
     public static TheoryData<string> Recipes => Scenario.Writers;
 
@@ -26,9 +26,9 @@ public sealed class EveryAwaitTests
     [Theory]
     [MemberData(nameof(Recipes))]
     public Task A_recipe_continues_with_a_new_session_after_an_expiry_at_any_call(string recipe) =>
-        AtEveryCallAsync(recipe, static (stage, client, _, _, _) =>
+        AtEveryCallAsync(recipe, static (context, client, _, _, _) =>
         {
-            stage.Bury(client.Session.Id);
+            context.Bury(client.Session.Id);
             client.ExpireSession();
         });
 
@@ -41,10 +41,10 @@ public sealed class EveryAwaitTests
     [Theory]
     [MemberData(nameof(Recipes))]
     public Task A_response_lost_at_any_call_preserves_the_recipes_guarantees(string recipe) =>
-        AtEveryCallAsync(recipe, static (_, _, _, path, isAnswer) =>
+        AtEveryCallAsync(recipe, static (_, _, _, path, isResponse) =>
         {
             // Only write responses are dropped, because the client retries reads itself.
-            if (isAnswer)
+            if (isResponse)
                 throw new OutcomeUnknownException("The response was lost.", path);
         });
 
@@ -53,15 +53,15 @@ public sealed class EveryAwaitTests
         int calls = 0;
         await OnceAsync(recipe, int.MaxValue, (_, _, _, _, _) => { }, () => Interlocked.Increment(ref calls));
         int met = 0;
-        int[] places = [.. Performance.Spread(calls, Places)];
+        int[] places = [.. ScenarioRunner.Spread(calls, Places)];
         await Parallel.ForEachAsync(places, new ParallelOptions { MaxDegreeOfParallelism = AtOnce }, async (place, _) =>
             await OnceAsync(
                 recipe,
                 place,
-                (stage, client, cancel, path, isAnswer) =>
+                (context, client, cancel, path, isResponse) =>
                 {
                     Interlocked.Increment(ref met);
-                    fault(stage, client, cancel, path, isAnswer);
+                    fault(context, client, cancel, path, isResponse);
                 },
                 static () => { }));
         Assert.NotEqual(0, met);
@@ -72,15 +72,15 @@ public sealed class EveryAwaitTests
         await using var fixture = new FakeFixture();
         FakeClient client = fixture.NewClient();
         using var cancel = new CancellationTokenSource();
-        var stage = new Stage(client, fixture.NewClient(), "/stage");
+        var context = new ScenarioContext(client, fixture.NewClient(), "/stage");
         int left = place;
-        await Performance.RunAsync(
+        await ScenarioRunner.RunAsync(
             recipe,
-            stage,
+            context,
             () =>
             {
-                client.Before = (_, path, _) => CallAsync(path, isAnswer: false);
-                client.After = (_, path, _) => CallAsync(path, isAnswer: true);
+                client.Before = (_, path, _) => CallAsync(path, isResponse: false);
+                client.After = (_, path, _) => CallAsync(path, isResponse: true);
                 return $"at call {place}";
             },
             cancel.Token);
@@ -88,11 +88,11 @@ public sealed class EveryAwaitTests
         // Disposing a handle whose session is lost returns before the release has finished.
         await RecipeFixture.UntilAsync(() => client.Holds == 0, $"{recipe}, at call {place}: all holds on the session are released");
 
-        Task CallAsync(ZnodePath path, bool isAnswer)
+        Task CallAsync(ZnodePath path, bool isResponse)
         {
             counted();
             if (Interlocked.Decrement(ref left) == 0)
-                fault(stage, client, cancel, path, isAnswer);
+                fault(context, client, cancel, path, isResponse);
             return Task.CompletedTask;
         }
     }

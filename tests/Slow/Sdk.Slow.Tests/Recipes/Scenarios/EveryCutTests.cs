@@ -25,29 +25,29 @@ public sealed class EveryCutTests
 
     [Theory]
     [MemberData(nameof(Recipes))]
-    public Task Session_expiry_at_any_frame_is_handled_safely(string recipe) => AtEveryFrameAsync(recipe, static (server, play, _) =>
+    public Task Session_expiry_at_any_frame_is_handled_safely(string recipe) => AtEveryFrameAsync(recipe, static (server, trial, _) =>
     {
         // Withholds this frame and all later ones until the session has expired.
-        play.Proxy.BlackHole();
-        play.Fault = Task.Run(async () =>
+        trial.Proxy.BlackHole();
+        trial.Fault = Task.Run(async () =>
         {
-            long session = play.Stage.Client.Session.Id;
-            play.Stage.Bury(session);
+            long session = trial.ScenarioContext.Client.Session.Id;
+            trial.ScenarioContext.Bury(session);
             await server.ExpireSessionAsync(session);
-            play.Proxy.Heal();
+            trial.Proxy.Heal();
         });
         return FrameVerdict.Forward;
     });
 
     [Theory]
     [MemberData(nameof(Recipes))]
-    public Task Cancellation_at_any_frame_is_handled_safely(string recipe) => AtEveryFrameAsync(recipe, static (_, play, cancel) =>
+    public Task Cancellation_at_any_frame_is_handled_safely(string recipe) => AtEveryFrameAsync(recipe, static (_, trial, cancel) =>
     {
-        play.Fault = cancel.CancelAsync();
+        trial.Fault = cancel.CancelAsync();
         return FrameVerdict.Forward;
     });
 
-    private static async Task AtEveryFrameAsync(string recipe, Func<EmbeddedServer, Play, CancellationTokenSource, FrameVerdict> fault)
+    private static async Task AtEveryFrameAsync(string recipe, Func<EmbeddedServer, Trial, CancellationTokenSource, FrameVerdict> fault)
     {
         await using EmbeddedServer server = await EmbeddedServer.StartAsync(new() { Configure = static options => options.ExtendedTypes = true });
         await using var others = CoordinationClient.Create(server.ConnectionString);
@@ -61,18 +61,18 @@ public sealed class EveryCutTests
         int met = 0;
         (FrameDirection Direction, int Number)[] places =
         [
-            .. Performance.Spread(frames[0], Places).Select(static n => (FrameDirection.ToServer, n)),
-            .. Performance.Spread(frames[1], Places).Select(static n => (FrameDirection.ToClient, n)),
+            .. ScenarioRunner.Spread(frames[0], Places).Select(static n => (FrameDirection.ToServer, n)),
+            .. ScenarioRunner.Spread(frames[1], Places).Select(static n => (FrameDirection.ToClient, n)),
         ];
         await Parallel.ForEachAsync(places, new ParallelOptions { MaxDegreeOfParallelism = AtOnce }, async (place, _) =>
         {
             int left = place.Number;
-            await OnceAsync(server, others, $"/{place.Direction}-{place.Number}", recipe, $"at frame {place.Number} {place.Direction}", (play, cancel, frame) =>
+            await OnceAsync(server, others, $"/{place.Direction}-{place.Number}", recipe, $"at frame {place.Number} {place.Direction}", (trial, cancel, frame) =>
             {
                 if (frame.Direction != place.Direction || Interlocked.Decrement(ref left) != 0)
                     return FrameVerdict.Forward;
                 Interlocked.Increment(ref met);
-                return fault(server, play, cancel);
+                return fault(server, trial, cancel);
             });
         });
 
@@ -86,26 +86,26 @@ public sealed class EveryCutTests
         ZnodePath root,
         string recipe,
         string what,
-        Func<Play, CancellationTokenSource, ProxiedFrame, FrameVerdict> filter)
+        Func<Trial, CancellationTokenSource, ProxiedFrame, FrameVerdict> filter)
     {
         await using FaultProxy proxy = FaultProxy.Start(server.ConnectionString);
         await using var client = CoordinationClient.Create(proxy.ConnectionString);
         await client.ConnectAsync();
         using var cancel = new CancellationTokenSource();
-        var play = new Play(proxy, new Stage(client, others, root));
-        await Performance.RunAsync(
+        var trial = new Trial(proxy, new ScenarioContext(client, others, root));
+        await ScenarioRunner.RunAsync(
             recipe,
-            play.Stage,
+            trial.ScenarioContext,
             () =>
             {
-                proxy.Filter = frame => filter(play, cancel, frame);
+                proxy.Filter = frame => filter(trial, cancel, frame);
                 return what;
             },
             cancel.Token);
-        await play.Fault;
+        await trial.Fault;
     }
 
-    private sealed record Play(FaultProxy Proxy, Stage Stage)
+    private sealed record Trial(FaultProxy Proxy, ScenarioContext ScenarioContext)
     {
         public Task Fault { get; set; } = Task.CompletedTask;
     }

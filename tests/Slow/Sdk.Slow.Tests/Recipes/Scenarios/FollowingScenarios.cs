@@ -12,24 +12,24 @@ internal sealed class CacheScenario : Scenario
     private const int Changes = 3;
     private static readonly CreateOptions Parents = new() { CreateParents = true };
 
-    public override async Task PlayAsync(Stage stage, CancellationToken cancellationToken)
+    public override async Task RunWorkloadAsync(ScenarioContext context, CancellationToken cancellationToken)
     {
-        ZnodePath top = stage.Root / "top";
+        ZnodePath top = context.Root / "top";
         ZnodePath[] branch = [top, top / "child", top / "child" / "leaf"];
-        await using IZnodeCache node = stage.Client.CreateCache(top, CacheScope.Node);
-        await using IZnodeCache children = stage.Client.CreateCache(top, CacheScope.Children);
-        await using IZnodeCache tree = stage.Client.CreateCache(top, CacheScope.Tree);
+        await using IZnodeCache node = context.Client.CreateCache(top, CacheScope.Node);
+        await using IZnodeCache children = context.Client.CreateCache(top, CacheScope.Children);
+        await using IZnodeCache tree = context.Client.CreateCache(top, CacheScope.Tree);
         for (int i = 1; i <= Changes; i++)
         {
             byte[] data = Encoding.UTF8.GetBytes($"{i}");
-            await ReplaceAsync(stage.Others, branch, data);
+            await ReplaceAsync(context.Others, branch, data);
             await UntilShownAsync(node, branch[..1], data, cancellationToken);
             await UntilShownAsync(children, branch[..2], data, cancellationToken);
             await UntilShownAsync(tree, branch, data, cancellationToken);
         }
     }
 
-    public override Task CheckAsync(Stage stage) => Task.CompletedTask;
+    public override Task CheckAsync(ScenarioContext context) => Task.CompletedTask;
 
     /// <summary>Deletes and recreates all znodes under the same names, which a cache must detect even across a disconnect.</summary>
     private static async Task ReplaceAsync(ICoordinationClient client, ZnodePath[] branch, byte[] data)
@@ -58,13 +58,13 @@ internal sealed class PickerScenario : Scenario
 {
     private const int Instances = 3;
 
-    public override async Task PlayAsync(Stage stage, CancellationToken cancellationToken)
+    public override async Task RunWorkloadAsync(ScenarioContext context, CancellationToken cancellationToken)
     {
-        using IServicePicker picker = stage.Client.CreateServiceDirectory(stage.Root).CreatePicker("stock");
+        using IServicePicker picker = context.Client.CreateServiceDirectory(context.Root).CreatePicker("stock");
         for (int port = 1; port <= Instances; port++)
         {
-            await using IServiceRegistration registration = stage.Others.RegisterService(
-                new() { Name = "stock", Id = $"{port}", Address = "10.0.0.1", Port = port }, stage.Root);
+            await using IServiceRegistration registration = context.Others.RegisterService(
+                new() { Name = "stock", Id = $"{port}", Address = "10.0.0.1", Port = port }, context.Root);
             while ((await picker.PickAsync(cancellationToken: cancellationToken)).Port != port)
                 await Task.Delay(1, cancellationToken);
         }
@@ -85,7 +85,7 @@ internal sealed class PickerScenario : Scenario
         }
     }
 
-    public override Task CheckAsync(Stage stage) => RecipeFixture.UntilChildrenAsync(stage.Others, $"{stage.Root}/stock", 0);
+    public override Task CheckAsync(ScenarioContext context) => RecipeFixture.UntilChildrenAsync(context.Others, $"{context.Root}/stock", 0);
 }
 
 /// <summary>Loads settings and reloads them while another client changes them.</summary>
@@ -95,20 +95,20 @@ internal sealed class ConfigurationScenario : Scenario
 
     private IConfigurationRoot? _settings;
 
-    public override async Task PrepareAsync(Stage stage)
+    public override async Task PrepareAsync(ScenarioContext context)
     {
         foreach (string name in (string[])["low", "high"])
-            await stage.Others.CreateAsync(stage.Root / "settings" / name, "0"u8.ToArray(), new() { CreateParents = true });
+            await context.Others.CreateAsync(context.Root / "settings" / name, "0"u8.ToArray(), new() { CreateParents = true });
     }
 
-    public override async Task PlayAsync(Stage stage, CancellationToken cancellationToken)
+    public override async Task RunWorkloadAsync(ScenarioContext context, CancellationToken cancellationToken)
     {
         var source = new CoordinationConfigurationSource
         {
-            Root = $"{stage.Root}/settings",
+            Root = $"{context.Root}/settings",
             ReloadDelay = TimeSpan.FromMilliseconds(1),
             ConnectTimeout = Hang.Limit,
-            ClientFactory = _ => stage.Client,
+            ClientFactory = _ => context.Client,
         };
         IConfigurationRoot settings = await OnOwnThreadAsync(() => new ConfigurationBuilder().Add(source).Build());
         _settings = settings;
@@ -117,16 +117,16 @@ internal sealed class ConfigurationScenario : Scenario
         {
             string value = $"{i}";
             byte[] data = Encoding.UTF8.GetBytes(value);
-            await stage.Others.BeginTransaction()
-                .Set(stage.Root / "settings" / "low", data)
-                .Set(stage.Root / "settings" / "high", data)
+            await context.Others.BeginTransaction()
+                .Set(context.Root / "settings" / "low", data)
+                .Set(context.Root / "settings" / "high", data)
                 .CommitAsync(cancellationToken);
             await RecipeFixture.UntilAsync(
                 () => Task.FromResult(settings["low"] == value && settings["high"] == value), $"the settings reflect change {i}");
         }
     }
 
-    public override Task CheckAsync(Stage stage)
+    public override Task CheckAsync(ScenarioContext context)
     {
         // Disposed last, because the source closes the client that the rest of the scenario uses.
         ((IDisposable)_settings!).Dispose();

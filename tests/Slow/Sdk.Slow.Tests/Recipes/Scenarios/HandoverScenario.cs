@@ -12,28 +12,28 @@ internal sealed class HandoverScenario : Scenario
 
     private readonly TaskCompletionSource _competitorLeads = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    public override async Task MeanwhileAsync(Stage stage, CancellationToken over)
+    public override async Task RunCompetitorAsync(ScenarioContext context, CancellationToken stop)
     {
-        await using ILeaderLatch latch = stage.Others.CreateLeaderLatch(PathOf(stage), "rival");
+        await using ILeaderLatch latch = context.Others.CreateLeaderLatch(PathOf(context), "rival");
         while (true)
         {
-            await using LeaderTerm term = await AskAndWaitAsync(latch, over);
-            using IDisposable work = stage.CompetitorWork("led", term.HandleLostToken);
+            await using LeaderTerm term = await AskAndWaitAsync(latch, stop);
+            using IDisposable work = context.CompetitorWork("led", term.HandleLostToken);
             _competitorLeads.TrySetResult();
-            await UntilAskedAsync(term, over);
+            await UntilAskedAsync(term, stop);
         }
     }
 
-    public override async Task PlayAsync(Stage stage, CancellationToken cancellationToken)
+    public override async Task RunWorkloadAsync(ScenarioContext context, CancellationToken cancellationToken)
     {
         await _competitorLeads.Task.WaitAsync(cancellationToken);
-        await using ILeaderLatch latch = stage.Client.CreateLeaderLatch(PathOf(stage), "participant");
+        await using ILeaderLatch latch = context.Client.CreateLeaderLatch(PathOf(context), "participant");
         for (int led = 0; led < Times;)
         {
             try
             {
                 await using LeaderTerm term = await AskAndWaitAsync(latch, cancellationToken);
-                using IDisposable work = stage.Work("led", term.HandleLostToken);
+                using IDisposable work = context.Work("led", term.HandleLostToken);
                 await UntilAskedAsync(term, cancellationToken);
                 led++;
             }
@@ -44,9 +44,9 @@ internal sealed class HandoverScenario : Scenario
         }
     }
 
-    public override Task CheckAsync(Stage stage) => RecipeFixture.UntilChildrenAsync(stage.Others, PathOf(stage).Value, 0);
+    public override Task CheckAsync(ScenarioContext context) => RecipeFixture.UntilChildrenAsync(context.Others, PathOf(context).Value, 0);
 
-    private static ZnodePath PathOf(Stage stage) => stage.Root / "led";
+    private static ZnodePath PathOf(ScenarioContext context) => context.Root / "led";
 
     /// <summary>
     /// Requests a handover repeatedly until this participant leads. A request applies to only one term and is not acknowledged.
@@ -56,11 +56,11 @@ internal sealed class HandoverScenario : Scenario
         while (true)
         {
             await latch.RequestHandoverAsync(cancellationToken);
-            using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-            patience.CancelAfter(250);
+            using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+            timeout.CancelAfter(250);
             try
             {
-                return await latch.WaitForLeadershipAsync(patience.Token);
+                return await latch.WaitForLeadershipAsync(timeout.Token);
             }
             catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
             {

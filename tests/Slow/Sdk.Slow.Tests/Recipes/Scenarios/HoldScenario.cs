@@ -78,29 +78,29 @@ internal sealed class HoldScenario(
         return new(hold, () => hold.ConfirmAsync(token), hold.HandleLostToken);
     });
 
-    public override async Task MeanwhileAsync(Stage stage, CancellationToken over)
+    public override async Task RunCompetitorAsync(ScenarioContext context, CancellationToken stop)
     {
         while (true)
         {
-            Acquired hold = await (competitor ?? acquire)(stage.Others, stage.Root / "held", over);
+            Acquired hold = await (competitor ?? acquire)(context.Others, context.Root / "held", stop);
             await using (hold.Handle)
             {
-                using IDisposable work = stage.CompetitorWork("held", hold.Lost);
-                await Task.Delay(1, over);
+                using IDisposable work = context.CompetitorWork("held", hold.Lost);
+                await Task.Delay(1, stop);
             }
         }
     }
 
-    public override async Task PlayAsync(Stage stage, CancellationToken cancellationToken)
+    public override async Task RunWorkloadAsync(ScenarioContext context, CancellationToken cancellationToken)
     {
         int held = 0;
         while (held < Times)
         {
             try
             {
-                Acquired hold = await acquire(stage.Client, stage.Root / "held", cancellationToken);
+                Acquired hold = await acquire(context.Client, context.Root / "held", cancellationToken);
                 await using IAsyncDisposable handle = hold.Handle;
-                using IDisposable work = stage.Work("held", hold.Lost);
+                using IDisposable work = context.Work("held", hold.Lost);
                 if (await hold.ConfirmAsync())
                     held++;
             }
@@ -111,7 +111,7 @@ internal sealed class HoldScenario(
         }
     }
 
-    public override Task CheckAsync(Stage stage) => Task.CompletedTask;
+    public override Task CheckAsync(ScenarioContext context) => Task.CompletedTask;
 
     private static async Task<Acquired> WriteAsync(ICoordinationClient client, ZnodePath path, CancellationToken token)
     {

@@ -9,27 +9,27 @@ internal sealed class JobLeaseScenario : Scenario
 
     private bool? _isNoted = false;
 
-    public override async Task MeanwhileAsync(Stage stage, CancellationToken over)
+    public override async Task RunCompetitorAsync(ScenarioContext context, CancellationToken stop)
     {
-        IJobLease job = stage.Others.CreateJobLease(stage.Root / "job");
+        IJobLease job = context.Others.CreateJobLease(context.Root / "job");
         while (true)
         {
-            await using (IJobRun? run = await job.TryBeginAsync(cancellationToken: over))
+            await using (IJobRun? run = await job.TryBeginAsync(cancellationToken: stop))
             {
                 if (run is not null)
                 {
-                    using IDisposable work = stage.CompetitorWork("job", run.HandleLostToken);
-                    await Task.Delay(1, over);
+                    using IDisposable work = context.CompetitorWork("job", run.HandleLostToken);
+                    await Task.Delay(1, stop);
                 }
             }
 
-            await Task.Delay(10, over);
+            await Task.Delay(10, stop);
         }
     }
 
-    public override async Task PlayAsync(Stage stage, CancellationToken cancellationToken)
+    public override async Task RunWorkloadAsync(ScenarioContext context, CancellationToken cancellationToken)
     {
-        IJobLease job = stage.Client.CreateJobLease(stage.Root / "job");
+        IJobLease job = context.Client.CreateJobLease(context.Root / "job");
         while (_isNoted == false)
         {
             await using IJobRun? run = await TryBeginAsync(job, cancellationToken);
@@ -39,21 +39,21 @@ internal sealed class JobLeaseScenario : Scenario
                 continue;
             }
 
-            using IDisposable work = stage.Work("job", run.HandleLostToken);
+            using IDisposable work = context.Work("job", run.HandleLostToken);
             bool isNoted = false;
-            _isNoted = await Stage.IsSureAsync(async () => isNoted = await run.CompleteAsync(cancellationToken)) ? isNoted : null;
+            _isNoted = await ScenarioContext.IsSureAsync(async () => isNoted = await run.CompleteAsync(cancellationToken)) ? isNoted : null;
         }
     }
 
-    public override async Task CheckAsync(Stage stage)
+    public override async Task CheckAsync(ScenarioContext context)
     {
-        int notes = (await stage.Others.ExistsAsync(stage.Root / "job"))?.Version ?? 0;
+        int notes = (await context.Others.ExistsAsync(context.Root / "job"))?.Version ?? 0;
         if (_isNoted is { } isNoted)
             Assert.Equal(isNoted, notes > 0);
 
         // A cancelled run is released in the background.
-        await RecipeFixture.UntilChildrenAsync(stage.Others, $"{stage.Root}/job/running", 0);
-        await using IJobRun? run = await stage.Others.CreateJobLease(stage.Root / "job").TryBeginAsync(Interval);
+        await RecipeFixture.UntilChildrenAsync(context.Others, $"{context.Root}/job/running", 0);
+        await using IJobRun? run = await context.Others.CreateJobLease(context.Root / "job").TryBeginAsync(Interval);
         Assert.Equal(notes == 0, run is not null);
     }
 

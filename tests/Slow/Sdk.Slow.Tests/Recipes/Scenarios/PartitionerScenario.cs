@@ -9,27 +9,27 @@ internal sealed class PartitionerScenario : Scenario
 {
     private static readonly string[] Partitions = ["a", "b", "c", "d"];
 
-    public override Task MeanwhileAsync(Stage stage, CancellationToken over) => RunAsync(stage, stage.Others, stage.CompetitorWork, over);
+    public override Task RunCompetitorAsync(ScenarioContext context, CancellationToken stop) => RunAsync(context, context.Others, context.CompetitorWork, stop);
 
-    public override async Task PlayAsync(Stage stage, CancellationToken cancellationToken)
+    public override async Task RunWorkloadAsync(ScenarioContext context, CancellationToken cancellationToken)
     {
         using var enough = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        Task running = RunAsync(stage, stage.Client, stage.Work, enough.Token);
+        Task running = RunAsync(context, context.Client, context.Work, enough.Token);
         await RecipeFixture.UntilAsync(
-            async () => running.IsCompleted || await IsDividedAsync(stage), "each member owns its share of the partitions");
+            async () => running.IsCompleted || await IsDividedAsync(context), "each member owns its share of the partitions");
         await enough.CancelAsync();
         await running;
     }
 
-    public override Task AfterwardsAsync(Stage stage) => RecipeFixture.UntilAsync(
-        () => Task.FromResult(Array.TrueForAll(Partitions, partition => stage.Sections.IsTaken(partition, "the competitor"))),
+    public override Task AfterwardsAsync(ScenarioContext context) => RecipeFixture.UntilAsync(
+        () => Task.FromResult(Array.TrueForAll(Partitions, partition => context.Sections.IsTaken(partition, "the competitor"))),
         "the competitor owns all partitions again");
 
-    public override Task CheckAsync(Stage stage) => RecipeFixture.UntilChildrenAsync(stage.Others, $"{stage.Root}/work/members", 0);
+    public override Task CheckAsync(ScenarioContext context) => RecipeFixture.UntilChildrenAsync(context.Others, $"{context.Root}/work/members", 0);
 
     private static Task RunAsync(
-        Stage stage, ICoordinationClient client, Func<string, CancellationToken, IDisposable> enter, CancellationToken cancellationToken) =>
-        client.CreatePartitioner(stage.Root / "work", Partitions).RunAsync(
+        ScenarioContext context, ICoordinationClient client, Func<string, CancellationToken, IDisposable> enter, CancellationToken cancellationToken) =>
+        client.CreatePartitioner(context.Root / "work", Partitions).RunAsync(
             async (partition, ended) =>
             {
                 using IDisposable work = enter(partition.Name, partition.Hold.HandleLostToken);
@@ -37,12 +37,12 @@ internal sealed class PartitionerScenario : Scenario
             },
             cancellationToken);
 
-    private static async Task<bool> IsDividedAsync(Stage stage)
+    private static async Task<bool> IsDividedAsync(ScenarioContext context)
     {
-        string[] members = [.. await RecipeFixture.ChildrenAsync(stage.Others, $"{stage.Root}/work/members")];
+        string[] members = [.. await RecipeFixture.ChildrenAsync(context.Others, $"{context.Root}/work/members")];
         return members.Length == 2 && Array.Exists(members, own => Array.TrueForAll(
             Partitions,
-            partition => stage.Sections.IsTaken(
+            partition => context.Sections.IsTaken(
                 partition, RendezvousHash.OwnerOf(members, partition) == own ? "the client" : "the competitor")));
     }
 }

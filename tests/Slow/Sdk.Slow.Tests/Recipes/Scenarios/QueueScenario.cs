@@ -8,41 +8,41 @@ internal sealed class QueueScenario : Scenario
 {
     private const int Prepared = 2;
 
-    private int _least = Prepared;
-    private int _most = Prepared;
+    private int _min = Prepared;
+    private int _max = Prepared;
 
-    public override async Task PrepareAsync(Stage stage)
+    public override async Task PrepareAsync(ScenarioContext context)
     {
         for (int i = 0; i < Prepared; i++)
-            await QueueOf(stage.Others, stage).PutAsync("prepared"u8.ToArray());
+            await QueueOf(context.Others, context).PutAsync("prepared"u8.ToArray());
     }
 
-    public override async Task MeanwhileAsync(Stage stage, CancellationToken over)
+    public override async Task RunCompetitorAsync(ScenarioContext context, CancellationToken stop)
     {
-        await foreach (IQueueItem item in QueueOf(stage.Others, stage).TakeAsync(over))
+        await foreach (IQueueItem item in QueueOf(context.Others, context).TakeAsync(stop))
         {
             await using (item)
             {
-                using IDisposable work = stage.CompetitorWork(item.Path.Value, item.HandleLostToken);
-                await Task.Delay(1, over);
+                using IDisposable work = context.CompetitorWork(item.Path.Value, item.HandleLostToken);
+                await Task.Delay(1, stop);
             }
 
-            await Task.Delay(5, over);
+            await Task.Delay(5, stop);
         }
     }
 
-    public override async Task PlayAsync(Stage stage, CancellationToken cancellationToken)
+    public override async Task RunWorkloadAsync(ScenarioContext context, CancellationToken cancellationToken)
     {
-        IDistributedQueue queue = QueueOf(stage.Client, stage);
-        _most++;
-        if (await Stage.IsSureAsync(() => queue.PutAsync("ours"u8.ToArray(), cancellationToken: cancellationToken).AsTask()))
-            _least++;
+        IDistributedQueue queue = QueueOf(context.Client, context);
+        _max++;
+        if (await ScenarioContext.IsSureAsync(() => queue.PutAsync("ours"u8.ToArray(), cancellationToken: cancellationToken).AsTask()))
+            _min++;
 
         bool isPutBack = false;
         await foreach (IQueueItem item in queue.TakeAsync(cancellationToken))
         {
             await using IQueueItem given = item;
-            using IDisposable work = stage.Work(item.Path.Value, item.HandleLostToken);
+            using IDisposable work = context.Work(item.Path.Value, item.HandleLostToken);
             if (!isPutBack)
                 isPutBack = await RequeueAsync(item, cancellationToken);
             else if (await CompleteAsync(item, cancellationToken))
@@ -50,11 +50,11 @@ internal sealed class QueueScenario : Scenario
         }
     }
 
-    public override async Task CheckAsync(Stage stage)
+    public override async Task CheckAsync(ScenarioContext context)
     {
-        IDistributedQueue queue = QueueOf(stage.Others, stage);
+        IDistributedQueue queue = QueueOf(context.Others, context);
         int left = await queue.CountAsync();
-        Assert.InRange(left, _least, _most);
+        Assert.InRange(left, _min, _max);
 
         // Every remaining item must still be deliverable.
         using var limit = new CancellationTokenSource(Hang.Limit);
@@ -68,7 +68,7 @@ internal sealed class QueueScenario : Scenario
         Assert.Equal(0, await queue.CountAsync());
     }
 
-    private static IDistributedQueue QueueOf(ICoordinationClient client, Stage stage) => client.CreateQueue(stage.Root / "items");
+    private static IDistributedQueue QueueOf(ICoordinationClient client, ScenarioContext context) => client.CreateQueue(context.Root / "items");
 
     /// <summary>Moves an item to the end of the queue, which does not change the item count.</summary>
     private static async Task<bool> RequeueAsync(IQueueItem item, CancellationToken cancellationToken)
@@ -85,10 +85,10 @@ internal sealed class QueueScenario : Scenario
 
     private async Task<bool> CompleteAsync(IQueueItem item, CancellationToken cancellationToken)
     {
-        _least--;
+        _min--;
         bool isDone = false;
-        if (await Stage.IsSureAsync(async () => isDone = await item.CompleteAsync(cancellationToken)))
-            (_least, _most) = isDone ? (_least, _most - 1) : (_least + 1, _most);
+        if (await ScenarioContext.IsSureAsync(async () => isDone = await item.CompleteAsync(cancellationToken)))
+            (_min, _max) = isDone ? (_min, _max - 1) : (_min + 1, _max);
         else
             isDone = true;
         return isDone;

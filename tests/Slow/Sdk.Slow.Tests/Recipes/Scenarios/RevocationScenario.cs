@@ -12,28 +12,28 @@ internal sealed class RevocationScenario : Scenario
 
     private readonly TaskCompletionSource _competitorHolds = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    public override async Task MeanwhileAsync(Stage stage, CancellationToken over)
+    public override async Task RunCompetitorAsync(ScenarioContext context, CancellationToken stop)
     {
-        IDistributedLock wanted = stage.Others.CreateLock(PathOf(stage));
+        IDistributedLock wanted = context.Others.CreateLock(PathOf(context));
         while (true)
         {
-            await using IDistributedLockHandle hold = await AskAndAcquireAsync(wanted, over);
-            using IDisposable work = stage.CompetitorWork("held", hold.HandleLostToken);
+            await using IDistributedLockHandle hold = await AskAndAcquireAsync(wanted, stop);
+            using IDisposable work = context.CompetitorWork("held", hold.HandleLostToken);
             _competitorHolds.TrySetResult();
-            await UntilAskedAsync(hold, over);
+            await UntilAskedAsync(hold, stop);
         }
     }
 
-    public override async Task PlayAsync(Stage stage, CancellationToken cancellationToken)
+    public override async Task RunWorkloadAsync(ScenarioContext context, CancellationToken cancellationToken)
     {
         await _competitorHolds.Task.WaitAsync(cancellationToken);
-        IDistributedLock wanted = stage.Client.CreateLock(PathOf(stage));
+        IDistributedLock wanted = context.Client.CreateLock(PathOf(context));
         for (int held = 0; held < Times;)
         {
             try
             {
                 await using IDistributedLockHandle hold = await AskAndAcquireAsync(wanted, cancellationToken);
-                using IDisposable work = stage.Work("held", hold.HandleLostToken);
+                using IDisposable work = context.Work("held", hold.HandleLostToken);
                 await UntilAskedAsync(hold, cancellationToken);
                 held++;
             }
@@ -44,9 +44,9 @@ internal sealed class RevocationScenario : Scenario
         }
     }
 
-    public override Task CheckAsync(Stage stage) => RecipeFixture.UntilChildrenAsync(stage.Others, PathOf(stage).Value, 0);
+    public override Task CheckAsync(ScenarioContext context) => RecipeFixture.UntilChildrenAsync(context.Others, PathOf(context).Value, 0);
 
-    private static ZnodePath PathOf(Stage stage) => stage.Root / "held";
+    private static ZnodePath PathOf(ScenarioContext context) => context.Root / "held";
 
     /// <summary>
     /// Requests a release repeatedly until the lock is acquired. A request applies to only one holder and is not acknowledged.

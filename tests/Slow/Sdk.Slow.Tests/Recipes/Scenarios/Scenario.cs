@@ -47,19 +47,19 @@ internal abstract class Scenario
 
     public static TheoryData<string> Writers => [.. All.Keys.Except(Followers, StringComparer.Ordinal)];
 
-    public virtual Task PrepareAsync(Stage stage) => Task.CompletedTask;
+    public virtual Task PrepareAsync(ScenarioContext context) => Task.CompletedTask;
 
-    /// <summary>Runs the other clients' activity until <paramref name="over"/> is cancelled.</summary>
-    public virtual Task MeanwhileAsync(Stage stage, CancellationToken over) => Task.CompletedTask;
+    /// <summary>Runs the other clients' activity until <paramref name="stop"/> is cancelled.</summary>
+    public virtual Task RunCompetitorAsync(ScenarioContext context, CancellationToken stop) => Task.CompletedTask;
 
     /// <summary>Runs the participant that the fault affects, and completes when it has released everything.</summary>
-    public abstract Task PlayAsync(Stage stage, CancellationToken cancellationToken);
+    public abstract Task RunWorkloadAsync(ScenarioContext context, CancellationToken cancellationToken);
 
     /// <summary>Waits for the state that the other clients must reach after the participant has left.</summary>
-    public virtual Task AfterwardsAsync(Stage stage) => Task.CompletedTask;
+    public virtual Task AfterwardsAsync(ScenarioContext context) => Task.CompletedTask;
 
     /// <summary>Asserts the final state after all clients have left.</summary>
-    public abstract Task CheckAsync(Stage stage);
+    public abstract Task CheckAsync(ScenarioContext context);
 
     /// <summary>Runs blocking work on a dedicated thread, because many concurrent runs would exhaust the thread pool.</summary>
     protected static Task<T> OnOwnThreadAsync<T>(Func<T> work) =>

@@ -18,17 +18,17 @@ internal sealed class Sections
     }
 
     /// <summary>
-    /// Records that a client works on a resource until the result is disposed. <paramref name="believes"/> returns false once the client
+    /// Records that a client works on a resource until the result is disposed. <paramref name="claimsOwnership"/> returns false once the client
     /// knows that it has lost the lock.
     /// </summary>
-    public IDisposable Enter(string thing, string who, Func<bool> believes)
+    public IDisposable Enter(string thing, string holder, Func<bool> claimsOwnership)
     {
-        var presence = new Presence(this, thing, who, believes);
+        var presence = new Presence(this, thing, holder, claimsOwnership);
         lock (_gate)
         {
             // The test may have expired the client's session while it was entering.
-            if (believes() && _inside.Find(other => other.Thing == thing && other.Believes()) is { } other)
-                _faults.Add($"{who} worked on {thing} at the same time as {other.Who}");
+            if (claimsOwnership() && _inside.Find(other => other.Thing == thing && other.ClaimsOwnership()) is { } other)
+                _faults.Add($"{holder} worked on {thing} at the same time as {other.Holder}");
             _inside.Add(presence);
         }
 
@@ -36,19 +36,19 @@ internal sealed class Sections
     }
 
     /// <summary>Returns whether the given client, or any client if it is null, is working on a resource.</summary>
-    public bool IsTaken(string thing, string? who = null)
+    public bool IsTaken(string thing, string? holder = null)
     {
         lock (_gate)
-            return _inside.Exists(p => p.Thing == thing && (who is null || p.Who == who) && p.Believes());
+            return _inside.Exists(p => p.Thing == thing && (holder is null || p.Holder == holder) && p.ClaimsOwnership());
     }
 
-    private sealed class Presence(Sections sections, string thing, string who, Func<bool> believes) : IDisposable
+    private sealed class Presence(Sections sections, string thing, string holder, Func<bool> claimsOwnership) : IDisposable
     {
         public string Thing => thing;
 
-        public string Who => who;
+        public string Holder => holder;
 
-        public Func<bool> Believes => believes;
+        public Func<bool> ClaimsOwnership => claimsOwnership;
 
         public void Dispose()
         {

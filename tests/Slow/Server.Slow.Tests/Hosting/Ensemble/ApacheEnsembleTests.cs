@@ -10,12 +10,12 @@ public sealed class ApacheEnsembleTests
     [Theory]
     [InlineData(1, 2, 3, PeerState.Following)]
     [InlineData(9, 1, 2, PeerState.Leading)]
-    public async Task A_mixed_ensemble_replicates_one_tree_under_either_leader(long ours, long second, long third, PeerState role)
+    public async Task A_mixed_ensemble_replicates_one_tree_under_either_leader(long coordination, long second, long third, PeerState role)
     {
         Dictionary<long, int> clientPorts = new() { [second] = LoopbackPort.Free(), [third] = LoopbackPort.Free() };
         QuorumConfiguration configuration = QuorumConfiguration.Parse(string.Join(
-            '\n', new[] { ours, second, third }.Select(static id => $"server.{id}=127.0.0.1:{LoopbackPort.Free()}:{LoopbackPort.Free()}")) + "\nversion=0");
-        await using TestEnsemble ensemble = new(configuration, ours) { Tick = 500 };
+            '\n', new[] { coordination, second, third }.Select(static id => $"server.{id}=127.0.0.1:{LoopbackPort.Free()}:{LoopbackPort.Free()}")) + "\nversion=0");
+        await using TestEnsemble ensemble = new(configuration, coordination) { Tick = 500 };
         TestMember member = ensemble.Members[0];
         await ensemble.StartAsync();
         await using MemberProcess first = Start(second, clientPorts[second], configuration);
@@ -28,12 +28,12 @@ public sealed class ApacheEnsembleTests
 
         using RawClient client = await member.ConnectAsync();
         await EnsembleTests.CreateManyAsync(client, "ours", 1_000);
-        using RawClient theirs = await ConnectAsync(clientPorts[second]);
-        await EnsembleTests.CreateManyAsync(theirs, "theirs", 1_000);
+        using RawClient apache = await ConnectAsync(clientPorts[second]);
+        await EnsembleTests.CreateManyAsync(apache, "theirs", 1_000);
         using RawClient others = await ConnectAsync(clientPorts[third]);
         await EnsembleTests.CreateManyAsync(others, "others", 1_000);
-        await AllReadAsync(client, theirs, others);
-        await WriteByAddressAsync(theirs);
+        await AllReadAsync(client, apache, others);
+        await WriteByAddressAsync(apache);
 
         // The member must catch up after a restart.
         await member.KillAsync();

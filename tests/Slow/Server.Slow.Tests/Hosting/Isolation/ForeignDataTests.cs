@@ -21,23 +21,23 @@ public sealed class ForeignDataTests
         await StopAsync(earlier[3], earlier[2]);
 
         for (int round = 0; round < Rounds; round++)
-            await RefuseAsync(Path.Combine(earlier[3].DataDirectory, "version-2"), strangerId: 3 - (round % 3));
+            await RefuseAsync(Path.Combine(earlier[3].DataDirectory, "version-2"), outsiderId: 3 - (round % 3));
         TestReport.Line($"leftover volume ({writer}): refused in {Rounds} of {Rounds} rounds");
     }
 
-    private static async Task RefuseAsync(string volume, int strangerId)
+    private static async Task RefuseAsync(string volume, int outsiderId)
     {
         await using IsolationRun run = new();
-        MemberProcess stranger = run[strangerId];
-        MemberProcess[] healthy = [.. run.All.Where(member => member != stranger)];
+        MemberProcess outsider = run[outsiderId];
+        MemberProcess[] healthy = [.. run.All.Where(member => member != outsider)];
         await run.WriteAsync(await run.ServeAsync(healthy), "first");
-        string target = Directory.CreateDirectory(Path.Combine(stranger.DataDirectory, "version-2")).FullName;
+        string target = Directory.CreateDirectory(Path.Combine(outsider.DataDirectory, "version-2")).FullName;
         foreach (string file in Directory.GetFiles(volume))
             File.Copy(file, Path.Combine(target, Path.GetFileName(file)));
-        Dictionary<string, byte[]> foreign = new MemberFiles(stranger).History();
+        Dictionary<string, byte[]> foreign = new MemberFiles(outsider).History();
 
-        stranger.Start();
-        await run.ErrorAsync(OtherEnsemble, stranger);
+        outsider.Start();
+        await run.ErrorAsync(OtherEnsemble, outsider);
         await run.ErrorAsync(OtherEnsemble, healthy);
         MemberProcess leader = await run.ServeAsync(healthy);
         await run.WriteAsync(leader, "second", 20);
@@ -47,7 +47,7 @@ public sealed class ForeignDataTests
         MemberProcess remaining = healthy.Single(member => member != leader);
         await leader.KillAsync();
         await run.WaitAsync(async () => await remaining.ModeAsync(Cancellation) is null, "a member serves without a quorum");
-        await run.StayOutAsync(stranger, remaining);
+        await run.StayOutAsync(outsider, remaining);
         await run.WriteAsync(await run.ServeAsync(healthy), "third", 20);
 
         // After a restart, the healthy members know only what is on their disks.
@@ -55,7 +55,7 @@ public sealed class ForeignDataTests
         await run.ServeAsync(healthy);
         await run.HaveAllWritesAsync(healthy);
         Assert.Equal(identity, await run.IdentityAsync(healthy));
-        Assert.Null(await stranger.ModeAsync(Cancellation));
+        Assert.Null(await outsider.ModeAsync(Cancellation));
         MemberFiles.AssertInPlace(foreign);
     }
 }

@@ -148,9 +148,9 @@ internal sealed class IsolationRun : IAsyncDisposable
         await WaitAsync(
             async () =>
             {
-                string[] answers = await Task.WhenAll(members.Select(static member => member.SendCommandAsync("mntr", Cancellation)));
-                identities = [.. answers.Select(static answer =>
-                    answer.Split('\n').FirstOrDefault(static line => line.StartsWith(Key, StringComparison.Ordinal))?[Key.Length..])];
+                string[] responses = await Task.WhenAll(members.Select(static member => member.SendCommandAsync("mntr", Cancellation)));
+                identities = [.. responses.Select(static response =>
+                    response.Split('\n').FirstOrDefault(static line => line.StartsWith(Key, StringComparison.Ordinal))?[Key.Length..])];
                 return identities.All(identity => identity is { Length: 32 } && identity == identities[0]);
             },
             "the members do not report one identity");

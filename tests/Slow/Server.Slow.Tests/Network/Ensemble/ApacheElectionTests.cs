@@ -9,15 +9,15 @@ public sealed class ApacheElectionTests
     [Fact]
     public async Task A_voter_finds_the_Apache_leader_before_and_after_an_Apache_server_fails()
     {
-        await using var ours = new ElectingServer(1);
-        await ours.ListenAsync();
-        QuorumConfiguration configuration = ConfigurationOf(ours.Port);
+        await using var coordination = new ElectingServer(1);
+        await coordination.ListenAsync();
+        QuorumConfiguration configuration = ConfigurationOf(coordination.Port);
         await using MemberProcess second = Start(2, configuration);
         await using MemberProcess third = Start(3, configuration);
         // The servers start at different times, so an early election may choose a server that never leads. Repeat until the winner leads.
         ElectionOutcome outcome;
         do
-            outcome = await ElectAsync(ours, configuration);
+            outcome = await ElectAsync(coordination, configuration);
         while (!await ReachesModeAsync(outcome.Vote.Leader == 3 ? third : second, "leader", TimeSpan.FromSeconds(5)));
         Assert.Equal(PeerState.Following, outcome.State);
         Assert.True(await ReachesModeAsync(outcome.Vote.Leader == 3 ? second : third, "follower", Hang.Limit), $"{second}\n{third}");
@@ -26,7 +26,7 @@ public sealed class ApacheElectionTests
         // empty.
         await third.KillAsync();
         do
-            outcome = await ElectAsync(ours, configuration);
+            outcome = await ElectAsync(coordination, configuration);
         while (outcome.Vote.Leader == 3);
         Assert.Equal((PeerState.Following, 2L), (outcome.State, outcome.Vote.Leader));
     }
@@ -42,24 +42,24 @@ public sealed class ApacheElectionTests
         Assert.True(await ReachesModeAsync(third, "leader", Hang.Limit), $"{third}");
         Assert.True(await ReachesModeAsync(second, "follower", Hang.Limit), $"{second}");
 
-        await using var ours = new ElectingServer(id);
-        await ours.ListenAsync();
-        ours.Begin(configuration);
-        ElectionOutcome outcome = await ours.Outcome.WaitAsync(Hang.Limit);
+        await using var coordination = new ElectingServer(id);
+        await coordination.ListenAsync();
+        coordination.Begin(configuration);
+        ElectionOutcome outcome = await coordination.Outcome.WaitAsync(Hang.Limit);
         Assert.Equal((PeerState.Following, 3L, 1L), (outcome.State, outcome.Vote.Leader, outcome.Vote.PeerEpoch));
     }
 
-    private static Task<ElectionOutcome> ElectAsync(ElectingServer ours, QuorumConfiguration configuration)
+    private static Task<ElectionOutcome> ElectAsync(ElectingServer coordination, QuorumConfiguration configuration)
     {
-        ours.Begin(configuration);
-        return ours.Outcome.WaitAsync(Hang.Limit);
+        coordination.Begin(configuration);
+        return coordination.Outcome.WaitAsync(Hang.Limit);
     }
 
-    private static QuorumConfiguration ConfigurationOf(int? ourPort)
+    private static QuorumConfiguration ConfigurationOf(int? coordinationPort)
     {
-        string ours = ourPort is { } port ? $"server.1=127.0.0.1:{LoopbackPort.Free()}:{port}\n" : "";
-        string theirs = string.Concat(new[] { 2, 3 }.Select(static id => $"server.{id}=127.0.0.1:{LoopbackPort.Free()}:{LoopbackPort.Free()}\n"));
-        return QuorumConfiguration.Parse($"{ours}{theirs}version=0");
+        string coordination = coordinationPort is { } port ? $"server.1=127.0.0.1:{LoopbackPort.Free()}:{port}\n" : "";
+        string apache = string.Concat(new[] { 2, 3 }.Select(static id => $"server.{id}=127.0.0.1:{LoopbackPort.Free()}:{LoopbackPort.Free()}\n"));
+        return QuorumConfiguration.Parse($"{coordination}{apache}version=0");
     }
 
     private static MemberProcess Start(long id, QuorumConfiguration configuration) => MemberProcess.StartApache(

@@ -1,5 +1,0 @@
-namespace Coordination.Client.Tests;
-
-/// <summary>A collection that runs without parallelism, for tests that observe or block the whole process.</summary>
-[CollectionDefinition(nameof(Alone), DisableParallelization = true)]
-public sealed class Alone;

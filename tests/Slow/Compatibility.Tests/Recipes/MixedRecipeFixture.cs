@@ -1,0 +1,85 @@
+using Coordination.Client;
+using Coordination.Server;
+using Coordination.Testing;
+
+namespace Coordination.Compatibility.Tests;
+
+/// <summary>An Apache or Coordination server, with a Coordination client and a test's peers.</summary>
+internal sealed class MixedRecipeFixture : IAsyncDisposable
+{
+    private readonly IAsyncDisposable _server;
+    private readonly List<RecipePeer> _peers = [];
+
+    private readonly string _connectionString;
+
+    private MixedRecipeFixture(IAsyncDisposable server, string connectionString)
+    {
+        (_server, _connectionString) = (server, connectionString);
+        Client = CoordinationClient.Create(connectionString);
+    }
+
+    public CoordinationClient Client { get; }
+
+    /// <summary>Starts the server, the client and the peers. The test is skipped if a peer is not installed.</summary>
+    public static async Task<MixedRecipeFixture> SetAsync(bool apache, params Peer[] peers)
+    {
+        foreach (Peer peer in peers)
+            Peers.Require(peer);
+        if (apache)
+            Peers.Require(Peer.Apache);
+
+        (IAsyncDisposable server, string connectionString) = apache
+            ? Described(await ApacheServer.StartAsync())
+            : Described(await EmbeddedServer.StartAsync());
+        var fixture = new MixedRecipeFixture(server, connectionString);
+        foreach (Peer peer in peers)
+        {
+            fixture._peers.Add(await fixture.StartAsync(peer));
+        }
+
+        return fixture;
+    }
+
+    public FaultProxy StartProxy() => FaultProxy.Start(_connectionString);
+
+    /// <summary>Starts another peer, which connects through a proxy.</summary>
+    public async Task<RecipePeer> AddAsync(Peer peer, FaultProxy proxy)
+    {
+        Peers.Require(peer);
+        _peers.Add(await StartAsync(peer, proxy.ConnectionString));
+        return _peers[^1];
+    }
+
+    /// <summary>Returns a peer by its position in the start order.</summary>
+    public RecipePeer this[int index] => _peers[index];
+
+    /// <summary>
+    /// Kills a peer and starts a replacement. The embedded server expires the old session immediately. Apache's server waits for the
+    /// session timeout.
+    /// </summary>
+    public async Task ReplaceAsync(int index, Peer peer)
+    {
+        long session = await _peers[index].KillAsync();
+        if (_server is EmbeddedServer embedded)
+            await embedded.ExpireSessionAsync(session);
+        await _peers[index].DisposeAsync();
+        _peers[index] = await StartAsync(peer);
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        foreach (RecipePeer peer in _peers)
+            await peer.DisposeAsync();
+        await Client.DisposeAsync();
+        await _server.DisposeAsync();
+    }
+
+    private Task<RecipePeer> StartAsync(Peer peer) => StartAsync(peer, _connectionString);
+
+    private static Task<RecipePeer> StartAsync(Peer peer, string connectionString) =>
+        peer == Peer.Curator ? RecipePeer.StartCuratorAsync(connectionString) : RecipePeer.StartKazooAsync(connectionString);
+
+    private static (IAsyncDisposable Server, string ConnectionString) Described(ApacheServer server) => (server, server.ConnectionString);
+
+    private static (IAsyncDisposable Server, string ConnectionString) Described(EmbeddedServer server) => (server, server.ConnectionString);
+}
