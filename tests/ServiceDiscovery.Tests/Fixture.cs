@@ -80,7 +80,7 @@ internal sealed class Fixture(EmbeddedServer server) : IAsyncDisposable
     }
 
     public static async Task<string> CallBackendAsync(WebApplication caller, bool hold = false) =>
-        (await caller.Services.GetRequiredService<Names.NamesClient>().CallBackendAsync(new() { Hold = hold }, cancellationToken: Cancellation)).Name;
+        (await caller.Services.GetRequiredService<Names.NamesClient>().AskAsync(new() { Hold = hold }, cancellationToken: Cancellation)).Name;
 
     public ICoordinationBuilder AddClient(IServiceCollection services) => services.AddCoordination(ConfigureClient).UseTestClock();
 

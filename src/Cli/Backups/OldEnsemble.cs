@@ -42,7 +42,7 @@ internal static class OldEnsemble
     public static async Task<string[]> RequireSilentAsync(Invocation call, DataTree tree, CancellationToken cancellationToken)
     {
         // A member listens on its election port in every state. The default server is skipped, because it may be unrelated.
-        IEnumerable<QuorumAddress> members = ReconfigOperation.Shown(tree)?.Members.SelectMany(static member => member.Addresses) ?? [];
+        IEnumerable<QuorumAddress> members = ReconfigOperation.ReadFromTree(tree)?.Members.SelectMany(static member => member.Addresses) ?? [];
         DnsEndPoint[] addresses =
         [
             .. members.Where(static address => address.ElectionPort > 0).Select(static address => new DnsEndPoint(address.Host, address.ElectionPort)),

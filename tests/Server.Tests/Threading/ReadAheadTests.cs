@@ -26,7 +26,7 @@ public sealed class ReadAheadTests
             {
                 Part part = reader.Rent();
                 part.Number = i;
-                reader.Hand(part);
+                reader.Publish(part);
             }
         });
         int expected = 0;
@@ -42,7 +42,7 @@ public sealed class ReadAheadTests
     {
         using ReadAhead<Part> ahead = new(() => new Part(), reader =>
         {
-            reader.Hand(reader.Rent());
+            reader.Publish(reader.Rent());
             throw new JuteFormatException(JuteError.InvalidValue, 0, "damaged");
         });
         Assert.NotNull(ahead.Take());
@@ -58,7 +58,7 @@ public sealed class ReadAheadTests
             try
             {
                 while (true)
-                    reader.Hand(reader.Rent());
+                    reader.Publish(reader.Rent());
             }
             catch (OperationCanceledException)
             {
