@@ -1,7 +1,6 @@
 using System.CommandLine;
 using Coordination.Bench;
 using Coordination.Bench.Backup;
-using Coordination.Bench.Bars;
 using Coordination.Bench.Capacity;
 using Coordination.Bench.Changes;
 using Coordination.Bench.Clients;
@@ -9,6 +8,7 @@ using Coordination.Bench.Dashboard;
 using Coordination.Bench.Ensembles;
 using Coordination.Bench.Etcd;
 using Coordination.Bench.Locks;
+using Coordination.Bench.Standalone;
 using Coordination.Bench.Stubs;
 
 var fsync = new Argument<bool>("fsync") { Description = "Whether writes are logged and fsynced." };

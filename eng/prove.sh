@@ -75,7 +75,7 @@ standalone() {
     tests "server processes and load" Server.Slow --filter-not-namespace '*.Histories' --filter-not-namespace '*.Ensemble' \
         --filter-not-namespace '*.Simulator' --filter-not-namespace '*.Consensus*'
     tests "platforms" Platform
-    tests "stock clients, transcripts, files, words, lockstep" Compatibility --filter-not-namespace '*.Ensembles' \
+    tests "stock clients, transcripts, files, commands, differential tests" Compatibility --filter-not-namespace '*.Ensembles' \
         --filter-not-class '*.KillTests' "${beside[@]}"
     tests "fuzzing over sockets" Fuzz --filter-namespace '*.Sockets'
     tests "storms and garbage" Proof --filter-class '*.GarbageTests' --filter-class '*.StormTests' --filter-class '*.DescriptorTests'

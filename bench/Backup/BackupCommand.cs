@@ -53,7 +53,7 @@ internal static class BackupCommand
         ]);
         using HttpClient client = new(new SocketsHttpHandler { UseProxy = false }) { BaseAddress = new Uri($"http://127.0.0.1:{port}") };
         client.DefaultRequestHeaders.TryAddWithoutValidation("Authorization", $"digest {User}:{Password}");
-        Filling.OneParent(server.EndPoint, znodes);
+        DataLoader.OneParent(server.EndPoint, znodes);
         server.Driver.Prepare(Sessions, 100);
         await WriteDuringAsync(server, new LatencyHistogram(), () => Task.Delay(TimeSpan.FromSeconds(2)));
 

@@ -53,7 +53,7 @@ internal static class CapacityCommand
     {
         using ServerProcess server = KnownServers.Coordination(KnownServers.CoordinationName, []);
         string Resident() => Table.Number(ProcessUsage.Of(server.Id).ResidentBytes / Mega);
-        Filling.OneParent(server.EndPoint, znodes);
+        DataLoader.OneParent(server.EndPoint, znodes);
         string filled = Resident();
         double seconds = server.Restart().TotalSeconds;
         table.Add(Table.Number(znodes), filled, Table.Number(seconds), Resident(), seconds <= RestartTargetSeconds ? "yes" : "NO");

@@ -62,7 +62,7 @@ internal sealed class ChangeFixture : IAsyncDisposable
     /// <summary>The znodes of a configuration. Every change ends with the last one.</summary>
     public ZnodePath[] Keys { get; }
 
-    /// <summary>The number of replacements up to the one that created a member, or -1 if this scene did not create it.</summary>
+    /// <summary>The number of replacements up to the one that created a member, or -1 if this fixture did not create it.</summary>
     public int ChangesUpTo(string? member) =>
         member is ['m', ..] ? int.Parse(member.AsSpan(1), CultureInfo.InvariantCulture) - Size + 1 : -1;
 

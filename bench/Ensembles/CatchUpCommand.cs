@@ -76,7 +76,7 @@ internal static class CatchUpCommand
     {
         using EnsembleProcesses ensemble = launched;
         ServerProcess leader = ensemble.AwaitAll().Leader();
-        Filling.OneParent(leader.EndPoint, Znodes);
+        DataLoader.OneParent(leader.EndPoint, Znodes);
         using (ControlConnection control = ControlConnection.Open(leader.EndPoint))
             control.Put(Key, []);
         return [.. Loads.Select(load =>

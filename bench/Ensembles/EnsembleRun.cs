@@ -1,7 +1,7 @@
 using System.Globalization;
-using Coordination.Bench.Bars;
 using Coordination.Bench.Load;
 using Coordination.Bench.Reporting;
+using Coordination.Bench.Standalone;
 using Coordination.Bench.Targets;
 
 namespace Coordination.Bench.Ensembles;

@@ -1,5 +1,5 @@
-using Coordination.Bench.Bars;
 using Coordination.Bench.Load;
+using Coordination.Bench.Standalone;
 using Coordination.Bench.Targets;
 
 namespace Coordination.Bench.Ensembles;

@@ -64,7 +64,7 @@ internal static class MemoryRun
     private static double[] Znodes(MeasuredServer server)
     {
         long before = server.Live();
-        Filling.OneParent(server.Process.EndPoint, Count);
+        DataLoader.OneParent(server.Process.EndPoint, Count);
         Thread.Sleep(2000);
         long resident = server.Resident;
         return [resident / Mega, (double)(server.Live() - before) / Count];
@@ -72,14 +72,14 @@ internal static class MemoryRun
 
     private static double[] Watches(MeasuredServer server, int znodes, Func<int, int, int> znodeOf)
     {
-        Filling.OneParent(server.Process.EndPoint, znodes);
+        DataLoader.OneParent(server.Process.EndPoint, znodes);
         List<BulkSession> sessions = Open(server, WatchingSessions);
         try
         {
-            Filling.Ping(sessions);
+            DataLoader.Ping(sessions);
             long before = server.Live();
-            Filling.Ping(sessions);
-            Filling.Watch(sessions, Count / WatchingSessions, (session, i) => Filling.UnderOneParent(znodeOf(session, i)));
+            DataLoader.Ping(sessions);
+            DataLoader.Watch(sessions, Count / WatchingSessions, (session, i) => DataLoader.UnderOneParent(znodeOf(session, i)));
             return [(double)(server.Live() - before) / Count];
         }
         finally

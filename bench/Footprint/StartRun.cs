@@ -23,7 +23,7 @@ internal static class StartRun
     private static double Restarts(Func<ServerProcess> start, int runs)
     {
         using ServerProcess server = start();
-        Filling.OneParent(server.EndPoint, Znodes);
+        DataLoader.OneParent(server.EndPoint, Znodes);
         return Trials.MedianOf(Enumerable.Range(0, runs).Select(_ => server.Restart().TotalMilliseconds));
     }
 

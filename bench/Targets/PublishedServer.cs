@@ -29,12 +29,12 @@ internal static class PublishedServer
             RedirectStandardOutput = true,
         };
         using Process publish = Process.Start(info) ?? throw new InvalidOperationException("dotnet did not start.");
-        string said = publish.StandardOutput.ReadToEnd();
+        string publishLog = publish.StandardOutput.ReadToEnd();
         publish.WaitForExit();
         if (publish.ExitCode == 0)
             return Path.Combine(output, "Coordination.Server");
 
-        Console.Error.WriteLine($"Could not publish the server with Native AOT. Measuring the JIT build instead. Output:\n{said}");
+        Console.Error.WriteLine($"Could not publish the server with Native AOT. Measuring the JIT build instead. Output:\n{publishLog}");
         return null;
     }
 }

@@ -33,17 +33,17 @@ public sealed class BlockingAnalyzer : DiagnosticAnalyzer
     /// <summary>Returns the task on which an operation blocks its thread, if any.</summary>
     private static IOperation? BlockedOn(IOperation operation) => operation switch
     {
-        IPropertyReferenceOperation { Property.Name: "Result", Instance: { } task } when Library.IsTask(task.Type) => Unshaped(task),
-        IInvocationOperation { TargetMethod.Name: "Wait", Instance: { } task } when Library.IsTask(task.Type) => Unshaped(task),
+        IPropertyReferenceOperation { Property.Name: "Result", Instance: { } task } when Library.IsTask(task.Type) => UnwrapTask(task),
+        IInvocationOperation { TargetMethod.Name: "Wait", Instance: { } task } when Library.IsTask(task.Type) => UnwrapTask(task),
         IInvocationOperation
         {
             TargetMethod.Name: "GetResult",
             Instance: IInvocationOperation { TargetMethod.Name: "GetAwaiter", Instance: { } task },
-        } => Unshaped(task),
+        } => UnwrapTask(task),
         _ => null,
     };
 
-    private static IOperation Unshaped(IOperation task)
+    private static IOperation UnwrapTask(IOperation task)
     {
         while (true)
         {
@@ -68,14 +68,14 @@ public sealed class BlockingAnalyzer : DiagnosticAnalyzer
         {
             IInvocationOperation call => call.TargetMethod,
             IPropertyReferenceOperation property => property.Property,
-            ILocalReferenceOperation variable when IsOnlyBlockedOn(variable) => MemberBehind(variable),
+            ILocalReferenceOperation variable when IsOnlyBlockedOn(variable) => InitializingMethod(variable),
             _ => null,
         };
         return Library.Declares(member) ? member : null;
     }
 
-    private static ISymbol? MemberBehind(ILocalReferenceOperation variable) =>
-        variable.InitialValue() is { } value && Unshaped(value) is IInvocationOperation call ? call.TargetMethod : null;
+    private static ISymbol? InitializingMethod(ILocalReferenceOperation variable) =>
+        variable.InitialValue() is { } value && UnwrapTask(value) is IInvocationOperation call ? call.TargetMethod : null;
 
     /// <summary>
     /// Whether every use of a task variable blocks on it. If the task is also awaited or checked, it may be complete before its result is

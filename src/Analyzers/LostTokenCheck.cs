@@ -58,10 +58,10 @@ internal sealed class LostTokenCheck(IInvocationOperation acquisition, ILocalSym
         }
     }
 
-    private IEnumerable<IOperation> Awaits(IOperation scope) => AwaitsOf(scope, IsUnheld);
+    private IEnumerable<IOperation> Awaits(IOperation scope) => AwaitsOf(scope, IsNotAcquiredBranch);
 
     /// <summary>Whether an operation is the branch of an <c>if</c> that runs when no handle was acquired.</summary>
-    private bool IsUnheld(IOperation operation) =>
+    private bool IsNotAcquiredBranch(IOperation operation) =>
         operation.Parent is IConditionalOperation branch && branch.Condition switch
         {
             IIsPatternOperation { Pattern: IConstantPatternOperation } test => branch.WhenTrue == operation && IsHold(test.Value),

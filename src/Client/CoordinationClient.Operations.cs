@@ -13,26 +13,26 @@ public sealed partial class CoordinationClient
         _ = Requests.ModeOf(options);
         byte[] bytes = data.ToArray();
         if (options.SurviveLostReply)
-            return ReadyParts?.Protected.RunAsync(path, bytes, options, cancellationToken) ?? CreateProtectedAsync(path, bytes, options, cancellationToken);
+            return ReadyComponents?.Protected.RunAsync(path, bytes, options, cancellationToken) ?? CreateProtectedAsync(path, bytes, options, cancellationToken);
         return CallAsync(
             static (parts, create, token) => parts.CreateAsync(create.path, create.bytes, create.options, token), (path, bytes, options), cancellationToken);
     }
 
     /// <inheritdoc/>
     public ValueTask<Znode?> TryGetAsync(ZnodePath path, CancellationToken cancellationToken = default) =>
-        _retry is null && ReadyParts is { } parts
+        _retry is null && ReadyComponents is { } parts
             ? parts.Operations.TryGetAsync(path, cancellationToken)
             : CallAsync(static (parts, path, token) => parts.Operations.TryGetAsync(path, token), path, cancellationToken);
 
     /// <inheritdoc/>
     public ValueTask<ZnodeStat?> ExistsAsync(ZnodePath path, CancellationToken cancellationToken = default) =>
-        _retry is null && ReadyParts is { } parts
+        _retry is null && ReadyComponents is { } parts
             ? parts.Operations.ExistsAsync(path, cancellationToken)
             : CallAsync(static (parts, path, token) => parts.Operations.ExistsAsync(path, token), path, cancellationToken);
 
     /// <inheritdoc/>
     public ValueTask<ZnodeChildren> GetChildrenAsync(ZnodePath path, CancellationToken cancellationToken = default) =>
-        _retry is null && ReadyParts is { } open
+        _retry is null && ReadyComponents is { } open
             ? open.Operations.GetChildrenAsync(path, cancellationToken)
             : CallAsync(static (parts, path, token) => parts.Operations.GetChildrenAsync(path, token), path, cancellationToken);
 
@@ -143,19 +143,19 @@ public sealed partial class CoordinationClient
     private async ValueTask<Znode> CreateProtectedAsync(ZnodePath path, byte[] data, CreateOptions options, CancellationToken cancellationToken)
     {
         await LeaveContext.Now();
-        ClientParts parts = await OpenAsync(cancellationToken);
+        ClientComponents parts = await OpenAsync(cancellationToken);
         return await parts.Protected.RunAsync(path, data, options, cancellationToken);
     }
 
     private ValueTask<bool> DeleteGuaranteedAsync(ZnodePath path, int? expectedVersion, CancellationToken cancellationToken) =>
-        !cancellationToken.CanBeCanceled && ReadyParts is { } parts
+        !cancellationToken.CanBeCanceled && ReadyComponents is { } parts
             ? new(parts.Deletes.StartAsync(path, expectedVersion))
             : StartDeleteAndWaitAsync(path, expectedVersion, cancellationToken);
 
     private async ValueTask<bool> StartDeleteAndWaitAsync(ZnodePath path, int? expectedVersion, CancellationToken cancellationToken)
     {
         await LeaveContext.Now();
-        ClientParts parts = await OpenAsync(cancellationToken);
+        ClientComponents parts = await OpenAsync(cancellationToken);
 
         // The delete continues after the caller stops waiting.
         Task<bool> deleting = parts.Deletes.StartAsync(path, expectedVersion);

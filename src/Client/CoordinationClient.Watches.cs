@@ -33,7 +33,7 @@ public sealed partial class CoordinationClient
 
     /// <inheritdoc/>
     public ValueTask WaitUntilDeletedAsync(ZnodePath path, CancellationToken cancellationToken = default) =>
-        ReadyParts is { } parts ? new DeletionWait(parts.Reads).RunAsync(path, cancellationToken) : OpenAndWaitUntilDeletedAsync(path, cancellationToken);
+        ReadyComponents is { } parts ? new DeletionWait(parts.Reads).RunAsync(path, cancellationToken) : OpenAndWaitUntilDeletedAsync(path, cancellationToken);
 
     /// <inheritdoc/>
     public async ValueTask<IZnodeChangeTracker?> TryTrackChangesAsync(
@@ -47,7 +47,7 @@ public sealed partial class CoordinationClient
     public async ValueTask<ZnodeChildren?> WaitUntilDeletedWithSiblingsAsync(ZnodePath path, CancellationToken cancellationToken = default)
     {
         await LeaveContext.Now();
-        ClientParts parts = await OpenAsync(cancellationToken);
+        ClientComponents parts = await OpenAsync(cancellationToken);
         parts.Reads.AskForSiblings();
         var wait = new DeletionWait(parts.Reads);
         await wait.RunAsync(path, cancellationToken);
@@ -57,7 +57,7 @@ public sealed partial class CoordinationClient
     private async ValueTask OpenAndWaitUntilDeletedAsync(ZnodePath path, CancellationToken cancellationToken)
     {
         await LeaveContext.Now();
-        ClientParts parts = await OpenAsync(cancellationToken);
+        ClientComponents parts = await OpenAsync(cancellationToken);
         await new DeletionWait(parts.Reads).RunAsync(path, cancellationToken);
     }
 
@@ -66,7 +66,7 @@ public sealed partial class CoordinationClient
         SubscribeWhenOpen(observer, static parts => parts.Engine, subscribe);
 
     private SingleAssignmentDisposable SubscribeWhenOpen<T>(
-        IObserver<T> observer, Func<ClientParts, WatchEngine> engine, Func<WatchEngine, IObserver<T>, IDisposable> subscribe)
+        IObserver<T> observer, Func<ClientComponents, WatchEngine> engine, Func<WatchEngine, IObserver<T>, IDisposable> subscribe)
     {
         var subscription = new SingleAssignmentDisposable();
         if (_parts is { } parts)
@@ -79,11 +79,11 @@ public sealed partial class CoordinationClient
     private async Task OpenAndSubscribeAsync<T>(
         SingleAssignmentDisposable subscription,
         IObserver<T> observer,
-        Func<ClientParts, WatchEngine> engine,
+        Func<ClientComponents, WatchEngine> engine,
         Func<WatchEngine, IObserver<T>, IDisposable> subscribe)
     {
         await LeaveContext.Now();
-        ClientParts parts;
+        ClientComponents parts;
         try
         {
             parts = await OpenAsync(CancellationToken.None);

@@ -17,8 +17,8 @@ public sealed partial class CoordinationClient : ICoordinationClient
     private readonly EnsembleProbe _probe;
     private readonly CancellationTokenSource _closing = new();
     private readonly Lock _gate = new();
-    private volatile ClientParts? _parts;
-    private Task<ClientParts>? _opening;
+    private volatile ClientComponents? _parts;
+    private Task<ClientComponents>? _opening;
     private int _disposed;
 
     /// <summary>Initializes a new client without connecting it.</summary>
@@ -77,7 +77,7 @@ public sealed partial class CoordinationClient : ICoordinationClient
     /// The parts if the client is open and the caller has no context to leave, or else null. A call with ready parts needs no async state
     /// machine.
     /// </summary>
-    private ClientParts? ReadyParts => LeaveContext.Now().IsCompleted && Volatile.Read(ref _disposed) == 0 ? _parts : null;
+    private ClientComponents? ReadyComponents => LeaveContext.Now().IsCompleted && Volatile.Read(ref _disposed) == 0 ? _parts : null;
 
     /// <summary>Creates a client for a connection string without connecting it.</summary>
     /// <param name="connectionString">The servers and an optional chroot. See <see cref="CoordinationOptions.ConnectionString"/>.</param>
@@ -185,22 +185,22 @@ public sealed partial class CoordinationClient : ICoordinationClient
     /// Runs a call outside the caller's context once the servers are known, and retries it if that is safe and configured.
     /// </summary>
     internal async ValueTask<TResult> CallAsync<TArguments, TResult>(
-        Func<ClientParts, TArguments, CancellationToken, ValueTask<TResult>> call, TArguments arguments, CancellationToken cancellationToken)
+        Func<ClientComponents, TArguments, CancellationToken, ValueTask<TResult>> call, TArguments arguments, CancellationToken cancellationToken)
     {
         await LeaveContext.Now();
-        ClientParts parts = await OpenAsync(cancellationToken);
+        ClientComponents parts = await OpenAsync(cancellationToken);
         return await (_retry is null
             ? call(parts, arguments, cancellationToken)
             : _retry.RunAsync(call, parts, arguments, cancellationToken));
     }
 
-    private ValueTask<ClientParts> OpenAsync(CancellationToken cancellationToken)
+    private ValueTask<ClientComponents> OpenAsync(CancellationToken cancellationToken)
     {
         ObjectDisposedException.ThrowIf(Volatile.Read(ref _disposed) != 0, this);
         if (_parts is { } parts)
             return new(parts);
 
-        Task<ClientParts> opening;
+        Task<ClientComponents> opening;
         lock (_gate)
         {
             if (_opening is null)
@@ -213,7 +213,7 @@ public sealed partial class CoordinationClient : ICoordinationClient
         return new(opening.WaitAsync(cancellationToken));
     }
 
-    private async Task<ClientParts> OpenAsync()
+    private async Task<ClientComponents> OpenAsync()
     {
         string connectionString = _options.ConnectionString;
         if (_endpoint is not null)
@@ -258,7 +258,7 @@ public sealed partial class CoordinationClient : ICoordinationClient
     }
 
     // Rejected credentials or an internal failure close the client without a dispose. Idle streams would otherwise never be notified.
-    private async Task CloseStreamsAtEndAsync(ClientParts parts)
+    private async Task CloseStreamsAtEndAsync(ClientComponents parts)
     {
         await _loop.Ended;
         parts.CloseStreams(_loop.AuthenticationFailure is { } failure ? new AuthenticationFailedException(failure) : null);

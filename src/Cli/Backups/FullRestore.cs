@@ -45,7 +45,7 @@ internal sealed class FullRestore(Invocation call, RestoreSource source, IReadOn
                 $"{source.Path} was written by a restore. To give another member the same data, add --join. To restore again, use the original backup.");
         }
 
-        string[] silent = ChecksOldEnsemble ? await OldEnsemble.RequireSilentAsync(call, past.State.Tree, cancellationToken) : [];
+        string[] silent = ChecksOldEnsemble ? await OldEnsemble.RequireUnreachableAsync(call, past.State.Tree, cancellationToken) : [];
         int known = targets.Append(source.Storage).OfType<StorageOptions>().Select(static storage => RestoreTarget.HighestEpoch(Disk, storage))
             .Concat([past.State.LastZxid.Epoch, new Zxid(AboveToken).Epoch]).Max();
         int hold = (int)Math.Clamp(Hold.TotalMilliseconds, past.LongestTimeout, int.MaxValue);

@@ -39,7 +39,7 @@ internal static class OldEnsemble
 
     /// <summary>Throws if a member in the tree's member list, or a server of the configured connection, accepts a connection.</summary>
     /// <returns>The addresses that were unreachable.</returns>
-    public static async Task<string[]> RequireSilentAsync(Invocation call, DataTree tree, CancellationToken cancellationToken)
+    public static async Task<string[]> RequireUnreachableAsync(Invocation call, DataTree tree, CancellationToken cancellationToken)
     {
         // A member listens on its election port in every state. The default server is skipped, because it may be unrelated.
         IEnumerable<QuorumAddress> members = ReconfigOperation.ReadFromTree(tree)?.Members.SelectMany(static member => member.Addresses) ?? [];

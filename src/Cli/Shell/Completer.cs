@@ -28,7 +28,7 @@ internal sealed class Completer(Invocation call, CoordinationClient client, Comm
         if (isCommandNext && command.Subcommands.Count > 0 && !word.Text.Contains('/'))
         {
             IEnumerable<string> names = command.Subcommands.Select(static c => c.Name).Where(ShellSession.IsAvailable);
-            return Choose(text, word, "", command == tree.Root ? names.Concat(ShellSession.OwnCommands) : names, " ");
+            return Choose(text, word, "", command == tree.Root ? names.Concat(ShellSession.BuiltInCommands) : names, " ");
         }
 
         return await CompletePathAsync(text, word, cancellationToken);

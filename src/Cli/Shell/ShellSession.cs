@@ -14,7 +14,7 @@ internal sealed class ShellSession(Invocation call, CoordinationClient client)
 
     private const int MaxWords = 10_000;
 
-    public static readonly string[] OwnCommands = ["cd", "pwd", "help", "exit", "quit"];
+    public static readonly string[] BuiltInCommands = ["cd", "pwd", "help", "exit", "quit"];
 
     private ZnodePath _previous;
 

@@ -21,8 +21,8 @@ internal sealed class CallRetry
 
     /// <summary>Runs a call through the pipeline. The caller's token also cancels the delays between attempts.</summary>
     public async ValueTask<TResult> RunAsync<TArguments, TResult>(
-        Func<ClientParts, TArguments, CancellationToken, ValueTask<TResult>> call,
-        ClientParts parts,
+        Func<ClientComponents, TArguments, CancellationToken, ValueTask<TResult>> call,
+        ClientComponents parts,
         TArguments arguments,
         CancellationToken cancellationToken)
     {

@@ -242,7 +242,7 @@ internal sealed class ClientSession(TimeSpan requestedTimeout, TimeSpan configur
     /// <summary>
     /// Postpones handshakes until the servers have expired the lost session, which takes at most its timeout plus one tick.
     /// </summary>
-    public void LetExpire(TimeSpan now) => MayCloseOldAt = now + (Timeout * 1.5);
+    public void WaitForExpiry(TimeSpan now) => MayCloseOldAt = now + (Timeout * 1.5);
 
     /// <summary>
     /// Forgets a session that has ended or that the client no longer tries to close. The next handshake requests a new one.

@@ -19,7 +19,7 @@ internal sealed class PendingRequests
     public IEnumerable<PendingRequest> InFlight => _inFlight;
 
     /// <summary>Whether exactly one request is in flight, and it needs no quorum.</summary>
-    public bool IsLoneRead => _inFlight.Count == 1 && !_inFlight.Peek().NeedsQuorum;
+    public bool IsSingleRead => _inFlight.Count == 1 && !_inFlight.Peek().NeedsQuorum;
 
     /// <summary>Returns the xid for the next request.</summary>
     public int NextXid()
@@ -42,7 +42,7 @@ internal sealed class PendingRequests
         _inFlight.TryPeek(out request) && request.Xid == xid;
 
     /// <summary>Moves the request with this xid to the front and returns it, or returns null if there is none.</summary>
-    public PendingRequest? TakeForward(int xid)
+    public PendingRequest? MoveToFront(int xid)
     {
         PendingRequest[] waiting = _inFlight.ToArray();
         if (Array.Find(waiting, request => request.Xid == xid) is not { } first)

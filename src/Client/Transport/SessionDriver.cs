@@ -560,7 +560,7 @@ internal sealed class SessionDriver(
         if (stage == ConnectionStage.Handshaking && wasClosing)
             session.SetAside();
         else if (stage == ConnectionStage.Authenticating && wasClosing)
-            session.LetExpire(now);
+            session.WaitForExpiry(now);
         else if (stage == ConnectionStage.Authenticating && _isNewSession)
             session.Ended();
         else

@@ -167,7 +167,7 @@ internal sealed class SessionLoop
 
             if (!_completions.Prepare(_requests.InFlight))
             {
-                _completions.KeepSpinOnlyIf(_requests.IsLoneRead);
+                _completions.KeepSpinOnlyIf(_requests.IsSingleRead);
                 _wake.BeginWait();
             }
 
@@ -189,7 +189,7 @@ internal sealed class SessionLoop
         try
         {
             // The new thread waits for the lock. If no thread can be started, the session stalls until the blocked thread returns.
-            if (_completions.IsStillIn(period) && HelperThread.TryStart("coordination client", Run, out _))
+            if (_completions.IsStillInPeriod(period) && HelperThread.TryStart("coordination client", Run, out _))
                 _completions.ThreadReplaced();
         }
         finally

@@ -10,7 +10,7 @@ internal sealed class DeletionWait(WatchedReads reads) : IWatchListener, IAwaite
     private static readonly TimeSpan AfterThrottling = TimeSpan.FromMilliseconds(100);
 
     private readonly Lock _gate = new();
-    private TaskCompletionSource _signal = ContinuedWhereReleased();
+    private TaskCompletionSource _signal = NewInlineCompletion();
     private volatile bool _deleted;
     private long? _czxid;
 
@@ -36,7 +36,7 @@ internal sealed class DeletionWait(WatchedReads reads) : IWatchListener, IAwaite
                     throw new SessionLostException($"The session ended while waiting for the deletion of {path}.", path);
 
                 // The root always exists, even while the chroot is missing on the server.
-                if (!path.IsRoot && !await IsThereAsync(path, cancellationToken))
+                if (!path.IsRoot && !await StillExistsAsync(path, cancellationToken))
                     return;
 
                 await changed;
@@ -91,7 +91,7 @@ internal sealed class DeletionWait(WatchedReads reads) : IWatchListener, IAwaite
     private static void ReleaseNotInline(object? wait) => NoInlineContext.Complete(static wait => wait.Release(), (DeletionWait)wait!);
 
     // Continuations run inline on the thread that completes the wait, which saves a thread switch. AwaitedRequest does the same.
-    private static TaskCompletionSource ContinuedWhereReleased() => new(TaskCreationOptions.None);
+    private static TaskCompletionSource NewInlineCompletion() => new(TaskCreationOptions.None);
 
     private async ValueTask<SessionInfo> SessionAsync(CancellationToken cancellationToken)
     {
@@ -99,7 +99,7 @@ internal sealed class DeletionWait(WatchedReads reads) : IWatchListener, IAwaite
         return session.Id != 0 ? session : await reads.Loop.Publisher.WhenConnected.WaitAsync(cancellationToken);
     }
 
-    private async ValueTask<bool> IsThereAsync(ZnodePath path, CancellationToken cancellationToken)
+    private async ValueTask<bool> StillExistsAsync(ZnodePath path, CancellationToken cancellationToken)
     {
         try
         {
@@ -126,7 +126,7 @@ internal sealed class DeletionWait(WatchedReads reads) : IWatchListener, IAwaite
         lock (_gate)
         {
             if (_signal.Task.IsCompleted)
-                _signal = ContinuedWhereReleased();
+                _signal = NewInlineCompletion();
             return _signal.Task;
         }
     }

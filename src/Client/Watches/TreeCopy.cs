@@ -21,7 +21,7 @@ internal sealed class TreeCopy
     /// Whether two reads of one path returned different znodes. The creation time is compared too, because zxids are reused after the
     /// servers' data is replaced.
     /// </summary>
-    public static bool IsAnother(Znode before, Znode now) =>
+    public static bool IsRecreated(Znode before, Znode now) =>
         !now.Path.IsRoot && (before.Stat.Czxid != now.Stat.Czxid || before.Stat.Ctime != now.Stat.Ctime);
 
     /// <summary>Determines whether a znode is a root that was never written. A missing chroot and a new one both look like this.</summary>
@@ -67,7 +67,7 @@ internal sealed class TreeCopy
 
     private void Put(Znode znode, Action<TreeChange> report)
     {
-        if (_znodes.TryGetValue(znode.Path, out Znode? before) && IsAnother(before, znode))
+        if (_znodes.TryGetValue(znode.Path, out Znode? before) && IsRecreated(before, znode))
         {
             // The znode was re-created, so the old one and its descendants were deleted.
             Delete([.. AtOrBelow(znode.Path).Where(old => old == znode.Path || _znodes[old].Stat.Czxid < znode.Stat.Czxid)], report);

@@ -71,7 +71,7 @@ internal sealed class TreeDelivery(int bound, IObserver<TreeChange> observer, IL
             return;
         }
 
-        if (before is not null && after is not null && TreeCopy.IsAnother(before, after))
+        if (before is not null && after is not null && TreeCopy.IsRecreated(before, after))
         {
             // The znode was re-created, so report both the delete and the create.
             earlier.Value = new(TreeChangeKind.Deleted, change.Path, before, null);

@@ -25,14 +25,14 @@ internal sealed class ReleaseRequests(ZnodeReader reader, Func<LockDescription, 
     /// Whether a holder can be asked to release. Semaphores and kazoo do not support that. A holder with an application name uses this
     /// library, which does.
     /// </summary>
-    public static bool CanAsk(LockDescription queue, LockContender contender) =>
+    public static bool CanRequestRelease(LockDescription queue, LockContender contender) =>
         contender is { IsHolder: true, FencingToken: not 0 } && (queue.Kind is RecipeKind.Mutex or RecipeKind.ReaderWriterLock)
         && (queue.Naming != ContenderNaming.Kazoo || contender.Application is not null);
 
     /// <summary>Whether the znode has a request. This library removes the request when the holder has seen it.</summary>
-    public static bool IsAsked(LockContender contender) => contender.Identity.StartsWith(Signal, StringComparison.Ordinal);
+    public static bool IsReleaseRequested(LockContender contender) => contender.Identity.StartsWith(Signal, StringComparison.Ordinal);
 
-    public static string IdentityOf(LockContender contender) => IsAsked(contender) ? contender.Identity[Signal.Length..].TrimStart() : contender.Identity;
+    public static string IdentityOf(LockContender contender) => IsReleaseRequested(contender) ? contender.Identity[Signal.Length..].TrimStart() : contender.Identity;
 
     /// <summary>The path of the change is the holder's znode, and <see cref="ZnodeChange.Created"/> is its fencing token.</summary>
     public async Task<JsonObject> SendAsync(ZnodeChange change, CancellationToken cancellationToken)
@@ -46,7 +46,7 @@ internal sealed class ReleaseRequests(ZnodeReader reader, Func<LockDescription, 
 
         // Curator requires the data to be exactly the signal. This library also accepts it as a prefix, which keeps the identity visible.
         bool mayBeCurator = holder.Application is null && znode.Path.Name.StartsWith("_c_", StringComparison.Ordinal);
-        byte[] data = mayBeCurator ? Encoding.UTF8.GetBytes(Signal) : [.. Encoding.UTF8.GetBytes(IsAsked(holder) ? "" : Signal + " "), .. znode.Data.Span];
+        byte[] data = mayBeCurator ? Encoding.UTF8.GetBytes(Signal) : [.. Encoding.UTF8.GetBytes(IsReleaseRequested(holder) ? "" : Signal + " "), .. znode.Data.Span];
         try
         {
             await reader.Client.SetAsync(znode.Path, data, znode.Stat.Version, cancellationToken);
@@ -70,7 +70,7 @@ internal sealed class ReleaseRequests(ZnodeReader reader, Func<LockDescription, 
             from queue in RecipeInspector.Recognize(queued).Locks
             where !isElection(queue)
             from holder in queue.Holders
-            where holder.Path == znode.Path && CanAsk(queue, holder)
+            where holder.Path == znode.Path && CanRequestRelease(queue, holder)
             select holder).FirstOrDefault();
     }
 }

@@ -8,7 +8,7 @@ namespace Coordination.Dashboard;
 /// <summary>One znode with its value, ACL and a page of its children.</summary>
 internal sealed class ZnodeViews(ZnodeReader reader, BackgroundWork work)
 {
-    private const int LargeFamily = 1000;
+    private const int LargeChildCount = 1000;
     private const int MaxLargeLists = 4;
 
     private static readonly Permissions[] EachPermission =
@@ -31,7 +31,7 @@ internal sealed class ZnodeViews(ZnodeReader reader, BackgroundWork work)
         view["value"] = await ReadValueAsync(path, extraKey: null, cancellationToken);
         view["acl"] = await ReadAclAsync(path, cancellationToken);
 
-        ChildList list = stat.NumChildren < LargeFamily ? new(reader, path) : _largeLists.GetOrAdd(path, _ => new(reader, path));
+        ChildList list = stat.NumChildren < LargeChildCount ? new(reader, path) : _largeLists.GetOrAdd(path, _ => new(reader, path));
         IReadOnlyList<string>? names = await list.GetAsync(stat, work.Stopping).WaitAsync(cancellationToken);
         if (names is null)
         {

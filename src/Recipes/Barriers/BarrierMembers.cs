@@ -29,7 +29,7 @@ internal sealed class BarrierMembers(RecipeContext context, ZnodePath path, int 
 
     /// <summary>Whether enough of the children are participants. A nested barrier is not ephemeral and does not count.</summary>
     /// <returns>Whether there were enough when the children were listed.</returns>
-    public async Task<bool> AreEnoughAsync(List<string> present, CancellationToken cancellationToken) => present.Count >= enough
+    public async Task<bool> HasEnoughMembersAsync(List<string> present, CancellationToken cancellationToken) => present.Count >= enough
         && (await Task.WhenAll(present.Select(name => IsNestedAsync(name, cancellationToken)))).Count(static nested => !nested) >= enough;
 
     /// <summary>
@@ -214,7 +214,7 @@ internal sealed class BarrierMembers(RecipeContext context, ZnodePath path, int 
 
                 // Curator and kazoo participants may have arrived meanwhile and mistaken the old ready znode for that of their round.
                 List<string> arrived = Of(await context.Client.GetChildrenAsync(path, cancellationToken));
-                if (await AreEnoughAsync(arrived, cancellationToken))
+                if (await HasEnoughMembersAsync(arrived, cancellationToken))
                     await TryOpenAsync(path / arrived[0], default, cancellationToken);
                 return;
             }

@@ -59,7 +59,7 @@ internal sealed class DistributedDoubleBarrier(RecipeContext context, ZnodePath 
                 if (hasReady && !await members.TryCloseAsync(children, cancellationToken))
                     continue;
 
-                if (await members.AreEnoughAsync(present, cancellationToken))
+                if (await members.HasEnoughMembersAsync(present, cancellationToken))
                 {
                     if (await members.TryOpenAsync(members.Own, _data, cancellationToken))
                         return true;

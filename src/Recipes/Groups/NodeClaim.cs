@@ -54,7 +54,7 @@ internal sealed class NodeClaim(RecipeContext context, bool ephemeral, bool shar
         stat.EphemeralOwner != 0 && (stat.EphemeralOwner == context.Client.Session.Id || _ownSessions.Contains(stat.EphemeralOwner));
 
     /// <summary>Whether another owner's znode has blocked the path for a session timeout.</summary>
-    public bool IsTakenForLong(Znode znode)
+    public bool IsBlockedTooLong(Znode znode)
     {
         if (_taken != znode.Stat.Czxid)
         {

@@ -273,7 +273,7 @@ internal sealed class PersistentNode : IPersistentNode
                 continue;
             }
 
-            if (!_claim.IsLeftOver(znode) && !(_options.TakesOver && _claim.IsTakenForLong(znode)))
+            if (!_claim.IsLeftOver(znode) && !(_options.TakesOver && _claim.IsBlockedTooLong(znode)))
             {
                 _mayBeOwned = false;
                 return false;

@@ -38,14 +38,14 @@ internal static class ServiceRecognition
         }
 
         bool isReachable = instance.Address is not null && (instance.Port ?? instance.SslPort) is not null;
-        if (instance.Name.Length == 0 || !(isStamped || (isReachable && IsUnderItsName(znode.Path.Parent, instance))))
+        if (instance.Name.Length == 0 || !(isStamped || (isReachable && ParentMatchesName(znode.Path.Parent, instance))))
             return null;
 
         var since = DateTimeOffset.FromUnixTimeMilliseconds(znode.Stat.Ctime);
         return new(znode.Path, instance, znode.Stat.EphemeralOwner, since, instance.Enabled && ServiceStatus.IsUp(instance));
     }
 
-    private static bool IsUnderItsName(ZnodePath parent, ServiceInstance instance) =>
+    private static bool ParentMatchesName(ZnodePath parent, ServiceInstance instance) =>
         parent.Value.EndsWith("/" + instance.Name, StringComparison.Ordinal);
 
     /// <summary>
@@ -53,5 +53,5 @@ internal static class ServiceRecognition
     /// name with slashes spans several path segments.
     /// </summary>
     private static string NameOf(ZnodePath parent, ServiceInstance instance) =>
-        parent.IsRoot || IsUnderItsName(parent, instance) ? instance.Name : parent.Name;
+        parent.IsRoot || ParentMatchesName(parent, instance) ? instance.Name : parent.Name;
 }

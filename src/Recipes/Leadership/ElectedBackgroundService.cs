@@ -16,7 +16,7 @@ namespace Coordination.Recipes;
 public abstract class ElectedBackgroundService : IHostedLifecycleService, IAsyncDisposable, IDisposable
 {
     // How long disposal waits for ExecuteAsync after the grace period, when no host shutdown timeout applies.
-    private static readonly TimeSpan WindUpTime = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan FinalStopTimeout = TimeSpan.FromSeconds(5);
 
     private readonly CancellationTokenSource _stop = new();
     private LeaderLatch? _latch;
@@ -84,7 +84,7 @@ public abstract class ElectedBackgroundService : IHostedLifecycleService, IAsync
         // has already resigned.
         if (!_isLate)
         {
-            await _loop.WaitAsync(_options.GracePeriod + WindUpTime, _time).ConfigureAwait(RetryRules.NoThrow);
+            await _loop.WaitAsync(_options.GracePeriod + FinalStopTimeout, _time).ConfigureAwait(RetryRules.NoThrow);
 
             // A container disposes the service once for each registration, so wait only the first time.
             _isLate = !_loop.IsCompleted;

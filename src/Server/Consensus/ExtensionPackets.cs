@@ -24,10 +24,10 @@ internal static class ExtensionPackets
     public const QuorumPacketType RefuseWrites = (QuorumPacketType)0x104;
 
     /// <summary>Leader to learner: accept clients' writes again.</summary>
-    public const QuorumPacketType TakeWrites = (QuorumPacketType)0x105;
+    public const QuorumPacketType AcceptWrites = (QuorumPacketType)0x105;
 
     /// <summary>Leader to a learner with a full disk: pause, because the other members form a quorum.</summary>
-    public const QuorumPacketType Rest = (QuorumPacketType)0x106;
+    public const QuorumPacketType SuspendLearner = (QuorumPacketType)0x106;
 
     /// <summary>
     /// Leader to learner, between ACKEPOCH and NEWLEADER: the text of the committed configuration. NEWLEADER carries only the newest
@@ -48,7 +48,7 @@ internal static class ExtensionPackets
     /// <param name="output">The buffer that contains the packet.</param>
     /// <param name="start">The offset of the packet.</param>
     /// <param name="asOf">The last applied zxid.</param>
-    public static void PutAsOf(FrameBuffer output, int start, Zxid asOf)
+    public static void WriteAsOf(FrameBuffer output, int start, Zxid asOf)
     {
         output.PatchInt32(start + sizeof(int), asOf.Epoch);
         output.PatchInt32(start + (2 * sizeof(int)), (int)asOf.Counter);

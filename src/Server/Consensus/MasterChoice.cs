@@ -28,7 +28,7 @@ internal sealed class MasterChoice(long own)
     public void Succeed() => _failures = 0;
 
     /// <summary>Records the loss of a working master. That is no failure, because the usual cause is the loss of the leader.</summary>
-    public void MoveOn() => _rotation++;
+    public void RotateMaster() => _rotation++;
 
     /// <summary>Records that the master was unreachable or did not synchronize this observer.</summary>
     public void Fail()

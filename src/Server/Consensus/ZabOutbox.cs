@@ -113,9 +113,9 @@ internal readonly record struct DiskCommand(
     string? Reason = null)
 {
     /// <summary>Whether consensus waits for the order's completion.</summary>
-    public bool IsAnswered => !IsAboutConfiguration && Kind != DiskCommandKind.Suspect;
+    public bool IsAnswered => !IsConfigurationCommand && Kind != DiskCommandKind.Suspect;
 
-    public bool IsAboutConfiguration => Kind is DiskCommandKind.KeepProposed or DiskCommandKind.KeepCommitted or DiskCommandKind.ForgetProposed;
+    public bool IsConfigurationCommand => Kind is DiskCommandKind.KeepProposed or DiskCommandKind.KeepCommitted or DiskCommandKind.ForgetProposed;
 }
 
 /// <summary>A long-running transfer, which does not block the log.</summary>

@@ -201,7 +201,7 @@ internal sealed class ZabPeer : IPeer
     /// Replaces <see cref="Tick"/> after a pause of this server. The learners were not pinged during the pause, so neither they nor their
     /// sessions may be timed out yet.
     /// </summary>
-    public void Awake() => (_role as LeadingRole)?.Awake();
+    public void ResumeAfterPause() => (_role as LeadingRole)?.ResumeAfterPause();
 
     /// <summary>Reports whether the disk has reached its reserve.</summary>
     public void SetDiskFull(bool isFull)
@@ -221,7 +221,7 @@ internal sealed class ZabPeer : IPeer
     {
         Election.SetReachable(sid, isReachable, Now);
         if (!isReachable && _role is DiskFullRole suspended)
-            suspended.Miss(sid);
+            suspended.HandleUnreachable(sid);
         AdvanceElection();
     }
 
@@ -382,7 +382,7 @@ internal sealed class ZabPeer : IPeer
     public void ConfirmSync(PeerLink? link) => RequireLeading().ConfirmSync(link);
 
     /// <summary>Leader: disconnects a learner whose requests cannot be queued any longer.</summary>
-    public void GiveUp(PeerLink learner, string why)
+    public void DisconnectLearner(PeerLink learner, string why)
     {
         if (learner.IsClosed)
             return;
@@ -408,7 +408,7 @@ internal sealed class ZabPeer : IPeer
     };
 
     /// <summary>Learner: forwards a client's request to the leader.</summary>
-    /// <param name="asOf">For a Coordination leader: see <see cref="ExtensionPackets.PutAsOf"/>.</param>
+    /// <param name="asOf">For a Coordination leader: see <see cref="ExtensionPackets.WriteAsOf"/>.</param>
     /// <returns>False if there is no leader, so that the caller must keep the request.</returns>
     public bool TryForward(in ForwardedRequestHeader header, ReadOnlySpan<byte> record, IReadOnlyList<AuthId>? identities, Zxid? asOf = null)
     {

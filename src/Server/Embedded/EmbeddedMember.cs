@@ -19,7 +19,7 @@ public sealed class EmbeddedMember
     private readonly Action<EmbeddedMember> _changed;
     private readonly ReservedPort[] _ports;
     private readonly Lock _gate = new();
-    private Task _lastOrder = Task.CompletedTask;
+    private Task _lastOperation = Task.CompletedTask;
     private volatile ObservedState _observed = ObservedState.Stopped;
     private ServerHost? _host;
     private bool _hasStarted;
@@ -200,7 +200,7 @@ public sealed class EmbeddedMember
     private Task DoAsync(Func<Task> work)
     {
         lock (_gate)
-            return _lastOrder = DoAfterAsync(_lastOrder, work);
+            return _lastOperation = DoAfterAsync(_lastOperation, work);
     }
 
     private static async Task DoAfterAsync(Task former, Func<Task> work)

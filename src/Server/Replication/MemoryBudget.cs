@@ -42,7 +42,7 @@ internal sealed record MemoryBudget(long Limit, int MaxRequest)
     {
         MaxTreeBytes = TreeBytes,
         MaxOutputBytes = Math.Min(options.MaxOutputBytes, 8 * Unit),
-        MaxPileBytes = Lower(options.MaxPileBytes, 8 * Unit),
+        MaxQueuedOutputBytes = Lower(options.MaxQueuedOutputBytes, 8 * Unit),
         MaxEventBytes = Math.Min(options.MaxEventBytes, 8 * Unit),
         MaxIterationOutputBytes = Math.Min(options.MaxIterationOutputBytes, BurstBytes),
     };

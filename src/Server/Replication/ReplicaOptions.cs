@@ -51,7 +51,7 @@ internal sealed record ReplicaOptions
     /// because other clients' writes cannot wait for a slow reader. The runtime stops reading much earlier, based on
     /// <see cref="ClientLink.WaitingResponseBytes"/>, so this limit is reached only if other clients enlarged the responses.
     /// </summary>
-    public int MaxPileBytes { get; init; } = 256 << 20;
+    public int MaxQueuedOutputBytes { get; init; } = 256 << 20;
 
     /// <summary>The output to all clients after which no more transactions are applied in a turn.</summary>
     public long MaxIterationOutputBytes { get; init; } = 64 << 20;
@@ -102,7 +102,7 @@ internal sealed record ReplicaOptions
     /// <summary>Whether the leader accepts clients.</summary>
     public bool LeaderServes { get; init; } = true;
 
-    public SessionPasswords Passwords { get; init; } = SessionPasswords.AsApache;
+    public SessionPasswords Passwords { get; init; } = SessionPasswords.ApacheCompatible;
 
     /// <summary>
     /// Whether an id has the time at which its session opens, instead of the server's start time. Members that got the secret at different

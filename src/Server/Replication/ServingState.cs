@@ -23,7 +23,7 @@ internal sealed class ServingState(ReplicaContext context)
     public bool MayPropose => IsLeading && context.Peer.MayPropose;
 
     /// <summary>Whether a client's write can be proposed or forwarded now.</summary>
-    public bool MayTakeWrites => IsServing && (!IsLeading || MayPropose);
+    public bool CanAcceptWrites => IsServing && (!IsLeading || MayPropose);
 
     /// <summary>False on a leader with <c>leaderServes</c> off.</summary>
     public bool MayServe => !IsLeading || context.Options.LeaderServes;

@@ -50,7 +50,7 @@ internal sealed class MemberDriver
     public void BeginIteration(long now)
     {
         Peers.Traffic.BeginIteration(now);
-        if (Peers.Traffic.ReadQuiet())
+        if (Peers.Traffic.ReadDeferredCommits())
             _replica.CompleteIteration();
     }
 

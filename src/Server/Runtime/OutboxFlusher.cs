@@ -83,11 +83,11 @@ internal sealed class OutboxFlusher(
         // A stop and a restore both need every proposal in the log's queue.
         _delay?.Apply(batch, outbox.JoinsQueue, mustWrite: isStopping || dependencies.Restore.IsRestoring);
         bool hasEntries = batch.Entries.Count > 0;
-        bool hasOrders = member is { Disk.Count: > 0 };
-        bool inPlace = hasEntries && !hasOrders && maySyncInPlace;
+        bool hasDiskCommands = member is { Disk.Count: > 0 };
+        bool inPlace = hasEntries && !hasDiskCommands && maySyncInPlace;
         if (hasEntries)
             _lastSubmitted = batch.Entries[^1].Zxid;
-        if (hasOrders || (hasEntries && !inPlace))
+        if (hasDiskCommands || (hasEntries && !inPlace))
             log.Submit(batch, peers?.CommandsFor(member!.Disk));
 
         // Output that does not depend on the fsync is sent before the fsync begins.

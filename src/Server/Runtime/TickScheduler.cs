@@ -57,7 +57,7 @@ internal sealed class TickScheduler(Replica replica, MonotonicClock clock, LoopL
         }
         else if (now >= dueAt)
         {
-            replica.Ensemble?.Awake();
+            replica.Ensemble?.ResumeAfterPause();
         }
     }
 

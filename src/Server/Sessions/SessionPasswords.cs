@@ -16,7 +16,7 @@ internal sealed class SessionPasswords
     public const long AlwaysKeyedMilliseconds = 1_577_836_800_000;
 
     /// <summary>Passwords as Apache's servers compute them.</summary>
-    public static readonly SessionPasswords AsApache = new();
+    public static readonly SessionPasswords ApacheCompatible = new();
 
     /// <summary>A prefix that separates these hashes from other uses of the same secret.</summary>
     private static readonly byte[] Purpose = "session password\0"u8.ToArray();

@@ -75,7 +75,7 @@ internal sealed class DiskCommandExecutor(StorageEngine storage, EpochFiles epoc
     public void Execute(DiskWork work, List<DiskCompletion> completions)
     {
         int done = 0;
-        foreach ((DiskCommand command, IReceivedSnapshot? snapshot) in work.Orders)
+        foreach ((DiskCommand command, IReceivedSnapshot? snapshot) in work.Commands)
         {
             Append(work, done, command.AfterEntries, completions);
             done = command.AfterEntries;
@@ -112,7 +112,7 @@ internal sealed class DiskCommandExecutor(StorageEngine storage, EpochFiles epoc
         DiskCommandKind.SaveEpochs => SaveEpochs(command),
         DiskCommandKind.Truncate => Truncate(command.Zxid),
         DiskCommandKind.InstallSnapshot => Install(command, snapshot!),
-        _ => throw new InvalidOperationException($"Unknown disk order {command.Kind}."),
+        _ => throw new InvalidOperationException($"Unknown disk command {command.Kind}."),
     };
 
     private DiskCompletion SaveEpochs(in DiskCommand command)

@@ -8,7 +8,7 @@ namespace Coordination.Server.Storage;
 /// </summary>
 internal sealed class DiskWork
 {
-    private readonly List<(DiskCommand Order, IReceivedSnapshot? Snapshot)> _commands = [];
+    private readonly List<(DiskCommand Command, IReceivedSnapshot? Snapshot)> _commands = [];
     private readonly LogBatch _entries = new();
     private readonly LogBatch _part = new();
 
@@ -20,13 +20,13 @@ internal sealed class DiskWork
     public int Count => _entries.Entries.Count;
 
     /// <summary>The commands. Each records how many entries precede it.</summary>
-    public IReadOnlyList<(DiskCommand Order, IReceivedSnapshot? Snapshot)> Orders => _commands;
+    public IReadOnlyList<(DiskCommand Command, IReceivedSnapshot? Snapshot)> Commands => _commands;
 
     /// <summary>Appends a copy of the work from one loop iteration.</summary>
     /// <param name="log">The iteration's log entries.</param>
-    /// <param name="orders">The iteration's disk commands.</param>
+    /// <param name="commands">The iteration's disk commands.</param>
     /// <param name="received">The snapshot for an install command. The caller transfers its ownership.</param>
-    public void Add(LogBatch log, List<DiskCommand> orders, IReceivedSnapshot? received = null)
+    public void Add(LogBatch log, List<DiskCommand> commands, IReceivedSnapshot? received = null)
     {
         int before = _entries.Entries.Count;
         int shift = _entries.Bytes.Length;
@@ -38,7 +38,7 @@ internal sealed class DiskWork
                 _entries.Entries.Add(entry with { Offset = entry.Offset + shift });
         }
 
-        foreach (DiskCommand command in orders)
+        foreach (DiskCommand command in commands)
         {
             bool isInstallation = command.Kind == DiskCommandKind.InstallSnapshot;
             if (isInstallation && received is null)

@@ -163,7 +163,7 @@ internal sealed class StorageEngine : ILogStore, IDisposable
             plan = ++_plan;
         }
 
-        return CarryOut(plan, toDelete, pause, shouldAbandon);
+        return ExecutePurge(plan, toDelete, pause, shouldAbandon);
     }
 
     public long SnapshotBytes() => _snapshots.Files().Sum(file => file.Length);
@@ -192,7 +192,7 @@ internal sealed class StorageEngine : ILogStore, IDisposable
         _directory.Dispose();
     }
 
-    private List<string> CarryOut(int plan, List<string> toDelete, Action<TimeSpan>? pause, Func<bool>? shouldAbandon)
+    private List<string> ExecutePurge(int plan, List<string> toDelete, Action<TimeSpan>? pause, Func<bool>? shouldAbandon)
     {
         int gone = 0;
         while (gone < toDelete.Count && (gone == 0 || shouldAbandon?.Invoke() != true))
@@ -461,7 +461,7 @@ internal sealed class StorageEngine : ILogStore, IDisposable
             plan = ++_plan;
         }
 
-        return CarryOut(plan, toDelete, pause, shouldAbandon);
+        return ExecutePurge(plan, toDelete, pause, shouldAbandon);
     }
 
     /// <summary>The bytes that a new snapshot could free: the newest intact snapshot, any newer ones, and the logs it needs.</summary>

@@ -114,7 +114,7 @@ internal sealed class TreeSnapshot
                 WriteAcl(ref writer);
                 break;
             case Stage.Living:
-                WriteLiving(ref writer);
+                WriteLiveZnode(ref writer);
                 break;
             case Stage.Deleted:
                 WriteDeleted(ref writer);
@@ -159,7 +159,7 @@ internal sealed class TreeSnapshot
         _stage = following;
     }
 
-    private void WriteLiving(ref JuteWriter writer)
+    private void WriteLiveZnode(ref JuteWriter writer)
     {
         if (_next == 0)
         {

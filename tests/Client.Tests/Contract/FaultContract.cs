@@ -217,7 +217,7 @@ public abstract class FaultContract(CoordinationServerFixture server) : IAsyncLi
         using IDisposable hold = client.HoldSession();
         await client.CreateAsync(path, default, new() { Kind = CreateKind.Ephemeral }, Cancellation);
         SessionInfo session = client.Session;
-        Task<bool> lostFirst = IsLostWhenItGoesAsync();
+        Task<bool> lostFirst = IsLostOnceDeletedAsync();
 
         _proxy.BlackHole();
         Advance(Short - TimeSpan.FromMilliseconds(1));
@@ -232,7 +232,7 @@ public abstract class FaultContract(CoordinationServerFixture server) : IAsyncLi
         Assert.False(next.Lost.IsCancellationRequested);
 
         // Reads the token after the deletion instead of registering a callback, because callbacks wait for the thread pool.
-        async Task<bool> IsLostWhenItGoesAsync()
+        async Task<bool> IsLostOnceDeletedAsync()
         {
             await _other.WaitUntilDeletedAsync(path, Cancellation);
             return session.Lost.IsCancellationRequested;

@@ -13,7 +13,7 @@ namespace Coordination.Client.Tests;
 public sealed class EnsembleStatusTests : TlsClientSetup
 {
     private static readonly EnsembleStatusOptions WithMetrics = new() { IncludeMetrics = true };
-    private static readonly EnsembleStatusOptions Hasty = new() { Timeout = TimeSpan.FromMilliseconds(50) };
+    private static readonly EnsembleStatusOptions ShortTimeout = new() { Timeout = TimeSpan.FromMilliseconds(50) };
 
     [Fact]
     public async Task Status_includes_a_standalone_server_and_the_reason_why_another_is_unreachable()
@@ -73,8 +73,8 @@ public sealed class EnsembleStatusTests : TlsClientSetup
         await using CoordinationClient plain = TestClient.Create(address, clock: clock);
 
         EnsembleServer response = Assert.Single((await secure.GetEnsembleStatusAsync(WithMetrics, Cancellation)).Servers);
-        Task<EnsembleStatus> asking = plain.GetEnsembleStatusAsync(Hasty, Cancellation).AsTask();
-        await clock.AdvanceToTimerAsync(Hasty.Timeout);
+        Task<EnsembleStatus> asking = plain.GetEnsembleStatusAsync(ShortTimeout, Cancellation).AsTask();
+        await clock.AdvanceToTimerAsync(ShortTimeout.Timeout);
         EnsembleServer rejection = Assert.Single((await asking).Servers);
 
         Assert.Equal(ServerRole.Standalone, response.Role);
@@ -92,8 +92,8 @@ public sealed class EnsembleStatusTests : TlsClientSetup
         var clock = new ObservedTimeProvider();
         await using CoordinationClient client = TestClient.Create(listener.LocalEndpoint.ToString()!, clock: clock);
 
-        Task<EnsembleStatus> asking = client.GetEnsembleStatusAsync(Hasty, Cancellation).AsTask();
-        await clock.AdvanceToTimerAsync(Hasty.Timeout);
+        Task<EnsembleStatus> asking = client.GetEnsembleStatusAsync(ShortTimeout, Cancellation).AsTask();
+        await clock.AdvanceToTimerAsync(ShortTimeout.Timeout);
         EnsembleStatus status = await asking;
 
         Assert.False(status.HasQuorum);

@@ -251,9 +251,9 @@ public sealed class ClientSessionTests
         Assert.Equal(SessionState.Lost, _session.State);
 
         _session.Ended();
-        ConnectRequest anew = _session.BeginHandshake(At(8));
-        Assert.Equal(0, anew.SessionId);
-        Assert.Equal(42, anew.LastZxidSeen);
+        ConnectRequest second = _session.BeginHandshake(At(8));
+        Assert.Equal(0, second.SessionId);
+        Assert.Equal(42, second.LastZxidSeen);
     }
 
     [Theory]

@@ -9,7 +9,7 @@ namespace Coordination.Recipes.Tests;
 /// <summary>Recipe options follow the .NET options pattern, and are validated when the host starts.</summary>
 public sealed class RecipeOptionsTests
 {
-    public static TheoryData<string, Action<ICoordinationBuilder>> Nonsense => new()
+    public static TheoryData<string, Action<ICoordinationBuilder>> InvalidOptions => new()
     {
         { "MaximumTerm", static client => client.AddElectedService<Idle>("/job", static o => o.MaximumTerm = TimeSpan.Zero) },
         { "GracePeriod", static client => client.AddElectedService<Idle>("/job", static o => o.GracePeriod = TimeSpan.FromSeconds(-1)) },
@@ -27,7 +27,7 @@ public sealed class RecipeOptionsTests
     };
 
     [Theory]
-    [MemberData(nameof(Nonsense), DisableDiscoveryEnumeration = true)]
+    [MemberData(nameof(InvalidOptions), DisableDiscoveryEnumeration = true)]
     public async Task Invalid_options_fail_at_startup_and_the_error_names_the_option(string named, Action<ICoordinationBuilder> add)
     {
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(new());

@@ -73,11 +73,11 @@ public sealed class HandoverTests
         (_, CancellationToken lost) = await worker.NextTermAsync();
         client.ExpireSession();
         await RecipeFixture.UntilCancelledAsync(lost);
-        await using Worker hasty = NewWorker(fixture.NewClient(), TimeProvider.System, static _ => { }, "/leaders/hasty");
-        await hasty.StartAsync(CancellationToken.None);
-        (_, CancellationToken stopping) = await hasty.NextTermAsync();
+        await using Worker impatient = NewWorker(fixture.NewClient(), TimeProvider.System, static _ => { }, "/leaders/hasty");
+        await impatient.StartAsync(CancellationToken.None);
+        (_, CancellationToken stopping) = await impatient.NextTermAsync();
 
-        await hasty.StoppingAsync(CancellationToken.None).WaitAsync(Hang.Limit);
+        await impatient.StoppingAsync(CancellationToken.None).WaitAsync(Hang.Limit);
 
         Assert.True(stopping.IsCancellationRequested);
         (LeaderTerm again, _) = await worker.NextTermAsync();

@@ -269,14 +269,14 @@ public abstract partial class LockContract(RecipeFixture fixture) : RecipeContra
     {
         IDistributedLockHandle holder = await _one.CreateLock(Path).AcquireAsync();
         using var cancel = new CancellationTokenSource();
-        Task givesUp = _two.CreateLock(Path).AcquireAsync(cancellationToken: cancel.Token).AsTask();
+        Task canceledAcquire = _two.CreateLock(Path).AcquireAsync(cancellationToken: cancel.Token).AsTask();
         await RecipeFixture.UntilChildrenAsync(_one, Path, 2);
         var received = new Positions();
 
         Task<IDistributedLockHandle> waiting = _two.CreateLock(Path).AcquireAsync(received, timeout: null, CancellationToken.None).AsTask();
         await received.UntilAsync(2);
         await cancel.CancelAsync();
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => givesUp);
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => canceledAcquire);
         await received.UntilAsync(1);
         await holder.DisposeAsync();
 

@@ -27,7 +27,7 @@ public sealed class SequenceEndTests
         }
 
         await client.DeleteAsync(Path);
-        await using IDistributedLockHandle? anew = await client.CreateLock(Path).TryAcquireAsync();
-        Assert.NotNull(anew);
+        await using IDistributedLockHandle? reacquired = await client.CreateLock(Path).TryAcquireAsync();
+        Assert.NotNull(reacquired);
     }
 }

@@ -31,7 +31,7 @@ public sealed class UnprefixedContenderTests
     [Theory]
     [InlineData(ContenderNaming.Medallion)]
     [InlineData(ContenderNaming.Curator)]
-    public async Task A_contender_finds_its_znode_after_a_lost_reply_even_if_release_was_requested(ContenderNaming ofWhoAsks)
+    public async Task A_contender_finds_its_znode_after_a_lost_reply_even_if_release_was_requested(ContenderNaming requesterNaming)
     {
         await using var fixture = new FakeFixture();
         FakeClient client = fixture.NewClient();
@@ -42,7 +42,7 @@ public sealed class UnprefixedContenderTests
             if (step != "create")
                 return;
             client.After = null;
-            Assert.True(await other.CreateLock(Path, new() { Naming = ofWhoAsks }).RequestReleaseAsync(token));
+            Assert.True(await other.CreateLock(Path, new() { Naming = requesterNaming }).RequestReleaseAsync(token));
             throw new OutcomeUnknownException("The reply was lost.", path);
         };
 

@@ -58,9 +58,9 @@ internal abstract class StreamChecker<T> : IObserver<T>, IStreamChecker
             See(value);
     }
 
-    public void OnError(Exception error) => Blame($"the stream failed: {error.Message}");
+    public void OnError(Exception error) => RecordViolation($"the stream failed: {error.Message}");
 
-    public void OnCompleted() => Blame("the stream ended");
+    public void OnCompleted() => RecordViolation("the stream ended");
 
     public bool HasSeen(IReadOnlyDictionary<ZnodePath, Znode> tree)
     {
@@ -79,7 +79,7 @@ internal abstract class StreamChecker<T> : IObserver<T>, IStreamChecker
     protected abstract bool IsAt(IReadOnlyDictionary<ZnodePath, Znode> tree);
 
     /// <summary>Records a violation.</summary>
-    protected void Blame(string fault)
+    protected void RecordViolation(string fault)
     {
         lock (_gate)
             _faults.Add($"{GetType().Name}: {fault}");

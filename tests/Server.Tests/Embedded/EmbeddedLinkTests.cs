@@ -157,14 +157,14 @@ public sealed class EmbeddedLinkTests
         await client.CreateAsync("/a", cancellationToken: Stop);
 
         // Only this client has a short timeout, because the first client's quorum writes may take longer.
-        await using CoordinationClient hasty = CoordinationClient.Create(
+        await using CoordinationClient impatient = CoordinationClient.Create(
             link.ConnectionString, static o => o.OperationTimeout = TimeSpan.FromMilliseconds(300));
-        await hasty.ConnectAsync(Stop);
+        await impatient.ConnectAsync(Stop);
 
         await link.RefuseAsync();
-        await Assert.ThrowsAsync<ConnectionUnavailableException>(async () => await hasty.ExistsAsync("/b", Stop));
+        await Assert.ThrowsAsync<ConnectionUnavailableException>(async () => await impatient.ExistsAsync("/b", Stop));
         link.Restore();
-        await hasty.ConnectAsync(Stop);
+        await impatient.ConnectAsync(Stop);
 
         // Read first: if the client has not noticed the cut yet, a read is retried but a create is not.
         Assert.NotNull(await client.ExistsAsync("/a", Stop));

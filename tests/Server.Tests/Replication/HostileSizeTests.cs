@@ -60,7 +60,7 @@ public sealed class HostileSizeTests
     [Fact]
     public void Excessive_replies_queued_after_a_write_close_only_their_connection()
     {
-        var driver = new ReplicaDriver(_driver.Options with { MaxPileBytes = 4 * Megabyte });
+        var driver = new ReplicaDriver(_driver.Options with { MaxQueuedOutputBytes = 4 * Megabyte });
         TestClient other = driver.Connect();
         TestClient client = driver.Connect();
         client.CreateOrFail("/large", data: new byte[10_000]);

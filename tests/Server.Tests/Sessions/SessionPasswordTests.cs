@@ -99,7 +99,7 @@ public sealed class SessionPasswordTests
     {
         ScriptedEnsemble cluster = new(options: static options => options with
         {
-            Passwords = options.ServerId == 3 ? new SessionPasswords(Secret, 0) { AreShared = true } : SessionPasswords.AsApache,
+            Passwords = options.ServerId == 3 ? new SessionPasswords(Secret, 0) { AreShared = true } : SessionPasswords.ApacheCompatible,
         });
         TestClient owner = cluster[1].Connect(timeout: 2000);
         cluster.Settle();

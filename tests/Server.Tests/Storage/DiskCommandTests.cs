@@ -28,12 +28,12 @@ public sealed class DiskCommandTests
         SimulatedDisk disk = new();
         using StorageEngine engine = Open(disk);
         var epochs = EpochFiles.Open(disk, Options.SnapshotFiles, Zxid.Zero);
-        DiskCommandExecutor orders = new(engine, epochs);
+        DiskCommandExecutor executor = new(engine, epochs);
         List<DiskCompletion> done = [];
         DiskWork work = new();
         work.Add(new LogBatch(), [new DiskCommand(DiskCommandKind.SaveEpochs, 0, AcceptedEpoch: 1, CurrentEpoch: 1)]);
         work.Add(Batch(1, 1, 2), []);
-        orders.Execute(work, done);
+        executor.Execute(work, done);
         Assert.Equal([DiskCompletionKind.EpochsSaved, DiskCompletionKind.Persisted], done.Select(completion => completion.Kind));
 
         work.Clear();
@@ -43,7 +43,7 @@ public sealed class DiskCommandTests
         work.Add(Batch(1, 4, 3), []);
         work.Add(Batch(1, 7, 1), []);
         int syncs = disk.Syncs;
-        orders.Execute(work, done);
+        executor.Execute(work, done);
         Assert.Equal(syncs + 1, disk.Syncs);
         Assert.Equal(new DiskCompletion(DiskCompletionKind.Persisted, Zxid.Create(1, 7)), Assert.Single(done));
 
@@ -52,7 +52,7 @@ public sealed class DiskCommandTests
         work.Add(Batch(1, 8, 2), [new DiskCommand(DiskCommandKind.SaveEpochs, 1, AcceptedEpoch: 2, CurrentEpoch: 1)]);
         work.Add(Batch(1, 10, 1), [new DiskCommand(DiskCommandKind.Truncate, 1, Zxid.Create(1, 9))]);
         work.Add(new LogBatch(), [new DiskCommand(DiskCommandKind.Truncate, 0, Zxid.Create(1, 44))]);
-        orders.Execute(work, done);
+        executor.Execute(work, done);
         Assert.Equal(
             [
                 (DiskCompletionKind.Persisted, Zxid.Create(1, 8)), (DiskCompletionKind.EpochsSaved, Zxid.Zero),
@@ -68,10 +68,10 @@ public sealed class DiskCommandTests
     {
         SimulatedDisk disk = new();
         using StorageEngine engine = Open(disk);
-        DiskCommandExecutor orders = new(engine, EpochFiles.Open(disk, Options.SnapshotFiles, Zxid.Zero));
+        DiskCommandExecutor executor = new(engine, EpochFiles.Open(disk, Options.SnapshotFiles, Zxid.Zero));
         DiskWork work = new();
         work.Add(Batch(1, 1, 1), []);
-        Assert.Throws<InvalidOperationException>(() => orders.Execute(work, []));
+        Assert.Throws<InvalidOperationException>(() => executor.Execute(work, []));
         Assert.Equal(Zxid.Zero, engine.Last);
     }
 
@@ -145,7 +145,7 @@ public sealed class DiskCommandTests
             using StorageEngine engine = Open(_disk);
             var epochs = EpochFiles.Open(_disk, Options.SnapshotFiles, engine.Last);
             Check(engine, epochs);
-            DiskCommandExecutor orders = new(engine, epochs);
+            DiskCommandExecutor executor = new(engine, epochs);
             for (int iteration = 0; iteration < 12; iteration++)
             {
                 DiskWork work = new();
@@ -155,9 +155,9 @@ public sealed class DiskCommandTests
                 int accepted = epochs.Accepted;
                 int current = epochs.Current;
                 for (int step = 0; step < 3; step++)
-                    Order(work, history, ref accepted, ref current);
+                    AddRandomCommand(work, history, ref accepted, ref current);
                 List<DiskCompletion> done = [];
-                orders.Execute(work, done);
+                executor.Execute(work, done);
                 seen.UnionWith(done.Select(completion => completion.Kind));
                 _confirmed = history;
                 _possible = [];
@@ -183,7 +183,7 @@ public sealed class DiskCommandTests
             .Where(entry => DataFileName.LooksLikeSnapshot(entry.Name))
             .Min(entry => new Zxid(Convert.ToInt64(entry.Name.Split('.')[1], 16)));
 
-        private void Order(DiskWork work, List<Zxid> history, ref int accepted, ref int current)
+        private void AddRandomCommand(DiskWork work, List<Zxid> history, ref int accepted, ref int current)
         {
             switch (_random.Next(8))
             {

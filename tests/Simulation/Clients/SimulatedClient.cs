@@ -114,7 +114,7 @@ internal sealed class SimulatedClient
         else if (_wire is null)
             pause += Connect() ? 0 : _cluster.Plan.Tick * 100L;
         else if (_cluster.Now - _lastReceivedAt > ReadTimeout)
-            GiveUp();
+            AbandonConnection();
         else if (_isConnected)
             Ask();
         ActLater(Math.Min(pause, _cluster.Plan.Tick * 500L));
@@ -243,7 +243,7 @@ internal sealed class SimulatedClient
         return true;
     }
 
-    private void GiveUp()
+    private void AbandonConnection()
     {
         _cluster.Probes.Hit("client-gave-up");
         _server = 0;

@@ -239,7 +239,7 @@ internal sealed class SimulatedDisk : IDisk
 
         public long Length => file.Length;
 
-        public bool IsOnlyHere => !disk._names.ContainsValue(file);
+        public bool IsLastReference => !disk._names.ContainsValue(file);
 
         public int Read(Span<byte> buffer, long offset)
         {

@@ -12,7 +12,7 @@ internal sealed class DiskJob
     /// <summary>The entries to append; null for a command.</summary>
     public LogBatch? Entries { get; init; }
 
-    public DiskCommand Order { get; init; }
+    public DiskCommand Command { get; init; }
 
     public RecoveredState? Received { get; init; }
 
@@ -202,7 +202,7 @@ internal sealed class DiskQueue(SimulatedServer server, SimulatedCluster cluster
 
     private void Execute(DiskJob job, bool hasCompletions)
     {
-        DiskCommand command = job.Order;
+        DiskCommand command = job.Command;
         switch (command.Kind)
         {
             case DiskCommandKind.SaveEpochs:
@@ -239,11 +239,11 @@ internal sealed class DiskQueue(SimulatedServer server, SimulatedCluster cluster
 
     private void Install(DiskJob job)
     {
-        LogBatch entries = job.Order.Entries!;
+        LogBatch entries = job.Command.Entries!;
         for (int i = 0; i < entries.Entries.Count; i++)
             job.Received!.Replay(entries[i]);
-        if (job.Received!.LastZxid != job.Order.Zxid)
-            throw new ViolationException("Z10", $"{server}: a snapshot and its following entries end at {job.Received.LastZxid}, not at {job.Order.Zxid}");
+        if (job.Received!.LastZxid != job.Command.Zxid)
+            throw new ViolationException("Z10", $"{server}: a snapshot and its following entries end at {job.Received.LastZxid}, not at {job.Command.Zxid}");
         server.Store!.Install(job.Received);
         cluster.Probes.Hit("snapshot-installed");
     }

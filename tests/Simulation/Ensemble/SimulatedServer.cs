@@ -55,7 +55,7 @@ internal sealed class SimulatedServer : IMemberState
     private PauseGrace _grace = new();
     private bool _isInIteration;
     private bool _isResponseDue;
-    private readonly DiskQueue _orders;
+    private readonly DiskQueue _diskJobs;
     private PeerEnd? _received;
     private int _connecting;
     private bool _areSnapshotsSuspended;
@@ -70,7 +70,7 @@ internal sealed class SimulatedServer : IMemberState
         Sid = sid;
         _random = random;
         _rate = 1 + ((random.Fraction() - 0.5) * 2 * cluster.Plan.Drift / 1000);
-        _orders = new DiskQueue(this, cluster, random.Fork());
+        _diskJobs = new DiskQueue(this, cluster, random.Fork());
         Connections = new ClientConnections(this, cluster);
     }
 
@@ -107,11 +107,11 @@ internal sealed class SimulatedServer : IMemberState
     public int Waiting { get; set; }
 
     /// <summary>The time until which the server is paused or its disk is busy. No progress is required before then.</summary>
-    public long HeldUpUntil => Math.Max(PausedUntil, _orders.BusyUntil);
+    public long HeldUpUntil => Math.Max(PausedUntil, _diskJobs.BusyUntil);
 
     public bool IsUp => Replica is not null;
 
-    public bool IsDiskBusy => !_orders.IsIdle;
+    public bool IsDiskBusy => !_diskJobs.IsIdle;
 
     /// <summary>Whether free space has dropped to the disk reserve.</summary>
     public bool IsDiskFull { get; private set; }
@@ -184,7 +184,7 @@ internal sealed class SimulatedServer : IMemberState
     /// <summary>Kills the process. The machine keeps running, so unsynced writes survive.</summary>
     public void Kill()
     {
-        bool hasFailed = _random.NextBool(400) && _orders.BreakOff(_random.Below(12));
+        bool hasFailed = _random.NextBool(400) && _diskJobs.BreakOff(_random.Below(12));
         OnStopped();
         Disk.ProcessEnded();
 
@@ -199,18 +199,18 @@ internal sealed class SimulatedServer : IMemberState
     {
         // Most batches are one write and one fsync, so prefer the first operations.
         if (loss is null && IsUp && _random.NextBool(800))
-            _orders.BreakOff(_random.Below(_random.Of(2, 12)));
+            _diskJobs.BreakOff(_random.Below(_random.Of(2, 12)));
         else if (loss is { Operations: { } operations } && IsUp)
-            _orders.BreakOff(operations);
+            _diskJobs.BreakOff(operations);
         OnStopped();
         Disk = Disk.AfterCrash(_random.ToRandom(), loss?.Survival ?? _random.Of(0, 1, 0.5, 0.5, 0.9, 0.1));
     }
 
     /// <summary>Schedules a power loss for the disk's next batch.</summary>
-    public void SchedulePowerLoss() => _orders.IsPowerLossScheduled = true;
+    public void SchedulePowerLoss() => _diskJobs.IsPowerLossScheduled = true;
 
     /// <summary>Cancels the scheduled power loss.</summary>
-    public void CancelPowerLoss() => _orders.IsPowerLossScheduled = false;
+    public void CancelPowerLoss() => _diskJobs.IsPowerLossScheduled = false;
 
     /// <summary>Pauses the process. Its events accumulate and arrive together when it resumes.</summary>
     public void Pause(long until, bool readsClientsFirst = false)
@@ -233,7 +233,7 @@ internal sealed class SimulatedServer : IMemberState
     }
 
     /// <summary>Stalls the disk.</summary>
-    public void DelayDisk(long microseconds) => _orders.Delay(microseconds);
+    public void DelayDisk(long microseconds) => _diskJobs.Delay(microseconds);
 
     /// <summary>Begins a loop iteration.</summary>
     public Replica Begin()
@@ -253,7 +253,7 @@ internal sealed class SimulatedServer : IMemberState
         if (_grace.MayTick(LocalTime, replica.NextTickAt))
             replica.Tick();
         else if (LocalTime >= replica.NextTickAt)
-            replica.Ensemble?.Awake();
+            replica.Ensemble?.ResumeAfterPause();
         replica.CompleteIteration();
         IterationCompleted?.Invoke(replica);
         CarryOut(replica);
@@ -355,7 +355,7 @@ internal sealed class SimulatedServer : IMemberState
         PausedUntil = 0;
         _snapshot = null;
         _areSnapshotsSuspended = false;
-        _orders.Clear();
+        _diskJobs.Clear();
         Connections.Clear();
         Record.Stopped();
     }
@@ -425,7 +425,7 @@ internal sealed class SimulatedServer : IMemberState
     {
         try
         {
-            _orders.Done(number);
+            _diskJobs.Done(number);
         }
         catch (DiskException failed)
         {
@@ -434,7 +434,7 @@ internal sealed class SimulatedServer : IMemberState
         catch (StorageException) when (Condition.IsDamaged)
         {
             _cluster.Probes.Hit("stopped-by-damage");
-            _orders.Clear();
+            _diskJobs.Clear();
             _cluster.Faults.Stop(this, isPower: false);
             Start();
         }
@@ -451,17 +451,17 @@ internal sealed class SimulatedServer : IMemberState
                 replica.LogPersisted(entries.Entries[^1].Zxid);
                 entries.Bytes.Dispose();
                 break;
-            case { Order.Kind: DiskCommandKind.SaveEpochs }:
-                peer.EpochsSaved(job.Order.AcceptedEpoch, job.Order.CurrentEpoch);
+            case { Command.Kind: DiskCommandKind.SaveEpochs }:
+                peer.EpochsSaved(job.Command.AcceptedEpoch, job.Command.CurrentEpoch);
                 break;
-            case { Order.IsAnswered: false }:
+            case { Command.IsAnswered: false }:
                 break;
-            case { Order.Kind: DiskCommandKind.Truncate }:
+            case { Command.Kind: DiskCommandKind.Truncate }:
                 AllowSnapshots();
                 if (job.Rebuilt is { } rebuilt)
                     Replace(rebuilt);
                 if (job.IsDone)
-                    peer.Truncated(job.Order.Zxid);
+                    peer.Truncated(job.Command.Zxid);
                 else
                     peer.TruncationFailed();
                 break;
@@ -469,7 +469,7 @@ internal sealed class SimulatedServer : IMemberState
                 AllowSnapshots();
                 RegainVote();
                 Replace(job.Received!);
-                peer.SnapshotInstalled(job.Order.Zxid);
+                peer.SnapshotInstalled(job.Command.Zxid);
                 break;
         }
 
@@ -534,12 +534,12 @@ internal sealed class SimulatedServer : IMemberState
         if (!_cluster.Faults.MayFail(this))
             throw new ViolationException("disk", $"{this}: {failed.Message}", failed);
         _cluster.Probes.Hit("stopped-by-its-disk");
-        _orders.Clear();
+        _diskJobs.Clear();
         _cluster.Faults.Stop(this, isPower: true);
     }
 
     /// <summary>Whether the loop may fsync inline: no other input is waiting, and the disk is usually fast.</summary>
-    private bool MaySyncInPlace => _cluster.Plan.SyncInPlace && Waiting == 0 && _orders.IsQuiet
+    private bool MaySyncInPlace => _cluster.Plan.SyncInPlace && Waiting == 0 && _diskJobs.IsQuiet
         && _cluster.Plan.SyncLatency * TimeSpan.TicksPerMicrosecond <= LogPipeline.SlowForInPlace;
 
     private void CarryOut(Replica replica)
@@ -577,9 +577,9 @@ internal sealed class SimulatedServer : IMemberState
     private void PauseForInlineSync()
     {
         long limit = _cluster.Now + LongestInPlace;
-        if (_orders.BusyUntil > limit)
+        if (_diskJobs.BusyUntil > limit)
             _cluster.Probes.Hit("left-a-hanging-sync");
-        Pause(Math.Min(_orders.BusyUntil, limit));
+        Pause(Math.Min(_diskJobs.BusyUntil, limit));
     }
 
     private void Note(string kind, long id, string detail)
@@ -597,9 +597,9 @@ internal sealed class SimulatedServer : IMemberState
             done = command.AfterEntries;
             if (command.Kind is DiskCommandKind.Truncate or DiskCommandKind.InstallSnapshot)
                 SuspendSnapshots();
-            _orders.Submit(new DiskJob
+            _diskJobs.Submit(new DiskJob
             {
-                Order = command,
+                Command = command,
                 MustRebuild = command.Kind == DiskCommandKind.Truncate && command.Zxid < Replica!.LastProcessed,
                 Received = command.Kind == DiskCommandKind.InstallSnapshot ? TakeReceived() : null,
             });
@@ -616,7 +616,7 @@ internal sealed class SimulatedServer : IMemberState
         LogBatch batch = new();
         for (int i = from; i < to; i++)
             batch.Add(log.Entries[i].Zxid, log[i]);
-        _orders.Submit(new DiskJob { Entries = batch });
+        _diskJobs.Submit(new DiskJob { Entries = batch });
     }
 
     private RecoveredState TakeReceived()
@@ -1112,7 +1112,7 @@ internal sealed class SimulatedServer : IMemberState
     /// <summary>Called for each quorum packet except pings.</summary>
     public Action<QuorumPacketType, Zxid>? PacketReceived { get; set; }
 
-    public DiskQueue Orders => _orders;
+    public DiskQueue DiskJobs => _diskJobs;
 
     /// <summary>The committed and the proposed member list, as they are on disk.</summary>
     public (QuorumConfiguration? Committed, QuorumConfiguration? Proposed) ReadConfigurations()

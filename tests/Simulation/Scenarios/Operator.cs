@@ -6,7 +6,7 @@ namespace Coordination.Simulation.Scenarios;
 internal sealed class Operator(ScenarioContext context)
 {
     /// <summary>The number of start orders. Consecutive seeds cover them all.</summary>
-    public const int Orders = 6;
+    public const int StartOrderCount = 6;
 
     private static readonly long[][] StartOrders = [[1, 2, 3], [1, 3, 2], [2, 1, 3], [2, 3, 1], [3, 1, 2], [3, 2, 1]];
 
@@ -44,7 +44,7 @@ internal sealed class Operator(ScenarioContext context)
     /// <summary>Starts the members in the seed's order, with pauses and restarts in between, and requires that all of them serve.</summary>
     public void StartAll()
     {
-        foreach (long sid in StartOrders[(context.Cluster.Plan.Seed + Orders - 1) % Orders])
+        foreach (long sid in StartOrders[(context.Cluster.Plan.Seed + StartOrderCount - 1) % StartOrderCount])
         {
             context.Start(sid);
             context.Pass(_random.Of(1, 3, 12));

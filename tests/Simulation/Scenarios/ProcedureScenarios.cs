@@ -191,7 +191,7 @@ internal static class ProcedureScenarios
         }
 
         twin.Commit(10);
-        for (ulong elections = 1 + (context.Cluster.Plan.Seed / Operator.Orders % 2); elections > 0; elections--)
+        for (ulong elections = 1 + (context.Cluster.Plan.Seed / Operator.StartOrderCount % 2); elections > 0; elections--)
         {
             twin.RestartLeader();
             twin.Commit(80);

@@ -8,12 +8,12 @@ namespace Coordination.Architecture.Tests;
 
 /// <summary>
 /// Compiles every C# example in the documentation against the current packages. Helpers that a page's examples need are declared in
-/// <c>Scenes</c>, under the page's own path. A type declared in one example is visible to the other examples on that page.
+/// <c>ExampleContexts</c>, under the page's own path. A type declared in one example is visible to the other examples on that page.
 /// </summary>
 [Trait("Category", "Gate")]
 public sealed partial class ExampleTests
 {
-    private const string Scenes = "tests/Slow/Architecture.Slow.Tests/Scenes";
+    private const string ExampleContexts = "tests/Slow/Architecture.Slow.Tests/ExampleContexts";
 
     /// <summary>Pages with complete programs, which <see cref="ReadmeTests"/> compiles.</summary>
     private static readonly string[] Programs = ["README.md", "docs/getting-started.md"];
@@ -31,13 +31,13 @@ public sealed partial class ExampleTests
     public void The_examples_on_each_documentation_page_compile(string page)
     {
         ArgumentNullException.ThrowIfNull(page);
-        string scene = $"{Scenes}/{Path.ChangeExtension(page, ".cs")}";
+        string contextFile = $"{ExampleContexts}/{Path.ChangeExtension(page, ".cs")}";
         string[] sources =
         [
             ReadmeTests.WebUsings,
             RecipeUsings(),
-            Repository.Text($"{Scenes}/Common.cs"),
-            File.Exists(Path.Combine(Repository.Root, scene)) ? Repository.Text(scene) : "",
+            Repository.Text($"{ExampleContexts}/Common.cs"),
+            File.Exists(Path.Combine(Repository.Root, contextFile)) ? Repository.Text(contextFile) : "",
             Compose([.. Example.Matches(Repository.Text(page)).Select(static match => match.Groups["code"].Value)]),
         ];
         var compilation = CSharpCompilation.Create(

@@ -13,7 +13,7 @@ public sealed class DescriptorTests
     [Fact]
     public async Task A_server_out_of_file_descriptors_pauses_accepting_and_serves_existing_clients()
     {
-        await using CoordinationProcess server = await ServerVitals.StartAsync(tickTime: 2000, Cancellation);
+        await using CoordinationProcess server = await ServerResourceUsage.StartAsync(tickTime: 2000, Cancellation);
         var endpoint = new IPEndPoint(IPAddress.Loopback, server.Port);
         using RawClient early = await RawClient.ConnectAsync(endpoint, 30_000);
         Assert.Equal(ErrorCode.Ok, (await early.CallAsync(OpCode.Create, new CreateRequest("/early", [1], Acl.Open, CreateMode.Persistent))).Header.Error);

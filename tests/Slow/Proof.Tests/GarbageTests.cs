@@ -1,6 +1,6 @@
 using System.Globalization;
 using Coordination.Proof.Tests.Processes;
-using Coordination.Proof.Worker.Crowds;
+using Coordination.Proof.Worker.LoadGenerators;
 using Coordination.Testing;
 
 namespace Coordination.Proof.Tests;
@@ -35,7 +35,7 @@ public sealed class GarbageTests
     public async Task Garbage_and_silent_connections_are_closed_without_affecting_other_clients()
     {
         using var machine = new StallGauge();
-        await using CoordinationProcess server = await ServerVitals.StartAsync(tickTime: 2000, Cancellation);
+        await using CoordinationProcess server = await ServerResourceUsage.StartAsync(tickTime: 2000, Cancellation);
         await using WellBehavedClient client = await WellBehavedClient.StartAsync(server.ConnectionString, Cancellation);
         await using var gauge = new MemoryGauge(server);
         await client.IsWarmAsync(Cancellation);
@@ -64,7 +64,7 @@ public sealed class GarbageTests
     public async Task Thousands_of_idle_sessions_and_their_expiry_do_not_affect_other_clients()
     {
         using var machine = new StallGauge();
-        await using CoordinationProcess server = await ServerVitals.StartAsync(tickTime: 2000, Cancellation);
+        await using CoordinationProcess server = await ServerResourceUsage.StartAsync(tickTime: 2000, Cancellation);
         await using WellBehavedClient client = await WellBehavedClient.StartAsync(server.ConnectionString, Cancellation);
         await using var gauge = new MemoryGauge(server);
         await client.IsWarmAsync(Cancellation);

@@ -29,7 +29,7 @@ public sealed class LocalDeadlineTests
     [Fact]
     public async Task The_lost_token_fires_before_another_client_acquires_the_lock()
     {
-        await using CoordinationProcess server = await ServerVitals.StartAsync(TickTime, Cancellation);
+        await using CoordinationProcess server = await ServerResourceUsage.StartAsync(TickTime, Cancellation);
         await ProveAsync("our server", server.ConnectionString);
     }
 
@@ -46,7 +46,7 @@ public sealed class LocalDeadlineTests
     [Fact]
     public async Task A_deadline_counted_from_the_last_response_is_detected_as_too_late()
     {
-        await using CoordinationProcess server = await ServerVitals.StartAsync(TickTime, Cancellation);
+        await using CoordinationProcess server = await ServerResourceUsage.StartAsync(TickTime, Cancellation);
         await using CoordinationClient client = await Clients.ConnectAsync(server.ConnectionString, TimeSpan.FromSeconds(20), Cancellation);
         var plan = new DeadlinePlan(
             TimeSpan.FromSeconds(2), Phase: default, Direction: null, DelayToServer: default, DelayToClient: TimeSpan.FromMilliseconds(600), IsTerm: false);

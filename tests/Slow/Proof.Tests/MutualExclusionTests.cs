@@ -1,7 +1,7 @@
-using Coordination.Proof.Tests.Evidence;
 using Coordination.Proof.Tests.Processes;
+using Coordination.Proof.Tests.Recording;
 using Coordination.Proof.Worker;
-using Coordination.Proof.Worker.Evidence;
+using Coordination.Proof.Worker.Recording;
 
 using Coordination.Testing;
 
@@ -35,7 +35,7 @@ public sealed class MutualExclusionTests : IAsyncLifetime
     [Fact]
     public async Task Critical_sections_never_overlap_while_workers_and_the_server_are_killed()
     {
-        await using CoordinationProcess server = await ServerVitals.StartAsync(TickTime, Cancellation);
+        await using CoordinationProcess server = await ServerResourceUsage.StartAsync(TickTime, Cancellation);
         await using var fleet = new WorkerFleet(Options(server) with { Linger = TimeSpan.FromSeconds(2), LingersOneIn = 40 }, _recorder);
         using var machine = new StallGauge();
         await Eventually.HoldsAsync(
@@ -82,7 +82,7 @@ public sealed class MutualExclusionTests : IAsyncLifetime
     [InlineData(true)]
     public async Task An_outage_breaks_mutual_exclusion_only_if_the_holder_ignores_its_lost_token(bool ignoresToken)
     {
-        await using CoordinationProcess server = await ServerVitals.StartAsync(TickTime, Cancellation);
+        await using CoordinationProcess server = await ServerResourceUsage.StartAsync(TickTime, Cancellation);
         FleetOptions options = Options(server) with
         {
             SessionTimeout = TimeSpan.FromSeconds(2),

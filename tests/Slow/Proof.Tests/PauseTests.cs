@@ -1,8 +1,8 @@
 using Coordination.Client;
-using Coordination.Proof.Tests.Evidence;
 using Coordination.Proof.Tests.Processes;
+using Coordination.Proof.Tests.Recording;
 using Coordination.Proof.Worker;
-using Coordination.Proof.Worker.Evidence;
+using Coordination.Proof.Worker.Recording;
 using Coordination.Testing;
 
 namespace Coordination.Proof.Tests;
@@ -52,7 +52,7 @@ public sealed class PauseTests
     private async Task<FencingHistory> RunAsync(int pauses, bool fences)
     {
         _pauses.Clear();
-        await using CoordinationProcess server = await ServerVitals.StartAsync(TickTime, Cancellation);
+        await using CoordinationProcess server = await ServerResourceUsage.StartAsync(TickTime, Cancellation);
         await using var recorder = new EventRecorder();
         await using CoordinationClient client = await Clients.ConnectAsync(server.ConnectionString, TimeSpan.FromSeconds(20), Cancellation);
         await client.CreateAsync(WorkerFleet.MarksPath, options: new CreateOptions { CreateParents = true }, cancellationToken: Cancellation);
@@ -89,7 +89,7 @@ public sealed class PauseTests
             WorkerEvent? inside = recorder.Inside;
             if (inside is not null
                 && fleet.Find(inside.Process) is { } holder
-                && await holder.PauseAsync(() => StandAsync(inside), () => recorder.Inside == inside, Cancellation) is { } pause)
+                && await holder.PauseAsync(() => StayPausedAsync(inside), () => recorder.Inside == inside, Cancellation) is { } pause)
             {
                 _pauses.Add(pause);
                 await Eventually.HoldsAsync(() => recorder.HasLeft(inside.Section), explain);
@@ -99,7 +99,7 @@ public sealed class PauseTests
             await Task.Delay(1, Cancellation);
         }
 
-        async Task StandAsync(WorkerEvent inside)
+        async Task StayPausedAsync(WorkerEvent inside)
         {
             await Task.Delay(length, Cancellation);
 

@@ -2,7 +2,7 @@ using System.Diagnostics;
 using System.Net;
 using Coordination.Proof.Tests.Processes;
 using Coordination.Proof.Worker;
-using Coordination.Proof.Worker.Crowds;
+using Coordination.Proof.Worker.LoadGenerators;
 using Coordination.Protocol;
 using Coordination.Testing;
 
@@ -16,7 +16,7 @@ public sealed class StormTests
     [Fact]
     public async Task Each_change_reaches_every_watcher_while_another_client_keeps_writing()
     {
-        await using CoordinationProcess server = await ServerVitals.StartAsync(tickTime: 2000, Cancellation);
+        await using CoordinationProcess server = await ServerResourceUsage.StartAsync(tickTime: 2000, Cancellation);
         await using var load = WorkerProcess.Start(
             "watch", $"server={server.ConnectionString}", $"count={WorkloadSizes.StormSessions}", $"session-timeout={SessionTimeout}", "path=/storm");
         await load.Process.WaitForLineAsync(static line => line.TrimEnd() == Storms.ReadyLine, Hang.Limit, Cancellation);
@@ -51,7 +51,7 @@ public sealed class StormTests
     [Fact]
     public async Task All_sessions_reconnect_after_a_restart_and_none_is_lost()
     {
-        await using CoordinationProcess server = await ServerVitals.StartAsync(tickTime: 2000, Cancellation);
+        await using CoordinationProcess server = await ServerResourceUsage.StartAsync(tickTime: 2000, Cancellation);
         await using var load = WorkerProcess.Start(
             "return", $"server={server.ConnectionString}", $"count={WorkloadSizes.StormSessions}", $"session-timeout={SessionTimeout}");
         await load.Process.WaitForLineAsync(static line => line.TrimEnd() == Storms.ReadyLine, Hang.Limit, Cancellation);

@@ -1,6 +1,6 @@
-using Coordination.Proof.Worker.Crowds;
+using Coordination.Proof.Worker.Contenders;
 using Coordination.Proof.Worker.Holders;
-using Coordination.Proof.Worker.Visitors;
+using Coordination.Proof.Worker.LoadGenerators;
 
 namespace Coordination.Proof.Worker;
 

@@ -5,7 +5,7 @@ namespace Coordination.Client;
 /// <summary>A request that a caller awaits. Its exceptions name <c>path</c>, the path as the application wrote it.</summary>
 internal abstract class AwaitedRequest<TResult>(OpCode type, DisconnectRule disconnectRule, ZnodePath? path) : PendingRequest(type, disconnectRule), IAwaited
 {
-    private readonly TaskCompletionSource<TResult> _source = ContinuedWhereReleased();
+    private readonly TaskCompletionSource<TResult> _source = NewInlineCompletion();
     private CancellationTokenRegistration _cancellation;
     private CancellationToken _token;
     private TResult _result = default!;
@@ -73,5 +73,5 @@ internal abstract class AwaitedRequest<TResult>(OpCode type, DisconnectRule disc
     protected void Refuse(Exception error) => _error = error;
 
     // Inline continuations are deliberate: the I/O thread chooses where the caller continues when it completes the task.
-    private static TaskCompletionSource<TResult> ContinuedWhereReleased() => new(TaskCreationOptions.None);
+    private static TaskCompletionSource<TResult> NewInlineCompletion() => new(TaskCreationOptions.None);
 }

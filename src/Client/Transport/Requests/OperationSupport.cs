@@ -27,14 +27,14 @@ internal sealed class OperationSupport
         OpCode.WhoAmI,
     ];
 
-    private readonly Dictionary<OpCode, Evidence> _unanswered =
-        NeverRetried.Concat(Retried).ToDictionary(static operation => operation, static _ => new Evidence());
+    private readonly Dictionary<OpCode, UnansweredState> _unanswered =
+        NeverRetried.Concat(Retried).ToDictionary(static operation => operation, static _ => new UnansweredState());
 
     private bool _serverRejected;
 
     /// <summary>Whether the operation is assumed to be unsupported, so that the client must reject it instead of sending it.</summary>
     public bool IsMissing(OpCode operation, TimeSpan now) =>
-        _unanswered.TryGetValue(operation, out Evidence? evidence) && evidence.MissingUntil is { } until && now < until;
+        _unanswered.TryGetValue(operation, out UnansweredState? unanswered) && unanswered.MissingUntil is { } until && now < until;
 
     /// <summary>Records that a server has answered an operation.</summary>
     public void OnResponse(OpCode operation, ErrorCode error)
@@ -55,17 +55,17 @@ internal sealed class OperationSupport
 
         // An unawaited create of a parent is sent together with its child's create, and either can be the cause.
         if (suspect is not IAwaited && suspect.Requires == OpCode.CreateContainer && _unanswered.ContainsKey(OpCode.Create2))
-            Blame(OpCode.Create2, now);
-        return Blame(suspect.Requires, now);
+            RecordUnanswered(OpCode.Create2, now);
+        return RecordUnanswered(suspect.Requires, now);
     }
 
-    private Suspicion? Blame(OpCode operation, TimeSpan now)
+    private Suspicion? RecordUnanswered(OpCode operation, TimeSpan now)
     {
-        Evidence evidence = _unanswered[operation];
+        UnansweredState unanswered = _unanswered[operation];
         int allowed = operation == OpCode.Create2 ? ClosesAllowedForCreate : ClosesAllowed;
-        if (++evidence.Closes >= allowed)
-            evidence.MissingUntil = NeverRetried.Contains(operation) ? TimeSpan.MaxValue : now + RetryAfter;
-        return evidence.Closes > allowed - ClosesAllowed ? new(operation, evidence.Closes, evidence.Closes == allowed) : null;
+        if (++unanswered.Closes >= allowed)
+            unanswered.MissingUntil = NeverRetried.Contains(operation) ? TimeSpan.MaxValue : now + RetryAfter;
+        return unanswered.Closes > allowed - ClosesAllowed ? new(operation, unanswered.Closes, unanswered.Closes == allowed) : null;
     }
 
     /// <summary>An operation that may have caused the server to close the connection.</summary>
@@ -73,7 +73,7 @@ internal sealed class OperationSupport
     /// <param name="IsNewlyMissing">Whether this is the first time that the operation is assumed to be unsupported.</param>
     internal readonly record struct Suspicion(OpCode Operation, int Closes, bool IsNewlyMissing);
 
-    private sealed class Evidence
+    private sealed class UnansweredState
     {
         public int Closes { get; set; }
 

@@ -37,8 +37,8 @@ internal sealed class RequestPipeline(
     /// <summary>The number of requests that were sent and have no response yet.</summary>
     public int InFlight => _pending.Count;
 
-    /// <inheritdoc cref="PendingRequests.IsLoneRead"/>
-    public bool IsLoneRead => _pending.IsLoneRead;
+    /// <inheritdoc cref="PendingRequests.IsSingleRead"/>
+    public bool IsSingleRead => _pending.IsSingleRead;
 
     public bool HasQueued => _queued.Count > 0;
 
@@ -135,7 +135,7 @@ internal sealed class RequestPipeline(
         // Apache rejects an unknown operation immediately, ahead of earlier responses, and closes the connection. A waiting caller gets the
         // error, but the removal of a watch has no caller and costs a connection each time, so the client logs the cause.
         if (header.Error == ErrorCode.Unimplemented
-            && _pending.TakeForward(header.Xid) is { Type: OpCode.Create2 or OpCode.RemoveWatches } unknown)
+            && _pending.MoveToFront(header.Xid) is { Type: OpCode.Create2 or OpCode.RemoveWatches } unknown)
         {
             log.ServerTooOld(connection.EndPoint.ToString(), unknown.Type, ServerErrors.OldestServer);
         }

@@ -177,7 +177,7 @@ internal sealed class CompletionDispatcher(CompletionPeriods periods, IClientClo
     }
 
     /// <summary>Whether the I/O thread is still in the period that the watchdog reported. Requires the I/O lock.</summary>
-    public bool IsStillIn(long period) => periods.Current == period;
+    public bool IsStillInPeriod(long period) => periods.Current == period;
 
     /// <summary>Retires the blocked I/O thread. Requires the I/O lock.</summary>
     public void ThreadReplaced()

@@ -39,13 +39,13 @@ internal sealed class InstanceBreaker
         options.OnOpened = what =>
         {
             _isOpen = true;
-            load.LeaveOut(what.BreakDuration, time);
+            load.ExcludeFor(what.BreakDuration, time);
             return opened?.Invoke(what) ?? default;
         };
         options.OnClosed = what =>
         {
             _isOpen = false;
-            load.LeaveOut(TimeSpan.Zero, time);
+            load.ExcludeFor(TimeSpan.Zero, time);
             return closed?.Invoke(what) ?? default;
         };
         _pipeline = new ResiliencePipelineBuilder<HttpResponseMessage> { TimeProvider = time }.AddCircuitBreaker(options).Build();
@@ -86,7 +86,7 @@ internal sealed class InstanceBreaker
         }
         catch (BrokenCircuitException e) when (!sent)
         {
-            _load.LeaveOut(e.RetryAfter ?? TimeSpan.Zero, _time);
+            _load.ExcludeFor(e.RetryAfter ?? TimeSpan.Zero, _time);
             return null;
         }
         finally

@@ -30,7 +30,7 @@ internal sealed class CandidateLoad(string id, CandidateSet set)
 
     /// <summary>Excludes the instance from picks for a time, starting now.</summary>
     /// <param name="length">The duration, or zero to include the instance again.</param>
-    public void LeaveOut(TimeSpan length, TimeProvider time)
+    public void ExcludeFor(TimeSpan length, TimeProvider time)
     {
         long until = long.CreateSaturating(time.GetTimestamp() + ((Int128)length.Ticks * time.TimestampFrequency / TimeSpan.TicksPerSecond));
         Volatile.Write(ref _downUntil, until);

@@ -186,7 +186,7 @@ internal sealed class ServicePicker : IServicePicker
 
         public ServiceInstance Instance { get; }
 
-        public void ReportFailure() => Load.LeaveOut(_picker._downTime, _picker._time);
+        public void ReportFailure() => Load.ExcludeFor(_picker._downTime, _picker._time);
 
         public void Dispose()
         {

@@ -9,7 +9,7 @@ internal static class ElectionResponse
     /// Whether a looking sender gets an answer. A non-voter always does. A voter is told of an existing leader, or that its round is
     /// outdated. A server without a vote does not correct rounds, because the two would answer each other forever.
     /// </summary>
-    public static bool IsOwed(LeaderElection mine, long sender, in ElectionNotification notification)
+    public static bool IsRequired(LeaderElection mine, long sender, in ElectionNotification notification)
     {
         if (notification.State != PeerState.Looking)
             return false;

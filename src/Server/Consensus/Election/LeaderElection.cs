@@ -15,7 +15,7 @@ internal sealed class LeaderElection(ElectionOptions options, Electorate elector
     private readonly VoteTable _established = new();
     private readonly SortedSet<long> _unreachable = [];
     private readonly SearchProgress _search = new(options.MyId, options.Timeout);
-    private readonly Founding _founding = new(options.Timeout);
+    private readonly BootstrapGate _bootstrap = new(options.Timeout);
 
     // The vote of a server that reports itself as leading, while this server has seen no quorum for it.
     private Vote? _unconfirmed;
@@ -59,7 +59,7 @@ internal sealed class LeaderElection(ElectionOptions options, Electorate elector
     public long[]? Missing { get; set; }
 
     /// <summary>The member whose history keeps this empty voter from founding an ensemble, or null.</summary>
-    public long? Awaited => IsRunning && HasVote ? _founding.FindObstacle(Current) : null;
+    public long? Awaited => IsRunning && HasVote ? _bootstrap.FindObstacle(Current) : null;
 
     /// <summary>When <see cref="Tick"/> is next due, or <see cref="long.MaxValue"/>.</summary>
     public long NextTickAt => Math.Min(Math.Min(_resendAt, _finalAt != Never ? _finalAt : _renewsAt), IsRunning ? _search.NextTickAt : Never);
@@ -87,7 +87,7 @@ internal sealed class LeaderElection(ElectionOptions options, Electorate elector
         _candidacy = candidacy;
         _unconfirmed = null;
         _search.Begin(now);
-        _founding.Begin(now);
+        _bootstrap.Begin(now);
         EnterRound(Round + 1, now);
 
         // A server without a vote refuses no candidate.
@@ -104,13 +104,13 @@ internal sealed class LeaderElection(ElectionOptions options, Electorate elector
 
         _unreachable.Remove(sender);
         bool isListed = Electorate.IsVoter(sender) || Electorate.Committed.Find(sender) is not null;
-        bool isNews = isListed && _founding.Observe(sender, notification);
+        bool isNews = isListed && _bootstrap.Observe(sender, notification);
         if (TryAdopt(notification))
             return;
 
-        if (ElectionResponse.IsOwed(this, sender, notification) && (!IsRunning || MayRespond(sender, now)))
+        if (ElectionResponse.IsRequired(this, sender, notification) && (!IsRunning || MayRespond(sender, now)))
             Announce(sender);
-        if (isNews && IsRunning && Founding.IsEmpty(Current))
+        if (isNews && IsRunning && BootstrapGate.IsEmpty(Current))
             EndIfQuorumAgrees(now);
         if (!IsRunning || !Electorate.IsVoter(sender))
             return;
@@ -268,7 +268,7 @@ internal sealed class LeaderElection(ElectionOptions options, Electorate elector
     /// </summary>
     private void FollowUnconfirmed()
     {
-        if (!IsRunning || !_search.IsStuck || _finalAt != Never || _unconfirmed is not { } vote || _founding.FindObstacle(vote) is not null)
+        if (!IsRunning || !_search.IsStuck || _finalAt != Never || _unconfirmed is not { } vote || _bootstrap.FindObstacle(vote) is not null)
             return;
 
         Round = Math.Max(Round, vote.Round);
@@ -380,7 +380,7 @@ internal sealed class LeaderElection(ElectionOptions options, Electorate elector
     /// </summary>
     private bool TryJoin(VoteTable votes, in CastVote vote)
     {
-        if (!votes.HasQuorum(vote, Electorate.NewCommittedTally()) || _founding.FindObstacle(vote.Vote) is not null)
+        if (!votes.HasQuorum(vote, Electorate.NewCommittedTally()) || _bootstrap.FindObstacle(vote.Vote) is not null)
             return false;
         if (vote.Vote.Leader == options.MyId ? vote.Vote.Round != Round || !HasVote : !votes.IsLeading(vote.Vote.Leader))
             return false;
@@ -442,7 +442,7 @@ internal sealed class LeaderElection(ElectionOptions options, Electorate elector
     private void EndIfQuorumAgrees(long now)
     {
         CastVote proposal = Proposal;
-        if (!_round.HasQuorum(proposal, Electorate) || _founding.FindObstacle(Current) is not null)
+        if (!_round.HasQuorum(proposal, Electorate) || _bootstrap.FindObstacle(Current) is not null)
         {
             _finalAt = Never;
             return;
@@ -454,7 +454,7 @@ internal sealed class LeaderElection(ElectionOptions options, Electorate elector
             return;
         }
 
-        long earliest = _founding.EarliestEnd(Current, Electorate.Voters.Where(server => server != options.MyId && MayBeReached(server)));
+        long earliest = _bootstrap.EarliestEnd(Current, Electorate.Voters.Where(server => server != options.MyId && MayBeReached(server)));
         _finalAt = Math.Min(_finalAt, Math.Max(now + options.FinalWait, earliest));
     }
 

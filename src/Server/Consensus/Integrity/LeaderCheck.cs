@@ -23,7 +23,7 @@ internal sealed class LeaderCheck(
     {
         Gaps = history.Gaps;
         if (guard.IsForeign(leader, history.Identity))
-            return StayOut(Foreign);
+            return RefuseToJoin(Foreign);
 
         // After a fork, equal zxids can name different transactions, so only a snapshot is safe. This leader has a quorum without the member.
         if (guard.MayDiscard && history.Epoch > 0)
@@ -69,7 +69,7 @@ internal sealed class LeaderCheck(
             return null;
 
         votes.IgnoreVotesFor(election.Current);
-        return StayOut(Foreign);
+        return RefuseToJoin(Foreign);
     }
 
     /// <summary>Checks the leader's complete history.</summary>
@@ -116,10 +116,10 @@ internal sealed class LeaderCheck(
     {
         context.Report(PeerTraceKind.LeaderRefused, leader, why);
         guard.Set(HistoryTraits.RefusedLeader, isSet: true);
-        return StayOut(why);
+        return RefuseToJoin(why);
     }
 
-    private string StayOut(string why)
+    private string RefuseToJoin(string why)
     {
         guard.Set(HistoryTraits.KeptOut, isSet: true);
         return why;

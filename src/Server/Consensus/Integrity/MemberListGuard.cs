@@ -43,7 +43,7 @@ internal sealed class MemberListGuard(
             return false;
         }
 
-        if (notification.State == PeerState.Looking && !Founding.ShowsHistory(notification) && membership.IsVoter(sid))
+        if (notification.State == PeerState.Looking && !BootstrapGate.ShowsHistory(notification) && membership.IsVoter(sid))
             _empty.Add(sid);
         return true;
     }

@@ -12,7 +12,7 @@ internal sealed class VoteFilter(
     private const int MaxUnanswered = 64;
 
     // In milliseconds. A new member normally finds the leader, or the candidate with history, much sooner.
-    private const int FoundingDelayBeforeWarning = 1000;
+    private const int BootstrapDelayBeforeWarning = 1000;
 
     // Servers of another ensemble that count this member as a voter. They must learn that this ensemble serves here.
     private readonly SortedSet<long> _unanswered = [];
@@ -72,9 +72,9 @@ internal sealed class VoteFilter(
             context.Report(PeerTraceKind.VoteRefused, refused, $"{missing}. This member waits for a server that has them");
         }
 
-        if (waited >= FoundingDelayBeforeWarning && election.Awaited is { } holder)
+        if (waited >= BootstrapDelayBeforeWarning && election.Awaited is { } holder)
             context.Report(PeerTraceKind.HistoryElsewhere, holder, "it has history, and this member has none");
-        if (waited >= FoundingDelayBeforeWarning && join.IsWaiting)
+        if (waited >= BootstrapDelayBeforeWarning && join.IsWaiting)
             context.Report(PeerTraceKind.AwaitsRestoredMember, context.Options.Sid, "it has not heard the restored member");
 
         if (election.Missing is { } silent)

@@ -28,7 +28,7 @@ internal sealed class DiskPolicy(
     public void Proposed(Zxid zxid, int bytes)
     {
         _ownWrite.Begin(zxid, context.Now);
-        if (disks.ShortSince is null)
+        if (disks.NoQuorumWithSpaceSince is null)
             return;
 
         disks.Used += bytes;
@@ -47,9 +47,9 @@ internal sealed class DiskPolicy(
         bool canSpare = CanSpareFullDisks();
         bool transfers = IsDiskFull && canSpare && hasSuccessor;
         if (!canSpare)
-            disks.ShortSince ??= context.Now;
+            disks.NoQuorumWithSpaceSince ??= context.Now;
         else if (HasQuorumWithSpace(LearnerStage.Active))
-            disks.ShortSince = null;
+            disks.NoQuorumWithSpaceSince = null;
         RefusesWrites = canSpare ? IsDiskFull && !transfers && !IsSettling : !MayUseReserve();
         foreach (LearnerProgress learner in learners)
             master.SendDiskPolicy(learner, RefusesWrites, pausesFullDisks: canSpare && !transfers);
@@ -67,7 +67,7 @@ internal sealed class DiskPolicy(
         if (!phase.MayPropose || IsDiskFull || !CanSpareFullDisks())
             return false;
 
-        master.Write(learner, ExtensionPackets.Rest, QuorumPacketWriter.NoZxid);
+        master.Write(learner, ExtensionPackets.SuspendLearner, QuorumPacketWriter.NoZxid);
         learners.Drop(learner, LinkCloseReason.Refused, "its disk is nearly full, and the other members form a quorum without it");
         return true;
     }
@@ -80,6 +80,6 @@ internal sealed class DiskPolicy(
 
     /// <summary>Whether the shortage is recent, has used little of the reserve, and would end if the disconnected voters returned.</summary>
     private bool MayUseReserve() =>
-        context.Now < disks.ShortSince + context.Options.InitMilliseconds && disks.Used < context.Options.MaxBytesOfReserve
+        context.Now < disks.NoQuorumWithSpaceSince + context.Options.InitMilliseconds && disks.Used < context.Options.MaxBytesOfReserve
         && membership.IsQuorum(voter => !disks.Contains(voter));
 }

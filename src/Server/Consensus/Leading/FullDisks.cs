@@ -9,7 +9,7 @@ internal sealed class FullDisks
     private readonly SortedSet<long> _members = [];
 
     /// <summary>Since when the members with free space have not been a quorum, or null.</summary>
-    public long? ShortSince { get; set; }
+    public long? NoQuorumWithSpaceSince { get; set; }
 
     /// <summary>The bytes proposed during the shortage.</summary>
     public long Used { get; set; }
@@ -30,7 +30,7 @@ internal sealed class FullDisks
         {
             Used = 0;
             if (_members.Count == 0)
-                ShortSince = null;
+                NoQuorumWithSpaceSince = null;
         }
     }
 }

@@ -25,7 +25,7 @@ internal sealed class LeaderTransfer(
     /// <summary>Whether a follower is an Apache server, which knows no transfer packet.</summary>
     public bool NeedsElection => learners.Exists(static learner => !learner.IsOwn && !learner.IsObserver);
 
-    private long Me => context.Options.Sid;
+    private long MySid => context.Options.Sid;
 
     /// <summary>Whether a follower can take over without an election.</summary>
     public bool HasSuccessor(bool withFreeSpace) =>
@@ -93,8 +93,8 @@ internal sealed class LeaderTransfer(
     /// <summary>Finds the most recently active candidate that has acknowledged a zxid.</summary>
     private long? FindSuccessor(in Request request, Zxid acknowledged)
     {
-        if (request.Successor == Me)
-            return Me;
+        if (request.Successor == MySid)
+            return MySid;
 
         LearnerProgress? best = null;
         foreach (LearnerProgress learner in learners)

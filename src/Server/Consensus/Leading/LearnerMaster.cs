@@ -209,10 +209,10 @@ internal sealed class LearnerMaster(PeerContext context, History history, Member
             return;
 
         if (learner.RejectsWrites != refusesWrites)
-            Write(learner, refusesWrites ? ExtensionPackets.RefuseWrites : ExtensionPackets.TakeWrites, QuorumPacketWriter.NoZxid);
+            Write(learner, refusesWrites ? ExtensionPackets.RefuseWrites : ExtensionPackets.AcceptWrites, QuorumPacketWriter.NoZxid);
         learner.RejectsWrites = refusesWrites;
         if (learner.HasFullDisk && pausesFullDisks)
-            Write(learner, ExtensionPackets.Rest, QuorumPacketWriter.NoZxid);
+            Write(learner, ExtensionPackets.SuspendLearner, QuorumPacketWriter.NoZxid);
     }
 
     /// <summary>Returns why a learner is too slow, or null.</summary>

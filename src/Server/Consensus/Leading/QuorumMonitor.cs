@@ -46,7 +46,7 @@ internal sealed class QuorumMonitor(
         if (!membership.IsVoter(sid) || learners.Find(sid) is not null)
             return false;
 
-        bool isElecting = notification.State == PeerState.Looking && (notification.Round > election.Round || HasLookedTooLong(sid));
+        bool isElecting = notification.State == PeerState.Looking && (notification.Round > election.Round || IsLookingTooLong(sid));
         if (!isElecting && !SupportsBetterCandidate(notification))
             return false;
 
@@ -69,7 +69,7 @@ internal sealed class QuorumMonitor(
     /// A voter in the same or an earlier round may still be counting votes. If it keeps looking for a tick beyond the final wait, it has
     /// restarted its rounds, and it cannot join until a quorum follows.
     /// </summary>
-    private bool HasLookedTooLong(long sid)
+    private bool IsLookingTooLong(long sid)
     {
         _lookingSince.TryAdd(sid, context.Now);
         return !phase.IsEstablished && context.Now - _lookingSince[sid] >= election.FinalWait + context.Options.Tick;

@@ -48,7 +48,7 @@ internal sealed class DiskFullRole(ZabPeer peer) : Role(peer)
     }
 
     /// <summary>Handles an unreachable election port.</summary>
-    public void Miss(long sid)
+    public void HandleUnreachable(long sid)
     {
         // A restarted voter counts its rounds from the beginning.
         _looking.Remove(sid);

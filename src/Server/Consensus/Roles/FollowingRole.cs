@@ -47,7 +47,7 @@ internal sealed class FollowingRole(ZabPeer peer, long leader) : LearnerRole(pee
                 Activate(header);
                 break;
             default:
-                if (Observers?.TryPassOn(packet) != true)
+                if (Observers?.TryRelay(packet) != true)
                     ReceiveCommon(packet);
                 break;
         }
@@ -59,7 +59,7 @@ internal sealed class FollowingRole(ZabPeer peer, long leader) : LearnerRole(pee
         long next = history.FindAfter(history.Committed);
         if (next == history.End || history.ZxidAt(next) != zxid)
         {
-            Violate($"received an out-of-order commit of {zxid} after {history.Committed}");
+            ReportViolation($"received an out-of-order commit of {zxid} after {history.Committed}");
             return false;
         }
 
@@ -138,7 +138,7 @@ internal sealed class FollowingRole(ZabPeer peer, long leader) : LearnerRole(pee
         QuorumPacketWriter.WriteRequest(ref writer, request, identities);
         Send(ref writer);
         if (Peer.Status.LeaderIsCoordination)
-            ExtensionPackets.PutAsOf(output, start, asOf);
+            ExtensionPackets.WriteAsOf(output, start, asOf);
         Observers!.Forwarded(type, observer);
     }
 

@@ -38,7 +38,7 @@ internal sealed class LeadingRole : Role
         _learners = new LearnerSet(context, membership);
         _master = new LearnerMaster(context, history, membership);
         _audit = new DigestAudit(context, history, membership, peer.Guard, peer.Election, peer.Digests, _learners);
-        _commits = new CommitTracker(Me, history, peer.Epochs, membership, _learners);
+        _commits = new CommitTracker(MySid, history, peer.Epochs, membership, _learners);
         _quorum = new QuorumMonitor(context, membership, peer.Election, _phase, _learners);
         _pings = new PingRounds(context, history, membership, _learners, _master);
         _heartbeat = new LeaderHeartbeat(context, membership, peer.Election, peer.Heartbeats, _master, _learners);
@@ -69,7 +69,7 @@ internal sealed class LeadingRole : Role
         _phase.Since,
         _broadcaster.Sizes);
 
-    private long Me => Peer.Options.Sid;
+    private long MySid => Peer.Options.Sid;
 
     public override void Enter()
     {
@@ -243,7 +243,7 @@ internal sealed class LeadingRole : Role
         InvariantException.Require(Peer.History.Persisted >= _initialLast, "A leader was established before its history was on disk.");
         _phase.Enter(LeadingStage.Established);
         Peer.History.Commit(_initialLast);
-        Context.Note(PeerTraceKind.Established, Me, $"epoch {_master.Epoch}, history up to {_initialLast}");
+        Context.Note(PeerTraceKind.Established, MySid, $"epoch {_master.Epoch}, history up to {_initialLast}");
         Peer.Election.Establish(_master.Epoch);
         if (Peer.Membership.Proposed is { } inherited)
         {
@@ -251,7 +251,7 @@ internal sealed class LeadingRole : Role
             UpdateQuorums();
         }
 
-        Peer.SetStatus(new PeerStatus(PeerState.Leading, Me, _master.Epoch, true, _initialLast));
+        Peer.SetStatus(new PeerStatus(PeerState.Leading, MySid, _master.Epoch, true, _initialLast));
         _synchronizer.Resume();
 
         // A follower has just acknowledged NEWLEADER, which replaces the probe. The epoch then ends without a proposal.
@@ -285,7 +285,7 @@ internal sealed class LeadingRole : Role
         InvariantException.Require(MayPropose, "Only an established leader can propose.");
         _broadcaster.Propose(zxid, entry);
         if (zxid.Counter >= Peer.Options.CounterLimit)
-            TransferLeadershipTo(Me);
+            TransferLeadershipTo(MySid);
     }
 
     /// <summary>Proposes a reconfiguration. Until it is committed, it and all later entries need both the old and the new quorum.</summary>
@@ -310,7 +310,7 @@ internal sealed class LeadingRole : Role
             _pings.AddSync(link?.Learner);
     }
 
-    public bool TransferLeadershipTo(long? successor) => _transfer.TryBegin(successor, skipsProbe: successor == Me);
+    public bool TransferLeadershipTo(long? successor) => _transfer.TryBegin(successor, skipsProbe: successor == MySid);
 
     public void ApplyDiskPolicy()
     {
@@ -385,7 +385,7 @@ internal sealed class LeadingRole : Role
     }
 
     /// <summary>Pings after a pause of this server, so that learners can reply before any timeout is checked.</summary>
-    public void Awake()
+    public void ResumeAfterPause()
     {
         _pings.SendRoundIfOverdue();
         _heartbeat.SendIfDue(_pings.Round);
@@ -431,7 +431,7 @@ internal sealed class LeadingRole : Role
         _commits.ReconfigurationZxid = Zxid.Zero;
         UpdateQuorums();
         bool isGraceful = Peer.History.Committed == Peer.History.Last;
-        if (designated != Me)
+        if (designated != MySid)
             Peer.BecomeAppointed(designated, $"the new configuration makes server {designated} the leader", isGraceful);
         else if (_phase.IsLeaving)
             StepDown("the new configuration requires a different leader, and no eligible successor is connected");
@@ -468,7 +468,7 @@ internal sealed class LeadingRole : Role
     /// <summary>Transfers leadership if an inherited reconfiguration has removed this leader from the voters.</summary>
     private void TransferIfRemoved(bool skipsProbe)
     {
-        if (!Peer.Membership.Committed.IsParticipant(Me) && _commits.ReconfigurationZxid == Zxid.Zero)
+        if (!Peer.Membership.Committed.IsParticipant(MySid) && _commits.ReconfigurationZxid == Zxid.Zero)
             _transfer.TryBegin(null, skipsProbe);
     }
 
@@ -507,7 +507,7 @@ internal sealed class LeadingRole : Role
 
     private void StepDown(string reason, PeerTraceKind kind = PeerTraceKind.SteppedDown)
     {
-        Context.Note(kind, Me, reason);
+        Context.Note(kind, MySid, reason);
         Peer.BecomeLooking(reason);
     }
 }

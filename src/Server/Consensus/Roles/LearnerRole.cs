@@ -140,10 +140,10 @@ internal abstract class LearnerRole : Role
                 ReceiveEpoch(packet.Zxid.Epoch);
                 break;
             case LearningStage.AwaitingEpoch when packet.Type == IntegrityPackets.History:
-                Refuses(_check.CheckHistory(LeaderHistory.Read(packet.Data)), notifiesLeader: true);
+                LeaveIfRefused(_check.CheckHistory(LeaderHistory.Read(packet.Data)), notifiesLeader: true);
                 break;
-            case LearningStage.AwaitingPlan when packet.Type == ExtensionPackets.Rest:
-                Rest();
+            case LearningStage.AwaitingPlan when packet.Type == ExtensionPackets.SuspendLearner:
+                SuspendLearner();
                 break;
             case LearningStage.AwaitingPlan or LearningStage.Synchronizing when packet.Type is ExtensionPackets.CommittedMembers or ExtensionPackets.ProposedMembers:
                 _configurations.ReceiveMembers(packet);
@@ -195,13 +195,13 @@ internal abstract class LearnerRole : Role
         Send(ref writer);
     }
 
-    protected void Violate(string detail) => Peer.Violation(Link!, detail);
+    protected void ReportViolation(string detail) => Peer.Violation(Link!, detail);
 
     /// <summary>Leaves the leader and starts an election.</summary>
     protected void Lose(string reason)
     {
         if (State == PeerState.Observing && Stage == LearningStage.Serving)
-            Peer.Masters.MoveOn();
+            Peer.Masters.RotateMaster();
         else if (State == PeerState.Observing)
             Peer.Masters.Fail();
         if (IsServing && _master is null)
@@ -230,7 +230,7 @@ internal abstract class LearnerRole : Role
     {
         if (epoch < Peer.Epochs.Accepted)
         {
-            Violate($"it proposed epoch {epoch}, but this server has accepted epoch {Peer.Epochs.Accepted}");
+            ReportViolation($"it proposed epoch {epoch}, but this server has accepted epoch {Peer.Epochs.Accepted}");
             return;
         }
 
@@ -241,7 +241,7 @@ internal abstract class LearnerRole : Role
             return;
         }
 
-        if (Refuses(_check.CheckQuarantineSpace()))
+        if (LeaveIfRefused(_check.CheckQuarantineSpace()))
             return;
 
         _epoch = epoch;
@@ -278,7 +278,7 @@ internal abstract class LearnerRole : Role
 
     public override void SnapshotLoaded(PeerLink link, in IdentityView identity)
     {
-        if (link != Link || !_receiver.IsSnapshot || Refuses(_check.CheckTree(identity)))
+        if (link != Link || !_receiver.IsSnapshot || LeaveIfRefused(_check.CheckTree(identity)))
             return;
 
         _receiver.SnapshotLoaded();
@@ -303,7 +303,7 @@ internal abstract class LearnerRole : Role
         Stage = LearningStage.Synchronizing;
 
         // The transport times a snapshot until its first bytes arrive.
-        if (!Fails(_receiver.Begin(Link!, packet)) && _receiver.IsSnapshot)
+        if (!LeaveIfFailed(_receiver.Begin(Link!, packet)) && _receiver.IsSnapshot)
             _deadline = long.MaxValue;
     }
 
@@ -313,18 +313,18 @@ internal abstract class LearnerRole : Role
         {
             case QuorumPacketType.NewLeader when Stage == LearningStage.Synchronizing:
                 if (packet.Zxid != Zxid.Create(_epoch, 0))
-                    Violate($"received NEWLEADER for {packet.Zxid}, but the agreed epoch is {_epoch}");
-                else if (!Fails(_receiver.ReceiveNewLeader(packet)))
+                    ReportViolation($"received NEWLEADER for {packet.Zxid}, but the agreed epoch is {_epoch}");
+                else if (!LeaveIfFailed(_receiver.ReceiveNewLeader(packet)))
                     SaveEpochWhenComplete();
                 break;
             case QuorumPacketType.UpToDate when Stage == LearningStage.AwaitingUpToDate:
                 BeginService();
                 break;
             case QuorumPacketType.UpToDate or QuorumPacketType.NewLeader:
-                Violate($"unexpected {packet.Type} packet in stage {Stage}");
+                ReportViolation($"unexpected {packet.Type} packet in stage {Stage}");
                 break;
             default:
-                if (!Fails(_receiver.Receive(packet)) && Stage == LearningStage.AwaitingUpToDate)
+                if (!LeaveIfFailed(_receiver.Receive(packet)) && Stage == LearningStage.AwaitingUpToDate)
                     _receiver.TakeLaterCommits();
                 break;
         }
@@ -361,22 +361,22 @@ internal abstract class LearnerRole : Role
     }
 
     /// <summary>Leaves the leader if a step of synchronization has failed.</summary>
-    private bool Fails((SyncFailure Kind, string Reason)? failure)
+    private bool LeaveIfFailed((SyncFailure Kind, string Reason)? failure)
     {
         if (failure is not { } found)
             return false;
 
         if (found.Kind == SyncFailure.Violation)
-            Violate(found.Reason);
+            ReportViolation(found.Reason);
         else if (found.Kind == SyncFailure.Refused)
-            Refuses(found.Reason);
+            LeaveIfRefused(found.Reason);
         else
             Lose(found.Reason);
         return true;
     }
 
     /// <summary>Leaves the leader if a check of its history has returned a reason.</summary>
-    private bool Refuses(string? reason, bool notifiesLeader = false)
+    private bool LeaveIfRefused(string? reason, bool notifiesLeader = false)
     {
         if (reason is null)
             return false;
@@ -400,7 +400,7 @@ internal abstract class LearnerRole : Role
         QuorumPacketWriter.WriteRequest(ref writer, header, record, identities);
         Send(ref writer);
         if (_leaderIsCoordination && asOf is { } known)
-            ExtensionPackets.PutAsOf(output, start, known);
+            ExtensionPackets.WriteAsOf(output, start, known);
     }
 
     /// <summary>Asks the leader to transfer leadership to this server.</summary>
@@ -474,11 +474,11 @@ internal abstract class LearnerRole : Role
                 long successor = packet.ReadData<ActivationHeader>().DesignatedLeader;
                 Peer.BecomeAppointed(successor, $"leader {_leader} is transferring leadership to server {successor}", isGraceful: true);
                 break;
-            case ExtensionPackets.RefuseWrites or ExtensionPackets.TakeWrites:
+            case ExtensionPackets.RefuseWrites or ExtensionPackets.AcceptWrites:
                 _refusesWrites = packet.Type == ExtensionPackets.RefuseWrites;
                 break;
-            case ExtensionPackets.Rest:
-                Rest();
+            case ExtensionPackets.SuspendLearner:
+                SuspendLearner();
                 break;
             case IntegrityPackets.AskDigest:
                 Peer.Digests.Ask(packet.Zxid, Link);
@@ -516,7 +516,7 @@ internal abstract class LearnerRole : Role
     }
 
     /// <summary>Pauses, because the leader has a quorum without this server's full disk.</summary>
-    private void Rest()
+    private void SuspendLearner()
     {
         // The disk has free space again. The leader either learns that soon, or closes the link, and then this server reconnects.
         if (!Peer.IsDiskFull)
@@ -532,7 +532,7 @@ internal abstract class LearnerRole : Role
     {
         if (!History.IsSuccessor(Peer.History.Last, zxid))
         {
-            Violate($"received {zxid} out of order after {Peer.History.Last}");
+            ReportViolation($"received {zxid} out of order after {Peer.History.Last}");
             return false;
         }
 

@@ -180,7 +180,7 @@ internal sealed class ObserverMaster(PeerContext context, History history, Membe
         observer.Stage = LearnerStage.AwaitingPlan;
         if (observer.HasFullDisk && !_refusesWrites)
         {
-            _master.Write(observer, ExtensionPackets.Rest, QuorumPacketWriter.NoZxid);
+            _master.Write(observer, ExtensionPackets.SuspendLearner, QuorumPacketWriter.NoZxid);
             Drop(observer, LinkCloseReason.Refused, "its disk is nearly full, and the ensemble does not need observers for a quorum");
             return;
         }
@@ -257,7 +257,7 @@ internal sealed class ObserverMaster(PeerContext context, History history, Membe
 
     /// <summary>Passes a packet from the leader to the observers that it concerns.</summary>
     /// <returns>False if this server must handle the packet too.</returns>
-    public bool TryPassOn(in QuorumPacketView packet)
+    public bool TryRelay(in QuorumPacketView packet)
     {
         switch (packet.Type)
         {
@@ -273,7 +273,7 @@ internal sealed class ObserverMaster(PeerContext context, History history, Membe
                 Inform();
                 _observers.AnnounceSuccessor(successor);
                 return false;
-            case ExtensionPackets.RefuseWrites or ExtensionPackets.TakeWrites:
+            case ExtensionPackets.RefuseWrites or ExtensionPackets.AcceptWrites:
                 _refusesWrites = packet.Type == ExtensionPackets.RefuseWrites;
                 for (int i = _observers.Count - 1; i >= 0; i--)
                     SendDiskPolicy(_observers[i]);

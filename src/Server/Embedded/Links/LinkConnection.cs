@@ -43,7 +43,7 @@ internal sealed class LinkConnection(Socket client, LinkFaults faults)
             client.NoDelay = true;
             await faults.PassAsync(_cut.Token);
             await server.ConnectAsync(target, _cut.Token);
-            await Task.WhenAll(CarryAsync(client, server, _replies.OnRequest), CarryAsync(server, client, _replies.OnResponse));
+            await Task.WhenAll(PumpAsync(client, server, _replies.OnRequest), PumpAsync(server, client, _replies.OnResponse));
         }
         catch (Exception e) when (IsEnd(e))
         {
@@ -58,7 +58,7 @@ internal sealed class LinkConnection(Socket client, LinkFaults faults)
 
     /// <param name="from">The source socket.</param>
     /// <param name="passes">Inspects each frame. False closes the connection instead of forwarding the frame.</param>
-    private async Task CarryAsync(Socket from, Socket to, Func<ReadOnlySpan<byte>, bool> passes)
+    private async Task PumpAsync(Socket from, Socket to, Func<ReadOnlySpan<byte>, bool> passes)
     {
         try
         {

@@ -63,12 +63,12 @@ internal sealed class LinkReplies(LinkFaults faults)
     private static bool Writes(OpCode type, ref JuteReader reader) => type switch
     {
         OpCode.Create or OpCode.Create2 or OpCode.CreateContainer or OpCode.CreateTtl or OpCode.Delete or OpCode.SetData or OpCode.SetAcl => true,
-        OpCode.Multi => ChangesSomething(ref reader),
+        OpCode.Multi => ContainsWrite(ref reader),
         _ => false,
     };
 
     /// <summary>A multi that contains only checks is the heartbeat of a client that holds a lock, not a write.</summary>
-    private static bool ChangesSomething(ref JuteReader reader)
+    private static bool ContainsWrite(ref JuteReader reader)
     {
         try
         {

@@ -136,7 +136,7 @@ internal sealed class ElectionTransport(ElectionTransportOptions options, IElect
             {
                 Socket socket = await listener.AcceptAsync(_stopping.Token).ConfigureAwait(false);
                 if (_handshakes.Wait(0, CancellationToken.None))
-                    Run(() => WelcomeAsync(socket));
+                    Run(() => HandleIncomingAsync(socket));
                 else
                     socket.Dispose();
             }
@@ -149,7 +149,7 @@ internal sealed class ElectionTransport(ElectionTransportOptions options, IElect
         }
     }
 
-    private async Task WelcomeAsync(Socket socket)
+    private async Task HandleIncomingAsync(Socket socket)
     {
         EndPoint? remote = null;
         ElectionConnection? connection = null;

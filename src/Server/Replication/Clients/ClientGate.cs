@@ -72,7 +72,7 @@ internal sealed class ClientGate(
 
         link.KnowsReadOnly = request.ReadOnly is not null;
         bool lacksQuorum = context.Peer.LeadsWithoutQuorum;
-        if (serving.IsReadOnly || (!_rejectsClients && serving.MayTakeWrites && !lacksQuorum))
+        if (serving.IsReadOnly || (!_rejectsClients && serving.CanAcceptWrites && !lacksQuorum))
         {
             handshakes.Connect(link, request);
         }
@@ -93,7 +93,7 @@ internal sealed class ClientGate(
     {
         if (!serving.MayServe)
             DisconnectAll("this server is the leader, and leaderServes is off");
-        else if (serving.MayTakeWrites)
+        else if (serving.CanAcceptWrites)
             Resume();
     }
 
@@ -118,9 +118,9 @@ internal sealed class ClientGate(
         if (!serving.IsServing || !serving.MayServe)
             return;
 
-        if (!serving.MayTakeWrites && !AreClientsHeld)
+        if (!serving.CanAcceptWrites && !AreClientsHeld)
             Hold();
-        else if (serving.MayTakeWrites && AreClientsHeld)
+        else if (serving.CanAcceptWrites && AreClientsHeld)
             Resume();
     }
 
@@ -166,7 +166,7 @@ internal sealed class ClientGate(
         foreach (ClientLink link in connections.All.Where(static link => link.IsHeld && link.Stage != LinkStage.Closed))
         {
             // An earlier handshake may have taken the last zxid of the epoch. The others then wait for the next epoch.
-            if (!serving.MayTakeWrites && link.HeldHandshake is not null)
+            if (!serving.CanAcceptWrites && link.HeldHandshake is not null)
                 _holdHandshakesUntil = context.Now + HandshakeHold;
             else
                 Release(link);

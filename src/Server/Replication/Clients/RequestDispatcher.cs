@@ -118,7 +118,7 @@ internal sealed class RequestDispatcher(
         {
             if (link.Queue.IsChangeNext && StartQueued(link, frame))
                 return;
-            if (link.Output.Length > context.Options.MaxPileBytes)
+            if (link.Output.Length > context.Options.MaxQueuedOutputBytes)
             {
                 connections.Close(link, CloseReason.RepliesPiledUp, TraceKind.ProtocolViolation,
                     $"{link.Output.Length} bytes of responses are unread, and more reads are queued after a write");
@@ -149,7 +149,7 @@ internal sealed class RequestDispatcher(
     {
         if (serving.RefusesWrites && !TryAdmitDespiteFullDisk(link, write, reader))
             RejectWrite(link, header, frame);
-        else if (!serving.MayTakeWrites || link.Queue.HoldsWrites || writes.UpgradeEndsEpoch(link, header.Type, reader))
+        else if (!serving.CanAcceptWrites || link.Queue.HoldsWrites || writes.UpgradeEndsEpoch(link, header.Type, reader))
             Enqueue(link, frame, isChange: true);
         else if (writes.TryStart(link, header, write, ref reader, frame))
             link.Queue.AddWrite(frame.Length);
@@ -162,7 +162,7 @@ internal sealed class RequestDispatcher(
 
     private void Sync(ClientLink link, RequestHeader header, ReadOnlySpan<byte> frame)
     {
-        if (!serving.MayTakeWrites || link.Queue.HoldsSyncs)
+        if (!serving.CanAcceptWrites || link.Queue.HoldsSyncs)
             Enqueue(link, frame, isChange: true);
         else if (syncs.TryStart(link, header.Xid, frame[RequestHeader.Size..]))
             link.Queue.AddSync();
@@ -174,7 +174,7 @@ internal sealed class RequestDispatcher(
     /// <returns>False if it never becomes a transaction, so that it has to be answered like a read.</returns>
     private bool StartQueued(ClientLink link, ReadOnlySpan<byte> frame)
     {
-        if (!serving.MayTakeWrites || link.Session!.IsClosing)
+        if (!serving.CanAcceptWrites || link.Session!.IsClosing)
             return true;
 
         JuteReader reader = context.ReaderOf(frame);

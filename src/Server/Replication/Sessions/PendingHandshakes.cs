@@ -21,7 +21,7 @@ internal sealed class PendingHandshakes(
     {
         connections.Bind(link, session);
         link.Admit(serving.IsReadOnly);
-        if (!serving.IsReadOnly && !serving.MayTakeWrites)
+        if (!serving.IsReadOnly && !serving.CanAcceptWrites)
             link.Hold();
         Respond(link, session.NegotiatedMilliseconds, session.Id, context.Options.Passwords.For(session.Id));
     }

@@ -29,7 +29,7 @@ internal sealed class CommitDelivery(
         long outputLimit = context.Options.MaxIterationOutputBytes;
         long outputAtStart = context.Statistics.OutputBytes;
         Zxid first = applied.LastProcessed;
-        while (!IsOverBudget && !context.InFlight.IsHeldUp && context.Peer.TryDeliver(out Zxid zxid, out ReadOnlySpan<byte> entry))
+        while (!IsOverBudget && !context.InFlight.IsBlockedByReads && context.Peer.TryDeliver(out Zxid zxid, out ReadOnlySpan<byte> entry))
         {
             if (zxid > unfinished.CommittedUpTo)
                 unfinished.Abandon();

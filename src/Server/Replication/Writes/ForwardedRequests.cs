@@ -46,7 +46,7 @@ internal sealed class ForwardedRequests
     public int Bytes => _records.Content.Length;
 
     /// <summary>Whether the oldest write must wait, because its connection has unanswered reads before it.</summary>
-    public bool IsHeldUp => _requests.TryPeek(out ClientWrite request) && request.Link is { HasDeferredReads: true, Stage: LinkStage.Serving };
+    public bool IsBlockedByReads => _requests.TryPeek(out ClientWrite request) && request.Link is { HasDeferredReads: true, Stage: LinkStage.Serving };
 
     /// <summary>The sessions that have writes in flight.</summary>
     public long[] Sessions => [.. _requests.Select(static request => request.Session).Distinct()];

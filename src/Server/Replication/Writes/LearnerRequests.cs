@@ -121,7 +121,7 @@ internal sealed class LearnerRequests(
             return;
         }
 
-        context.Ensemble.GiveUp(
+        context.Ensemble.DisconnectLearner(
             request.Learner, $"{_heldBackBytes} bytes of requests are queued during a leadership transfer, which exceeds the limit");
     }
 

@@ -35,8 +35,8 @@ internal sealed class RequestsInFlight
     public bool HasWrites => Proposals.Count > 0 || Forwarded.Count > 0;
 
     /// <summary>Whether the oldest write must wait, because its connection has unanswered reads before it.</summary>
-    public bool IsHeldUp =>
-        (Proposals.TryPeek(out Proposal oldest) && oldest.Link is { HasDeferredReads: true, Stage: LinkStage.Serving }) || Forwarded.IsHeldUp;
+    public bool IsBlockedByReads =>
+        (Proposals.TryPeek(out Proposal oldest) && oldest.Link is { HasDeferredReads: true, Stage: LinkStage.Serving }) || Forwarded.IsBlockedByReads;
 
     public void SessionEnded(long session)
     {

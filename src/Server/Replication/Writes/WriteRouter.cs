@@ -66,7 +66,7 @@ internal sealed class WriteRouter(
             return false;
 
         Upgrade(session, type, request);
-        return !serving.MayTakeWrites;
+        return !serving.CanAcceptWrites;
     }
 
     /// <returns>The error to report if the write fails; <see cref="ErrorCode.Ok"/> to report the leader's.</returns>

@@ -26,7 +26,7 @@ internal sealed class ConnectedPeer
     public long ArrivedAt { get; }
 
     /// <summary>Whether a packet has arrived.</summary>
-    public bool HasSpoken { get; set; }
+    public bool HasReceivedPacket { get; set; }
 
     /// <summary>The snapshot that is being received.</summary>
     public SnapshotReceiver? Receiver { get; set; }

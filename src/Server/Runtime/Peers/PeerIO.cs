@@ -15,7 +15,7 @@ namespace Coordination.Server.Runtime.Peers;
 /// </summary>
 internal sealed class PeerIO(PeerIODependencies parts)
 {
-    private readonly List<LogCommand> _orders = [];
+    private readonly List<LogCommand> _logCommands = [];
     private (long Attempt, long Sid) _connecting;
     private CommitRecord _recorded = parts.Peer.Guard.Record;
     private (QuorumConfiguration Committed, QuorumConfiguration? Proposed) _configurations =
@@ -25,7 +25,7 @@ internal sealed class PeerIO(PeerIODependencies parts)
     public PeerTraffic Traffic { get; } = new(parts);
 
     /// <summary>When the next timer is due, in monotonic milliseconds.</summary>
-    public long NextDueAt => Math.Min(Traffic.NextDueAt, Traffic.QuietUntil);
+    public long NextDueAt => Math.Min(Traffic.NextDueAt, Traffic.DeferredCommitsDueAt);
 
     /// <summary>Handles an input that concerns other members.</summary>
     /// <returns>False for any other input.</returns>
@@ -62,10 +62,10 @@ internal sealed class PeerIO(PeerIODependencies parts)
     /// <summary>Returns the disk operations to run between this iteration's log entries. The list is valid until the next call.</summary>
     public List<LogCommand> CommandsFor(List<DiskCommand> disk)
     {
-        _orders.Clear();
+        _logCommands.Clear();
         foreach (DiskCommand command in disk)
-            _orders.Add(new LogCommand(command.AfterEntries, WorkOf(command)));
-        return _orders;
+            _logCommands.Add(new LogCommand(command.AfterEntries, WorkOf(command)));
+        return _logCommands;
     }
 
     /// <summary>
@@ -191,7 +191,7 @@ internal sealed class PeerIO(PeerIODependencies parts)
         DiskCommandKind.KeepCommitted => () => parts.Configurations?.KeepCommitted(command.Configuration!),
         DiskCommandKind.ForgetProposed => () => parts.Configurations?.ForgetProposed(),
         DiskCommandKind.Suspect => () => parts.Store.MarkUnusable(command.Reason!),
-        _ => throw new InvariantException($"Unknown order kind {command.Kind}."),
+        _ => throw new InvariantException($"Unknown disk command kind {command.Kind}."),
     };
 
     private Action EpochsOf(DiskCommand command) => () =>

@@ -14,7 +14,7 @@ internal sealed class PeerTraffic(PeerIODependencies parts)
     private const int MaxReadsPerEvent = 16;
 
     /// <summary>The size limit for the first packet, which comes from an unidentified peer. Apache servers send 20 bytes.</summary>
-    private const int MaxIntroduction = 1024;
+    private const int MaxFirstPacketBytes = 1024;
 
     private const byte TlsAlert = 0x15;
     private const byte TlsHandshake = 0x16;
@@ -43,7 +43,7 @@ internal sealed class PeerTraffic(PeerIODependencies parts)
     public IReadOnlyList<ConnectedPeer> Peers => _peers;
 
     /// <summary>When a deferred commit must be read, in monotonic milliseconds.</summary>
-    public long QuietUntil => _deferred.DueAt;
+    public long DeferredCommitsDueAt => _deferred.DueAt;
 
     /// <summary>Starts a loop iteration.</summary>
     /// <param name="now">Monotonic milliseconds.</param>
@@ -51,7 +51,7 @@ internal sealed class PeerTraffic(PeerIODependencies parts)
 
     /// <summary>Reads deferred commits. Call it at the start of every loop iteration.</summary>
     /// <returns>Whether there are new commits, which must be applied before any client is answered.</returns>
-    public bool ReadQuiet()
+    public bool ReadDeferredCommits()
     {
         if (_deferred.Leader is not { IsClosed: false, IsClosing: false } leader)
             return false;
@@ -119,7 +119,7 @@ internal sealed class PeerTraffic(PeerIODependencies parts)
 
     /// <summary>An oversized packet from a known member usually means that the members have different size limits.</summary>
     private static string Explain(ConnectedPeer peer, Exception error) =>
-        error is JuteFormatException { Error: JuteError.Oversized } && (peer.HasSpoken || !peer.Link.IsIncoming)
+        error is JuteFormatException { Error: JuteError.Oversized } && (peer.HasReceivedPacket || !peer.Link.IsIncoming)
             ? $"{error.Message} Set jute.maxbuffer on this member to the value that the other members use"
             : error.Message;
 
@@ -224,9 +224,9 @@ internal sealed class PeerTraffic(PeerIODependencies parts)
                 continue;
             }
 
-            if (!peer.HasSpoken && RejectsProtocol(peer, bytes[0]))
+            if (!peer.HasReceivedPacket && RejectsProtocol(peer, bytes[0]))
                 return false;
-            int maxData = peer is { HasSpoken: false, Link.IsIncoming: true } ? MaxIntroduction : parts.MaxData;
+            int maxData = peer is { HasReceivedPacket: false, Link.IsIncoming: true } ? MaxFirstPacketBytes : parts.MaxData;
             QuorumPacketView packet;
             try
             {
@@ -240,7 +240,7 @@ internal sealed class PeerTraffic(PeerIODependencies parts)
                 continue;
             }
 
-            peer.HasSpoken = true;
+            peer.HasReceivedPacket = true;
             parts.Peer.Receive(peer.Link, packet);
             if (packet.Type == QuorumPacketType.Snapshot)
                 BeginReceiving(peer);

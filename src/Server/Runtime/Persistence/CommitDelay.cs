@@ -19,7 +19,7 @@ internal sealed class CommitDelay(MonotonicClock clock)
     private const int MaxSkips = 1024;
 
     /// <summary>A longer wait costs the create more than the shared fsync saves.</summary>
-    private static readonly TimeSpan Worthwhile = TimeSpan.FromMilliseconds(0.5);
+    private static readonly TimeSpan MaxUsefulDelay = TimeSpan.FromMilliseconds(0.5);
 
     private byte[]? _delayed;
     private long _delayedAt;
@@ -58,7 +58,7 @@ internal sealed class CommitDelay(MonotonicClock clock)
 
     private void EndDelay(LogBatch batch, byte[] delayed)
     {
-        bool wasShort = clock.Provider.GetElapsedTime(_delayedAt) <= Worthwhile;
+        bool wasShort = clock.Provider.GetElapsedTime(_delayedAt) <= MaxUsefulDelay;
         (_skipsLeft, _nextSkips) = wasShort ? (0, 1) : (_nextSkips, Math.Min(_nextSkips * 2, MaxSkips));
         (_delayed, DueAt) = (null, long.MaxValue);
         batch.Prepend(LogRecord.ZxidOf(delayed), delayed);

@@ -29,7 +29,7 @@ internal static class EnsembleSecret
             // New sessions get Apache's passwords again. A secret that is configured later must treat them as older sessions.
             if (File.Exists(note))
                 File.Delete(note);
-            return SessionPasswords.AsApache;
+            return SessionPasswords.ApacheCompatible;
         }
 
         byte[] secret = Read(file, options.Security.CreateEnsembleSecret);

@@ -67,12 +67,12 @@ internal sealed class LogPipeline : IDisposable
     /// <summary>
     /// Queues copies of the entries, and the commands to run between them. <see cref="LoopInputKind.LogPersisted"/> follows.
     /// </summary>
-    public void Submit(LogBatch batch, List<LogCommand>? orders = null)
+    public void Submit(LogBatch batch, List<LogCommand>? commands = null)
     {
         lock (_gate)
         {
-            for (int i = 0; i < orders?.Count; i++)
-                _waitingCommands.Add(orders[i] with { AfterEntries = orders[i].AfterEntries + _filling.Entries.Count });
+            for (int i = 0; i < commands?.Count; i++)
+                _waitingCommands.Add(commands[i] with { AfterEntries = commands[i].AfterEntries + _filling.Entries.Count });
             Copy(batch, _filling);
             if (!_isBusy)
                 Monitor.Pulse(_gate);
@@ -271,14 +271,14 @@ internal sealed class LogPipeline : IDisposable
     private void Write(LogBatch batch)
     {
         long start = Stopwatch.GetTimestamp();
-        _observer.Begins(start);
+        _observer.OnSyncStarted(start);
         try
         {
             _storage.AppendAndFlush(batch);
         }
         finally
         {
-            _observer.Ends();
+            _observer.OnSyncEnded();
         }
 
         TimeSpan duration = Stopwatch.GetElapsedTime(start);

@@ -37,7 +37,7 @@ internal static class ReplicaRecovery
         if (found.Snapshot is null)
         {
             long begun = Stopwatch.GetTimestamp();
-            SnapshotPipeline.WriteFirst(replica, storage);
+            SnapshotPipeline.WriteInitialSnapshot(replica, storage);
             metrics.SnapshotWritten(Stopwatch.GetElapsedTime(begun));
         }
 

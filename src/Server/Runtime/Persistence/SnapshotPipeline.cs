@@ -53,7 +53,7 @@ internal sealed class SnapshotPipeline(
     private TaskCompletionSource<Zxid>? _awaited;
 
     /// <summary>Writes a whole snapshot before the server starts. A new data directory needs one before its first transaction.</summary>
-    public static void WriteFirst(Replica replica, StorageEngine storage)
+    public static void WriteInitialSnapshot(Replica replica, StorageEngine storage)
     {
         TreeSnapshot snapshot = replica.BeginSnapshot();
         using SnapshotFileWriter file = storage.BeginSnapshot(snapshot.Zxid);
@@ -158,7 +158,7 @@ internal sealed class SnapshotPipeline(
         }
         else if (_writer.IsOutOfSpace)
         {
-            GiveUp(_writer);
+            AbandonSnapshot(_writer);
         }
         else if (_writer.WriteSlice(SliceBytes))
         {
@@ -199,7 +199,7 @@ internal sealed class SnapshotPipeline(
     /// Handles a snapshot that ran out of space although the disk reported enough, as happens with a quota. Purges old files, but does not
     /// retry the snapshot.
     /// </summary>
-    private void GiveUp(SnapshotWriter writer)
+    private void AbandonSnapshot(SnapshotWriter writer)
     {
         writer.EndSnapshot();
         Fail(ref _awaited, "The disk is full.");

@@ -9,9 +9,9 @@ internal sealed class SyncObserver(ServerLog log, ServerMetrics metrics, TimeSpa
     private long _reported;
 
     /// <param name="timestamp">When the fsync begins, as a <see cref="Stopwatch"/> timestamp.</param>
-    public void Begins(long timestamp) => metrics.SyncBegan(timestamp);
+    public void OnSyncStarted(long timestamp) => metrics.SyncBegan(timestamp);
 
-    public void Ends() => metrics.SyncEnded();
+    public void OnSyncEnded() => metrics.SyncEnded();
 
     /// <summary>Warns once about an fsync that is still running. Another thread must call it, because the syncing thread is blocked.</summary>
     public void CheckForHang()

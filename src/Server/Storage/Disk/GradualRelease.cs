@@ -31,7 +31,7 @@ internal sealed class GradualRelease : IDisposable
         foreach (IDiskFile file in _files)
         {
             // Do not truncate a file that a backup may have hard-linked or may be reading.
-            if (!file.IsOnlyHere)
+            if (!file.IsLastReference)
                 continue;
             for (long length = file.Length; length > 0;)
             {

@@ -52,7 +52,7 @@ internal interface IDiskFile : IDisposable
     long Length { get; }
 
     /// <summary>Whether the file is deleted and this is its only open handle, so nothing else can ever read it. False if unknown.</summary>
-    bool IsOnlyHere => false;
+    bool IsLastReference => false;
 
     /// <summary>Fills the buffer and returns the number of bytes read, which is smaller only at the end of the file.</summary>
     int Read(Span<byte> buffer, long offset);

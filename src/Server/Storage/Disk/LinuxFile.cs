@@ -27,7 +27,7 @@ internal sealed unsafe class LinuxFile : IDiskFile
         }
     }
 
-    public bool IsOnlyHere => Posix.HasNoName(Descriptor) && Posix.IsOpenOnce(Descriptor);
+    public bool IsLastReference => Posix.HasNoName(Descriptor) && Posix.IsOpenOnce(Descriptor);
 
     private int Descriptor => _descriptor >= 0 ? _descriptor : throw new ObjectDisposedException(Path);
 

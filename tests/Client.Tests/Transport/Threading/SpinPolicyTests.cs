@@ -30,14 +30,14 @@ public sealed class SpinPolicyTests
     public void Only_a_single_pending_read_qualifies_for_spinning()
     {
         var pending = new PendingRequests();
-        Assert.False(pending.IsLoneRead);
+        Assert.False(pending.IsSingleRead);
 
         pending.Add(Requests.Exists("/a", "/a"), TimeSpan.Zero);
-        Assert.True(pending.IsLoneRead);
+        Assert.True(pending.IsSingleRead);
         pending.Add(Requests.Delete("/a", null, "/a"), TimeSpan.Zero);
-        Assert.False(pending.IsLoneRead);
+        Assert.False(pending.IsSingleRead);
         pending.Remove();
-        Assert.False(pending.IsLoneRead);
+        Assert.False(pending.IsSingleRead);
     }
 
     private int PauseAfter(bool inTime)

@@ -80,11 +80,11 @@ internal sealed class CoreScript : IPeerEvents
     {
         while (_held.Count > 0 || Core.History.Persisted != Core.History.Last)
         {
-            DiskCommand[] orders = [.. _held];
+            DiskCommand[] commands = [.. _held];
             _held.Clear();
             bool held = HoldsDisk;
             HoldsDisk = true;
-            foreach (DiskCommand command in orders)
+            foreach (DiskCommand command in commands)
             {
                 RunIteration(core => core.Persisted(core.History.Last));
                 RunIteration(core => Complete(core, command));

@@ -60,19 +60,19 @@ internal sealed class PeerDisk
     public void Submit(ZabOutbox outbox, List<Entry>? snapshot)
     {
         int taken = 0;
-        foreach (DiskCommand order in outbox.Disk)
+        foreach (DiskCommand command in outbox.Disk)
         {
-            SubmitEntries(outbox.Log, ref taken, order.AfterEntries);
+            SubmitEntries(outbox.Log, ref taken, command.AfterEntries);
             List<Entry>? image = null;
-            if (order.Kind == DiskCommandKind.InstallSnapshot)
+            if (command.Kind == DiskCommandKind.InstallSnapshot)
             {
                 image = [.. snapshot!];
-                for (int i = 0; i < order.Entries!.Entries.Count; i++)
-                    image.Add(Entry.Read(order.Entries[i]));
-                Assert.Equal(order.Zxid, image.Count == 0 ? Zxid.Zero : image[^1].Zxid);
+                for (int i = 0; i < command.Entries!.Entries.Count; i++)
+                    image.Add(Entry.Read(command.Entries[i]));
+                Assert.Equal(command.Zxid, image.Count == 0 ? Zxid.Zero : image[^1].Zxid);
             }
 
-            _queue.Enqueue(new Work(order, null, image));
+            _queue.Enqueue(new Work(command, null, image));
         }
 
         SubmitEntries(outbox.Log, ref taken, outbox.Log.Entries.Count);
@@ -92,40 +92,40 @@ internal sealed class PeerDisk
             return;
         }
 
-        DiskCommand order = work.Order;
-        switch (order.Kind)
+        DiskCommand command = work.Command;
+        switch (command.Kind)
         {
             case DiskCommandKind.KeepProposed:
-                Proposed = order.Configuration;
+                Proposed = command.Configuration;
                 break;
             case DiskCommandKind.ForgetProposed:
                 Proposed = null;
                 break;
             case DiskCommandKind.KeepCommitted:
-                Committed = order.Configuration;
+                Committed = command.Configuration;
                 if (Proposed?.Version <= Committed!.Version)
                     Proposed = null;
                 break;
             case DiskCommandKind.SaveEpochs:
-                Assert.True(order.AcceptedEpoch >= AcceptedEpoch && order.CurrentEpoch >= CurrentEpoch && order.CurrentEpoch <= order.AcceptedEpoch);
-                (AcceptedEpoch, CurrentEpoch) = (order.AcceptedEpoch, order.CurrentEpoch);
-                onCompleted(peer => peer.EpochsSaved(order.AcceptedEpoch, order.CurrentEpoch), null);
+                Assert.True(command.AcceptedEpoch >= AcceptedEpoch && command.CurrentEpoch >= CurrentEpoch && command.CurrentEpoch <= command.AcceptedEpoch);
+                (AcceptedEpoch, CurrentEpoch) = (command.AcceptedEpoch, command.CurrentEpoch);
+                onCompleted(peer => peer.EpochsSaved(command.AcceptedEpoch, command.CurrentEpoch), null);
                 break;
             case DiskCommandKind.Truncate:
-                int index = order.Zxid == Zxid.Zero ? -1 : IndexOf(order.Zxid);
-                if (index + 1 < Fence || (index < 0 && order.Zxid != Zxid.Zero))
+                int index = command.Zxid == Zxid.Zero ? -1 : IndexOf(command.Zxid);
+                if (index + 1 < Fence || (index < 0 && command.Zxid != Zxid.Zero))
                 {
                     onCompleted(peer => peer.TruncationFailed(), null);
                     break;
                 }
 
                 Log.RemoveRange(index + 1, Log.Count - index - 1);
-                onCompleted(peer => peer.Truncated(order.Zxid), treeCount > Log.Count ? Log : null);
+                onCompleted(peer => peer.Truncated(command.Zxid), treeCount > Log.Count ? Log : null);
                 break;
             default:
                 Log = work.Image!;
                 Fence = Log.Count;
-                onCompleted(peer => peer.SnapshotInstalled(order.Zxid), Log);
+                onCompleted(peer => peer.SnapshotInstalled(command.Zxid), Log);
                 break;
         }
     }
@@ -177,5 +177,5 @@ internal sealed class PeerDisk
         _queue.Enqueue(new Work(default, entries, null));
     }
 
-    private readonly record struct Work(DiskCommand Order, List<Entry>? Entries, List<Entry>? Image);
+    private readonly record struct Work(DiskCommand Command, List<Entry>? Entries, List<Entry>? Image);
 }

@@ -6,13 +6,13 @@ namespace Coordination.Server.Tests.Consensus;
 
 /// <summary>
 /// A member with a nearly full disk rejoins when it seems to be needed for the quorum. The leader synchronizes it only if it is needed, and
-/// otherwise suspends it again with a <c>Rest</c> packet.
+/// otherwise suspends it again with a <c>SuspendLearner</c> packet.
 /// </summary>
 public sealed class FullDiskScriptTests
 {
     private const string Full = "258 -1";
     private const string HasFreeSpace = "259 -1";
-    private const string Rest = "262 -1";
+    private const string SuspendLearner = "262 -1";
 
     [Theory]
     [InlineData("00010001", true)]
@@ -36,7 +36,7 @@ public sealed class FullDiskScriptTests
         script.Vote(from: 2, leader: 2);
         script.Vote(from: 3, leader: 2);
         ScriptLink link = script.ConnectToLeader();
-        link.Receive("LeaderInfo 0x500000000 00010001", Rest);
+        link.Receive("LeaderInfo 0x500000000 00010001", SuspendLearner);
         Assert.True(script.Core.Status.IsSuspendedForDisk);
         Assert.True(link.IsClosed);
         Assert.Equal((PeerState.Following, 2L, 5L), (script.Core.Election.State, script.Core.Election.Current.Leader, script.Core.Election.Current.PeerEpoch));
@@ -52,7 +52,7 @@ public sealed class FullDiskScriptTests
         ScriptLink again = script.AcceptLearner(isCoordination: true, sid: 1, accepted: 1);
         again.TakeSent();
         again.Receive(Full, "AckEpoch 0x0 FFFFFFFF");
-        Assert.Equal([Rest], again.TakeSent());
+        Assert.Equal([SuspendLearner], again.TakeSent());
         Assert.True(again.IsClosed);
 
         // Now the quorum needs this follower, so the leader synchronizes it despite its full disk.
@@ -79,7 +79,7 @@ public sealed class FullDiskScriptTests
         Assert.Empty(links[0].TakeSent());
         links[2].Receive("Ack 0x200000000");
         Assert.True(script.Core.MayPropose);
-        Assert.Equal([Rest], links[0].TakeSent());
+        Assert.Equal([SuspendLearner], links[0].TakeSent());
     }
 
     [Fact]

@@ -357,7 +357,7 @@ public sealed class ObserverMasterScriptTests
 
         // Losing a master after it has served is not a failure. Unreachable servers are skipped.
         long? served = choice.Next(configuration, leader: 2, All);
-        choice.MoveOn();
+        choice.RotateMaster();
         Assert.NotEqual(served, choice.Next(configuration, leader: 2, All));
         Assert.Equal(4, choice.Next(configuration, leader: 2, static sid => sid == 4));
         Assert.Null(choice.Next(configuration, leader: 2, static _ => false));

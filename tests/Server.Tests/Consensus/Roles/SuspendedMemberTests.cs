@@ -18,7 +18,7 @@ public sealed class SuspendedMemberTests
         ScriptLink link = _script.ConnectToLeader();
         link.Receive("LeaderInfo 0x100000000 00010001", "Diff 0x0", "NewLeader 0x100000000", "UpToDate -1");
         _script.RunIteration(static core => core.SetDiskFull(true));
-        link.Receive($"{(int)ExtensionPackets.Rest} -1");
+        link.Receive($"{(int)ExtensionPackets.SuspendLearner} -1");
         Assert.True(_script.Core.Status.IsSuspendedForDisk);
         _script.Network.Clear();
     }

@@ -10,14 +10,14 @@ namespace Coordination.Server.Tests.Network;
 public sealed class LingeringCloseTests : IDisposable
 {
     private readonly PollingThread _thread = new(new MonotonicClock(TimeProvider.System));
-    private readonly LingeringClose _parting;
+    private readonly LingeringClose _lingeringClose;
     private readonly Socket _listener = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
     private readonly Socket _client = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp) { ReceiveTimeout = (int)Hang.Limit.TotalMilliseconds };
 
     public LingeringCloseTests()
     {
-        _parting = new LingeringClose(_thread, timeout: 2 * (int)Hang.Limit.TotalMilliseconds);
-        _thread.Attach((_, key) => _parting.Ready(key), static _ => { });
+        _lingeringClose = new LingeringClose(_thread, timeout: 2 * (int)Hang.Limit.TotalMilliseconds);
+        _thread.Attach((_, key) => _lingeringClose.Ready(key), static _ => { });
         _thread.Start(static () => false, static () => { });
         _listener.Bind(new IPEndPoint(IPAddress.Loopback, 0));
         _listener.Listen();
@@ -64,7 +64,7 @@ public sealed class LingeringCloseTests : IDisposable
     {
         TaskCompletionSource released = new(TaskCreationOptions.RunContinuationsAsynchronously);
         Part(descriptor => new PolledConnection(
-            descriptor, new IPEndPoint(IPAddress.Loopback, 0), events: null!, _parting, static _ => { }, () => released.TrySetResult()).Close());
+            descriptor, new IPEndPoint(IPAddress.Loopback, 0), events: null!, _lingeringClose, static _ => { }, () => released.TrySetResult()).Close());
         byte[] response = new byte[16];
         Assert.Equal(3, _client.Receive(response));
         Assert.Equal(0, _client.Receive(response));
@@ -76,7 +76,7 @@ public sealed class LingeringCloseTests : IDisposable
         await released.Task.WaitAsync(Hang.Limit, TestContext.Current.CancellationToken);
     }
 
-    private void Part() => Part(descriptor => _parting.Begin(descriptor, static () => { }));
+    private void Part() => Part(descriptor => _lingeringClose.Begin(descriptor, static () => { }));
 
     private void Part(Action<int> part)
     {
@@ -94,7 +94,7 @@ public sealed class LingeringCloseTests : IDisposable
     private Task End(bool waitsForPeer)
     {
         TaskCompletionSource ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
-        _thread.Run(() => _parting.End(waitsForPeer, () => ended.TrySetResult()));
+        _thread.Run(() => _lingeringClose.End(waitsForPeer, () => ended.TrySetResult()));
         return ended.Task;
     }
 }

@@ -35,7 +35,7 @@ public sealed class ResumeRetryTests
         Assert.Equal(0, back.Waiting);
 
         // The first pending entry is now durable on two of three members, and the later entries on only one.
-        leader.Server.Orders.CompleteOldest();
+        leader.Server.DiskJobs.CompleteOldest();
         cluster.Drain();
         Assert.Equal(1, back.Waiting);
         Assert.Equal(old.SessionId, back.ReadConnectResponse().SessionId);
@@ -85,7 +85,7 @@ public sealed class ResumeRetryTests
         cluster.Drain();
 
         // Only the first of the three attempts is committed.
-        leader.Server.Orders.CompleteOldest();
+        leader.Server.DiskJobs.CompleteOldest();
         cluster.Drain();
         Assert.Equal(0, back.Waiting);
 

@@ -31,8 +31,8 @@ internal sealed class ScriptedMember : IClientHost
 
     public bool IsDiskHeld
     {
-        get => Server.Orders.IsHeld;
-        set => Server.Orders.IsHeld = value;
+        get => Server.DiskJobs.IsHeld;
+        set => Server.DiskJobs.IsHeld = value;
     }
 
     public Zxid LastDurable => Server.Shadow.Durable;

@@ -134,7 +134,7 @@ public sealed class IterationOutputTests
     {
         const int Data = 9_000;
         const int Asked = 6;
-        using TrafficDriver server = new(new TrafficLimits(), Options with { MaxPileBytes = 4 * 70 * Data });
+        using TrafficDriver server = new(new TrafficLimits(), Options with { MaxQueuedOutputBytes = 4 * 70 * Data });
         ScriptedConnection client = server.Connect();
         MultiRequest reads = new([.. Enumerable.Repeat(new MultiOperation(OpCode.GetData, "/large"), 70)]);
         server.AutoPersist = false;

@@ -29,7 +29,7 @@ internal sealed class LoopDriver : IDisposable
         _storage = StorageEngine.Open(PhysicalDisk.Instance, files);
         MonotonicClock clock = new(Time);
         Replica replica = new(new ReplicaOptions { SessionIdSeedMilliseconds = 1 }, new RecoveredState());
-        SnapshotPipeline.WriteFirst(replica, _storage);
+        SnapshotPipeline.WriteInitialSnapshot(replica, _storage);
         Loop = new ReplicaLoop(replica, new ReplicaLoopDependencies
         {
             Limits = Limits,

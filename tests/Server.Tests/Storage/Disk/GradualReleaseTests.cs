@@ -33,12 +33,12 @@ public sealed class GradualReleaseTests : IDisposable
         LinuxOnly.Require();
         string path = Write("log.1", 10);
         using IDiskFile file = _disk.Open(path, DiskOpenMode.ReadWrite);
-        Assert.False(file.IsOnlyHere);
+        Assert.False(file.IsLastReference);
         IDiskFile other = _disk.Open(path, DiskOpenMode.Read);
         _disk.Delete(path);
-        Assert.False(file.IsOnlyHere);
+        Assert.False(file.IsLastReference);
         other.Dispose();
-        Assert.True(file.IsOnlyHere);
+        Assert.True(file.IsLastReference);
     }
 
     private string Write(string name, int length)

@@ -90,9 +90,9 @@ internal sealed class Installation : IAsyncDisposable
 
     public async Task<Pod> EndOfAsync(string prefix)
     {
-        bool IsIt(Pod pod) => pod.Spec.Name().StartsWith(prefix, StringComparison.Ordinal) && pod.HasEnded;
-        await UntilAsync(() => Kubelet.Pods.Any(IsIt), $"{prefix} ends");
-        return Kubelet.Pods.First(IsIt);
+        bool IsEndedMatch(Pod pod) => pod.Spec.Name().StartsWith(prefix, StringComparison.Ordinal) && pod.HasEnded;
+        await UntilAsync(() => Kubelet.Pods.Any(IsEndedMatch), $"{prefix} ends");
+        return Kubelet.Pods.First(IsEndedMatch);
     }
 
     /// <summary>

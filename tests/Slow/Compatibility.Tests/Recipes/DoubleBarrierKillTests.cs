@@ -71,11 +71,11 @@ public sealed class DoubleBarrierKillTests
     [InlineData(Peer.Kazoo, false)]
     [InlineData(Peer.Kazoo, true)]
     [InlineData(Peer.Curator, false)]
-    public async Task Double_barrier_counts_and_waits_for_a_briefly_paused_participant(Peer stands, bool apache)
+    public async Task Double_barrier_counts_and_waits_for_a_briefly_paused_participant(Peer pausedPeer, bool apache)
     {
-        await using MixedRecipeFixture fixture = await MixedRecipeFixture.SetAsync(apache, Languages.Single(language => language != stands));
+        await using MixedRecipeFixture fixture = await MixedRecipeFixture.SetAsync(apache, Languages.Single(language => language != pausedPeer));
         await using FaultProxy proxy = fixture.StartProxy();
-        (RecipePeer other, RecipePeer still) = (fixture[0], await fixture.AddAsync(stands, proxy));
+        (RecipePeer other, RecipePeer still) = (fixture[0], await fixture.AddAsync(pausedPeer, proxy));
 
         // This participant must finish counting before the others arrive. If it counted three, it would create the "ready" znode after its
         // pause. kazoo deletes that znode when it starts to leave, and would then wait for it forever.

@@ -18,7 +18,7 @@ public sealed class SocketTests
     public async Task Clients_that_send_garbage_leak_no_resources_and_do_not_block_a_healthy_client()
     {
         int seed = TestSeed.Value;
-        await using CoordinationProcess server = await ServerVitals.StartAsync(tickTime: 1000, Cancellation);
+        await using CoordinationProcess server = await ServerResourceUsage.StartAsync(tickTime: 1000, Cancellation);
         using RawClient healthy = await RawClient.ConnectAsync(new IPEndPoint(IPAddress.Loopback, server.Port), 30_000);
         await healthy.CallAsync(OpCode.Create, new CreateRequest("/healthy", [1], Acl.Open, CreateMode.Persistent));
         TimeSpan alone = (await MeasureAsync(healthy, TimeSpan.FromSeconds(1))).Longest;

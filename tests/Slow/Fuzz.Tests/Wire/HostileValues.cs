@@ -61,7 +61,7 @@ internal static class HostileValues
     private static readonly byte[][] Counts = [.. new[] { 0, 1, -1, -2, 2, 3, 1000, 65_536, 0x0fffffff, 0x10000000, int.MaxValue, int.MinValue }.Select(Encode)];
 
     /// <summary>Length prefixes that are negative or exceed the available data.</summary>
-    private static readonly byte[][] Lies =
+    private static readonly byte[][] InvalidLengths =
     [
         .. new[] { int.MaxValue, int.MinValue, -2, 0x7fffff, 0x100000, 0x200000, 0xffff }.Select(static length => (byte[])[.. Encode(length), 1, 2, 3]),
     ];
@@ -79,13 +79,13 @@ internal static class HostileValues
         TokenKind.Text => random.Next(400) switch
         {
             0 => Any(LongTexts, random),
-            < 40 => Any(Lies, random),
+            < 40 => Any(InvalidLengths, random),
             _ => Any(Texts, random),
         },
         TokenKind.Bytes => random.Next(400) switch
         {
             0 => Any(LongBuffers, random),
-            < 40 => Any(Lies, random),
+            < 40 => Any(InvalidLengths, random),
             _ => Any(Buffers, random),
         },
         _ => Any(Integers, random),

@@ -1,5 +1,5 @@
 using System.Globalization;
-using Coordination.Proof.Tests.Evidence;
+using Coordination.Proof.Tests.Recording;
 using Coordination.Proof.Worker;
 using Coordination.Testing;
 

@@ -1,4 +1,4 @@
-using Coordination.Proof.Tests.Evidence;
+using Coordination.Proof.Tests.Recording;
 using Coordination.Proof.Worker;
 using Coordination.Testing;
 
@@ -22,10 +22,10 @@ internal sealed class WorkerProcess : IAsyncDisposable
     }
 
     /// <summary>
-    /// Pauses the process (SIGSTOP) until <paramref name="stand"/> completes. If <paramref name="worthwhile"/> returns false, the process
+    /// Pauses the process (SIGSTOP) until <paramref name="whilePaused"/> completes. If <paramref name="worthwhile"/> returns false, the process
     /// was paused at the wrong point, so it resumes immediately and the result is null.
     /// </summary>
-    public async Task<ProcessPause?> PauseAsync(Func<Task> stand, Func<bool> worthwhile, CancellationToken cancellationToken)
+    public async Task<ProcessPause?> PauseAsync(Func<Task> whilePaused, Func<bool> worthwhile, CancellationToken cancellationToken)
     {
         Process.Signal(PosixSignalNumber.Stop);
         try
@@ -39,7 +39,7 @@ internal sealed class WorkerProcess : IAsyncDisposable
             if (!worthwhile())
                 return null;
 
-            await stand();
+            await whilePaused();
             return new ProcessPause(Process.Id, stopped, BootClock.Now);
         }
         finally

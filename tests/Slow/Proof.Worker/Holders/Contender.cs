@@ -1,5 +1,5 @@
 using Coordination.Client;
-using Coordination.Proof.Worker.Evidence;
+using Coordination.Proof.Worker.Recording;
 using Coordination.Recipes;
 
 namespace Coordination.Proof.Worker.Holders;

@@ -1,5 +1,5 @@
 using Coordination.Client;
-using Coordination.Proof.Worker.Evidence;
+using Coordination.Proof.Worker.Recording;
 
 namespace Coordination.Proof.Worker.Holders;
 

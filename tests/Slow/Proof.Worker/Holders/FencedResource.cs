@@ -1,7 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Text.Json;
-using Coordination.Proof.Worker.Evidence;
+using Coordination.Proof.Worker.Recording;
 using Coordination.Protocol;
 using Coordination.Testing;
 

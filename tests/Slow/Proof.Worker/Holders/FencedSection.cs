@@ -1,6 +1,6 @@
 using System.Text;
 using Coordination.Client;
-using Coordination.Proof.Worker.Evidence;
+using Coordination.Proof.Worker.Recording;
 using Coordination.Recipes;
 
 namespace Coordination.Proof.Worker.Holders;

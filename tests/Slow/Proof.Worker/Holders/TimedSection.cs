@@ -1,4 +1,4 @@
-using Coordination.Proof.Worker.Evidence;
+using Coordination.Proof.Worker.Recording;
 using Coordination.Recipes;
 
 namespace Coordination.Proof.Worker.Holders;

@@ -10,7 +10,7 @@ public sealed class CheckerTests
 
     private static readonly int Histories = TestScale.Of(100, 500, 500);
 
-    public static TheoryData<string> Lies => [.. Planted.Keys];
+    public static TheoryData<string> PlantedViolations => [.. Planted.Keys];
 
     private static Dictionary<string, Func<List<HistoryOperation>, Random, bool>> Planted { get; } = new(StringComparer.Ordinal)
     {
@@ -33,7 +33,7 @@ public sealed class CheckerTests
     }
 
     [Theory]
-    [MemberData(nameof(Lies))]
+    [MemberData(nameof(PlantedViolations))]
     public void Both_checkers_detect_a_planted_anomaly(string lie)
     {
         int planted = 0;

@@ -50,10 +50,10 @@ public sealed class LaggingMemberTests(ITestOutputHelper output) : IDisposable
         int before = _log.ToString().Length;
         await ensemble.RestartAsync(follower.Id);
         await ensemble.WaitForMemberAsync(follower.Id).AsTask().WaitAsync(Hang.Limit, TestContext.Current.CancellationToken);
-        string said = _log.ToString()[before..];
-        int asked = said.IndexOf("AskFiles from", StringComparison.Ordinal);
+        string logged = _log.ToString()[before..];
+        int asked = logged.IndexOf("AskFiles from", StringComparison.Ordinal);
         Assert.True(asked >= 0, "The missed transactions were still in memory.");
-        Assert.Contains(way, said[asked..], StringComparison.Ordinal);
+        Assert.Contains(way, logged[asked..], StringComparison.Ordinal);
 
         using RawClient reader = await RawClient.ConnectAsync(IPEndPoint.Parse(follower.ConnectionString), 30_000);
         await reader.CallAsync(OpCode.Sync, new SyncRequest("/"));

@@ -15,7 +15,7 @@ public sealed class ProcedureTests
     public void An_operator_procedure_succeeds_in_every_order_of_member_startup(string name)
     {
         Scenario scenario = Array.Find(ProcedureScenarios.All, scenario => scenario.Name == name)!;
-        for (ulong seed = 1; seed <= 2 * Operator.Orders; seed++)
+        for (ulong seed = 1; seed <= 2 * Operator.StartOrderCount; seed++)
         {
             RunResult result = scenario.Run(seed);
             Assert.True(result.Failure is null, $"Seed {seed}: {result.Failure}");

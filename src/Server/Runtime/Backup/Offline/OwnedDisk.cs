@@ -27,10 +27,10 @@ internal sealed class OwnedDisk(IDisk disk, uint user, uint group) : IDisk
     }
 
     public IDiskFile Open(string path, DiskOpenMode mode) =>
-        mode == DiskOpenMode.Create ? Give(path, disk.Open(path, mode)) : disk.Open(path, mode);
+        mode == DiskOpenMode.Create ? WithOwner(path, disk.Open(path, mode)) : disk.Open(path, mode);
 
     public IDisposable? TryLock(string path, string holder) =>
-        disk.Exists(path) ? disk.TryLock(path, holder) : disk.TryLock(path, holder) is { } taken ? Give(path, taken) : null;
+        disk.Exists(path) ? disk.TryLock(path, holder) : disk.TryLock(path, holder) is { } taken ? WithOwner(path, taken) : null;
 
     public void CreateDirectory(string path)
     {
@@ -39,7 +39,7 @@ internal sealed class OwnedDisk(IDisk disk, uint user, uint group) : IDisk
 
         CreateDirectory(Path.GetDirectoryName(path)!);
         disk.CreateDirectory(path);
-        if (!TryGive(path))
+        if (!TrySetOwner(path))
         {
             Directory.Delete(path);
             throw RejectionError(path);
@@ -60,10 +60,10 @@ internal sealed class OwnedDisk(IDisk disk, uint user, uint group) : IDisk
 
     public PathAnchor? Anchor(string path) => disk.Anchor(path);
 
-    private T Give<T>(string path, T open)
+    private T WithOwner<T>(string path, T open)
         where T : IDisposable
     {
-        if (TryGive(path))
+        if (TrySetOwner(path))
             return open;
 
         open.Dispose();
@@ -71,7 +71,7 @@ internal sealed class OwnedDisk(IDisk disk, uint user, uint group) : IDisk
         throw RejectionError(path);
     }
 
-    private bool TryGive(string path) => Posix.OwnerOf(path)?.User == user || Posix.ChangeOwner(path, user, group) == 0;
+    private bool TrySetOwner(string path) => Posix.OwnerOf(path)?.User == user || Posix.ChangeOwner(path, user, group) == 0;
 
     private DataDirectoryException RejectionError(string path) =>
         new($"Cannot give '{path}' to user {user}, who owns the data directory. The server could not open it. Run the command as that user.");

@@ -28,7 +28,7 @@ public sealed class EveryAwaitTests
     public Task A_recipe_continues_with_a_new_session_after_an_expiry_at_any_call(string recipe) =>
         AtEveryCallAsync(recipe, static (context, client, _, _, _) =>
         {
-            context.Bury(client.Session.Id);
+            context.MarkExpiring(client.Session.Id);
             client.ExpireSession();
         });
 

@@ -32,7 +32,7 @@ public sealed class EveryCutTests
         trial.Fault = Task.Run(async () =>
         {
             long session = trial.ScenarioContext.Client.Session.Id;
-            trial.ScenarioContext.Bury(session);
+            trial.ScenarioContext.MarkExpiring(session);
             await server.ExpireSessionAsync(session);
             trial.Proxy.Heal();
         });

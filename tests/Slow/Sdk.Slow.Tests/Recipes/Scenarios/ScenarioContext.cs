@@ -23,7 +23,7 @@ internal sealed class ScenarioContext(ICoordinationClient client, ICoordinationC
     /// <summary>
     /// Marks a session that the test is about to expire. Its locks no longer count as held, although its client notices only later.
     /// </summary>
-    public void Bury(long session) => _ended[session] = true;
+    public void MarkExpiring(long session) => _ended[session] = true;
 
     /// <summary>Records that the client under test works on a resource, until the result is disposed or the lock is lost.</summary>
     public IDisposable Work(string thing, CancellationToken lost)

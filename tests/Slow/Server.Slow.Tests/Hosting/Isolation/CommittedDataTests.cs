@@ -79,7 +79,7 @@ public sealed class CommittedDataTests
         await keeper.KillAsync();
         keeper.Start();
         await run.ErrorAsync(CommittedDataMissing, keeper);
-        await run.StayOutAsync(keeper);
+        await run.AssertNotServingAsync(keeper);
         await run.WriteAsync(await run.ServeAsync(others), "meanwhile", 20);
         await run.HaveAllWritesAsync(others);
         MemberFiles.AssertInPlace(history);

@@ -52,7 +52,7 @@ public sealed class DamagedMemberTests
             await victim.KillAsync();
             victim.Start();
             await run.ErrorAsync(Damaged, victim);
-            await run.StayOutAsync(victim, lagging);
+            await run.AssertNotServingAsync(victim, lagging);
 
             // A truncated log may only mean that its disk is not mounted yet, so each start checks it again.
             Assert.Equal(damage != Damage.TruncatedLog, files.NeedsResync);
@@ -83,7 +83,7 @@ public sealed class DamagedMemberTests
         run.Ensemble.StartAll();
         await run.ErrorAsync(Damaged, first);
         await run.ErrorAsync(Damaged, second);
-        await run.StayOutAsync(run.All);
+        await run.AssertNotServingAsync(run.All);
         MemberFiles.AssertInPlace(damaged);
 
         await first.KillAsync();
@@ -107,7 +107,7 @@ public sealed class DamagedMemberTests
 
         victim.Start();
         await run.ErrorAsync(QuarantineFull, victim);
-        await run.StayOutAsync(victim);
+        await run.AssertNotServingAsync(victim);
         await run.WriteAsync(leader, "c", 20);
         MemberFiles.AssertQuarantined(first);
         MemberFiles.AssertInPlace(second);

@@ -52,7 +52,7 @@ public sealed class DivergedMemberTests
         diverged.Start();
         lagging.Start();
         await run.ErrorAsync(Damaged, diverged);
-        await run.StayOutAsync(diverged, lagging);
+        await run.AssertNotServingAsync(diverged, lagging);
         Assert.False(laggingFiles.NeedsResync, run.Ensemble.ToString());
         MemberFiles.AssertInPlace(wrong);
         MemberFiles.AssertInPlace(right);

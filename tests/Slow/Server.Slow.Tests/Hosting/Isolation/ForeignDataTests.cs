@@ -47,7 +47,7 @@ public sealed class ForeignDataTests
         MemberProcess remaining = healthy.Single(member => member != leader);
         await leader.KillAsync();
         await run.WaitAsync(async () => await remaining.ModeAsync(Cancellation) is null, "a member serves without a quorum");
-        await run.StayOutAsync(outsider, remaining);
+        await run.AssertNotServingAsync(outsider, remaining);
         await run.WriteAsync(await run.ServeAsync(healthy), "third", 20);
 
         // After a restart, the healthy members know only what is on their disks.

@@ -125,7 +125,7 @@ internal sealed class IsolationRun : IAsyncDisposable
         member.Process.Output.Contains($"Coordination.Server[{eventId}]", StringComparison.Ordinal);
 
     /// <summary>Asserts that the members keep running but serve no clients for the <see cref="Observation"/> period.</summary>
-    public async Task StayOutAsync(params MemberProcess[] members)
+    public async Task AssertNotServingAsync(params MemberProcess[] members)
     {
         long start = Stopwatch.GetTimestamp();
         do

@@ -43,7 +43,7 @@ public sealed class RepairProcedureTests
         await rejected.KillAsync();
         rejected.Start();
         lagging.Start();
-        await run.StayOutAsync(rejected, lagging);
+        await run.AssertNotServingAsync(rejected, lagging);
         await run.ServeAsync(run.All);
 
         await run.HaveAllWritesAsync(run.All);
@@ -70,7 +70,7 @@ public sealed class RepairProcedureTests
         wrong.Start();
         right.Start();
         Assert.Contains("digest", await run.ErrorAsync(Damaged, wrong), StringComparison.Ordinal);
-        await run.StayOutAsync(wrong, right);
+        await run.AssertNotServingAsync(wrong, right);
 
         Assert.Same(right, await run.ServeAsync(run.All));
         await run.HaveAllWritesAsync(run.All);
@@ -134,7 +134,7 @@ public sealed class RepairProcedureTests
         second.Start();
         await run.WarningAsync(HistoryElsewhere, second);
         await keeper.KillAsync();
-        await run.StayOutAsync(first, second);
+        await run.AssertNotServingAsync(first, second);
         new MemberFiles(keeper).AcceptDataLoss();
 
         Assert.Same(keeper, await run.ServeAsync(run.All));
@@ -158,7 +158,7 @@ public sealed class RepairProcedureTests
 
         // Read-only mode would begin after two seconds.
         for (int i = 0; i < 3; i++)
-            await run.StayOutAsync(keeper);
+            await run.AssertNotServingAsync(keeper);
 
         await EraseOthersAsync();
         await run.ServeAsync(keeper, first);

@@ -1,0 +1,17 @@
+global using static ExampleContext;
+
+static class ExampleContext
+{
+    public static int from => 1;
+    public static int to => 2;
+    public static Task PayAsync(int order, CancellationToken cancellationToken) => Task.CompletedTask;
+    public static Task<int> SendInvoicesAsync(CancellationToken cancellationToken) => Task.FromResult(0);
+    public static Task MigrateDatabaseAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+    public static Task ImportCatalogAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+    public static Task AppendAsync(long token, CancellationToken cancellationToken) => Task.CompletedTask;
+    public static Task RenderAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+    public static Task RebuildIndexAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+    public static Task ReplaceAsync(long token, CancellationToken cancellationToken) => Task.CompletedTask;
+    public static Task PublishAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+    public static Task TransferAsync(long first, long second, CancellationToken cancellationToken) => Task.CompletedTask;
+}

@@ -1,0 +1,17 @@
+global using static ExampleContext;
+
+static class ExampleContext
+{
+    public static void Show(Price price)
+    {
+    }
+}
+
+sealed record Price(string Currency, decimal Amount);
+
+// Stands in for the output of the System.Text.Json source generator.
+sealed class ShopJson
+{
+    public static ShopJson Default => new();
+    public JsonTypeInfo<Price> Price => null!;
+}

@@ -1,0 +1,111 @@
+using System.Text;
+
+namespace Coordination.Compatibility.Tests.Differential.Scripts;
+
+/// <summary>A sequence of steps by several clients. Each step completes on both servers before the next begins.</summary>
+internal sealed record Script(ScriptKind ScriptKind, IReadOnlyList<ScriptStep> Steps)
+{
+    /// <summary>The number of clients in a script.</summary>
+    public const int Sessions = 4;
+
+    public int Operations => Steps.Sum(static step => step is Pipeline pipeline ? pipeline.Requests.Count : 1);
+
+    /// <summary>Returns candidates for shrinking: first with steps removed, then with requests removed from a step.</summary>
+    public IEnumerable<Script> Smaller()
+    {
+        foreach (IReadOnlyList<ScriptStep> fewer in Without(Steps))
+            yield return this with { Steps = fewer };
+        for (int i = 0; i < Steps.Count; i++)
+        {
+            if (Steps[i] is not Pipeline pipeline)
+                continue;
+            foreach (IReadOnlyList<ScriptRequest> fewer in Without(pipeline.Requests).Where(static list => list.Count > 0))
+                yield return this with { Steps = [.. Steps.Take(i), pipeline with { Requests = fewer }, .. Steps.Skip(i + 1)] };
+        }
+    }
+
+    /// <inheritdoc/>
+    public override string ToString()
+    {
+        var text = new StringBuilder();
+        text.AppendLine().AppendLine($"world {ScriptKind}");
+        foreach (ScriptStep step in Steps)
+            text.AppendLine($"  {step}");
+        return text.ToString();
+    }
+
+    /// <summary>Returns the list with each half removed, then each quarter, and so on down to single elements.</summary>
+    private static IEnumerable<IReadOnlyList<T>> Without<T>(IReadOnlyList<T> list)
+    {
+        for (int size = (list.Count + 1) / 2; size > 0; size /= 2)
+        {
+            for (int from = 0; from < list.Count; from += size)
+                yield return [.. list.Take(from), .. list.Skip(from + size)];
+        }
+    }
+}
+
+/// <summary>
+/// The feature set that a script uses. The sets are tested separately, because in some combinations the two servers' states diverge, not
+/// just their responses.
+/// </summary>
+internal enum ScriptKind
+{
+    /// <summary>Watches of all modes, on znodes that every client may read.</summary>
+    Watching,
+
+    /// <summary>ACLs of all kinds, and no watches.</summary>
+    Guarded,
+
+    /// <summary>Quotas, with one write at a time, because Apache checks a quota only against the writes already applied.</summary>
+    Limited,
+}
+
+/// <summary>One step of the client whose index is <paramref name="Session"/>.</summary>
+internal abstract record ScriptStep(int Session);
+
+/// <summary>Sends requests in one write, and then reads all their replies.</summary>
+internal sealed record Pipeline(int Session, IReadOnlyList<ScriptRequest> Requests) : ScriptStep(Session)
+{
+    /// <summary>Whether the server may close the connection afterwards.</summary>
+    public bool MayEndConnection => Requests[^1].MayEndConnection;
+
+    /// <inheritdoc/>
+    public override string ToString() => $"{Session}: {string.Join("\n     ", Requests)}";
+}
+
+internal sealed record Handshake(int Session, HandshakeKind Kind) : ScriptStep(Session)
+{
+    /// <inheritdoc/>
+    public override string ToString() => $"{Session}: {Kind}";
+}
+
+internal enum HandshakeKind
+{
+    /// <summary>Closes the connection, and resumes the session on a new one.</summary>
+    Return,
+
+    /// <summary>Resumes the session while its old connection is still open.</summary>
+    Takeover,
+
+    /// <summary>Like <see cref="Return"/>, from an old client that omits the read-only field.</summary>
+    ReturnOfOldClient,
+
+    /// <summary>Tries to resume the session with a wrong password.</summary>
+    WrongPassword,
+
+    /// <summary>Tries to resume a session that never existed.</summary>
+    UnknownSession,
+
+    /// <summary>Claims to have seen a zxid that the server has not reached.</summary>
+    FromTheFuture,
+
+    /// <summary>A new session with a timeout that is too short, closed at once.</summary>
+    ShortTimeout,
+
+    /// <summary>A new session with a timeout that is too long, by an old client, closed at once.</summary>
+    LongTimeout,
+
+    /// <summary>A truncated handshake.</summary>
+    CutShort,
+}

@@ -1,0 +1,19 @@
+namespace Coordination.Compatibility.Tests.FourLetter;
+
+/// <summary>The commands that reset statistics. They need their own servers, because they change the output of later commands.</summary>
+public sealed class ResetCommandTests(CommandServers servers) : IClassFixture<CommandServers>
+{
+    [Fact]
+    public async Task Both_servers_report_the_same_statistics_after_a_reset()
+    {
+        foreach (string word in (string[])["crst", "srst"])
+            Assert.Equal(await servers.Apache.SendMaskedAsync(word), await servers.Coordination.SendMaskedAsync(word));
+        Assert.Equal(
+            FourLetterWordsTests.Sorted(FourLetterWordsTests.Uncounted(await servers.Apache.SendMaskedAsync("stat"))),
+            FourLetterWordsTests.Sorted(FourLetterWordsTests.Uncounted(await servers.Coordination.SendMaskedAsync("stat"))));
+        Assert.Equal(
+            FourLetterWordsTests.Sorted(await servers.Apache.SendMaskedAsync("cons")),
+            FourLetterWordsTests.Sorted(await servers.Coordination.SendMaskedAsync("cons")));
+        Assert.Contains("lop=NA,", await servers.Coordination.SendMaskedAsync("cons"), StringComparison.Ordinal);
+    }
+}

@@ -1,0 +1,75 @@
+using System.Text.Json;
+
+namespace Coordination.Proof.Worker.Recording;
+
+/// <summary>The kinds of event that a worker reports.</summary>
+internal enum WorkerEventKind
+{
+    /// <summary>The first event of a process's connection.</summary>
+    Hello,
+
+    /// <summary>The instant after a lock was acquired, before the first operation under it.</summary>
+    Enter,
+
+    /// <summary>The instant after the last operation under the lock, before the lock is released.</summary>
+    Leave,
+
+    /// <summary>The handle's lost token fired.</summary>
+    Lost,
+
+    /// <summary>A holder checked its handle after a delay, or found it lost.</summary>
+    Look,
+
+    /// <summary>The guarded resource accepted an operation.</summary>
+    Accepted,
+
+    /// <summary>The guarded resource rejected an operation.</summary>
+    Refused,
+
+    /// <summary>An acquisition failed, which is expected while servers are being killed.</summary>
+    Failed,
+
+    /// <summary>The process exited. The recorder creates this event when the process's connection closes.</summary>
+    Gone,
+}
+
+/// <summary>The result of a holder's check of its lock handle.</summary>
+/// <param name="Before">The instant before the check.</param>
+/// <param name="SafeFor">The handle's remaining safe time.</param>
+/// <param name="TokenFired">Whether its lost token had fired.</param>
+/// <param name="Confirmed">The result of the <c>ConfirmAsync</c> call that followed.</param>
+/// <param name="GuardedWriteDone">Whether the guarded transaction that followed was committed.</param>
+internal sealed record HoldCheck(TimeSpan Before, TimeSpan SafeFor, bool TokenFired, bool Confirmed, bool GuardedWriteDone);
+
+/// <summary>One reported event. All instants come from <see cref="BootClock"/>.</summary>
+internal sealed record WorkerEvent
+{
+    public required WorkerEventKind Kind { get; init; }
+
+    public required TimeSpan At { get; init; }
+
+    /// <summary>The ID of the reporting process. The guarded resource uses its own process ID.</summary>
+    public int Process { get; init; }
+
+    /// <summary>Identifies one execution of the critical section across all processes.</summary>
+    public string Section { get; init; } = "";
+
+    /// <summary>The contender's number within its process.</summary>
+    public int Contender { get; init; }
+
+    public long FencingToken { get; init; }
+
+    public HoldCheck? Look { get; init; }
+
+    /// <summary>For the resource's events: the highest fencing token seen before this operation.</summary>
+    public long HighestToken { get; init; }
+
+    /// <summary>For a rejection: whether the holder's session still existed on the server immediately afterwards.</summary>
+    public bool SessionAlive { get; init; }
+
+    public string Text { get; init; } = "";
+
+    public string ToLine() => JsonSerializer.Serialize(this);
+
+    public static WorkerEvent FromLine(string line) => JsonSerializer.Deserialize<WorkerEvent>(line)!;
+}
