@@ -78,8 +78,8 @@ public sealed class BlockingAnalyzer : DiagnosticAnalyzer
         variable.InitialValue() is { } value && UnwrapTask(value) is IInvocationOperation call ? call.TargetMethod : null;
 
     /// <summary>
-    /// Whether every use of a task variable blocks on it. If the task is also awaited or checked, it may be complete before its result is
-    /// read.
+    /// Whether every use of a task variable is a blocking one. If the code also awaits or inspects the task, the task may be complete by
+    /// the time its result is read.
     /// </summary>
     private static bool IsOnlyBlockedOn(ILocalReferenceOperation variable)
     {

@@ -9,13 +9,11 @@ namespace Coordination.Analyzers;
 /// </summary>
 internal static class HandleOwners
 {
-    /// <summary>Whether a handle is released when the object that it was acquired from is disposed.</summary>
-    /// <param name="call">The call that returned the handle.</param>
-    /// <param name="member">The member that contains the call.</param>
-    /// <returns>True if that object is disposed somewhere, or escapes to code that may dispose it.</returns>
+    /// <summary>Whether the handle that a call returns is released implicitly, by disposing the call's receiver.</summary>
+    /// <returns>True if the receiver is disposed somewhere, or escapes to code that may dispose it.</returns>
     public static bool ReleasesHandle(IInvocationOperation call, ISymbol member)
     {
-        // A handle obtained from another handle, such as a read lock downgraded from a write lock, is meant to outlive it.
+        // A handle obtained from another handle is meant to outlive that handle. An example is a read lock downgraded from a write lock.
         if (call.Instance is not { Type: { } type } owner || Library.IsHold(type) || !type.AllInterfaces.Any(static one => one.Name == "IAsyncDisposable"))
             return false;
 

@@ -68,7 +68,7 @@ public sealed class HoldAnalyzer : DiagnosticAnalyzer
             endsBySelf = true;
         }
 
-        // A task in a variable is not the handle. Awaiting the task produces the handle, in another variable.
+        // A variable that stores the task is not checked, because the handle itself ends up in another variable after the await.
         return !Library.IsTask(local.Type) && new LostTokenCheck(call, local, uses, endsBySelf).IsMissing() ? Rules.WatchHolds : null;
     }
 

@@ -7,7 +7,6 @@ internal static class Library
 {
     private static readonly string[] HoldTypes = ["IFenced", "IDistributedSemaphoreHandle", "IDistributedSemaphoreLeases", "IDistributedCompositeLockHandle"];
 
-    /// <summary>Whether a compilation references the library.</summary>
     public static bool IsUsedBy(Compilation compilation) => compilation.GetTypeByMetadataName("Coordination.Client.IFenced") is not null;
 
     /// <summary>Whether a symbol is declared by the client or the recipes.</summary>
@@ -18,7 +17,6 @@ internal static class Library
     public static bool Acquires(IMethodSymbol method) =>
         Declares(method) && method.ReturnType is INamedTypeSymbol { Arity: 1 } type && IsTask(type) && IsHold(type.TypeArguments[0]);
 
-    /// <summary>Whether a type is a task or a value task.</summary>
     public static bool IsTask(ITypeSymbol? type) =>
         type is { Name: "Task" or "ValueTask", ContainingNamespace: { Name: "Tasks", ContainingNamespace.Name: "Threading" } };
 

@@ -7,7 +7,9 @@ namespace Coordination.Analyzers;
 /// <param name="acquisition">The call that returned the handle.</param>
 /// <param name="hold">The variable that stores the handle.</param>
 /// <param name="uses">The uses of that variable.</param>
-/// <param name="endsBySelf">Whether the handle is released implicitly, at the end of the variable's scope or by its source.</param>
+/// <param name="endsBySelf">
+/// Whether the handle is released implicitly, at the end of the variable's scope or with the object that returned it.
+/// </param>
 internal sealed class LostTokenCheck(IInvocationOperation acquisition, ILocalSymbol hold, Destination[] uses, bool endsBySelf)
 {
     /// <summary>Whether the code awaits other work while it holds the handle, with no way to detect its loss.</summary>
@@ -29,8 +31,8 @@ internal sealed class LostTokenCheck(IInvocationOperation acquisition, ILocalSym
     public static bool AwaitsWithin(IOperation operation) => AwaitsOf(operation, static _ => false).Any();
 
     /// <summary>
-    /// Whether a use of the handle can detect its loss. Passing the handle to other code counts. Releasing it, or using a member that
-    /// cannot report a loss, does not.
+    /// Whether this use of the handle can detect that the handle is lost. Passing the handle to other code counts as detection. Releasing
+    /// the handle, or using a member that cannot report a loss, does not count.
     /// </summary>
     private static bool Watches(Destination use) => use switch
     {
@@ -42,7 +44,7 @@ internal sealed class LostTokenCheck(IInvocationOperation acquisition, ILocalSym
         _ => true,
     };
 
-    /// <summary>The position of a release: the end of a <c>using</c> statement, or the start of a call.</summary>
+    /// <summary>The source position at which a handle is released: the end of a <c>using</c> statement, or the start of a call.</summary>
     private static int EndOf(IOperation release) => release is IUsingOperation ? release.Syntax.Span.End : release.Syntax.SpanStart;
 
     private static IEnumerable<IOperation> AwaitsOf(IOperation operation, Func<IOperation, bool> isUnheld)

@@ -5,7 +5,7 @@ using Microsoft.CodeAnalysis.Operations;
 
 namespace Coordination.Analyzers;
 
-/// <summary>Reports names with a leading, trailing or doubled slash that are passed to a recipe's provider (COORD005).</summary>
+/// <summary>Reports a leading, trailing or doubled slash in a name that is passed to a recipe's provider (COORD005).</summary>
 [DiagnosticAnalyzer(LanguageNames.CSharp)]
 public sealed class NameAnalyzer : DiagnosticAnalyzer
 {

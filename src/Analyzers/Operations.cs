@@ -4,7 +4,7 @@ using Microsoft.CodeAnalysis.Operations;
 
 namespace Coordination.Analyzers;
 
-/// <summary>Follows values through the operations of one member.</summary>
+/// <summary>Helpers that trace how a value flows through the Roslyn operations of one member.</summary>
 internal static class Operations
 {
     /// <summary>Returns the outermost body that contains an operation, including any enclosing functions.</summary>
@@ -21,8 +21,8 @@ internal static class Operations
             .Where(reference => SymbolEqualityComparer.Default.Equals(reference.Local, local));
 
     /// <summary>
-    /// Returns the initializer of a local variable, if any. It always precedes the use, even in code that does not compile, so following a
-    /// chain of initializers terminates.
+    /// Returns the initializer of a local variable, if it precedes this reference. That condition ensures that following a chain of
+    /// initializers terminates, even in code that does not compile.
     /// </summary>
     public static IOperation? InitialValue(this ILocalReferenceOperation variable) =>
         variable.Root().Descendants().OfType<IVariableDeclaratorOperation>()
@@ -43,7 +43,6 @@ internal static class Operations
         _ => [value],
     };
 
-    /// <summary>Whether a variable is declared with <c>using</c>.</summary>
     public static bool IsUsing(this IOperation declaration) =>
         declaration is IVariableDeclaratorOperation { Parent.Parent: IVariableDeclarationGroupOperation { Parent: { } statement } }
         && statement is IUsingDeclarationOperation or IUsingOperation;
@@ -81,8 +80,8 @@ internal static class Operations
 
     private static Destination EndOf(IOperation value, IOperation parent) => parent switch
     {
-        // Exclude a lambda's expression body. Roslyn also represents it as a statement, but the code that receives the lambda may expect it
-        // to throw.
+        // A lambda's expression body does not count as a discarded value, although Roslyn represents it as a statement. The lambda's caller
+        // may expect it to throw.
         IExpressionStatementOperation { Syntax: ExpressionStatementSyntax } => new(ValueUsage.Dropped, parent),
         IVariableInitializerOperation { Parent: IVariableDeclaratorOperation declarator } => new(ValueUsage.Local, declarator, declarator.Symbol),
         ISimpleAssignmentOperation assignment when assignment.Value == value => assignment.Target switch

@@ -5,21 +5,18 @@ namespace Coordination.Analyzers;
 /// <summary>The diagnostics that the analyzers report. <c>docs/sdk/analyzers.md</c> explains each one.</summary>
 internal static class Rules
 {
-    /// <summary>An acquired handle is never released.</summary>
     public static readonly DiagnosticDescriptor ReleaseHolds = Rule(
         "COORD001",
         "Release acquired handles",
         "The handle returned by '{0}' is never released; declare it with 'await using'",
         "A handle that is neither disposed nor passed to other code blocks other clients until the session ends.");
 
-    /// <summary>A thread blocks on an asynchronous call.</summary>
     public static readonly DiagnosticDescriptor DoNotBlock = Rule(
         "COORD002",
         "Do not block on asynchronous calls",
         "This call blocks the thread until '{0}' completes; use 'await' instead",
         "Blocking on a network call can starve the thread pool, which delays all other work, including the reaction to a lost lock.");
 
-    /// <summary>Work continues after its handle is lost.</summary>
     public static readonly DiagnosticDescriptor WatchHolds = Rule(
         "COORD003",
         "Detect the loss of a handle",
@@ -27,21 +24,18 @@ internal static class Rules
         "A handle can be lost while its owner awaits another operation. Another process can then do the same work concurrently.",
         DiagnosticSeverity.Info);
 
-    /// <summary>A subscription is discarded, so it cannot be disposed.</summary>
     public static readonly DiagnosticDescriptor KeepSubscriptions = Rule(
         "COORD004",
         "Keep and dispose subscriptions",
         "The result of 'Subscribe' is ignored; store and dispose it, or assign it to '_' to subscribe for the client's lifetime",
         "A subscription keeps its observer in memory and its watch on the server until the subscription or the client is disposed.");
 
-    /// <summary>A recipe's name is written like a path.</summary>
     public static readonly DiagnosticDescriptor NoExtraSlash = Rule(
         "COORD005",
         "Write names without an extra slash",
         "The name passed to '{0}' has a leading, trailing or doubled '/', so it differs from the name without it; remove the slash",
         "A name is relative to the provider's base path. The locks 'orders/7' and '/orders/7' do not exclude each other.");
 
-    /// <summary>A lost token is linked through the thread pool.</summary>
     public static readonly DiagnosticDescriptor LinkThroughHandle = Rule(
         "COORD006",
         "Let the handle create the linked token source",

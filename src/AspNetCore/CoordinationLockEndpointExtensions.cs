@@ -9,14 +9,14 @@ public static class CoordinationLockEndpointExtensions
     /// <summary>Runs an endpoint, or every endpoint of a route group, under a distributed lock.</summary>
     /// <remarks>
     /// The lock is acquired after authorization and parameter binding, and released after the result is written. The response is 409 if the
-    /// lock stays taken, and 503 if no server is available or the lock is lost. The handler's <see cref="CancellationToken"/> is canceled on
-    /// a loss, and the handler can inject <see cref="IDistributedLockHandle"/>.
+    /// wait for the lock times out, and 503 if no server is available or the lock is lost. The handler's <see cref="CancellationToken"/> is
+    /// canceled if the lock is lost, and the handler can inject <see cref="IDistributedLockHandle"/>.
     /// </remarks>
     /// <typeparam name="TBuilder">The type of the endpoint or group builder.</typeparam>
     /// <param name="builder">The endpoint or route group.</param>
     /// <param name="template">
-    /// The lock name as for <see cref="IDistributedLockProvider.CreateLock"/>, such as <c>orders/{id}</c>. Each placeholder names a parameter
-    /// of the handler, or a property of one, such as <c>{order.Id}</c>.
+    /// The lock name as for <see cref="IDistributedLockProvider.CreateLock"/>, such as <c>orders/{id}</c>. Each placeholder names a
+    /// parameter of the handler, or a property of one, such as <c>{order.Id}</c>.
     /// </param>
     /// <param name="timeout">How long a request waits for the lock. The default is one second.</param>
     /// <returns>The same builder, so that calls can be chained.</returns>

@@ -5,7 +5,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Coordination.AspNetCore;
 
-/// <summary>Applies all <c>RequireLock</c> calls of one endpoint and its groups. It is also the endpoint's metadata.</summary>
+/// <summary>Applies all <c>RequireLock</c> calls of one endpoint and its groups. The filter also serves as endpoint metadata.</summary>
 internal sealed class EndpointLockFilter
 {
     private readonly List<LockTemplate> _templates = [];

@@ -58,6 +58,5 @@ internal sealed class LockTemplate
 }
 
 /// <summary>A lock that one request needs.</summary>
-/// <param name="Timeout">How long to wait for it.</param>
-/// <param name="InvalidPlaceholder">The placeholder whose value cannot be part of a name, if any.</param>
+/// <param name="InvalidPlaceholder">The placeholder whose value cannot be part of a lock name, if any.</param>
 internal sealed record RequiredLock(string Name, TimeSpan Timeout, string? InvalidPlaceholder = null);

@@ -16,7 +16,7 @@ namespace Coordination.AspNetCore;
 /// <summary>Registers this package's services, and validates the locks of all endpoints when the application starts.</summary>
 internal sealed class PackageSetup : IStartupFilter
 {
-    /// <summary>Called by name from <c>Coordination.Recipes</c>, so that an application needs no second call. Do not rename it.</summary>
+    /// <summary><c>Coordination.Recipes</c> calls this method by name, so that applications do not have to. Do not rename it.</summary>
     public static void Register(IServiceCollection services)
     {
         services.TryAddScoped<RequestLocks>();
@@ -31,7 +31,7 @@ internal sealed class PackageSetup : IStartupFilter
     {
         next(app);
 
-        // Reading the endpoints builds them, which binds their templates. Routing would do that only for the first request.
+        // Reading the endpoints builds them, which validates their lock templates now instead of at the first request.
         foreach (Endpoint endpoint in app.ApplicationServices.GetService<EndpointDataSource>()?.Endpoints ?? [])
             Validate(endpoint);
     };
@@ -56,7 +56,7 @@ internal sealed class PackageSetup : IStartupFilter
                 + "Acquire the lock in the method instead.");
         }
 
-        // MVC stores endpoint filters on the action, so two routes to one action would both run the filters of the last.
+        // MVC stores endpoint filters per action, so two routes to one action would both run the filters of the last route.
         if (metadata.GetMetadata<EndpointLockFilter>() is not null && metadata.GetMetadata<ControllerActionDescriptor>() is not null)
         {
             throw new InvalidOperationException(

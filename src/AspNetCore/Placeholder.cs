@@ -6,7 +6,8 @@ using Microsoft.AspNetCore.Http.Metadata;
 namespace Coordination.AspNetCore;
 
 /// <summary>
-/// Reads one value of a lock name from a handler's arguments. It never reads the URL, because many URLs bind to the same arguments.
+/// Reads the value of one placeholder in a lock name from a handler's arguments. It never reads the URL, because different URLs can bind to
+/// the same arguments.
 /// </summary>
 internal sealed class Placeholder(int position, IReadOnlyList<PropertyInfo> properties)
 {
@@ -55,8 +56,8 @@ internal sealed class Placeholder(int position, IReadOnlyList<PropertyInfo> prop
             _ => Convert.ToString(value, CultureInfo.InvariantCulture),
         };
 
-        // Reject a slash, which would let a request create znodes inside another lock. Escaping it would name a different lock than
-        // CreateLock does for the same text.
+        // Reject a slash, which would let a request create znodes inside another lock. Escaping the slash is not an option, because the
+        // result would be a different lock from the one that CreateLock returns for the same name.
         return text is { Length: > 0 and <= MaxLength } && !text.Contains('/', StringComparison.Ordinal) ? text : null;
     }
 

@@ -16,7 +16,7 @@ internal sealed class RequestLocks
     private readonly Dictionary<string, IDistributedLockHandle> _held = [];
     private readonly Stack<IDisposable> _links = [];
 
-    /// <summary>Supplies <c>RequestAborted</c> to parameter binding, which copies the token before any lock is held.</summary>
+    /// <summary>The source of the <c>RequestAborted</c> token that parameter binding copies before any lock is acquired.</summary>
     private CancellationTokenSource? _bindingSource;
 
     /// <summary>The handle of the lock that was declared last, while the request holds it.</summary>
@@ -53,7 +53,7 @@ internal sealed class RequestLocks
             await ReportLossAsync(context);
     }
 
-    /// <summary>Acquires the locks and links their loss to <c>RequestAborted</c>.</summary>
+    /// <summary>Acquires the locks, and makes the loss of any lock cancel <c>RequestAborted</c>.</summary>
     /// <returns>The response to send instead of running the handler, or null if all locks are held.</returns>
     public async Task<ProblemHttpResult?> AcquireAsync(HttpContext context, RequiredLock[] required)
     {

@@ -16,7 +16,7 @@ internal sealed class DashboardHost : IAsyncDisposable
     private readonly string _token = RandomNumberGenerator.GetHexString(32, lowercase: true);
     private readonly WebApplication _app;
 
-    /// <summary>An empty builder reads no <c>ASPNETCORE_</c> variables, which hold the address of Aspire's own dashboard.</summary>
+    /// <summary>Uses an empty builder to ignore the <c>ASPNETCORE_</c> variables, which hold the URL of Aspire's dashboard.</summary>
     private DashboardHost(string connectionString, ILoggerProvider log)
     {
         WebApplicationBuilder builder = WebApplication.CreateEmptyBuilder(new() { ContentRootPath = AppContext.BaseDirectory });
@@ -31,7 +31,6 @@ internal sealed class DashboardHost : IAsyncDisposable
         _app.MapCoordinationDashboard("/", options => (options.LoginToken, options.WritePolicy) = (_token, WritePolicy));
     }
 
-    /// <summary>The address, with the login token.</summary>
     public string Link => $"{_app.Urls.Single()}/#token={_token}";
 
     public static async Task<DashboardHost> StartAsync(string connectionString, ILoggerProvider log)
@@ -55,7 +54,7 @@ internal sealed class DashboardHost : IAsyncDisposable
         await _app.DisposeAsync();
     }
 
-    /// <summary>The AppHost handles Ctrl+C. The default lifetime would handle it too.</summary>
+    /// <summary>Replaces the default host lifetime, so that only the AppHost handles Ctrl+C.</summary>
     private sealed class ResourceLifetime : IHostLifetime
     {
         public Task WaitForStartAsync(CancellationToken cancellationToken) => Task.CompletedTask;

@@ -6,8 +6,8 @@ using Coordination.Server;
 namespace Coordination.Aspire.Hosting;
 
 /// <summary>
-/// Ends the sessions that a persistent data directory has kept from the previous run. Their processes ended with that AppHost, but their
-/// locks and service registrations would last until the session timeout.
+/// Ends the sessions that remain in a persistent data directory from the previous AppHost run. Their client processes have exited, but
+/// their locks and service registrations would otherwise last until the session timeout.
 /// </summary>
 internal static class EarlierSessions
 {

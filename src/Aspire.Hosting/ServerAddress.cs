@@ -3,7 +3,7 @@ using Aspire.Hosting.ApplicationModel;
 
 namespace Coordination.Aspire.Hosting;
 
-/// <summary>The value of the connection string. Readers wait for it, because the port is known only when the server listens.</summary>
+/// <summary>The connection string. Reading it waits until the server listens, because the port is unknown before then.</summary>
 internal sealed class ServerAddress(string resourceName) : IValueProvider, IManifestExpressionProvider
 {
     private volatile TaskCompletionSource<string?> _value = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -15,7 +15,7 @@ internal sealed class ServerAddress(string resourceName) : IValueProvider, IMani
         ?? throw new DistributedApplicationException(
             $"The resource '{resourceName}' has no connection string because its server failed to start. See the resource's log.");
 
-    /// <summary>Sets the value. A failed restart keeps the address, because the server keeps its port.</summary>
+    /// <summary>Sets the connection string. After a failed restart the old one stays, because the server keeps its port.</summary>
     /// <param name="connectionString">The address, or null if the server failed to start.</param>
     public void Set(string? connectionString)
     {

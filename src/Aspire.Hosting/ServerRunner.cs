@@ -43,7 +43,7 @@ internal sealed class ServerRunner : IHostedLifecycleService, IHealthCheck, IAsy
     {
         try
         {
-            // Aspire waits for the resource's own dependencies in this event.
+            // While this event is published, Aspire waits for the resources that this resource depends on.
             if (_server is null)
                 await _eventing.PublishAsync(new BeforeResourceStartedEvent(_resource, _services), cancellationToken);
             if (await TryStartAsync(cancellationToken))
@@ -77,7 +77,7 @@ internal sealed class ServerRunner : IHostedLifecycleService, IHealthCheck, IAsy
 
     Task IHostedService.StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
-    // The server stops in the last phase, so that the other resources can still close their sessions.
+    // The server stops in the last shutdown phase, so that the other resources can still close their sessions.
     Task IHostedLifecycleService.StoppedAsync(CancellationToken cancellationToken) => DisposeAsync().AsTask();
 
     public async ValueTask DisposeAsync()
@@ -142,8 +142,8 @@ internal sealed class ServerRunner : IHostedLifecycleService, IHealthCheck, IAsy
         }
     }
 
-    /// <summary>The dashboard keeps running while the server is stopped, so that an open page shows the outage.</summary>
-    /// <returns>Its link, or none if it cannot start. The server does not depend on it.</returns>
+    /// <summary>Starts the dashboard, which keeps running while the server is stopped so that an open page shows the outage.</summary>
+    /// <returns>The dashboard's URL, or an empty array if the dashboard cannot start. The server runs either way.</returns>
     private async Task<UrlSnapshot[]> StartDashboardAsync(EmbeddedServer server)
     {
         try

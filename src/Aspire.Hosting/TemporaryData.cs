@@ -1,7 +1,7 @@
 namespace Coordination.Aspire.Hosting;
 
 /// <summary>
-/// A temporary data directory. Debuggers end an AppHost by killing it, so each new directory also removes those that were abandoned. A
+/// A temporary data directory. Debuggers kill the AppHost before it can clean up, so creating a directory also deletes abandoned ones. A
 /// directory is in use for as long as its owner file is locked.
 /// </summary>
 internal sealed class TemporaryData : IDisposable

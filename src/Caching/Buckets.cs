@@ -2,10 +2,10 @@ using System.Globalization;
 
 namespace Coordination.Caching;
 
-/// <summary>Maps keys and tags to a fixed set of znodes. All instances must agree on this mapping, so it can never change.</summary>
+/// <summary>Maps cache keys and tags to a fixed set of znodes (buckets). All instances must agree, so never change the mapping.</summary>
 internal static class Buckets
 {
-    /// <summary>The bucket that every entry depends on. The tag <c>*</c> maps to it.</summary>
+    /// <summary>The bucket that invalidates every cache entry. The tag <c>*</c> maps to it.</summary>
     public const int All = 2 * PerKind;
 
     /// <summary>Keys and tags have separate buckets, so that removing one key never removes all entries of a tag.</summary>
@@ -22,7 +22,7 @@ internal static class Buckets
         _ => $"tag-{bucket - PerKind}",
     };
 
-    /// <summary>Returns the bucket that a znode name stands for, or null for any other name.</summary>
+    /// <summary>Returns the bucket number for a znode name, or null if the name is not that of a bucket.</summary>
     public static int? Parse(string name)
     {
         if (name == NameOf(All))

@@ -61,7 +61,7 @@ public static class CoordinationCacheExtensions
         return builder;
     }
 
-    /// <summary>Hides the registered cache from the application. The container still creates and disposes it.</summary>
+    /// <summary>Re-registers the existing cache under a private service key, so that only the container creates and disposes it.</summary>
     private static object MoveToPrivateKey(IServiceCollection services)
     {
         object key = new();
@@ -76,7 +76,7 @@ public static class CoordinationCacheExtensions
         return key;
     }
 
-    /// <summary>Starts the watch with the host, and fails if a later registration has replaced the invalidating cache.</summary>
+    /// <summary>Starts watching for removals when the host starts. Fails if a later registration replaced the invalidating cache.</summary>
     private sealed class StartupCheck(IServiceProvider services) : IHostedService
     {
         public Task StartAsync(CancellationToken cancellationToken)

@@ -2,11 +2,13 @@ using Microsoft.Extensions.Caching.Hybrid;
 
 namespace Coordination.Caching;
 
-/// <summary>Appends the zxid of an entry's last removal to its key, so that a removal makes the entry unreachable at both cache levels.</summary>
+/// <summary>
+/// Appends the zxid of an entry's last removal to its key, so that a removal makes the entry unreachable at both cache levels.
+/// </summary>
 /// <remarks>
-/// The zxid is read before the factory runs. A value that is stored under zxid Z is therefore newer than every removal up to Z, and the
-/// highest zxid among an entry's buckets is enough. The key also identifies the entry's tag buckets, so no reader can find the entry without
-/// checking them. A second, small entry lists those buckets for readers that do not pass the writer's tags.
+/// The zxid is read before the factory runs. A value stored under zxid Z is therefore newer than every removal up to Z, so the key needs
+/// only the highest zxid among the entry's buckets. The key also identifies the buckets of the entry's tags, so every reader has to check
+/// those buckets. A second, small cache entry lists them for readers that pass different tags than the writer did.
 /// </remarks>
 internal sealed class InvalidatingCache(HybridCache inner, RemovalTracker removals, bool allowStale, HybridCacheEntryFlags? defaultFlags)
     : HybridCache
@@ -24,7 +26,7 @@ internal sealed class InvalidatingCache(HybridCache inner, RemovalTracker remova
     {
         await removals.FirstLoad.WaitAsync(cancellationToken).ConfigureAwait(false);
 
-        // The suffix would make a blank key valid, and unrelated callers would then share one entry.
+        // Bypass the cache for a blank key. The suffix would make it valid, and unrelated callers would share one entry.
         if (string.IsNullOrWhiteSpace(key) || removals.UsableState(allowStale) is not { } removed)
         {
             cancellationToken.ThrowIfCancellationRequested();
@@ -82,7 +84,7 @@ internal sealed class InvalidatingCache(HybridCache inner, RemovalTracker remova
     public override ValueTask RemoveByTagAsync(IEnumerable<string> tags, CancellationToken cancellationToken = default) =>
         RemoveAllAsync(tags, Buckets.OfTag, cancellationToken);
 
-    /// <summary>Encodes the buckets of the tags as one character each, in order.</summary>
+    /// <summary>Returns a string with one character for each tag's bucket number, in ascending order.</summary>
     private static string TagSetOf(IEnumerable<string>? tags) =>
         tags is null ? "" : new([.. BucketsOf(tags, Buckets.OfTag).Order().Select(static bucket => (char)bucket)]);
 

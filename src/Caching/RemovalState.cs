@@ -24,7 +24,7 @@ internal sealed class RemovalState
     /// <summary>Returns the zxid of the bucket's last removal, or zero if there was none.</summary>
     public long ZxidOf(int bucket) => Volatile.Read(ref _zxids[bucket]);
 
-    /// <summary>Records a removal, from the watch or from this instance's own write, whichever arrives first.</summary>
+    /// <summary>Records a removal, unless it is already known. Both the watch and this instance's own writes report removals.</summary>
     public void Record(int bucket, long zxid, string data)
     {
         lock (_gate)

@@ -18,7 +18,7 @@ internal sealed partial class RemovalTracker(ICoordinationClient client, ZnodePa
     private volatile bool _isReadOnly;
     private volatile bool _needsGeneration;
 
-    /// <summary>Identifies the last session that reported a history reset. Session IDs can repeat after a reset.</summary>
+    /// <summary>The <c>Lost</c> token of the last session that reported a history reset. Session IDs can repeat after a reset.</summary>
     private CancellationToken _resetSession;
 
     public bool IsStarted { get; private set; }
@@ -41,7 +41,7 @@ internal sealed partial class RemovalTracker(ICoordinationClient client, ZnodePa
     }
 
     /// <summary>Invalidates a bucket. This instance sees the removal before the call returns.</summary>
-    /// <returns>The zxid of the removal, and the state whose history it belongs to.</returns>
+    /// <returns>The zxid of the removal, and the state in which it is recorded.</returns>
     public async Task<(long Zxid, RemovalState State)> RemoveAsync(int bucket, CancellationToken cancellationToken)
     {
         string data = bucket == Buckets.All ? Guid.NewGuid().ToString("N") : "";
@@ -54,8 +54,8 @@ internal sealed partial class RemovalTracker(ICoordinationClient client, ZnodePa
                 ZnodeStat stat = await WriteAsync(bucket, data, cancellationToken).ConfigureAwait(false);
                 state.Record(bucket, stat.Mzxid, data);
 
-                // If the state was replaced during the write, write again. The new state may have missed this write, or the servers' data
-                // may have been reset since.
+                // Write again if _state was replaced during the write. The new state may have missed the write, or the servers' data may
+                // have been reset since.
                 if (state == _state)
                     return (stat.Mzxid, state);
             }
@@ -93,8 +93,8 @@ internal sealed partial class RemovalTracker(ICoordinationClient client, ZnodePa
     }
 
     /// <summary>
-    /// Gives a new bucket the ACL of <see cref="Buckets.All"/>, which every instance that uses the cache can read. With this client's default
-    /// ACL, the watch of another instance could skip the bucket and miss its removals.
+    /// Creates a bucket with the ACL of <see cref="Buckets.All"/>, which every instance can read. With this client's default ACL, another
+    /// instance might be unable to read the bucket, and would miss its removals.
     /// </summary>
     private async Task CreateAsync(int bucket, CancellationToken cancellationToken)
     {
@@ -174,7 +174,7 @@ internal sealed partial class RemovalTracker(ICoordinationClient client, ZnodePa
 
     private async Task StartGenerationAsync(CancellationToken stop)
     {
-        // Clear the flag before the write, so that a reset during the write starts another generation.
+        // Clear the flag before the write, so that a history reset during the write starts another generation.
         _needsGeneration = false;
         try
         {

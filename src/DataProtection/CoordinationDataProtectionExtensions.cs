@@ -39,7 +39,7 @@ public static class CoordinationDataProtectionExtensions
         return builder;
     }
 
-    /// <summary>Wraps ASP.NET Core's key ring provider. It does not wrap an application's own provider or repository.</summary>
+    /// <summary>Wraps ASP.NET Core's key ring provider, unless the application has its own provider or key repository.</summary>
     private static void ReloadForUnknownKeys(IServiceCollection collection)
     {
         ServiceDescriptor registered = collection.Last(static service => !service.IsKeyedService && service.ServiceType == typeof(IKeyRingProvider));

@@ -5,12 +5,10 @@ using Microsoft.Extensions.Logging;
 namespace Coordination.DataProtection;
 
 /// <summary>
-/// Reloads the keys when a payload names an unknown key and the stored keys have changed. ASP.NET Core does that only in an instance's first
-/// two minutes, and has no public way to reload synchronously, so a reload replaces its provider with a new one.
+/// Reloads the keys when a payload names an unknown key and the stored keys have changed. ASP.NET Core reloads for an unknown key only in
+/// its first two minutes and has no public synchronous reload, so this class replaces ASP.NET Core's provider with a new instance.
 /// </summary>
 /// <param name="createProvider">Creates ASP.NET Core's provider, which loads the keys on first use.</param>
-/// <param name="repository">The stored keys.</param>
-/// <param name="logger">Receives the reason for a failed reload.</param>
 internal sealed partial class ReloadingKeyRingProvider(Func<IKeyRingProvider> createProvider, ZnodeXmlRepository repository, ILogger logger)
     : IKeyRingProvider
 {
@@ -37,7 +35,7 @@ internal sealed partial class ReloadingKeyRingProvider(Func<IKeyRingProvider> cr
         long checksBefore = Interlocked.Read(ref _checks);
         lock (_gate)
         {
-            // Skip the check if another one began after this call, because that check has already seen the key that the caller needs.
+            // Skip the check if another thread began one after this call started, because that check would have found the new key.
             if (_checks == checksBefore && repository.IsConnected)
             {
                 Interlocked.Increment(ref _checks);

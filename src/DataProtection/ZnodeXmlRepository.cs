@@ -8,11 +8,10 @@ using Microsoft.Extensions.Logging;
 namespace Coordination.DataProtection;
 
 /// <summary>
-/// Stores each key and each revocation in its own znode, which is never changed. The interface is synchronous, and every thread of the pool
-/// may be waiting for the keys, so the work runs on the caller's thread.
+/// Stores each key and each revocation in its own znode, which is never changed. The work runs on the caller's thread, because the
+/// interface is synchronous and every thread-pool thread may be blocked waiting for the keys.
 /// </summary>
 /// <param name="path">The parent of the znodes.</param>
-/// <param name="logger">Receives the reason for a failed deletion.</param>
 internal sealed partial class ZnodeXmlRepository(ICoordinationClient client, ZnodePath path, TimeProvider time, ILogger logger)
     : IDeletableXmlRepository
 {
@@ -22,7 +21,7 @@ internal sealed partial class ZnodeXmlRepository(ICoordinationClient client, Zno
     /// <summary>Whether a request can be sent without waiting for a connection.</summary>
     public bool IsConnected => string.IsNullOrEmpty(client.ConnectionProblem);
 
-    /// <summary>Returns a number that changes whenever an element is stored or deleted.</summary>
+    /// <summary>Returns a number that changes whenever a key or a revocation is stored or deleted.</summary>
     public long GetRevision() => Wait(async () =>
     {
         using var timeout = new CancellationTokenSource(RevisionTimeout, time);
@@ -38,7 +37,7 @@ internal sealed partial class ZnodeXmlRepository(ICoordinationClient client, Zno
         StoredElement[] elements = Wait(ReadAsync);
         chooseElements(elements.AsReadOnly());
 
-        // Stop at the first failure. Deleting the revocation of a key that remains would make that key valid again.
+        // Stop at the first failure. If a key cannot be deleted, deleting its revocation would make the key valid again.
         return elements.Where(static stored => stored.DeletionOrder is not null)
             .OrderBy(static stored => stored.DeletionOrder)
             .All(stored => Wait(() => TryDeleteAsync(stored.Znode)));
@@ -74,7 +73,7 @@ internal sealed partial class ZnodeXmlRepository(ICoordinationClient client, Zno
     {
         try
         {
-            // Sync first. An instance that missed a key that another instance has just created would create a second key.
+            // Sync first. Otherwise this instance could miss a key that another instance has just created, and create a second key.
             await client.SyncAsync(path);
             while (true)
             {
@@ -115,7 +114,7 @@ internal sealed partial class ZnodeXmlRepository(ICoordinationClient client, Zno
         }
     }
 
-    /// <summary>A friendly name need not be unique. If a different element has the name, this one gets the next free number.</summary>
+    /// <summary>Stores an XML element in a znode. If a different element already has the name, appends -2, -3 and so on.</summary>
     private async Task<bool> WriteAsync(string name, byte[] data, Guid? keyId)
     {
         int number = 1;

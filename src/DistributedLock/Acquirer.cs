@@ -19,7 +19,7 @@ internal sealed class Acquirer(
         AcquireOrThrowAsync(Validate(timeout ?? Timeout.InfiniteTimeSpan), cancellationToken);
 
     /// <summary>
-    /// Validates a timeout as DistributedLock does: it is truncated to milliseconds, and an invalid one throws before a task is returned.
+    /// Validates a timeout as DistributedLock does: truncates it to milliseconds, and throws synchronously if it is invalid.
     /// </summary>
     private static TimeSpan Validate(TimeSpan timeout)
     {

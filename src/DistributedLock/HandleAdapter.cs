@@ -35,7 +35,6 @@ internal abstract class HandleAdapter<THandle>(THandle handle) : IDistributedSyn
     }
 }
 
-/// <summary>The handle of a lock, a reader or a writer.</summary>
 internal sealed class LockHandleAdapter(IDistributedLockHandle handle) : HandleAdapter<IDistributedLockHandle>(handle), IFenced
 {
     public override CancellationToken HandleLostToken => Handle.HandleLostToken;

@@ -2,7 +2,6 @@ using Medallion.Threading;
 
 namespace Coordination.DistributedLockAdapter;
 
-/// <summary>Adapts the lock recipe to DistributedLock's interface.</summary>
 internal sealed class LockAdapter(string name, Recipes.IDistributedLock recipe) : IDistributedLock
 {
     private readonly Acquirer _lock =

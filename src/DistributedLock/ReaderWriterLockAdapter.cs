@@ -2,7 +2,6 @@ using Medallion.Threading;
 
 namespace Coordination.DistributedLockAdapter;
 
-/// <summary>Adapts the reader-writer lock recipe to DistributedLock's interface.</summary>
 internal sealed class ReaderWriterLockAdapter(string name, Recipes.IDistributedReaderWriterLock recipe) : IDistributedReaderWriterLock
 {
     private readonly Acquirer _read =

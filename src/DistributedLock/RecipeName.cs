@@ -6,15 +6,15 @@ using System.Text;
 namespace Coordination.DistributedLockAdapter;
 
 /// <summary>
-/// Maps any string to a distinct name that the recipes accept. The mapping decides which processes exclude each other, so it must never
-/// change.
+/// Maps any string to a distinct name that the recipes accept. Never change the mapping: processes exclude each other only if they map a
+/// lock name to the same znode.
 /// </summary>
 internal static class RecipeName
 {
     private const string HashPrefix = "~sha256-";
     private const int MaxLength = 1024;
 
-    // Limits the depth of a name, because the first acquirer must create a znode for each level.
+    // Limits the number of path segments in a name, because the first acquirer must create a znode for each segment.
     private const int MaxLevels = 32;
 
     public static string Of(string name)
@@ -42,7 +42,7 @@ internal static class RecipeName
         return true;
     }
 
-    /// <summary>Hashes the UTF-16 code units, because an <see cref="Encoding"/> would replace unpaired surrogates too.</summary>
+    /// <summary>Hashes the raw UTF-16 code units, because an <see cref="Encoding"/> would replace unpaired surrogates.</summary>
     private static string Hash(string name)
     {
         byte[] units = new byte[name.Length * sizeof(char)];

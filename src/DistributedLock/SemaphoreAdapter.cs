@@ -2,7 +2,6 @@ using Medallion.Threading;
 
 namespace Coordination.DistributedLockAdapter;
 
-/// <summary>Adapts the semaphore recipe to DistributedLock's interface.</summary>
 internal sealed class SemaphoreAdapter(string name, Recipes.IDistributedSemaphore recipe) : IDistributedSemaphore
 {
     private readonly Acquirer _lease =

@@ -6,8 +6,9 @@ using Orleans.Runtime;
 namespace Coordination.OrleansClustering;
 
 /// <summary>
-/// Locates and reads the znodes of one cluster. The version of <c>/{cluster}</c> is the table version. <c>/{cluster}/{silo}</c> is a row,
-/// and its version is the row's etag. Its child <c>IAmAlive</c> holds the heartbeat, so that a heartbeat changes neither version.
+/// Locates and reads the znodes of one Orleans membership table. The znode version of <c>/{cluster}</c> is the table version. Each
+/// <c>/{cluster}/{silo}</c> is a row, whose znode version is its etag. Heartbeats go to the row's child <c>IAmAlive</c>, so they change
+/// neither version.
 /// </summary>
 internal sealed class ClusterZnodes
 {
@@ -75,7 +76,7 @@ internal sealed class ClusterZnodes
     private async Task<TableSnapshot?> ReadAsync(ZnodePath[] rows, CancellationToken cancellationToken)
     {
         // A large table takes several requests, and ZooKeeper 3.5 has no atomic read. Every change to a row also changes the table's znode,
-        // so reading that first and last detects a torn read.
+        // so reading that znode before and after the rows detects a concurrent change.
         ZnodePath[] paths = [Table, .. rows.SelectMany(static row => new[] { row, HeartbeatOf(row) }), Table];
         while (true)
         {
@@ -94,8 +95,6 @@ internal sealed class ClusterZnodes
     }
 }
 
-/// <summary>Rows as of one table version.</summary>
-/// <param name="Stat">The metadata of the table's znode.</param>
 internal sealed record TableSnapshot(ZnodeStat Stat, StoredRow[] Rows);
 
 /// <summary>The znodes of one silo.</summary>

@@ -21,7 +21,7 @@ internal sealed class ClusteringProviderBuilder : IProviderBuilder<ISiloBuilder>
     public void Configure(IClientBuilder builder, string? name, IConfigurationSection configurationSection) =>
         builder.UseCoordinationClustering(SelectClient(builder.Services, configurationSection));
 
-    /// <summary>Returns the key of the client to use. A connection string gets a keyed client, so that the default one is unchanged.</summary>
+    /// <summary>Returns the service key of the client to use. For a connection string, registers a separate keyed client.</summary>
     private static string? SelectClient(IServiceCollection services, IConfigurationSection section)
     {
         string? key = section["ServiceKey"] is { Length: > 0 } configured ? configured : null;

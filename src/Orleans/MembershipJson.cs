@@ -65,7 +65,7 @@ internal static class MembershipJson
 
     private sealed record Address(string? SiloAddress);
 
-    /// <summary>The property names are those of the <see cref="Tuple{T1, T2}"/> that Orleans serializes.</summary>
+    /// <summary>A silo's vote that another silo is dead. Orleans serializes it as a <see cref="Tuple{T1, T2}"/>, hence the names.</summary>
     private sealed record Vote(Address? Item1, DateTime Item2);
 
     /// <summary><c>InstanceName</c> is the former name of <c>SiloName</c>. Orleans writes both.</summary>

@@ -8,7 +8,6 @@ using ErrorCode = Coordination.Protocol.ErrorCode;
 namespace Coordination.OrleansClustering;
 
 /// <summary>The membership table of a silo, in the layout of <see cref="ClusterZnodes"/>. All znodes are persistent.</summary>
-/// <param name="ownClusterId">The ID of the silo's cluster.</param>
 internal sealed class ZnodeMembershipTable(ICoordinationClient client, string ownClusterId) : IMembershipTable
 {
     private const int MaxAttempts = 3;
@@ -57,7 +56,7 @@ internal sealed class ZnodeMembershipTable(ICoordinationClient client, string ow
         ZnodePath row = _znodes.RowOf(entry.SiloAddress);
         byte[] data = MembershipJson.Write(entry);
 
-        // A silo that votes on another silo's row passes the heartbeat that it read, which must not replace a newer one.
+        // A silo that updates another silo's row passes the heartbeat time that it read earlier. Never overwrite a newer time.
         ZnodePath heartbeat = ClusterZnodes.HeartbeatOf(row);
         Znode? stored = await client.TryGetAsync(heartbeat, cancellationToken);
         while (stored is not null && MembershipJson.ReadHeartbeat(stored) < entry.IAmAliveTime)
@@ -88,7 +87,7 @@ internal sealed class ZnodeMembershipTable(ICoordinationClient client, string ow
         }
         catch (ZnodeNotFoundException)
         {
-            // The silo was declared dead and its row was removed. A heartbeat must not bring it back.
+            // The silo was declared dead and its row was removed. A heartbeat must not recreate the row.
         }
     }
 
@@ -100,7 +99,7 @@ internal sealed class ZnodeMembershipTable(ICoordinationClient client, string ow
             if (!IsDefunct(stored.ToEntry(), beforeDate.UtcDateTime))
                 continue;
 
-            // A conflict means that another silo removed the row, or that it changed and is no longer known to be defunct.
+            // A conflict means that another silo removed the row, or that the row changed and its silo may no longer be defunct.
             TransactionOutcome outcome = await ResendAsync(() =>
             {
                 IZnodeTransaction transaction = client.BeginTransaction();
@@ -225,8 +224,8 @@ internal sealed class ZnodeMembershipTable(ICoordinationClient client, string ow
     }
 
     /// <summary>
-    /// Throws for any failure other than a conflict, such as a denied permission. Orleans silently retries conflicts, so it would hide the
-    /// error.
+    /// Throws for any failure other than a conflict, such as a denied permission. If such a failure were reported as a conflict, Orleans
+    /// would retry silently and hide it.
     /// </summary>
     private void ThrowUnlessCommittedOrConflict(TransactionOutcome outcome)
     {

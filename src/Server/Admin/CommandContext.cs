@@ -33,13 +33,12 @@ internal sealed class CommandContext(
 
     public WatchTable Watches => replica.State.Watches!;
 
-    /// <summary>The number of connections with at least one data watch.</summary>
     public int WatchingConnections => Links.Count(static link => link.DataWatches.Count > 0);
 
     /// <summary>The connections that have sent a handshake.</summary>
     public IReadOnlyCollection<ClientLink> Links => replica.Links;
 
-    /// <summary>The last applied transaction. As in Apache, a leader counts the start of its epoch as one.</summary>
+    /// <summary>The zxid of the last applied transaction. As in Apache, a new leader reports the first zxid of its epoch.</summary>
     public long LastZxid => replica.Status.State == PeerState.Leading ? replica.LastSeen.Value : replica.LastProcessed.Value;
 
     public bool IsServing => replica.ServesClients;
@@ -75,7 +74,7 @@ internal sealed class CommandContext(
     /// <summary>The TLS client port. Null if there is none, and before the server listens.</summary>
     public IPEndPoint? SecureEndpoint { get; set; }
 
-    /// <summary>The slots for clients' TLS handshakes, or null without TLS.</summary>
+    /// <summary>Limits the concurrent TLS handshakes with clients. Null without TLS.</summary>
     public HandshakeSlots? Handshakes { get; set; }
 
     /// <summary>The certificates of each kind of port, or null where TLS is off.</summary>
@@ -95,8 +94,8 @@ internal sealed class CommandContext(
     public string LogDirectory => $"{Path.GetFullPath(options.DataLogDirectory ?? options.DataDirectory)}/{DataFileName.FormatDirectory}";
 
     /// <summary>
-    /// Measures the data and log directories. It does I/O, so it must not run on the event loop. As in Apache, a shared directory counts
-    /// for both.
+    /// Measures the sizes of the data and log directories. It does I/O, so it must not run on the event loop. As in Apache, if both are the
+    /// same directory, its size is reported twice.
     /// </summary>
     public (long Data, long Log) MeasureDirectories()
     {
@@ -104,7 +103,6 @@ internal sealed class CommandContext(
         return SnapshotDirectory == LogDirectory ? (snapshots + logs, snapshots + logs) : (snapshots, logs);
     }
 
-    /// <summary>Resets the statistics, for the command <c>srst</c>.</summary>
     public void ResetStatistics()
     {
         Statistics.Reset();

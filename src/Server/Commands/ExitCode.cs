@@ -6,13 +6,11 @@ namespace Coordination.Server.Commands;
 /// <summary>The exit codes of the executable. docs/server/running.md documents them.</summary>
 internal static class ExitCode
 {
-    /// <summary>The server stopped gracefully.</summary>
     public const int Stopped = 0;
 
     /// <summary>An unexpected error. The log has the details.</summary>
     public const int Unexpected = 1;
 
-    /// <summary>The configuration or the command line is invalid.</summary>
     public const int Configuration = 2;
 
     /// <summary>Another process uses the data directory.</summary>
@@ -40,7 +38,7 @@ internal static class ExitCode
         _ => Unexpected,
     };
 
-    // Compares the type's name, because a process that has run out of file descriptors cannot load the type's assembly.
+    // Compares the exception's type name, because a process that is out of file descriptors cannot load the type's assembly.
     private static bool IsAddressInUse(Exception reason) =>
         reason.GetType().FullName == "Microsoft.AspNetCore.Connections.AddressInUseException";
 }

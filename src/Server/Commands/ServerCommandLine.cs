@@ -21,7 +21,6 @@ internal static class ServerCommandLine
         4 damaged or missing data, 5 cannot listen on an address, 10 disk failure.
         """;
 
-    /// <summary>Runs the command and returns an <see cref="ExitCode"/>.</summary>
     public static Task<int> RunAsync(string[] arguments)
     {
         // -Dname=value arguments bypass the parser, which would read them as options named -Dname.

@@ -25,7 +25,7 @@ internal static class ConnectionCommands
             client.Link.Statistics.Reset();
     }
 
-    /// <summary>The interest set of a Java selector: 1 for reading, and 5 if a write is also pending.</summary>
+    /// <summary>The Java selector interest bits that Apache prints: 1 for reading, or 5 if a write is also pending.</summary>
     public static int InterestOf(ConnectedClient client) => client.Connection.IsSending ? 5 : 1;
 
     /// <summary>Formats an address as Java does. .NET would shorten an IPv6 address.</summary>

@@ -10,7 +10,7 @@ namespace Coordination.Server.Admin;
 /// <summary>The command <c>diag</c>, which reports the server's known faults and risks as tab-separated keys and values.</summary>
 internal static class DiagCommand
 {
-    /// <summary>How long a ready server reports a logged problem. A persistent problem is logged again within two minutes.</summary>
+    /// <summary>How long a ready server keeps reporting a problem after logging it. Lasting problems recur within two minutes.</summary>
     private const long RecentMilliseconds = 5 * 60_000;
 
     public static string Write(CommandContext server, ServerStatus status) => string.Concat(

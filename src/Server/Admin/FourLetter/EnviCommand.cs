@@ -43,7 +43,7 @@ internal static class EnviCommand
         var other => other.ToString().ToLowerInvariant(),
     };
 
-    /// <summary>The directory may have been deleted since the server started.</summary>
+    /// <summary>Returns the working directory, or a placeholder if it has been deleted since the server started.</summary>
     private static string CurrentDirectory()
     {
         try

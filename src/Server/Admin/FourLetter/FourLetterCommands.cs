@@ -9,14 +9,14 @@ namespace Coordination.Server.Admin;
 
 /// <summary>
 /// The four-letter commands that a connection can send instead of a handshake. Replies have exactly Apache's text, because scripts match
-/// it. A reply is a sequence of pieces that the loop sends a slice at a time, so a long reply does not delay clients.
+/// it. The event loop sends a reply in slices, so a long reply does not delay clients.
 /// </summary>
 internal sealed class FourLetterCommands(IReadOnlySet<string> allowed, CommandContext context) : IFourLetterCommands
 {
     /// <summary>The bytes that <c>telnet</c> sends on an interrupt. The server closes the connection without a reply.</summary>
     private const int TelnetInterrupt = unchecked((int)0xfff4fffd);
 
-    /// <summary>The only command with an argument, which is eight bytes long.</summary>
+    /// <summary>The only command that takes an argument: an eight-byte trace mask.</summary>
     private const string SetTraceMask = "stmk";
 
     private static readonly Dictionary<int, string> Known = new[]
@@ -39,7 +39,7 @@ internal sealed class FourLetterCommands(IReadOnlySet<string> allowed, CommandCo
     /// <inheritdoc/>
     public bool IsCommand(int word) => word == TelnetInterrupt || Known.ContainsKey(word);
 
-    /// <summary>The entries of an allow list that name no command.</summary>
+    /// <summary>Returns the allow list entries that are not known commands.</summary>
     public static IEnumerable<string> Unknown(IEnumerable<string> words) =>
         words.Where(static word => word != "*" && !(word.Length == 4 && Known.ContainsKey(Encode(word)) && Known[Encode(word)] == word))
             .Order(StringComparer.Ordinal);
@@ -88,7 +88,9 @@ internal sealed class FourLetterCommands(IReadOnlySet<string> allowed, CommandCo
 
     private static int Encode(string word) => (word[0] << 24) | (word[1] << 16) | (word[2] << 8) | word[3];
 
-    /// <summary>Many configurations allow <c>*</c> for monitoring, so the commands that change the leader must be named explicitly.</summary>
+    /// <summary>
+    /// Checks the allow list. <c>*</c> excludes the commands that change the leader, because it is often set just for monitoring.
+    /// </summary>
     private bool IsAllowed(string name) => name is RequestLeadership or YieldLeadership
         ? allowed.Contains(name)
         : name == "srvr" || allowed.Contains(name) || allowed.Contains("*") || (name == "isro" && context.Options.Ensemble.ReadOnlyMode)

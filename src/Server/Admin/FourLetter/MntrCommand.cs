@@ -10,7 +10,7 @@ internal static class MntrCommand
         from pair in Flatten(status, system.OpenDescriptors, system.MaxDescriptors).Concat(Space(system))
         select string.Create(CultureInfo.InvariantCulture, $"zk_{pair.Name}\t{(pair.Value is double fraction ? Format(fraction) : pair.Value)}\n"));
 
-    /// <summary>The keys without their prefix. A value is a string, a long, or a double that is printed with a decimal point.</summary>
+    /// <summary>Returns the <c>mntr</c> keys, without their prefix, and values. A value is a string, a long or a double.</summary>
     public static IEnumerable<(string Name, object? Value)> Flatten(ServerStatus status, long openFiles, long maxFiles) => status.Metrics
         .SelectMany(Flatten)
         .Append(("open_file_descriptor_count", openFiles))
@@ -23,7 +23,7 @@ internal static class MntrCommand
 
     private static IEnumerable<(string Name, object? Value)> Flatten(Metric metric)
     {
-        // A key can be the name of a znode, and collectors accept only word characters, dots and dashes.
+        // Sanitize the metric's key: it can be a znode name, and monitoring tools accept only word characters, dots and dashes.
         string name = metric.Key is null ? metric.Name
             : $"{Uri.EscapeDataString(metric.Key).Replace("~", "%7E", StringComparison.Ordinal).Replace('%', '_')}_{metric.Name}";
         return metric switch

@@ -11,8 +11,8 @@ namespace Coordination.Server.Admin;
 internal static class SessionDumpCommand
 {
     /// <summary>
-    /// Writes the three lists in Apache's format. Their elements and expiry times are copied now, and the paths are read during
-    /// enumeration. Several connections can enumerate the same result.
+    /// Writes the sessions, ephemeral znodes and connections in Apache's format. Sessions, connections and expiry times are copied now, but
+    /// the ephemeral paths are read during enumeration. Several connections can enumerate the same result.
     /// </summary>
     public static IEnumerable<string> Write(CommandContext context, ClientTraffic traffic)
     {
@@ -23,7 +23,7 @@ internal static class SessionDumpCommand
             [.. traffic.Clients],
             client => client.Link.Session?.Bucket?.Deadline ?? Ceiling(client.AcceptedAt + sessionless, sessionless));
 
-        // A session's paths are copied together, because they can change between slices. The next reader reuses the copy.
+        // Copy all of a session's paths at once, because they can change between reply slices. The last copy is cached for reuse.
         (long Owner, List<string> Paths) last = (0, []);
         List<string> PathsOf(long owner) => last.Owner == owner ? last.Paths : (last = (owner, EphemeralsOf(context, owner))).Paths;
 
@@ -34,7 +34,7 @@ internal static class SessionDumpCommand
                 $"ip: {ConnectionCommands.TextOf(client.Connection.RemoteAddress)} sessionId: 0x{client.Link.SessionId:x}"));
     }
 
-    /// <summary>A learner does not know when global sessions expire, so it lists their timeouts.</summary>
+    /// <summary>Lists the sessions. A learner does not know when global sessions expire, so it lists their timeouts instead.</summary>
     private static IEnumerable<string> Sessions(CommandContext context, ReplicaTime now)
     {
         IEnumerable<string> text = ["SessionTracker dump:\n"];

@@ -5,7 +5,7 @@ namespace Coordination.Server.Admin;
 
 /// <summary>
 /// The commands <c>wchc</c> and <c>wchp</c>: every data watch, by session and by path. There can be millions, so the lists are not copied.
-/// A watch that changes while a reply is being sent appears as it is when the enumeration reaches it.
+/// A reply can therefore reflect changes that happen while it is being sent.
 /// </summary>
 internal static class WatchCommands
 {

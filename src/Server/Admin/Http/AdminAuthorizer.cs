@@ -32,7 +32,7 @@ internal sealed class AdminAuthorizer(CommandContext server, AdminLog log)
     /// <summary>Returns null if the caller may run the command. Runs on the event loop, because it reads the tree.</summary>
     public Denial? Check(Credentials credentials, string command)
     {
-        // The messages match Apache's. Neither they nor the log quote the header, because any part of it can be a password.
+        // The messages match Apache's. Never quote the Authorization header in a message or log, because it can contain a password.
         Denial? denial = string.IsNullOrWhiteSpace(credentials.Header) ? new(401, "Auth info is missing for the command")
             : Authenticate(credentials) is not { } identities ? new(401, "Not authenticated")
             : IsAuthorized(identities) ? null : new(403, "Not authorized");
@@ -64,13 +64,12 @@ internal sealed class AdminAuthorizer(CommandContext server, AdminLog log)
         Acl[] named = Array.FindAll(
             tree.Acls.Get(tree.Find("/")!.Value.AclId), static entry => entry.Scheme is DigestScheme or AccessControl.X509Scheme);
 
-        // An empty ACL would allow everything.
+        // Require at least one entry, because AccessControl treats an empty ACL as allowing everything.
         return identities.BypassesAcls
             || (named.Length > 0 && Array.TrueForAll(Required, permission => AccessControl.Allows(named, permission, identities)));
     }
 }
 
-/// <summary>Why a caller may not run a command, and the HTTP status for it.</summary>
 internal sealed record Denial(int Status, string Message);
 
 /// <summary>The caller's credentials from an HTTP request.</summary>
@@ -81,7 +80,7 @@ internal readonly record struct Credentials(string? Header, IPAddress Address, s
     public static Credentials Of(HttpContext context) =>
         new(context.Request.Headers.Authorization.FirstOrDefault(), context.Connection.RemoteIpAddress ?? IPAddress.None, SubjectOf(context));
 
-    /// <summary>The generated method would print the password.</summary>
+    /// <summary>Replaces the record's generated method, which would print the password.</summary>
     public override string ToString() => nameof(Credentials);
 
     private static string? SubjectOf(HttpContext context)

@@ -32,15 +32,16 @@ internal sealed record AdminCommand(string[] Names, Func<CommandCall, Fields>? R
 }
 
 /// <summary>The input of a command.</summary>
-/// <param name="Server">Only its options and endpoints can be read outside the event loop.</param>
-/// <param name="Status">Taken for this request.</param>
-/// <param name="Disk">Null unless the command <see cref="AdminCommand.ReadsDisk"/>.</param>
-/// <param name="Query">The parameters in the URL.</param>
-/// <param name="Traffic">Null unless the command <see cref="AdminCommand.RunsOnLoop"/>.</param>
+/// <param name="Server">The live state. Outside the event loop, read only its options and endpoints.</param>
+/// <param name="Status">The status snapshot taken for this request.</param>
+/// <param name="Disk">Null unless <see cref="AdminCommand.ReadsDisk"/> is set.</param>
+/// <param name="Traffic">Null unless <see cref="AdminCommand.RunsOnLoop"/> is set.</param>
 internal sealed record CommandCall(
     CommandContext Server, ServerStatus Status, SystemStatistics? Disk, IQueryCollection Query, ClientTraffic? Traffic = null);
 
-/// <summary>The commands of Apache ZooKeeper 3.9's AdminServer, with its names and JSON fields, and leadership transfer.</summary>
+/// <summary>
+/// The AdminServer commands: those of Apache ZooKeeper 3.9, with the same names and JSON fields, plus leadership transfer.
+/// </summary>
 internal static class AdminCommands
 {
     public static IReadOnlyList<AdminCommand> All { get; } =

@@ -66,7 +66,7 @@ internal static class AdminEnsembleCommands
         ];
     }
 
-    /// <summary>Apache describes a set of addresses here. A Coordination member has exactly one.</summary>
+    /// <summary>Formats a member's single address with the JSON fields that Apache uses for a set of addresses.</summary>
     private static Fields? Address(HostPort? known) => known is not { } address ? null :
     [
         ("empty", false),

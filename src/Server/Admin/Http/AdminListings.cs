@@ -7,8 +7,8 @@ using Fields = System.Collections.Generic.IEnumerable<(string Name, object? Valu
 namespace Coordination.Server.Admin;
 
 /// <summary>
-/// The AdminServer's lists of connections, sessions and watches. The loop serves clients between the slices of a reply, so each list
-/// copies references first and reads the details of an element when it reaches it.
+/// The AdminServer's lists of connections, sessions and watches. The event loop serves clients between the slices of a reply, so each list
+/// first copies its elements' references, and reads each element's details only when that element is written.
 /// </summary>
 internal static class AdminListings
 {
@@ -21,7 +21,7 @@ internal static class AdminListings
             clients.Where(client => !client.IsClosed && client.Connection.IsSecure == secure).Select(client => Connection(client, brief));
     }
 
-    /// <summary>Only a standalone server and a leader know when sessions expire.</summary>
+    /// <summary>Lists the sessions by expiry time, which only a standalone server or a leader knows.</summary>
     public static Fields Sessions(CommandCall call)
     {
         CommandContext server = call.Server;

@@ -60,7 +60,7 @@ internal sealed class AdminServer(CommandContext server, ReplicaLoop loop, Statu
 
     private async Task RunAsync(HttpContext context, string name)
     {
-        // Apache returns status 200 for an unknown command and while it is not serving, so probes check the error field.
+        // Apache returns status 200 for an unknown command and while not serving clients. Probes check the reply's error field.
         if (AdminCommands.Find(name) is not { } command)
         {
             await JsonReply.SendErrorAsync(context, 200, name, $"Unknown command: {name}");
@@ -76,7 +76,7 @@ internal sealed class AdminServer(CommandContext server, ReplicaLoop loop, Statu
 
         try
         {
-            // Every command waits for the shared status first, so that requests do not queue up on a stuck loop.
+            // Every command first waits for the shared status snapshot, so that requests do not pile up on a stuck event loop.
             ServerStatus status = await source.GetAsync(Timeout, context.RequestAborted);
             if (command.NeedsQuorum && !status.IsServing)
                 await JsonReply.SendErrorAsync(context, 200, command.Name, "This ZooKeeper instance is not currently serving requests");
@@ -94,7 +94,7 @@ internal sealed class AdminServer(CommandContext server, ReplicaLoop loop, Statu
         }
     }
 
-    /// <summary>Reads the credentials now, because the loop may run the check after the request has ended.</summary>
+    /// <summary>Returns an authorization check for the event loop. Copies the credentials now, because the request may end first.</summary>
     private Func<ClientTraffic, Denial?> Authorization(HttpContext context, AdminCommand command)
     {
         Credentials credentials = Credentials.Of(context);
@@ -138,7 +138,9 @@ internal sealed class AdminServer(CommandContext server, ReplicaLoop loop, Statu
             await (await OnLoopAsync(context, _ => reply.WriteSlice())).SendSliceAsync(context);
     }
 
-    /// <summary>Posts from another thread, because the posting thread can end up running the loop and would miss its timeout.</summary>
+    /// <summary>
+    /// Runs a call on the event loop. Posts from a pool thread, because a poster may run the loop and then cannot time out.
+    /// </summary>
     private Task<T> OnLoopAsync<T>(HttpContext context, Func<ClientTraffic, T> call) =>
         Task.Run(() => loop.CallAsync((_, traffic) => call(traffic))).WaitAsync(Timeout, server.Time, context.RequestAborted);
 

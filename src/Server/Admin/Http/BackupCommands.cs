@@ -11,7 +11,7 @@ internal sealed class BackupCommands(IBackupService backups, AdminServerOptions 
 {
     private readonly Lock _gate = new();
 
-    // When each command was last admitted, as a Stopwatch timestamp.
+    // The Stopwatch timestamp at which each command last passed the rate limit.
     private readonly Dictionary<string, long> _admitted = [];
 
     public Task SnapshotAsync(HttpContext context) => RunAsync(context, "snapshot", options.AllowSnapshot, async () =>
@@ -33,7 +33,7 @@ internal sealed class BackupCommands(IBackupService backups, AdminServerOptions 
 
     public Task RestoreAsync(HttpContext context) => RunAsync(context, "restore", options.AllowRestore, async () =>
     {
-        // The backup service limits the size, because it knows how much memory and disk space there is.
+        // Remove Kestrel's body size limit. The backup service applies its own, based on the available memory and disk space.
         context.Features.GetRequiredFeature<IHttpMaxRequestBodySizeFeature>().MaxRequestBodySize = null;
         long zxid = await backups.RestoreAsync(context.Request.Body, context.RequestAborted);
         await JsonReply.SendAsync(context, 200, "restore", ("last_zxid", zxid));
@@ -80,7 +80,7 @@ internal sealed class BackupCommands(IBackupService backups, AdminServerOptions 
         _ => StatusCodes.Status503ServiceUnavailable,
     };
 
-    /// <summary>Applies the rate limit. Returns null and starts a new interval, or returns the time left in the current one.</summary>
+    /// <summary>Applies the rate limit. Returns null if the command may run now, or else the time until it may run again.</summary>
     private TimeSpan? Admit(string command)
     {
         lock (_gate)
@@ -93,7 +93,7 @@ internal sealed class BackupCommands(IBackupService backups, AdminServerOptions 
         }
     }
 
-    /// <summary>A failed attempt does not count, so that an operator who sent the wrong file can retry at once.</summary>
+    /// <summary>Resets the rate limit after a failed attempt, so that an operator who sent the wrong file can retry at once.</summary>
     private void Release(string command)
     {
         lock (_gate)

@@ -4,7 +4,7 @@ using Microsoft.AspNetCore.Http;
 
 namespace Coordination.Server.Admin;
 
-/// <summary>Ends the period after a restore in which new sessions are rejected, and replies once this server accepts sessions.</summary>
+/// <summary>Ends the restore hold, the period in which new sessions are rejected. Replies once this server accepts sessions.</summary>
 internal sealed class EndHoldCommand(CommandContext server, ReplicaLoop loop)
 {
     public const string Name = "end_restore_hold";
@@ -13,7 +13,9 @@ internal sealed class EndHoldCommand(CommandContext server, ReplicaLoop loop)
 
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50);
 
-    /// <summary>An observer's report reaches the leader within two pings, and session expiry is rounded up to a tick.</summary>
+    /// <summary>
+    /// The command's timeout. It allows two pings for an observer's report to reach the leader, and one tick of expiry rounding.
+    /// </summary>
     private TimeSpan Limit => (server.Options.TickTime * 4) + (AdminServer.Timeout * 2);
 
     public async Task RunAsync(HttpContext context)
@@ -41,7 +43,9 @@ internal sealed class EndHoldCommand(CommandContext server, ReplicaLoop loop)
         await JsonReply.SendAsync(context, 200, Name, ("ended", wasHeld));
     }
 
-    /// <summary>Posts from another thread, because the posting thread can end up running the loop and would miss its timeout.</summary>
+    /// <summary>
+    /// Runs a call on the event loop. Posts from a pool thread, because a poster may run the loop and then cannot time out.
+    /// </summary>
     private Task<bool> OnLoopAsync(Func<Replica, bool> call, CancellationToken cancellationToken) =>
         Task.Run(() => loop.CallAsync((replica, _) => call(replica)), cancellationToken)
             .WaitAsync(AdminServer.Timeout, server.Time, cancellationToken);

@@ -8,9 +8,7 @@ using Coordination.Server.Runtime.Backup;
 
 namespace Coordination.Server.Admin;
 
-/// <summary>
-/// The AdminServer's port and the Prometheus port. A server that has neither does not create this class, so it initializes no HTTP code.
-/// </summary>
+/// <summary>The AdminServer's port and the Prometheus port. If both are off, this class is not created and no HTTP code loads.</summary>
 [SuppressMessage("Design", "CA1001:Types that own disposable fields should be disposable", Justification = "StopAsync disposes them.")]
 internal sealed class HttpEndpoints
 {
@@ -42,10 +40,10 @@ internal sealed class HttpEndpoints
 
         if (prometheus.IsOn)
         {
-            // Apache opens no port unless the provider is configured, so a bind failure must not prevent the start if only the port is set.
+            // If only the port is set, a bind failure is just a warning, because Apache would not open the port without a provider.
             _metricsUnavailable = prometheus.Enabled is null ? log.Configuration : null;
 
-            // Longer than the usual scrape intervals, so that Prometheus keeps its connection.
+            // The idle timeout is longer than the usual scrape intervals, so that Prometheus keeps its connection.
             _metricsPort = new HttpPort(
                 new(prometheus.ListenAddress, prometheus.EffectivePort), TimeSpan.FromSeconds(130), https: null,
                 new PrometheusEndpoint(status, loop.Faulted).HandleAsync, _log.RequestFailed);

@@ -16,7 +16,7 @@ namespace Coordination.Server.Admin;
 /// </summary>
 internal sealed class HttpPort : IHttpApplication<HttpContext>, IDisposable
 {
-    /// <summary>HTTP shares the process's file descriptors with the clients and the transaction log.</summary>
+    /// <summary>Kept low, because HTTP shares the process's file descriptors with the clients and the transaction log.</summary>
     private const int MaxConnections = 64;
 
     private readonly KestrelServer _server;
@@ -24,10 +24,8 @@ internal sealed class HttpPort : IHttpApplication<HttpContext>, IDisposable
     private readonly Action<Exception> _failed;
     private ListenOptions? _listener;
 
-    /// <param name="endpoint">Where to listen.</param>
     /// <param name="idleTimeout">How long a connection can stay open without a request, or zero for no limit.</param>
     /// <param name="https">Null for plain HTTP only.</param>
-    /// <param name="handle">Answers a request.</param>
     /// <param name="failed">Logs an exception that <paramref name="handle"/> threw.</param>
     public HttpPort(IPEndPoint endpoint, TimeSpan idleTimeout, HttpsConnections? https, RequestDelegate handle, Action<Exception> failed)
     {
@@ -52,7 +50,7 @@ internal sealed class HttpPort : IHttpApplication<HttpContext>, IDisposable
     /// <summary>The address and port, which are final once the listener has started.</summary>
     public IPEndPoint Endpoint => _listener!.IPEndPoint!;
 
-    /// <param name="setting">The key to name if the port cannot be opened.</param>
+    /// <param name="setting">The configuration key that the error message names if the port cannot be opened.</param>
     /// <exception cref="IOException">The port cannot be opened.</exception>
     public async Task StartAsync(string setting, CancellationToken cancellationToken)
     {

@@ -9,12 +9,11 @@ using Microsoft.AspNetCore.Connections;
 namespace Coordination.Server.Admin;
 
 /// <summary>
-/// Kestrel connection middleware for HTTPS. Kestrel's own needs a service container, and cannot accept HTTP and HTTPS on the same port.
+/// Kestrel connection middleware for HTTPS. Kestrel's built-in middleware needs a service container, and cannot accept HTTP and HTTPS on
+/// the same port.
 /// </summary>
 /// <param name="certificates">Provides the current certificates for each handshake.</param>
 /// <param name="acceptsPlainText">Whether a client may also speak plain HTTP.</param>
-/// <param name="log">Receives failed handshakes.</param>
-/// <param name="time">The clock for the handshake timeout.</param>
 internal sealed class HttpsConnections(TlsCertificates certificates, bool acceptsPlainText, AdminLog log, TimeProvider time)
 {
     public static readonly TimeSpan HandshakeTimeout = TimeSpan.FromSeconds(10);

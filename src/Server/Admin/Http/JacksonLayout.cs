@@ -3,8 +3,8 @@ using System.Buffers;
 namespace Coordination.Server.Admin;
 
 /// <summary>
-/// Adds the white space of Apache's JSON library to compact JSON: one field per line, a space on both sides of the colon, and arrays
-/// inline. Probes search replies line by line for text such as <c>"error" : null</c>, and <c>Utf8JsonWriter</c> cannot produce it.
+/// Formats compact JSON as Jackson, Apache's JSON library, does: one field per line, a space on both sides of the colon, and arrays inline.
+/// Probes search replies line by line for text such as <c>"error" : null</c>, and <c>Utf8JsonWriter</c> cannot produce that layout.
 /// </summary>
 internal sealed class JacksonLayout
 {
@@ -15,7 +15,7 @@ internal sealed class JacksonLayout
     private bool _isInString;
     private bool _isEscaped;
 
-    /// <summary>Lays out the next piece of a document. The result is valid until the next call.</summary>
+    /// <summary>Formats the next chunk of a JSON document. The result is valid until the next call.</summary>
     public ReadOnlyMemory<byte> Indent(ReadOnlySpan<byte> compact)
     {
         _output.ResetWrittenCount();

@@ -23,7 +23,7 @@ internal sealed class JsonReply
     private readonly Utf8JsonWriter _writer;
 
     /// <param name="command">The primary name of the command.</param>
-    /// <param name="fields">The result. A field named <c>error</c> replaces the null that a successful reply has there.</param>
+    /// <param name="fields">The result. If it has no field named <c>error</c>, the reply gets <c>"error" : null</c>.</param>
     public JsonReply(string command, IEnumerable<Field> fields)
     {
         // Like Apache, the writer escapes only the characters that JSON requires.
@@ -82,7 +82,7 @@ internal sealed class JsonReply
         await context.Response.Body.WriteAsync(text, context.RequestAborted);
     }
 
-    /// <summary>Appends the two fields that every reply has, unless the command has set them.</summary>
+    /// <summary>Appends the fields <c>command</c> and <c>error</c>, unless the command has set them.</summary>
     private static IEnumerable<Field> WithOutcome(string command, IEnumerable<Field> fields)
     {
         List<Field> missing = [("command", command), ("error", null)];

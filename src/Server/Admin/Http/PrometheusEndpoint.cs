@@ -55,7 +55,7 @@ internal sealed class PrometheusEndpoint(StatusSource source, Task faulted)
 
     private static void Append(StringBuilder text, Metric metric)
     {
-        // Only metrics without a key have a text or quantiles, so a sample has one label at most.
+        // A sample has at most one label, because a metric with a key never has a text value or quantiles.
         switch (metric)
         {
             case TextMetric state:
@@ -95,7 +95,7 @@ internal sealed class PrometheusEndpoint(StatusSource source, Task faulted)
         return new DateTimeOffset(process.StartTime).ToUnixTimeMilliseconds() / 1000.0;
     }
 
-    /// <summary>The system reports -1 or 0 for unavailable values, which are omitted.</summary>
+    /// <summary>Returns the process metrics, omitting those that the system reports as unavailable (-1 or 0).</summary>
     private IEnumerable<Metric> ProcessMetrics()
     {
         (long open, long max) = (DescriptorCount.Open(), DescriptorCount.Max());

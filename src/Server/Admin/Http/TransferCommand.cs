@@ -15,7 +15,9 @@ internal sealed class TransferCommand(CommandContext server, ReplicaLoop loop)
 
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(10);
 
-    /// <summary>A leader abandons a transfer after <c>syncLimit</c>. The margin is for the successor to start serving.</summary>
+    /// <summary>
+    /// The command's timeout: <c>syncLimit</c>, after which a leader abandons a transfer, plus time for the successor to start.
+    /// </summary>
     private TimeSpan Limit => (server.Options.TickTime * server.Options.Ensemble.SyncLimit) + AdminServer.Timeout;
 
     public async Task RunAsync(HttpContext context)
@@ -94,7 +96,9 @@ internal sealed class TransferCommand(CommandContext server, ReplicaLoop loop)
             : null,
         cancellationToken);
 
-    /// <summary>Posts from another thread, because the posting thread can end up running the loop and would miss its timeout.</summary>
+    /// <summary>
+    /// Runs a call on the event loop. Posts from a pool thread, because a poster may run the loop and then cannot time out.
+    /// </summary>
     private Task<T> OnLoopAsync<T>(Func<T> call, CancellationToken cancellationToken) =>
         Task.Run(() => loop.CallAsync((_, _) => call()), cancellationToken).WaitAsync(AdminServer.Timeout, server.Time, cancellationToken);
 

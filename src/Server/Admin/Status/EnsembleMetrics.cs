@@ -40,7 +40,7 @@ internal static class EnsembleMetrics
         if (peer.Status.State == PeerState.Following)
             metrics.Gauge("synced_observers", peer.ObserverMaster?.SyncedCount ?? 0);
 
-        // Dashboards find the leader by the presence of leader_uptime, so no other member may report these.
+        // Dashboards find the leader by the presence of leader_uptime, so only the leader may report these metrics.
         if (peer.LeaderStatistics is { } leader)
         {
             metrics.Gauge("learners", leader.Learners);
@@ -54,7 +54,7 @@ internal static class EnsembleMetrics
             metrics.Gauge("max_proposal_size", leader.Proposals.Max);
         }
 
-        // Only configured members get a key, because a learner can claim any id. A leader also reports the voters that are missing.
+        // Report only configured members, because a learner can claim any id. A leader also reports disconnected voters.
         foreach (QuorumMember member in peer.Membership.Committed.Members.Where(member => member.Id != peer.Options.Sid))
         {
             LearnerProgress? learner = peer.Learners.LastOrDefault(learner => learner.Link.Sid == member.Id);

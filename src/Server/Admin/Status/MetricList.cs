@@ -24,7 +24,7 @@ internal sealed class MetricList(long now)
     /// <summary>Adds a summary without percentiles.</summary>
     public void Totals(string name, Summary totals, string? key = null) => _metrics.Add(new SummaryMetric(name, totals, [], []) { Key = key });
 
-    /// <summary>Adds a summary of a value that is measured once, at startup. Null means that the step did not take place.</summary>
+    /// <summary>Adds a summary of a value that is measured once, at startup. The value is null if that startup step was skipped.</summary>
     public void Once(string name, long? value)
     {
         Summary totals = default;

@@ -35,14 +35,13 @@ internal sealed record ServerStatus
     /// <summary>The metrics under Apache's names. A metric that the server does not measure is absent, never zero.</summary>
     public required ImmutableArray<Metric> Metrics { get; init; }
 
-    /// <summary>The value of a number that has no key, or null if the server does not report it.</summary>
+    /// <summary>The value of a server-wide numeric metric, or null if the server does not report it.</summary>
     public long? this[string name] => (long?)Find<NumberMetric>(name).FirstOrDefault()?.Value;
 
     public IEnumerable<T> Find<T>(string name)
         where T : Metric => Metrics.Where(metric => metric.Name == name).OfType<T>();
 }
 
-/// <summary>One metric of a <see cref="ServerStatus"/>.</summary>
 internal abstract record Metric(string Name)
 {
     /// <summary>The member id or the namespace that the metric belongs to, or null if it describes the whole server.</summary>
@@ -53,10 +52,9 @@ internal sealed record TextMetric(string Name, string Text) : Metric(Name);
 
 internal sealed record NumberMetric(string Name, double Value, NumberKind Kind = NumberKind.Gauge) : Metric(Name);
 
-/// <param name="Name">Apache's name.</param>
-/// <param name="Totals">The count, sum and extremes since the start or the last reset.</param>
-/// <param name="Percentiles">Over the same period. Empty unless Apache's <c>mntr</c> has percentiles for this name.</param>
-/// <param name="Recent">Over the last minutes, as Prometheus expects. A value is NaN if nothing was measured in that time.</param>
+/// <param name="Totals">The count, sum, minimum and maximum since the start or the last reset.</param>
+/// <param name="Percentiles">The percentiles since the start or the last reset. Empty unless Apache's <c>mntr</c> has them.</param>
+/// <param name="Recent">The percentiles of the last few minutes, for Prometheus. NaN if nothing was measured in that time.</param>
 internal sealed record SummaryMetric(string Name, Summary Totals, ImmutableArray<Quantile> Percentiles, ImmutableArray<Quantile> Recent)
     : Metric(Name);
 

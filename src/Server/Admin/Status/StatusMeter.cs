@@ -21,7 +21,6 @@ internal sealed class StatusMeter(Meter meter, StatusSource source)
 
     private delegate IEnumerable<Measurement<long>> Reader(ServerStatus status);
 
-    /// <summary>Creates the instruments. The loop must be running.</summary>
     public void Publish()
     {
         // Apache's znode_count counts the root twice.
@@ -88,7 +87,7 @@ internal sealed class StatusMeter(Meter meter, StatusSource source)
     {
         lock (_gate)
         {
-            // A listener does not announce a collection. A new one has begun when an instrument is observed for the second time.
+            // A meter listener does not signal the start of a collection, so detect it by an instrument being observed again.
             if (_observed.Contains(name))
                 _observed.Clear();
             if (_observed.Count == 0 || Stopwatch.GetElapsedTime(_fetchedAt) > MaxAge)
@@ -104,7 +103,7 @@ internal sealed class StatusMeter(Meter meter, StatusSource source)
     {
         try
         {
-            // The wait blocks the caller, which then could not advance a manual clock, so it uses the system clock.
+            // Use the system clock for the timeout, because the blocked caller could not advance a manual clock.
             return source.GetAsync().WaitAsync(Timeout, TimeProvider.System).GetAwaiter().GetResult();
         }
         catch (Exception e) when (e is TimeoutException or InvalidOperationException)

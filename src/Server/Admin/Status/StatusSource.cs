@@ -15,7 +15,7 @@ internal sealed class StatusSource(ReplicaLoop loop, CommandContext server)
     /// <exception cref="InvalidOperationException">The server has stopped or failed.</exception>
     public Task<ServerStatus> GetAsync()
     {
-        // The thread that posts to an idle loop can end up running it, including an fsync. That must not be the caller's thread.
+        // Post from another thread, because a thread that posts to an idle loop can end up running the loop, including an fsync.
         lock (_gate)
         {
             return _waiting ??= Task.Run(() => loop.CallAsync((_, traffic) =>

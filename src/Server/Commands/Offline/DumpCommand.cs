@@ -6,12 +6,10 @@ namespace Coordination.Server.Commands;
 
 /// <summary>
 /// Prints a log or a snapshot, one line per session, ACL, znode or transaction. For a directory, it prints the newest valid snapshot and
-/// the log after it. It prints the content before any damage, then reports the damage.
+/// the log after it. For a damaged file, it prints everything up to the damage and then reports the damage.
 /// </summary>
 internal static class DumpCommand
 {
-    /// <summary>Runs the command.</summary>
-    /// <exception cref="StorageException">A file cannot be read.</exception>
     public static int Run(OfflineRequest request)
     {
         OfflineTarget target = OfflineTarget.Find(request);

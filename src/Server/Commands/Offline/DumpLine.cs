@@ -24,7 +24,7 @@ internal sealed class DumpLine : IDisposable
         _json = asJson ? new Utf8JsonWriter(_buffer, Json) : null;
     }
 
-    /// <summary>Starts a line about a <paramref name="kind"/> of item, such as a snapshot or a znode.</summary>
+    /// <summary>Starts the line for one item. <paramref name="kind"/> is the item's type, such as snapshot or znode.</summary>
     public DumpLine Begin(string kind)
     {
         _text.Clear().Append(kind);
@@ -38,7 +38,6 @@ internal sealed class DumpLine : IDisposable
         return this;
     }
 
-    /// <summary>Adds a string, unless it is null.</summary>
     public DumpLine Add(string name, string? value)
     {
         if (value is null)

@@ -26,8 +26,6 @@ internal sealed class JaasConfiguration
         ? Uri.UnescapeDataString(name[(name.AsSpan("file:".Length).StartsWith("///") ? "file://" : "file:").Length..])
         : name;
 
-    /// <summary>Parses the text of a file.</summary>
-    /// <exception cref="ServerConfigurationException">The text is not a JAAS file.</exception>
     public static JaasConfiguration Parse(string text, string file, IReadOnlyDictionary<string, string>? properties = null)
     {
         JaasConfiguration configuration = new();

@@ -26,7 +26,6 @@ internal sealed class LinkPort : IDisposable
 
     public int Port => _port.Port;
 
-    /// <summary>Starts listening, unless the port already does.</summary>
     public void Listen()
     {
         lock (_gate)
