@@ -61,7 +61,7 @@ public static class CoordinationCacheExtensions
         return builder;
     }
 
-    /// <summary>Re-registers the existing cache under a private service key, so that only the container creates and disposes it.</summary>
+    /// <summary>Hides the registered cache behind a private service key. The container still creates and disposes the cache.</summary>
     private static object MoveToPrivateKey(IServiceCollection services)
     {
         object key = new();

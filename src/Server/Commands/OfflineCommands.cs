@@ -19,7 +19,6 @@ internal sealed record OfflineRequest
 }
 
 /// <summary>A command that reads a data directory while no server uses it.</summary>
-/// <param name="Name">The name on the command line.</param>
 /// <param name="Run">Runs the command and returns an <see cref="ExitCode"/>.</param>
 internal sealed record OfflineCommand(string Name, string Description, Func<OfflineRequest, int> Run);
 

@@ -23,14 +23,14 @@ internal static class ServerCommandLine
 
     public static Task<int> RunAsync(string[] arguments)
     {
-        // -Dname=value arguments bypass the parser, which would read them as options named -Dname.
+        // Keep -Dname=value arguments from the parser, which would treat each as an option named -Dname.
         string[] definitions = Array.FindAll(arguments, IsDefinition);
         string[] others = Array.FindAll(arguments, static argument => !IsDefinition(argument));
         return IsPlain(others) ? StandaloneProgram.RunAsync(others is [var file] ? file : null, definitions) : ParseAsync(others, definitions);
     }
 
     /// <summary>
-    /// Whether the arguments are at most a file name. Such a start skips the parser, which would add a tenth to the startup time.
+    /// Whether the arguments are empty or just a file name. Skipping the parser in that case saves 10% of the startup time.
     /// </summary>
     public static bool IsPlain(string[] arguments) => arguments switch
     {
@@ -58,7 +58,7 @@ internal static class ServerCommandLine
         return await parsed.InvokeAsync(plainly);
     }
 
-    /// <summary>Creates the parser definition.</summary>
+    /// <summary>Builds the commands and options for the parser.</summary>
     /// <param name="definitions">The arguments of the form <c>-Dname=value</c>.</param>
     public static RootCommand Build(IReadOnlyList<string> definitions)
     {

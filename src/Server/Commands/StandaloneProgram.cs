@@ -10,7 +10,6 @@ using Microsoft.Extensions.Logging;
 namespace Coordination.Server.Commands;
 
 /// <summary>The arguments of a server that runs in the foreground.</summary>
-/// <param name="File">The configuration file, if one is given.</param>
 /// <param name="Definitions">Arguments of the form <c>-Dname=value</c>.</param>
 /// <param name="Listening">Called once the server's ports are open.</param>
 internal sealed record ServeRequest(

@@ -27,21 +27,22 @@ internal sealed class ConfigurationFiles(DynamicConfigurationFiles files, long s
     }
 
     /// <summary>
-    /// Returns the member list that was proposed when the server stopped. Its quorum is required until it is committed or truncated. The
-    /// list is saved before its log entry, so a list whose entry is not in the log was never acknowledged and is dropped.
+    /// Returns the member list that was proposed when the server stopped. Decisions need a quorum of that list too, until it is committed
+    /// or truncated. A proposed list is saved before its log entry, so if the entry is missing, the list was never acknowledged and is
+    /// ignored.
     /// </summary>
     public static QuorumConfiguration? ProposedOf(EnsembleOptions options, RecoveredState state)
     {
-        // Apache servers can commit a list whose quorum this server cannot compute. Such a list must not stop the start.
+        // Ignore a list that Apache servers committed but whose quorum this server cannot compute. It must not prevent startup.
         QuorumConfiguration? shown = NewerOf(options, state) is { } newer && IsCountable(newer) ? newer : null;
 
-        // An operator has listed this server again after its removal. Until a leader adds it, its vote must not help outdated former
-        // members to form a quorum.
+        // This server was removed from the ensemble, and an operator has listed it again. Until a leader adds it back, its vote must not
+        // help outdated former members form a quorum.
         if (shown is not null && shown.Find(options.Own!.Id) is null)
             return shown;
 
-        // The options may list an older, smaller ensemble whose quorum lacks later writes, so the list in the tree counts too. A zoo.cfg
-        // takes precedence over the tree, as in Apache.
+        // The options may list an older, smaller ensemble whose quorum lacks later writes, so also require a quorum of the list stored in
+        // the tree. That does not apply with a zoo.cfg, which overrides the tree as in Apache.
         QuorumConfiguration? known = options.ListFile is null ? shown : null;
         if (options.Proposed is not { } proposed || proposed.Version <= (known ?? options.Members!).Version)
             return known;
@@ -51,23 +52,21 @@ internal sealed class ConfigurationFiles(DynamicConfigurationFiles files, long s
     }
 
     /// <summary>
-    /// Returns the committed list. A server that stops during a reconfiguration must remember the list being replaced, because that quorum
-    /// has to agree too. Otherwise an edited <c>zoo.cfg</c> could let another quorum complete the change and split the ensemble.
+    /// Returns the committed member list. After a restart during a reconfiguration, that is the saved list being replaced, whose quorum
+    /// must also agree to the change. Otherwise an edited <c>zoo.cfg</c> could let a different quorum complete the change and split the
+    /// ensemble.
     /// </summary>
-    /// <param name="options">The saved lists and the list in the <c>zoo.cfg</c>.</param>
     /// <param name="proposed">The result of <see cref="ProposedOf"/>.</param>
     public static QuorumConfiguration CommittedOf(EnsembleOptions options, QuorumConfiguration? proposed) =>
         options.Replaced is { } replaced && replaced.Version > options.Members!.Version && replaced.Version < proposed?.Version
             ? replaced
             : options.Members!;
 
-    /// <summary>
-    /// Finds a server's line, or returns null. A server that stopped while it was being added is only in the proposed list.
-    /// </summary>
+    /// <summary>Finds a server in the member lists, or returns null. A server that is being added is only in the proposed list.</summary>
     public static QuorumMember? FindOwn(QuorumConfiguration members, QuorumConfiguration? proposed, long sid) =>
         members.Find(sid) ?? (proposed?.Version > members.Version ? proposed.Find(sid) : null);
 
-    /// <summary>Returns the list stored in the tree if it is newer than the one the server starts with, or null.</summary>
+    /// <summary>Returns the member list stored in the tree if it is newer than the configured list, or null.</summary>
     public static QuorumConfiguration? NewerOf(EnsembleOptions options, RecoveredState state) =>
         !options.OverridesStoredList && Operations.ReconfigOperation.ReadFromTree(state.Tree) is { } shown && shown.Version > options.Members!.Version ? shown : null;
 

@@ -13,14 +13,14 @@ internal sealed class ConfigurationReport(string prefix, List<string> warnings)
             warnings.Add(warning);
     }
 
-    /// <summary>Adds a problem that names its own location. A problem stops the start.</summary>
+    /// <summary>Adds an error, which prevents startup. The text must include the location of the error.</summary>
     public void Add(string problem)
     {
         if (!_problems.Contains(problem))
             _problems.Add(problem);
     }
 
-    /// <summary>Reports a violated rule as a problem, unless it is null. The text has no final period.</summary>
+    /// <summary>Adds an error for a violated rule, or does nothing if the rule is null. Pass the text without a final period.</summary>
     public void Refuse(string? rule)
     {
         if (rule is not null)

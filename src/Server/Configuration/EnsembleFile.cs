@@ -40,7 +40,7 @@ internal sealed class EnsembleFile(IDisk disk, string dataDirectory) : IConfigur
     /// <inheritdoc/>
     public void KeepCommitted(QuorumConfiguration configuration)
     {
-        // A crash between the two steps leaves a proposed list that is not newer than the committed one. The next start ignores it.
+        // A crash between saving this file and deleting the proposed list is harmless: startup ignores a proposed list that is not newer.
         Replace(Path, configuration);
         if (ReadProposed() is { } next && next.Version <= configuration.Version)
             ForgetProposed();

@@ -6,10 +6,10 @@ using Coordination.Server.Storage;
 namespace Coordination.Server.Configuration;
 
 /// <summary>
-/// Decides whether a <c>zoo.cfg</c> makes this server an ensemble member, and which one. The members are listed in that file or in its
-/// <c>dynamicConfigFile</c>, and the server's id is in <c>myid</c>. <see cref="EnsembleResolver"/> does the same without a file.
+/// Decides whether a <c>zoo.cfg</c> makes this server an ensemble member, and finds its entry in the member list. The members are listed in
+/// that file or in its <c>dynamicConfigFile</c>, and the server's id is in <c>myid</c>. <see cref="EnsembleResolver"/> does the same
+/// without a file.
 /// </summary>
-/// <param name="file">The configuration file.</param>
 /// <param name="options">All other settings. <see cref="Read"/> adds the membership.</param>
 /// <param name="report">Receives warnings, and the problems that do not prevent further checks.</param>
 internal sealed class EnsembleReader(string file, CoordinationServerOptions options, ConfigurationReport report)
@@ -48,7 +48,7 @@ internal sealed class EnsembleReader(string file, CoordinationServerOptions opti
         ensemble.Replaced = proposed is null ? null : Read(() => files.ReadReplacedBy(proposed));
     }
 
-    /// <summary>Applies the stored member list. A server that is only in the <c>zoo.cfg</c> follows the leader without a vote.</summary>
+    /// <summary>Applies the member list in the data directory. A server that only the <c>zoo.cfg</c> lists joins without a vote.</summary>
     private void ReadStored(QuorumConfiguration listed, ImageEnvironment image)
     {
         EnsembleOptions ensemble = options.Ensemble;
@@ -63,7 +63,7 @@ internal sealed class EnsembleReader(string file, CoordinationServerOptions opti
         (ensemble.Proposed, ensemble.OverridesStoredList) = (stored.Proposed, stored.IsDiscarded);
     }
 
-    /// <summary>Makes this server a member, with the line that <paramref name="findOwn"/> returns for its id.</summary>
+    /// <summary>Configures this server as a member. <paramref name="findOwn"/> looks up its member list entry by server id.</summary>
     private void Join(QuorumConfiguration members, ImageEnvironment image, Func<long, QuorumMember?> findOwn)
     {
         report.Collect(_rules.RequireLimits);
@@ -129,8 +129,8 @@ internal sealed class EnsembleReader(string file, CoordinationServerOptions opti
             : members;
     }
 
-    /// <summary>Listens on the client address in this server's line, unless the file names a different one.</summary>
-    /// <returns>The conflict with the file, or null. After a conflict, the options are unchanged.</returns>
+    /// <summary>Adopts the client address in this server's <c>server.N</c> line, unless the file sets a different one.</summary>
+    /// <returns>A description of the conflict, in which case the options are unchanged, or null.</returns>
     private string? TakeClientAddress(QuorumMember own, bool isMember)
     {
         if (own.ClientAddress is not { } address)

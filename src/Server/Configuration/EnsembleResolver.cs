@@ -5,18 +5,17 @@ using Coordination.Server.Storage;
 namespace Coordination.Server.Configuration;
 
 /// <summary>
-/// Decides whether the options of a server without a <c>zoo.cfg</c> make it an ensemble member, and which one.
+/// Decides whether the options of a server without a <c>zoo.cfg</c> make it an ensemble member, and finds its entry in the member list.
 /// <see cref="EnsembleOptions.Servers"/> applies until a reconfiguration commits a newer list to the data directory.
 /// </summary>
 /// <param name="options">The validated options. <see cref="Resolve"/> adds the membership.</param>
-/// <param name="disk">The disk with the data directory.</param>
 internal sealed class EnsembleResolver(CoordinationServerOptions options, IDisk disk)
 {
     private const string Source = "Ensemble options";
 
     private readonly List<string> _warnings = [];
 
-    /// <summary>Selects the member list and finds this server in it. A restart can resolve the same options again.</summary>
+    /// <summary>Selects the member list and finds this server in it. It is safe to call again for a restart.</summary>
     /// <returns>Warnings for the operator.</returns>
     /// <exception cref="ServerConfigurationException">The options are invalid.</exception>
     /// <exception cref="StorageException">The data directory cannot be read.</exception>
@@ -63,8 +62,8 @@ internal sealed class EnsembleResolver(CoordinationServerOptions options, IDisk 
     }
 
     /// <summary>
-    /// Stops a member whose list was lost from running standalone. It would acknowledge writes under zxids that the ensemble assigns to
-    /// other writes.
+    /// Prevents an ensemble member that has lost its member list from starting as a standalone server. It would acknowledge writes with
+    /// zxids that the ensemble assigns to other writes.
     /// </summary>
     private void RequireNoMember(EnsembleFile file, MembershipRules rules)
     {
@@ -101,7 +100,7 @@ internal sealed class EnsembleResolver(CoordinationServerOptions options, IDisk 
             + $"writes can be lost if a quorum of that list does not have the latest data"));
     }
 
-    /// <summary>Listens on the client address in this server's line, because the other members advertise that address to clients.</summary>
+    /// <summary>Adopts the client address in this server's member list entry, because the other members advertise it to clients.</summary>
     private void TakeClientAddress(QuorumMember own, MembershipRules rules, bool isMember)
     {
         if (own.ClientAddress is not { } address)

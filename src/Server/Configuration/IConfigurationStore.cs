@@ -3,8 +3,8 @@ using Coordination.Protocol;
 namespace Coordination.Server.Configuration;
 
 /// <summary>
-/// Stores the member list. The log thread calls it between log entries, in the order that consensus requires. Each change is durable when
-/// the call returns, and an exception stops the server.
+/// Stores the member list on disk. The log thread calls it between log entries, in the order that consensus requires. Each change is
+/// durable when the call returns, and an exception stops the server.
 /// </summary>
 internal interface IConfigurationStore
 {

@@ -14,7 +14,9 @@ internal sealed class ImageEnvironment(IDictionary environment)
     private const string Servers = "ZOO_SERVERS";
     private const string Extra = "ZOO_CFG_EXTRA";
 
-    /// <summary>The variables that each set one key, with the image's default where it differs from the default of a file.</summary>
+    /// <summary>
+    /// Maps each variable to its <c>zoo.cfg</c> key, and to the image's default if that differs from the key's usual default.
+    /// </summary>
     private static readonly (string Variable, string Key, string? Default)[] Keys =
     [
         ("ZOO_DATA_DIR", "dataDir", null),
@@ -43,7 +45,9 @@ internal sealed class ImageEnvironment(IDictionary environment)
     /// <summary>Returns the <c>zoo.cfg</c> that is mounted where the image expects it, or null.</summary>
     public string? FindFile() => IsSet && Path.Combine(this["ZOO_CONF_DIR"] ?? "/conf", "zoo.cfg") is var file && File.Exists(file) ? file : null;
 
-    /// <summary>Rejects Bitnami's security switches, or only warns about them if a file may configure the same protection.</summary>
+    /// <summary>
+    /// Rejects Bitnami's security variables. With a <c>zoo.cfg</c> it only warns, because the file may enable the same features.
+    /// </summary>
     public void CheckProtections(ConfigurationReport report, bool hasFile)
     {
         foreach (string variable in Protections.Where(variable => this[variable] is { } value && (value == "1" || Setting.IsYes(value))))
@@ -59,7 +63,7 @@ internal sealed class ImageEnvironment(IDictionary environment)
     /// <summary>Applies the variables in place of a <c>zoo.cfg</c>.</summary>
     public void Apply(CoordinationServerOptions options, SettingsReader reader, ConfigurationReport report)
     {
-        // The image declares /data and /datalog as volumes. Elsewhere they do not exist, and the usual default applies.
+        // The Docker image has the volumes /data and /datalog. Outside the image, the usual default directory applies.
         if (Directory.Exists("/data") && !Directory.Exists(Path.Combine(options.DataDirectory, DataFileName.FormatDirectory)))
             options.DataDirectory = "/data";
 
@@ -69,7 +73,7 @@ internal sealed class ImageEnvironment(IDictionary environment)
                 reader.Apply(key, value, $"environment {variable}");
         }
 
-        // The image's default member line has the client port 2181.
+        // Without ZOO_SERVERS, the image writes a default server.1 line, which opens the client port 2181.
         options.PlainPort = this[Servers] is null;
         foreach (string variable in (ReadOnlySpan<string>)[Servers, Extra])
         {
@@ -82,7 +86,7 @@ internal sealed class ImageEnvironment(IDictionary environment)
     /// <exception cref="ServerConfigurationException"><c>ZOO_MY_ID</c> is not a number.</exception>
     public void Complete(CoordinationServerOptions options)
     {
-        // A data directory that is configured elsewhere may already contain its logs, so only the image's default uses /datalog.
+        // Use /datalog only with the image's data directory. A directory configured elsewhere may already contain its own logs.
         if (options.DataDirectory == (this["ZOO_DATA_DIR"] ?? "/data") && Directory.Exists("/data") && Directory.Exists("/datalog"))
             options.DataLogDirectory ??= "/datalog";
 
@@ -93,7 +97,9 @@ internal sealed class ImageEnvironment(IDictionary environment)
             ensemble.MyId = IdFor(options.DataDirectory, fallback: 1);
     }
 
-    /// <summary>Returns the id for a data directory, or null if the directory has a <c>myid</c> file, which takes precedence.</summary>
+    /// <summary>
+    /// Returns the server id from <c>ZOO_MY_ID</c>, or null if the directory has a <c>myid</c> file, which takes precedence.
+    /// </summary>
     /// <exception cref="ServerConfigurationException"><c>ZOO_MY_ID</c> is not a number.</exception>
     public long? IdFor(string dataDirectory, long? fallback = null)
     {

@@ -29,7 +29,7 @@ internal sealed class MembershipRules(EnsembleOptions options, string source, Ac
     }
 
     /// <summary>Returns true if the list forms an ensemble, and false if the server runs standalone.</summary>
-    /// <exception cref="ServerConfigurationException">The list allows neither.</exception>
+    /// <exception cref="ServerConfigurationException">The list is valid for neither mode.</exception>
     public bool IsEnsemble(QuorumConfiguration members)
     {
         int voters = members.Members.Count(static member => member.IsParticipant);
@@ -56,7 +56,7 @@ internal sealed class MembershipRules(EnsembleOptions options, string source, Ac
         return true;
     }
 
-    /// <exception cref="ServerConfigurationException">A time limit that every ensemble member needs is not set.</exception>
+    /// <exception cref="ServerConfigurationException"><c>initLimit</c> or <c>syncLimit</c> is not set.</exception>
     public void RequireLimits()
     {
         string? missing = (options.InitLimit, options.SyncLimit) switch
@@ -70,7 +70,7 @@ internal sealed class MembershipRules(EnsembleOptions options, string source, Ac
             throw Invalid($"an ensemble member requires {missing}, in ticks");
     }
 
-    /// <summary>Stores the effective member list and this server's line in the options.</summary>
+    /// <summary>Stores the effective member list and this server's entry in the options.</summary>
     public void SetMembership(QuorumConfiguration members, QuorumMember own)
     {
         if (options.PeerType is { } type && type != own.Role)
@@ -81,8 +81,8 @@ internal sealed class MembershipRules(EnsembleOptions options, string source, Ac
     }
 
     /// <summary>
-    /// Warns of wildcard addresses, which break a list that members send to each other. Apache accepts them, and they work until the first
-    /// reconfiguration.
+    /// Warns about wildcard addresses in the member list. Apache accepts them, but a reconfiguration sends the list to the other members,
+    /// which cannot connect to a wildcard.
     /// </summary>
     public void WarnOfWildcards(QuorumConfiguration members)
     {
@@ -95,7 +95,7 @@ internal sealed class MembershipRules(EnsembleOptions options, string source, Ac
         }
     }
 
-    /// <summary>Resolves the host of this server's client address. A member gets null for a name that does not resolve yet, and waits.</summary>
+    /// <summary>Resolves the host of this server's client address. On a member, returns null if the name does not resolve yet.</summary>
     /// <exception cref="ServerConfigurationException">The server is standalone and the name does not resolve.</exception>
     public IPAddress? ResolveClientHost(string host, bool isMember) => ClientSettings.Resolve(host)
         ?? (isMember ? null : throw Invalid($"cannot resolve {host}, this server's client address in the member list"));

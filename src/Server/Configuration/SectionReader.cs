@@ -5,8 +5,8 @@ using Microsoft.Extensions.Configuration;
 namespace Coordination.Server.Configuration;
 
 /// <summary>
-/// Reads a section of an application's configuration. It has the keys of <c>zoo.cfg</c>, plus <c>myid</c>. A dot in a key can also be a
-/// level of the section.
+/// Reads a section of an application's configuration, with the keys of <c>zoo.cfg</c> plus <c>myid</c>. A dotted key can also be written as
+/// nested sections.
 /// </summary>
 internal static class SectionReader
 {
@@ -74,7 +74,7 @@ internal static class SectionReader
         }
     }
 
-    /// <summary>Applies one property of a member that is written as a subsection instead of a line.</summary>
+    /// <summary>Applies one property of a member that is configured as a subsection instead of a <c>server.N</c> string.</summary>
     private static void SetProperty(EnsembleOptions ensemble, long id, string property, string value)
     {
         if (!ensemble.Servers.TryGetValue(id, out EnsembleMemberOptions? member))

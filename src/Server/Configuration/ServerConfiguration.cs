@@ -35,8 +35,9 @@ internal sealed record ServerConfiguration(CoordinationServerOptions Options, IR
             report.Collect(() => image.Complete(options));
         if (file is null)
         {
-            // Without the image's variables, the server is standalone and never shares sessions with Apache, so session passwords can use a
-            // secret. With the variables, it behaves as with a zoo.cfg, but keeps an existing secret that sessions depend on.
+            // Without the Docker image's variables, the server is standalone and never shares sessions with Apache, so it can derive
+            // session passwords from a generated secret. With them, it uses a secret only if one already exists, because sessions depend on
+            // it.
             if (options.Security.EnsembleSecretFile is null && (!usesImage || HasOwnSecret(options)))
                 options.Security.UseGeneratedSecret(options.DataDirectory);
         }
@@ -82,11 +83,11 @@ internal sealed record ServerConfiguration(CoordinationServerOptions Options, IR
         string[] lines = text.Split('\n');
         options.Admin.ConfigurationText = text;
 
-        // A file must name its data directory. Falling back to ./data would hide a misspelled key behind an empty tree.
+        // A zoo.cfg must set dataDir. With the default ./data, a misspelled key would silently start the server with an empty tree.
         options.DataDirectory = "";
         List<PropertyEntry> members = [];
 
-        // Java keeps only the last line for each key, so an earlier line with the same key may be invalid.
+        // As in Java, only the last line for each key counts, so an invalid value on an earlier line is not an error.
         foreach (PropertyEntry entry in EditedText.ParseProperties(text).AsEnumerable().Reverse().DistinctBy(static entry => entry.Key).Reverse())
         {
             string where = $"{file}:{entry.Line}";

@@ -8,16 +8,16 @@ namespace Coordination.Server.Configuration;
 /// <param name="corrects">Whether to correct invalid values as Apache ZooKeeper does. False for an application's own section.</param>
 internal sealed partial class SettingsReader(CoordinationServerOptions options, ConfigurationReport report, bool corrects = true)
 {
-    /// <summary>The location of command-line arguments in messages.</summary>
+    /// <summary>The location that messages give for a setting from the command line.</summary>
     public const string CommandLine = "command line";
 
-    /// <summary>The keys from the refused table, which <see cref="Complete"/> checks once all other settings are known.</summary>
+    /// <summary>The refused keys found so far. <see cref="Complete"/> checks them once all other settings are known.</summary>
     private readonly List<(UnsupportedSetting Setting, string Value, string Where, string? Key)> _refused = [];
 
     /// <summary>Applies one setting.</summary>
     /// <param name="key">The key, with or without the prefix <c>zookeeper.</c>.</param>
     /// <param name="where">The location, for messages.</param>
-    /// <param name="line">The unparsed line if the source is a <c>zoo.cfg</c> or stands for one; otherwise null.</param>
+    /// <param name="line">The unparsed line if the source is a <c>zoo.cfg</c> or a substitute for one; otherwise null.</param>
     /// <returns>False if the key is unknown.</returns>
     public bool Apply(string key, string value, string where, string? line = null)
     {
@@ -107,11 +107,13 @@ internal sealed partial class SettingsReader(CoordinationServerOptions options, 
         }
     }
 
-    /// <summary>Splits a variable as a shell does. A folded string in a manifest can contain line breaks.</summary>
+    /// <summary>
+    /// Splits a variable at white space, as a shell does. That includes line breaks, which a YAML manifest can leave in it.
+    /// </summary>
     public static string[] SplitWords(string? text) => text?.Split([' ', '\t', '\n', '\r'], StringSplitOptions.RemoveEmptyEntries) ?? [];
 
     /// <summary>
-    /// Matches the variables that Kubernetes sets for a service, such as <c>ZOOKEEPER_SSL_SERVICE_HOST</c>. No key matches.
+    /// Matches the variables that Kubernetes sets for a service, such as <c>ZOOKEEPER_SSL_SERVICE_HOST</c>, but no setting.
     /// </summary>
     [GeneratedRegex(
         "_SERVICE_HOST$|_SERVICE_PORT(_|$)|_PORT_[0-9]+_(TCP|UDP|SCTP)(_|$)|^ZOOKEEPER_(SSL|ADMIN|OBSERVER|TEST)_PORT$",

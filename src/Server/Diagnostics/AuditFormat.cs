@@ -12,7 +12,9 @@ namespace Coordination.Server.Diagnostics;
 /// </summary>
 internal static class AuditFormat
 {
-    /// <summary>The limit for the user field. A multi repeats the field for every write, so without a limit it could flood the log.</summary>
+    /// <summary>
+    /// The maximum length of the user field. A multi repeats the field for every write, so a long one could flood the log.
+    /// </summary>
     public const int MaxUserLength = 2048;
 
     private const string DigestScheme = "digest";
@@ -37,8 +39,8 @@ internal static class AuditFormat
     }
 
     /// <summary>
-    /// A client can claim any digest name. Digest names therefore come last, where they cannot push a verified identity past the length
-    /// limit, and their commas are replaced, so that one name cannot look like several.
+    /// Formats the user field. A client can claim any digest user name, so those names come last, where they cannot push a verified
+    /// identity past the length limit. Commas in them are replaced, so that one name cannot look like several.
     /// </summary>
     private static string UsersOf(AuthId[] identities)
     {
@@ -60,8 +62,8 @@ internal static class AuditFormat
     }
 
     /// <summary>
-    /// Only ids of schemes without secrets are shown whole. A digest id contains a hash, and users often type a plain password into the id
-    /// of an <c>auth</c> entry or of a misspelled scheme.
+    /// Formats an ACL entry, masking the id unless its scheme has no secrets. A digest id contains a password hash, and users often type a
+    /// plain password into the id of an <c>auth</c> entry or of a misspelled scheme.
     /// </summary>
     private static string Describe(Acl entry)
     {
@@ -94,7 +96,7 @@ internal static class AuditFormat
         line.Append('\t');
     }
 
-    /// <summary>These characters can end a line, control a terminal or reverse the direction of text.</summary>
+    /// <summary>Whether a character could end a log line, control a terminal or reverse the direction of text.</summary>
     private static bool IsInvisible(char character) => char.GetUnicodeCategory(character)
         is UnicodeCategory.Control or UnicodeCategory.Format or UnicodeCategory.LineSeparator or UnicodeCategory.ParagraphSeparator;
 

@@ -13,7 +13,6 @@ internal sealed partial class AuditLog
 
     private AuditLog(ILogger logger) => _logger = logger;
 
-    /// <summary>Returns the audit log; null if auditing is off.</summary>
     public static AuditLog? Open(CoordinationServerOptions options, ILoggerFactory loggers)
     {
         if (!options.AuditEnabled)

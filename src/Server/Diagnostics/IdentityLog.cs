@@ -2,7 +2,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Coordination.Server.Diagnostics;
 
-/// <summary>Messages about the ensemble's identity: 760 and 761.</summary>
+/// <summary>Log messages about the ensemble's identity: events 760 and 761.</summary>
 internal static partial class IdentityLog
 {
     [LoggerMessage(760, LogLevel.Warning,

@@ -3,7 +3,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Coordination.Server.Diagnostics;
 
-/// <summary>Messages about members with foreign, damaged or diverged data: 711 and 740 to 759.</summary>
+/// <summary>Log messages about members with damaged or diverged data, or another ensemble's data: events 711 and 740 to 759.</summary>
 internal sealed partial class IntegrityLog(ILogger logger)
 {
     /// <summary>Logs a consensus trace event if it is about data integrity, and returns whether it did.</summary>

@@ -6,15 +6,17 @@ using Microsoft.Extensions.Logging;
 namespace Coordination.Server.Diagnostics;
 
 /// <summary>
-/// Writes the standalone program's log to standard output, one line per message, in the format of .NET's console logger. That logger
-/// needs a service container, which would cost a tenth of the CPU time of a start. A dedicated thread writes the lines, so a stalled
-/// reader cannot block the server. If too many lines are waiting, further ones are dropped and counted.
+/// Writes the standalone program's log to standard output, one line per message, in the format of .NET's console logger. That logger needs
+/// a service container, which would add 10% to the CPU time of startup. A dedicated thread writes the lines, so a stalled reader cannot
+/// block the server. If too many lines are waiting, further ones are dropped and counted.
 /// </summary>
 internal sealed class LineLoggers : ILoggerFactory
 {
     private const int MaxWaiting = 10_000;
 
-    /// <summary>Audit entries are limited by size instead, because one transaction can produce more than <see cref="MaxWaiting"/>.</summary>
+    /// <summary>
+    /// Queued audit entries are limited by size, not count, because one transaction can exceed <see cref="MaxWaiting"/> entries.
+    /// </summary>
     private const int MaxWaitingAuditChars = 32 << 20;
 
     private static readonly TimeSpan FlushTimeout = TimeSpan.FromSeconds(2);
@@ -40,7 +42,6 @@ internal sealed class LineLoggers : ILoggerFactory
         _thread.Start();
     }
 
-    /// <summary>Whether each message is a JSON object instead of text.</summary>
     public bool AsJson { get; init; }
 
     /// <inheritdoc/>
@@ -109,7 +110,7 @@ internal sealed class LineLoggers : ILoggerFactory
 
     private void AppendJson(LogLevel level, string category, EventId id, string message)
     {
-        // Encoding to UTF-8 first replaces unpaired surrogates, which the JSON encoder rejects.
+        // Encode to UTF-8 first. That replaces unpaired surrogates, which the JSON encoder would reject.
         JsonEncodedText text = JsonEncodedText.Encode(Encoding.UTF8.GetBytes(message));
         _waiting.Append(CultureInfo.InvariantCulture, $$"""{"kind":"log","time":"{{_time.GetUtcNow().UtcDateTime:O}}","level":"{{level}}",""");
         _waiting.Append(CultureInfo.InvariantCulture, $"\"category\":\"{JsonEncodedText.Encode(category)}\",\"eventId\":{id.Id},");

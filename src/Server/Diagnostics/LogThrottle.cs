@@ -11,7 +11,7 @@ internal sealed class LogThrottle(TimeProvider time, Action<string, long> summar
     private readonly Dictionary<string, Kind> _kinds = [];
 
     /// <summary>
-    /// Starts the runtime's timer thread early. It cannot start once file descriptors have run out, which is when it is needed most.
+    /// Starts the runtime's timer thread early, because it cannot start once the process has run out of file descriptors.
     /// </summary>
     public void Prepare() => time.CreateTimer(static _ => { }, null, Interval, Timeout.InfiniteTimeSpan).Dispose();
 
@@ -46,7 +46,7 @@ internal sealed class LogThrottle(TimeProvider time, Action<string, long> summar
         }
     }
 
-    /// <summary>Ends all intervals and logs their counts.</summary>
+    /// <summary>Ends all intervals and logs how many messages were suppressed in each.</summary>
     public void Flush()
     {
         string[] kinds;

@@ -6,7 +6,7 @@ namespace Coordination.Server.Diagnostics;
 /// <summary>Adds a member's id to the log category, so that the messages of servers that share a factory can be told apart.</summary>
 internal sealed class MemberLoggers(long id, ILoggerFactory factory) : ILoggerFactory
 {
-    /// <summary>Wraps the factory. Without one, all messages are dropped.</summary>
+    /// <summary>Wraps the application's factory. If that is null, all messages are discarded.</summary>
     public static ILoggerFactory For(long id, ILoggerFactory? factory) =>
         factory is null ? NullLoggerFactory.Instance : new MemberLoggers(id, factory);
 

@@ -5,15 +5,13 @@ using Microsoft.Extensions.Logging;
 namespace Coordination.Server.Diagnostics;
 
 /// <summary>A warning or an error in the server's log.</summary>
-/// <param name="Level">Its severity.</param>
 /// <param name="EventId">Its id in the log event reference.</param>
-/// <param name="Text">The formatted message.</param>
 /// <param name="LoggedAt">When it was last logged, in monotonic milliseconds.</param>
 internal sealed record LoggedProblem(LogLevel Level, int EventId, string Text, long LoggedAt);
 
 /// <summary>
-/// Forwards the server's log, and keeps the latest warning or error of each event for the command <c>diag</c>. A new event needs no code
-/// here. Problems are kept even if the application's logger discards them.
+/// Forwards the server's log messages, and keeps the latest warning or error of each event id for the command <c>diag</c>, even if the
+/// application's logger discards it.
 /// </summary>
 internal sealed class RecentProblems(ILogger inner, MonotonicClock clock) : ILogger
 {
@@ -60,8 +58,8 @@ internal sealed class RecentProblems(ILogger inner, MonotonicClock clock) : ILog
     }
 
     /// <summary>
-    /// Warnings about clients can contain session ids and znode paths, and <c>diag</c> needs no authentication. Events 402, 503 and 762
-    /// only repeat settings that are reported anyway.
+    /// Whether <c>diag</c> omits a warning. Warnings about clients can reveal session ids and znode paths, and <c>diag</c> needs no
+    /// authentication. Events 402, 503 and 762 only repeat settings that <c>diag</c> reports anyway.
     /// </summary>
     private static bool IsSkipped(int warning) => warning is (>= 200 and < 400) or 600 or 830 or 883 or 884 or 402 or 503 or 762;
 

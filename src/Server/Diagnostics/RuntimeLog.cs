@@ -7,7 +7,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Coordination.Server.Diagnostics;
 
-/// <summary>Messages about slow requests, restores and retained history: 830 to 849, and 930 to 959.</summary>
+/// <summary>Messages about slow requests, restores and retained history: events 830 to 849 and 930 to 959.</summary>
 internal sealed partial class RuntimeLog(ILogger logger, LogThrottle throttle)
 {
     private const int SlowRequestsPerInterval = 10;
@@ -38,7 +38,9 @@ internal sealed partial class RuntimeLog(ILogger logger, LogThrottle throttle)
             LogHistoryShortened(logger, remaining);
     }
 
-    /// <summary>A client chooses the path, and even an invalid one is logged. It must not be able to forge or flood a log line.</summary>
+    /// <summary>
+    /// Escapes and truncates a path from a client, which may be invalid, so that it cannot forge a log line or flood the log.
+    /// </summary>
     private static string Quote(string? path)
     {
         if (path is null)

@@ -4,10 +4,10 @@ using Microsoft.Extensions.Logging;
 
 namespace Coordination.Server.Diagnostics;
 
-/// <content>Messages about the other servers of an ensemble: 7xx.</content>
+/// <content>Log messages about the other servers of an ensemble: events 700 to 799.</content>
 internal sealed partial class ServerLog
 {
-    /// <summary>Any host can connect as an observer, so the messages are limited. The limit still allows one for each member.</summary>
+    /// <summary>Rate-limits slow-learner messages, because any host can connect as an observer. It is enough for one per member.</summary>
     private const int SlowLearnersPerInterval = 10;
 
     [LoggerMessage(700, LogLevel.Information, "{Kind} (server {Sid}): {Detail}")]
@@ -117,8 +117,7 @@ internal sealed partial class ServerLog
         }
     }
 
-    /// <param name="peer">The other server.</param>
-    /// <param name="protocol">The protocol that it uses.</param>
+    /// <param name="protocol">The protocol that the peer uses.</param>
     /// <param name="key">The setting that enables that protocol.</param>
     public void PeerProtocolMismatch(string peer, string protocol, string key)
     {

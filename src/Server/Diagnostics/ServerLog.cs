@@ -12,10 +12,12 @@ namespace Coordination.Server.Diagnostics;
 /// </summary>
 internal sealed partial class ServerLog(ILogger logger, MonotonicClock clock)
 {
-    /// <summary>A disk that stays slow is logged a few times per interval, followed by a count of the suppressed messages.</summary>
+    /// <summary>The number of slow-fsync warnings logged per interval. Further ones are only counted.</summary>
     private const int SlowSyncsPerInterval = 3;
 
-    /// <summary>The replica already limits each warning, so these messages are about different parents and quotas.</summary>
+    /// <summary>
+    /// Allows several per interval, because the replica already suppresses repeated warnings about the same parent or quota.
+    /// </summary>
     private const int TreeWarningsPerInterval = 10;
 
     private readonly LogThrottle _throttle = new(

@@ -3,10 +3,7 @@ using Coordination.Server.Statistics;
 
 namespace Coordination.Server.Diagnostics;
 
-/// <summary>
-/// Records events outside the replica, both in the meter's counters and histograms and for the status snapshot. The meter's observable
-/// instruments are rendered from that snapshot.
-/// </summary>
+/// <summary>Records events that occur outside the replica, in the meter's counters and histograms and for the status snapshot.</summary>
 internal sealed class ServerMetrics : IDisposable
 {
     public const string MeterName = "Coordination.Server";
@@ -137,7 +134,7 @@ internal sealed class ServerMetrics : IDisposable
             read(_disk.SyncTimes, _disk.BatchSizes, _disk.SnapshotTimes);
     }
 
-    /// <summary>Resets what the snapshot reports (<c>srst</c>). The meter's counters and histograms keep counting.</summary>
+    /// <summary>Resets the values in the status snapshot (<c>srst</c>). The meter's counters and histograms keep counting.</summary>
     public void Reset()
     {
         _events = default;

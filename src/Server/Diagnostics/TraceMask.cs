@@ -9,7 +9,7 @@ internal sealed class TraceMask
     /// <summary>Sessions that are opened, closed, resumed or rejected.</summary>
     public const long Session = 1 << 5;
 
-    /// <summary>Other unusual events.</summary>
+    /// <summary>Unusual events other than session changes.</summary>
     public const long Warning = 1 << 8;
 
     /// <summary>Apache's default: client requests, server packets, sessions, warnings.</summary>

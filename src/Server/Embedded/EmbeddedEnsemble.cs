@@ -117,7 +117,7 @@ public sealed class EmbeddedEnsemble : IAsyncDisposable
         ArgumentNullException.ThrowIfNull(condition);
         while (true)
         {
-            // Read the task before the state, so that no change is missed.
+            // Read the change signal before evaluating the condition, so that no change is missed.
             Task changed = Volatile.Read(ref _changed).Task;
             if (condition(this))
                 return;
@@ -202,9 +202,7 @@ public sealed class EmbeddedEnsemble : IAsyncDisposable
     /// <summary>Transfers leadership to a follower once that follower has caught up.</summary>
     /// <param name="successor">The follower's id. The method first waits until this member is following.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
-    /// <returns>
-    /// A task that completes when the next epoch has a leader. That is the successor, unless it failed during the transfer.
-    /// </returns>
+    /// <returns>A task that completes when there is a new leader: the successor, unless it failed during the transfer.</returns>
     /// <exception cref="InvalidOperationException">
     /// The successor is not a voter or has acknowledged no write for <c>syncLimit</c> ticks, or another transfer is in progress. The
     /// current leader remains the leader.
@@ -222,7 +220,7 @@ public sealed class EmbeddedEnsemble : IAsyncDisposable
         Task led = WaitAsync(all => all.Leader is { } now && now.Epoch > epoch, stop.Token).AsTask();
         try
         {
-            // The outcome can arrive long after the new leader is elected, so it is used only to detect a rejected transfer.
+            // The outcome task can complete long after the new leader is elected, so use it only to detect a rejected transfer.
             if (await Task.WhenAny(led, outcome).ConfigureAwait(false) == outcome && (await outcome.ConfigureAwait(false)).Rejection is { } reason)
                 throw new InvalidOperationException($"Cannot transfer leadership from server {former.Id} to server {successor}: {reason}.");
             await led.ConfigureAwait(false);

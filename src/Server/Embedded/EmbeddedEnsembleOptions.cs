@@ -10,13 +10,13 @@ namespace Coordination.Server;
 public sealed class EmbeddedEnsembleOptions
 {
     /// <summary>
-    /// The data directory, which contains one subdirectory per member, named after the member's id. You must always start it with the same
+    /// The data directory, which contains one subdirectory per member, named after the member's id. Always start the ensemble with the same
     /// number of voters. A different number is rejected because it could elect a leader that lacks acknowledged writes.
     /// </summary>
     /// <value>A directory; null for a temporary one that is deleted when the ensemble is disposed. Default: null.</value>
     public string? DataDirectory { get; set; }
 
-    /// <summary>The client port of the first member on 127.0.0.1. The other members use the following ports.</summary>
+    /// <summary>The client port of the first member on 127.0.0.1. The other members use consecutive ports after it.</summary>
     /// <value>0 to 65535; 0 picks free ports. Default: 0.</value>
     public int Port { get; set; }
 
@@ -49,12 +49,14 @@ public sealed class EmbeddedEnsembleOptions
     /// <value>1 ms to 24 days. Default: 1 min.</value>
     public TimeSpan MaxSessionTimeout { get; set; } = TimeSpan.FromMinutes(1);
 
-    /// <summary>The clock of all members. Set it in tests to control session expiry, TTL expiry, timestamps and failure detection.</summary>
+    /// <summary>
+    /// The clock of all members. Set it in tests to control session expiry, TTL expiry, timestamps and failure detection.
+    /// </summary>
     /// <value>
     /// A controllable clock such as <c>FakeTimeProvider</c>, or null for the system clock. Default: null. Members elect a leader, replicate
-    /// and fail over while the clock stands still. Advancing it by the session timeout plus one <see cref="TickTime"/> in one step expires
-    /// every session and keeps the leader. A paused member is disconnected once the clock has advanced by <see cref="SyncLimit"/> ticks.
-    /// The effects are asynchronous, so wait for them.
+    /// and fail over even while the clock is stopped. Advancing it by the session timeout plus one <see cref="TickTime"/> in one step
+    /// expires every session and keeps the leader. A paused member is disconnected once the clock has advanced by <see cref="SyncLimit"/>
+    /// ticks. The effects are asynchronous, so wait for them.
     /// </value>
     public TimeProvider? TimeProvider { get; set; }
 

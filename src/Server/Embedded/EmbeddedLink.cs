@@ -49,7 +49,8 @@ public sealed class EmbeddedLink : IAsyncDisposable
     /// their sessions.
     /// </summary>
     /// <remarks>
-    /// On Windows and macOS, a refusing link releases its port. This method throws if another program has taken the port since.
+    /// On Windows and macOS, a link releases its port while it refuses connections. This method throws if another program has taken the
+    /// port since.
     /// </remarks>
     public void Restore()
     {
@@ -65,7 +66,7 @@ public sealed class EmbeddedLink : IAsyncDisposable
     /// <param name="cancellationToken">Cancels the wait. The response is still dropped.</param>
     /// <returns>
     /// A task that completes when the response has been dropped. The fault is armed when this method returns, so keep the task, send the
-    /// write, and then await the task. Another call before then waits for the same response.
+    /// write, and then await the task. A second call before the drop waits for the same response.
     /// </returns>
     public Task LoseNextReplyAsync(CancellationToken cancellationToken = default) => _faults.LoseNextReply().WaitAsync(cancellationToken);
 

@@ -243,7 +243,7 @@ public sealed class EmbeddedMember
     {
         await host.Faulted.ConfigureAwait(false);
 
-        // The check is queued with the lifecycle operations, so that it cannot mark a restarted member as stopped.
+        // Queue the check with the lifecycle operations, so that an old host's failure cannot mark a restarted member as stopped.
         await DoAsync(() =>
         {
             if (ReferenceEquals(host, _host))
@@ -258,7 +258,6 @@ public sealed class EmbeddedMember
         _changed(this);
     }
 
-    /// <summary>The member's last reported state.</summary>
     private sealed record ObservedState(PeerState? Role, bool IsServing, long? Leader, int Epoch)
     {
         public static ObservedState Stopped { get; } = new(null, false, null, 0);

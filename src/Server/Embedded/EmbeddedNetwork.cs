@@ -2,8 +2,8 @@ namespace Coordination.Server.Embedded;
 
 /// <summary>Decides which members of an <see cref="EmbeddedEnsemble"/> can reach each other.</summary>
 /// <remarks>
-/// With a manual clock, members do not time each other out, because a jump of the clock would make healthy members look silent too. Only a
-/// paused member is really silent, so this class disconnects it when <c>syncLimit</c> has passed on that clock.
+/// With a manual clock, members do not time each other out, because a jump of the clock would make healthy members look silent too.
+/// Instead, this class disconnects a paused member when <c>syncLimit</c> has passed on that clock.
 /// </remarks>
 internal sealed class EmbeddedNetwork(IReadOnlyList<EmbeddedMember> members, EmbeddedEnsembleOptions options)
 {

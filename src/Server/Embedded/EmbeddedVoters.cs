@@ -4,16 +4,16 @@ using Coordination.Server.Storage;
 namespace Coordination.Server.Embedded;
 
 /// <summary>
-/// Stores the number of voters with the data of an <see cref="EmbeddedEnsemble"/>. Changing it could lose data: a quorum of three voters
-/// does not have to contain a write that three of five acknowledged.
+/// Stores the number of voters with the data of an <see cref="EmbeddedEnsemble"/>. Changing it could lose data: after a change from five
+/// voters to three, a quorum might lack a write that three of the five acknowledged.
 /// </summary>
 internal static class EmbeddedVoters
 {
     private const string Name = "ensemble.voters";
 
-    /// <summary>Saves the number at the first start, before any write is acknowledged, and checks it at later starts.</summary>
-    /// <exception cref="ServerConfigurationException">The data belongs to another number of voters.</exception>
-    /// <exception cref="IOException">The number cannot be read or written.</exception>
+    /// <summary>Saves the voter count at the first start, before any write is acknowledged, and checks it at later starts.</summary>
+    /// <exception cref="ServerConfigurationException">The data was written with a different voter count.</exception>
+    /// <exception cref="IOException">The voter count cannot be read or written.</exception>
     public static void Check(string directory, int voters)
     {
         string file = Path.Combine(Path.GetFullPath(directory), Name);

@@ -9,8 +9,8 @@ using Microsoft.Extensions.Options;
 namespace Coordination.Server.Embedded;
 
 /// <summary>
-/// The embedded server of a host, and the endpoint through which the host's clients find it. It closes their sessions before it stops,
-/// whatever the order of registration, because the sessions would otherwise stay on disk.
+/// Runs a host's embedded server and gives the host's clients its address. Before the server stops, this class closes those clients'
+/// sessions, regardless of registration order, because the sessions would otherwise stay on disk.
 /// </summary>
 internal sealed class HostedEmbeddedServer(
     IOptions<EmbeddedServerOptions> options, ILoggerFactory loggers, IHostApplicationLifetime lifetime, IMeterFactory? meters = null)
@@ -59,7 +59,7 @@ internal sealed class HostedEmbeddedServer(
 
     public async ValueTask DisposeAsync()
     {
-        // A later call must not start a server that nothing would stop.
+        // Mark the server as started, so that it cannot be started after disposal.
         if (Interlocked.Exchange(ref _isStarted, 1) == 0)
             _ready.TrySetException(new ObjectDisposedException(nameof(EmbeddedServer), "The host was disposed before its server started."));
         await Ready.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -72,7 +72,7 @@ internal sealed class HostedEmbeddedServer(
     /// <summary>Starts stopping in the background, for a container that is disposed synchronously.</summary>
     public void Dispose() => _ = Task.Run(async () => await DisposeAsync());
 
-    // Start on the thread pool, because the caller may block its own context while it waits for the server.
+    // Starts on the thread pool, because the caller may block its synchronization context while it waits for the server.
     private void StartOnce(CancellationToken cancellationToken)
     {
         if (Interlocked.Exchange(ref _isStarted, 1) == 0)
@@ -97,7 +97,7 @@ internal sealed class HostedEmbeddedServer(
         lifetime.StopApplication();
     }
 
-    // Hosted services have stopped by this phase, so their locks are already released.
+    // The hosted services have stopped by this shutdown phase, so they have already released their locks.
     private async Task CloseClientsAsync(CancellationToken cancellationToken)
     {
         Task closed = Task.WhenAll(_clients.Select(static client => CloseAsync(client.Key)));

@@ -5,7 +5,6 @@ using Coordination.Server.Threading;
 
 namespace Coordination.Server.Hosting;
 
-/// <summary>Translates the public options into those of the server's parts.</summary>
 internal static class ComponentOptions
 {
     public static StorageOptions Storage(CoordinationServerOptions options) => new()

@@ -21,7 +21,7 @@ namespace Coordination.Server.Hosting;
 /// </summary>
 internal sealed class Member : IAsyncDisposable
 {
-    /// <summary>How long a stop waits for the other members.</summary>
+    /// <summary>How long a stopping member waits for the other members, for example to take over leadership.</summary>
     public static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(2);
 
     /// <summary>
@@ -54,7 +54,7 @@ internal sealed class Member : IAsyncDisposable
         _tick = options.TickTime;
         _time = environment.Time;
 
-        // Each forwarded request carries all of its client's identities, which together can exceed the size of one request.
+        // A forwarded request carries all of its client's auth identities, whose total size can exceed the transaction size limit.
         _maxData = Math.Max(options.MaxTransactionSize, Identities.MaxBytes);
         _log = log;
         Members = members;
@@ -211,7 +211,7 @@ internal sealed class Member : IAsyncDisposable
         Store.StopRecording();
     }
 
-    /// <summary>Explains which member list applies, because that determines whether a leader can be elected.</summary>
+    /// <summary>Tells the operator which member list applies when the stored data has a newer list than the configuration.</summary>
     private string Explain(QuorumConfiguration newer)
     {
         string found = string.Create(
@@ -242,7 +242,9 @@ internal sealed class Member : IAsyncDisposable
         _loop!.CutBlocked();
     }
 
-    /// <summary>Measures the disk reserve. The other members are assumed to have a reserve of the same size.</summary>
+    /// <summary>
+    /// Creates and measures the reserve of free disk space. Other members are assumed to have a reserve of the same size.
+    /// </summary>
     private static DiskReserve ReserveOf(CoordinationServerOptions options, IDisk disk, StorageOptions storage)
     {
         DiskReserve reserve = new(disk, storage, options.DiskReserve);

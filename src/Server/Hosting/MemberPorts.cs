@@ -9,8 +9,8 @@ using Coordination.Server.Threading;
 namespace Coordination.Server.Hosting;
 
 /// <summary>
-/// Opens the quorum, election and observer master ports. Other members may dial any address of this member's host name, so it listens
-/// on all that belong to this machine, or on every interface (<c>quorumListenOnAllIPs</c>).
+/// Opens the quorum, election and observer master ports. Other members may dial any address of this member's host name, so this class
+/// listens on all of those addresses that belong to this machine, or on every interface (<c>quorumListenOnAllIPs</c>).
 /// </summary>
 internal sealed class MemberPorts(EnsembleOptions options, LearnerTransport learners, Elections elections, OwnAddresses addresses, ServerLog log)
     : IAsyncDisposable
@@ -19,8 +19,8 @@ internal sealed class MemberPorts(EnsembleOptions options, LearnerTransport lear
     private QuorumAddress _current = options.Own!.Addresses[0];
 
     /// <summary>
-    /// Opens the configured ports. If the host name has no local address yet, that continues in the background, so that the client port
-    /// opens and answers probes: Kubernetes publishes a pod's name only after its readiness probe has succeeded.
+    /// Opens the configured ports. If the host name does not resolve to a local address yet, they are opened later in the background, so
+    /// that the client port can answer probes meanwhile. Kubernetes publishes a pod's name only after its readiness probe has succeeded.
     /// </summary>
     /// <param name="failed">Receives an error that occurs in the background.</param>
     /// <exception cref="IOException">A port cannot be bound.</exception>

@@ -14,7 +14,7 @@ internal sealed class OwnAddresses(ServerEnvironment environment)
     private const int FirstPauseMilliseconds = 100;
     private const int LongestPauseMilliseconds = 1000;
 
-    /// <summary>Repeats an unchanged warning about once a minute.</summary>
+    /// <summary>The number of lookups, about a minute's worth, after which the same warning is logged again.</summary>
     private const int TriesPerWarning = 60;
 
     private readonly ILogger _logger = environment.Loggers.CreateLogger("Coordination.Server");
@@ -25,7 +25,7 @@ internal sealed class OwnAddresses(ServerEnvironment environment)
     {
         try
         {
-            // Not every platform can cancel a lookup.
+            // Stop waiting on cancellation, because not every platform can cancel a DNS lookup.
             IPAddress[] all = IPAddress.TryParse(host, out IPAddress? literal)
                 ? [literal]
                 : await environment.Resolve(host, cancellationToken).WaitAsync(cancellationToken);
@@ -37,7 +37,7 @@ internal sealed class OwnAddresses(ServerEnvironment environment)
         }
     }
 
-    /// <summary>Resolves a host until it has a local address.</summary>
+    /// <summary>Resolves a host name repeatedly until the result includes an address of this machine.</summary>
     public async Task<IPAddress[]> WaitAsync(string host, CancellationToken cancellationToken)
     {
         string? reported = null;
@@ -61,7 +61,9 @@ internal sealed class OwnAddresses(ServerEnvironment environment)
     private static string Describe(IPAddress[] addresses) =>
         string.Join(", ", addresses.Select(static ip => $"{ip}").Order(StringComparer.Ordinal));
 
-    /// <summary>A trial bind also finds addresses that no interface lists, such as 127.0.0.2.</summary>
+    /// <summary>
+    /// Whether an address belongs to this machine. A trial bind also detects addresses that no interface lists, like 127.0.0.2.
+    /// </summary>
     private static bool IsLocal(IPAddress address)
     {
         try
@@ -72,7 +74,7 @@ internal sealed class OwnAddresses(ServerEnvironment environment)
         }
         catch (SocketException e)
         {
-            // Binding the real port reports any other error.
+            // Treat the address as local after any other error, which binding the real port will report.
             return e.SocketErrorCode is not (SocketError.AddressNotAvailable or SocketError.AddressFamilyNotSupported);
         }
     }

@@ -126,7 +126,7 @@ internal sealed class DumpLine : IDisposable
         return this;
     }
 
-    /// <summary>Quotes a string only if it could be read as more than one word.</summary>
+    /// <summary>Quotes a string only if it could otherwise be mistaken for more than one value.</summary>
     private static string Quoted(string value)
     {
         bool isPlain = value.Length > 0 && !value.Any(static c => char.IsControl(c) || char.IsWhiteSpace(c) || c is '"' or '\\');

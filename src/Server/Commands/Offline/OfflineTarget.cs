@@ -55,8 +55,8 @@ internal sealed class OfflineTarget
             $"'{path}' is not named like a log (log.<hex>) or a snapshot (snapshot.<hex>, optionally with .gz or .snappy).");
     }
 
-    /// <summary>Returns what a start would recover from the directory.</summary>
-    /// <exception cref="StorageException">A start would fail.</exception>
+    /// <summary>Returns what a server would recover from the directory at startup.</summary>
+    /// <exception cref="StorageException">A server could not start with this data.</exception>
     public StorageRecovery Examine()
     {
         if (_options.DataLogDirectory is not null)
@@ -64,9 +64,9 @@ internal sealed class OfflineTarget
         return StorageRecovery.Examine(Disk, _options, Snapshots, []);
     }
 
-    /// <summary>Runs the storage code of a start, without changing a file or accepting a loss.</summary>
-    /// <returns>The files that it uses and their content, or the reason why a member would start without them.</returns>
-    /// <exception cref="StorageException">A start would fail.</exception>
+    /// <summary>Runs the server's startup recovery without changing any file and without permitting data loss.</summary>
+    /// <returns>The files used, the recovered state, and the reason if an ensemble member would discard the data.</returns>
+    /// <exception cref="StorageException">A server could not start with this data.</exception>
     public (StorageRecovery Found, RecoveredState State, string? Unusable) DryRun()
     {
         DryRunDisk disk = new(Disk);

@@ -7,12 +7,9 @@ namespace Coordination.Server.Commands;
 /// <summary>A znode in a snapshot.</summary>
 /// <param name="Path">The path, which is empty for the root.</param>
 /// <param name="AclId">The key of its ACL in the snapshot's table, or -1 for the open ACL.</param>
-/// <param name="Stat">The stored stat.</param>
 internal readonly record struct SnapshotZnode(string Path, byte[]? Data, long AclId, PersistedStat Stat);
 
-/// <summary>
-/// Reads a snapshot sequentially and passes each item to a callback. It keeps nothing, so it needs only the memory of the largest value.
-/// </summary>
+/// <summary>Reads a snapshot sequentially and passes each item to a callback, so only one item is in memory at a time.</summary>
 internal sealed class SnapshotContent
 {
     public Action<long, int>? Session { get; init; }

@@ -7,8 +7,8 @@ using Coordination.Server.Tree;
 namespace Coordination.Server.Commands;
 
 /// <summary>
-/// Checks every byte of a log, a snapshot or a directory. For a directory, it also makes a dry run of the start. It changes nothing,
-/// and exits with code 4 on any damage, even damage that a start would tolerate.
+/// Checks every byte of a log, a snapshot or a directory. For a directory, it also simulates the server's startup recovery. It changes
+/// nothing, and exits with code 4 on any damage, even damage that the server would tolerate.
 /// </summary>
 internal sealed class VerifyCommand : IDisposable
 {

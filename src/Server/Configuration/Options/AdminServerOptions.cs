@@ -46,7 +46,7 @@ public sealed class AdminServerOptions
     /// The users that can run the commands that need authorization (<c>coordination.adminUsers</c>). Each entry is <c>super</c> for the
     /// superuser, <c>digest:user:hash</c> or <c>x509:subject</c>.
     /// </summary>
-    /// <value>Empty admits the superuser and every identity that has all permissions on <c>/</c>. Default: empty.</value>
+    /// <value>An empty list admits the superuser and every identity that has all permissions on <c>/</c>. Default: empty.</value>
     public IReadOnlyList<string> Users { get; set; } = [];
 
     /// <summary>Whether an authorized caller can take and download a snapshot (<c>admin.snapshot.enabled</c>).</summary>

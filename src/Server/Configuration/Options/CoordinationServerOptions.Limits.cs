@@ -28,23 +28,24 @@ public sealed partial class CoordinationServerOptions
     public int MaxOutstandingRequests { get; set; } = 1000;
 
     /// <summary>
-    /// How much a client can leave unread, in addition to one response of any size (<c>coordination.maxUnreadBytes</c>). At a quarter of
-    /// this value, the server stops reading the client's requests and <see cref="MaxUnreadTime"/> applies. Above four times this value,
-    /// which only watch events can reach, the client is disconnected immediately.
+    /// The number of response bytes that a client can leave unread, in addition to one response of any size
+    /// (<c>coordination.maxUnreadBytes</c>). At a quarter of this value, the server stops reading the client's requests and
+    /// <see cref="MaxUnreadTime"/> applies. Above four times this value, which only watch events can reach, the client is disconnected
+    /// immediately.
     /// </summary>
     /// <value>1024 bytes or more. Default: 4 MiB.</value>
     public int MaxUnreadBytes { get; set; } = 4 << 20;
 
     /// <summary>
-    /// How long a client with a quarter of <see cref="MaxUnreadBytes"/> unread can take to read that amount before it is disconnected
-    /// (<c>coordination.maxUnreadTime</c>).
+    /// How long a slow client has to read a quarter of <see cref="MaxUnreadBytes"/>, once that much is waiting for it, before it is
+    /// disconnected (<c>coordination.maxUnreadTime</c>).
     /// </summary>
     /// <value>1 ms to 24 days. Default: 30 s.</value>
     public TimeSpan MaxUnreadTime { get; set; } = TimeSpan.FromSeconds(30);
 
     /// <summary>
-    /// How much all clients together can leave unread (<c>coordination.maxTotalUnreadBytes</c>). Above this, the clients with the most
-    /// unread data are disconnected. A small <see cref="MemoryLimit"/> lowers this limit, unless it is 0.
+    /// The number of response bytes that all clients together can leave unread (<c>coordination.maxTotalUnreadBytes</c>). Above this, the
+    /// clients with the most unread data are disconnected. A small <see cref="MemoryLimit"/> lowers this limit, unless it is 0.
     /// </summary>
     /// <value>A number of bytes, or 0 for no limit. Default: 1 GiB.</value>
     public long MaxTotalUnreadBytes { get; set; } = 1 << 30;

@@ -15,8 +15,8 @@ public sealed partial class CoordinationServerOptions
     private static readonly TimeSpan MaxSpinOfMember = TimeSpan.FromMicroseconds(30);
 
     /// <summary>
-    /// How long to spin before sleeping. On one core, spinning blocks the thread being waited for. A member also waits for other
-    /// members' disks, which spinning does not speed up.
+    /// How long to spin before sleeping. Zero on one core, where spinning delays the thread being waited for. Capped on an ensemble member,
+    /// which mostly waits for other members' disks.
     /// </summary>
     internal TimeSpan SpinOf(bool isMember)
     {

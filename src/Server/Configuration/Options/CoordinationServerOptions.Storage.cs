@@ -23,7 +23,7 @@ public sealed partial class CoordinationServerOptions
     /// <summary>
     /// Whether to create an empty database if there is no data (<c>db.autocreate</c>). If false and there is no data, a standalone server
     /// does not start, and an ensemble member does not vote until it has synchronized with a leader. If only the log in
-    /// <see cref="DataLogDirectory"/> is missing, neither starts. A file named <c>initialize</c> in either directory overrides this check
+    /// <see cref="DataLogDirectory"/> is missing, no server starts. A file named <c>initialize</c> in either directory overrides this check
     /// and is deleted by the first successful start.
     /// </summary>
     /// <value>Default: true.</value>
@@ -77,8 +77,8 @@ public sealed partial class CoordinationServerOptions
     public int SnapshotsToKeep { get; set; } = 3;
 
     /// <summary>
-    /// How far back a point-in-time restore must be able to go (<c>coordination.retainHistoryInMinutes</c>). Purging keeps the snapshots and
-    /// logs for this period, unless the disk gets close to its reserve.
+    /// How far back a point-in-time restore must be able to go (<c>coordination.retainHistoryInMinutes</c>). Purging keeps the snapshots
+    /// and logs for this period, unless the disk is nearly full.
     /// </summary>
     /// <value>0 to 10 years. With 0, only <see cref="SnapshotsToKeep"/> applies. Default: 0.</value>
     public TimeSpan HistoryRetention { get; set; }

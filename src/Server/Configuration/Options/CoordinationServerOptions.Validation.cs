@@ -16,7 +16,7 @@ public sealed partial class CoordinationServerOptions
                 report.Refuse($"{setting.Key} is {value} but must be {setting.Range}");
         }
 
-        // The consistency checks calculate with the values, so the values must be in range first.
+        // Stop here if a value is out of range, because the consistency checks do arithmetic on the values.
         report.ThrowIfRefused();
         CheckConsistency(report);
         report.ThrowIfRefused();

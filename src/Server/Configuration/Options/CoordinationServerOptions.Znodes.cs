@@ -28,8 +28,8 @@ public sealed partial class CoordinationServerOptions
     public bool EnforceQuota { get; set; }
 
     /// <summary>
-    /// Whether members can be changed while the ensemble runs (<c>reconfigEnabled</c>). A standalone server always rejects reconfiguration;
-    /// this setting changes only the error code.
+    /// Whether the member list can be changed while the ensemble runs (<c>reconfigEnabled</c>). A standalone server always rejects
+    /// reconfiguration; this setting changes only the error code.
     /// </summary>
     /// <value>Default: false.</value>
     public bool ReconfigEnabled { get; set; }

@@ -75,10 +75,11 @@ public sealed partial class CoordinationServerOptions
     /// <value>Default: no members, so the server is standalone.</value>
     public EnsembleOptions Ensemble { get; } = new();
 
-    /// <summary>The host name behind <see cref="ListenAddress"/>, or null. A member retries it until it resolves to this machine.</summary>
+    /// <summary>
+    /// The host name configured for <see cref="ListenAddress"/>, or null. A member waits until it resolves to this machine.
+    /// </summary>
     internal string? ListenHost { get; set; }
 
-    /// <summary>Warnings for the operator that arose while the options were read.</summary>
     internal List<string> Warnings { get; } = [];
 
     /// <summary>The settings of the AdminServer, which serves HTTP commands and health probes.</summary>

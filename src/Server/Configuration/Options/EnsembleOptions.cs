@@ -52,9 +52,9 @@ public sealed class EnsembleOptions
     public int SyncLimit { get; set; } = 5;
 
     /// <summary>
-    /// How long the leader's process can be silent before the other members elect a new leader (<c>coordination.heartbeatTimeout</c>).
-    /// It applies between members that both have a heartbeat, and the longer of their values counts. <see cref="SyncLimit"/> always
-    /// applies too, and is the only limit for Apache ZooKeeper servers.
+    /// How long the leader's process can be silent before the other members elect a new leader (<c>coordination.heartbeatTimeout</c>). It
+    /// applies only if both members have the heartbeat on, and the longer of their timeouts is used. <see cref="SyncLimit"/> always applies
+    /// too, and is the only limit for Apache ZooKeeper servers.
     /// </summary>
     /// <value>Up to 24 days, or 0 to turn the heartbeat off. Default: 1.5 s.</value>
     public TimeSpan HeartbeatTimeout { get; set; } = TimeSpan.FromMilliseconds(1500);
@@ -94,14 +94,14 @@ public sealed class EnsembleOptions
     public bool ReadOnlyMode { get; set; }
 
     /// <summary>
-    /// The port on which followers serve observers and to which observers connect (<c>observerMasterPort</c>). 0 disables this.
+    /// The port on which followers serve observers and to which observers connect (<c>observerMasterPort</c>). 0 turns it off.
     /// </summary>
     /// <value>0 to 65535. Default: 0.</value>
     public int ObserverMasterPort { get; set; }
 
     /// <summary>
-    /// A lagging member is sent transactions from the log instead of a snapshot if they are smaller than this fraction of the newest
-    /// snapshot (<c>snapshotSizeFactor</c>).
+    /// The leader sends a lagging member its missing transactions, instead of a snapshot, if their total size is below this fraction of the
+    /// newest snapshot's size (<c>snapshotSizeFactor</c>).
     /// </summary>
     /// <value>-1 to 1. A negative value always sends a snapshot. Default: 0.33.</value>
     public double SnapshotSizeFactor { get; set; } = 0.33;
@@ -146,13 +146,13 @@ public sealed class EnsembleOptions
     /// <value>1 ms to 24 days. Default: 60 s.</value>
     public TimeSpan MaxNotificationInterval { get; set; } = TimeSpan.FromSeconds(60);
 
-    /// <summary>Apache's limit for a new leader (<c>leader.maxTimeToWaitForEpoch</c>), which has no effect here.</summary>
+    /// <summary>Apache's <c>leader.maxTimeToWaitForEpoch</c>, which is accepted but has no effect.</summary>
     internal TimeSpan? MaxTimeToWaitForEpoch { get; set; }
 
     /// <summary>Whether every learner gets a snapshot (<c>forceSnapshotSync</c>), for tests.</summary>
     internal bool ForceSnapshots { get; set; }
 
-    /// <summary>The role that the file expects (<c>peerType</c>). The member list takes precedence.</summary>
+    /// <summary>The role that <c>zoo.cfg</c> declares with <c>peerType</c>. The member list takes precedence.</summary>
     internal QuorumRole? PeerType { get; set; }
 
     /// <summary>The file with the member list (<c>dynamicConfigFile</c>), or null if the list is in <c>zoo.cfg</c>.</summary>
@@ -172,7 +172,7 @@ public sealed class EnsembleOptions
     /// <summary>The <c>zoo.cfg</c> that determines the member list, or null if the data directory determines it.</summary>
     internal string? ListFile => MembersInDataDirectory ? null : ConfigurationFile;
 
-    /// <summary>Whether this start discards the list stored in the data directory.</summary>
+    /// <summary>Whether to discard the member list in the data directory at this startup.</summary>
     internal bool DiscardsStoredList { get; set; }
 
     /// <summary>Whether <see cref="Members"/> override the member list that is stored in the tree.</summary>
@@ -181,10 +181,10 @@ public sealed class EnsembleOptions
     /// <summary>The member list at startup, or null for a standalone server.</summary>
     internal QuorumConfiguration? Members { get; set; }
 
-    /// <summary>This server's line. A server that was removed is not in <see cref="Members"/>.</summary>
+    /// <summary>This server's member list entry. If the server was removed from the ensemble, <see cref="Members"/> lacks it.</summary>
     internal QuorumMember? Own { get; set; }
 
-    /// <summary>A list that was proposed before this server stopped and is not known to be committed.</summary>
+    /// <summary>A member list that was proposed before this server stopped and is not known to be committed.</summary>
     internal QuorumConfiguration? Proposed { get; set; }
 
     /// <summary>The list that <see cref="Proposed"/> replaces, if it can differ from <see cref="Members"/>.</summary>

@@ -8,7 +8,7 @@ namespace Coordination.Server;
 /// </summary>
 public sealed class QuorumSaslOptions
 {
-    /// <summary>Whether this member answers peers that authenticate (<c>quorum.auth.enableSasl</c>).</summary>
+    /// <summary>Whether this member accepts SASL authentication from peers (<c>quorum.auth.enableSasl</c>).</summary>
     public bool Enabled { get; set; }
 
     /// <summary>

@@ -15,7 +15,7 @@ public sealed class QuorumTlsOptions
     /// </summary>
     public bool Enabled { get; set; }
 
-    /// <summary>Whether this member accepts both TLS and plaintext (<c>portUnification</c>), for a rolling change.</summary>
+    /// <summary>Whether this member accepts both TLS and plaintext (<c>portUnification</c>), during a rolling switch to TLS.</summary>
     public bool PortUnification { get; set; }
 
     /// <summary>This member's certificate with its private key, or null to load it from <see cref="KeyStore"/>.</summary>
@@ -74,7 +74,9 @@ public sealed class QuorumTlsOptions
 
     internal bool HasCertificate => Certificate is not null || KeyStore.Location is not null;
 
-    /// <summary>Whether TLS is used in either direction. Apache starts with port unification and no certificate, and serves plaintext.</summary>
+    /// <summary>
+    /// Whether TLS is used in either direction. As in Apache, port unification without a certificate means plaintext only.
+    /// </summary>
     internal bool IsOn => Enabled || (PortUnification && HasCertificate);
 
     /// <summary>Returns TLS options for the AdminServer, which uses the quorum certificates as in Apache ZooKeeper.</summary>

@@ -33,7 +33,7 @@ public sealed class ServerSecurityOptions
     public bool SaslEnabled { get; set; }
 
     /// <summary>
-    /// A JAAS file whose <c>Server</c> section lists the users and passwords for SASL DIGEST-MD5, or names the key table for Kerberos
+    /// A JAAS file whose <c>Server</c> section lists the users and passwords for SASL DIGEST-MD5, or names the keytab for Kerberos
     /// (<c>java.security.auth.login.config</c>). Null means none.
     /// </summary>
     public string? JaasFile { get; set; }
@@ -126,7 +126,7 @@ public sealed class ServerSecurityOptions
         return users.Count == 0 ? null : new SaslUsers(users, RandomNumberGenerator.GetBytes(SeedLength));
     }
 
-    /// <returns>The broken rule, or null.</returns>
+    /// <returns>Why these settings are invalid, or null.</returns>
     internal string? Violation(bool hasX509)
     {
         if (SaslUsers.Any(static user => user.Key.Length == 0 || user.Key.Contains('@', StringComparison.Ordinal) || user.Value is null))

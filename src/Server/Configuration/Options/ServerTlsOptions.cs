@@ -124,15 +124,14 @@ public sealed class ServerTlsOptions
     /// </summary>
     public Action<SslServerAuthenticationOptions>? ConfigureHandshake { get; set; }
 
-    /// <summary>Whether TLS is enabled on any port.</summary>
     public bool IsOn => Port is not null || OnClientPort;
 
-    /// <summary>If false, disables <see cref="VerifyClientAddress"/>, as in Apache (<c>ssl.hostnameVerification</c>).</summary>
+    /// <summary>Apache's <c>ssl.hostnameVerification</c>. If false, <see cref="VerifyClientAddress"/> has no effect.</summary>
     internal bool VerifyNames { get; set; } = true;
 
     private SslProtocols DefaultProtocols { get; set; } = SslProtocols.Tls12 | SslProtocols.Tls13;
 
-    /// <summary>Apache's second switch for revocation checks (<c>ssl.ocsp</c>).</summary>
+    /// <summary>Apache's <c>ssl.ocsp</c>, which turns on revocation checks just as <see cref="CheckRevocation"/> does.</summary>
     internal bool UsesOcsp { get; set; }
 
     internal bool ChecksRevocation => CheckRevocation || UsesOcsp;
@@ -153,7 +152,7 @@ public sealed class ServerTlsOptions
         return copy;
     }
 
-    /// <summary>Sets the default of <see cref="Protocols"/>. An explicit value wins, whichever is set first.</summary>
+    /// <summary>Sets the default of <see cref="Protocols"/>. An explicit value takes precedence, even if it was set earlier.</summary>
     internal void UseDefaultProtocols(SslProtocols protocols) => DefaultProtocols = protocols;
 
     /// <summary>Returns the first reason why the client ports cannot use these settings, or null.</summary>

@@ -12,16 +12,16 @@ internal sealed class JaasConfiguration
 
     /// <summary>Reads and parses a file.</summary>
     /// <param name="file">A path or a <c>file:</c> URL.</param>
-    /// <param name="properties">The values of <c>${name}</c> in options.</param>
+    /// <param name="properties">The values to substitute for <c>${name}</c> in module options.</param>
     /// <exception cref="ServerConfigurationException">The file cannot be read or is not a JAAS file.</exception>
     public static JaasConfiguration Load(string file, IReadOnlyDictionary<string, string>? properties = null)
     {
-        // In Java, a second equals sign after the property name means "only this file".
+        // Java allows java.security.auth.login.config==file, meaning "only this file", so the value can start with '='.
         file = PathOf(file.TrimStart('='));
         return Parse(ServerConfiguration.ReadText(file, $"Cannot read the JAAS file '{file}' (java.security.auth.login.config)"), file, properties);
     }
 
-    /// <summary>Converts a <c>file:</c> URL, which Java accepts for a JAAS file or a key table, to a path.</summary>
+    /// <summary>Converts a <c>file:</c> URL, which Java accepts for a JAAS file or a keytab, to a path.</summary>
     public static string PathOf(string name) => name.StartsWith("file:", StringComparison.OrdinalIgnoreCase)
         ? Uri.UnescapeDataString(name[(name.AsSpan("file:".Length).StartsWith("///") ? "file://" : "file:").Length..])
         : name;

@@ -1,7 +1,6 @@
 namespace Coordination.Server.Configuration;
 
 /// <summary>One login module in a section of a JAAS file. Its option values can be passwords, so never put them in a message.</summary>
-/// <param name="name">The module's Java class name.</param>
 /// <param name="where">The file and line, for messages.</param>
 internal sealed class JaasLoginModule(string section, string name, string where, Dictionary<string, string> options)
 {
@@ -28,13 +27,13 @@ internal sealed class JaasLoginModule(string section, string name, string where,
 
     /// <summary>Collects the <c>user_NAME="password"</c> options of a section.</summary>
     /// <returns>Passwords by user name.</returns>
-    /// <exception cref="ServerConfigurationException">A module is of another kind and lists no users, or a user name is invalid.</exception>
+    /// <exception cref="ServerConfigurationException">A non-digest module lists no users, or a user name is invalid.</exception>
     public static Dictionary<string, string> DigestUsers(IEnumerable<JaasLoginModule> section)
     {
         Dictionary<string, string> users = new(StringComparer.Ordinal);
         foreach (JaasLoginModule module in section)
         {
-            // Apache takes the users from any module. Kafka deployments often name their PlainLoginModule here.
+            // Apache reads the users of any login module. Kafka deployments often use their PlainLoginModule here.
             if (!module.IsDigest && !module.HasUsers)
             {
                 throw new ServerConfigurationException(

@@ -6,7 +6,7 @@ namespace Coordination.Server.Configuration;
 
 /// <summary>
 /// Translates a Java regular expression into a .NET one that matches the same text. The dialects give different meanings to the same
-/// syntax, so only the constructs listed here are accepted, and every character set is spelled out.
+/// syntax, so only known constructs are accepted, and every character class is expanded to explicit ranges.
 /// </summary>
 internal sealed partial class JavaPattern
 {
@@ -20,7 +20,7 @@ internal sealed partial class JavaPattern
 
     private JavaPattern(string pattern)
     {
-        // Like Java, resolve quotations before anything else.
+        // As Java does, expand \Q...\E quoting first.
         _text = Quotation().Replace(pattern, static found => found.Groups["text"] is { Success: true } quoted
             ? string.Concat(quoted.Value.Select(static character => char.IsAsciiLetter(character) ? $"{character}" : Escape(character)))
             : found.Value);
@@ -28,7 +28,7 @@ internal sealed partial class JavaPattern
         _at = _ignoresCase ? IgnoreCase.Length : 0;
     }
 
-    /// <summary>Whether Java and .NET agree on the character and line boundaries of this text. Patterns apply only to such text.</summary>
+    /// <summary>Whether the text has no surrogates or line breaks, which Java and .NET patterns would match differently.</summary>
     public static bool IsPlain(string text) =>
         !text.Any(static character => char.IsSurrogate(character) || character is '\n' or '\r' or '\u0085' or '\u2028' or '\u2029');
 
@@ -48,8 +48,8 @@ internal sealed partial class JavaPattern
         return Create(isWhole ? $@"\A(?:{translated})\z" : translated);
     }
 
-    /// <summary>Translates the argument of Java's <c>replaceAll</c>.</summary>
-    /// <exception cref="FormatException">Java would fail to apply it.</exception>
+    /// <summary>Translates the replacement string of Java's <c>replaceAll</c> into .NET syntax.</summary>
+    /// <exception cref="FormatException">Java would reject the replacement.</exception>
     public static string Replacement(string text, Regex pattern)
     {
         int groups = pattern.GetGroupNumbers().Length - 1;
@@ -64,7 +64,7 @@ internal sealed partial class JavaPattern
                 continue;
             }
 
-            // A further digit belongs to the number only if the pattern has that many groups.
+            // As in Java, a further digit is part of the group number only if the pattern has that many groups.
             int group = -1;
             for (int number = 0; i + 1 < text.Length && char.IsAsciiDigit(text[i + 1]); i++)
             {
@@ -134,11 +134,11 @@ internal sealed partial class JavaPattern
         if (!Skip(")"))
             throw Unsupported();
 
-        // Java can keep the captures of a lookahead that it has abandoned.
+        // Lookaheads differ between the dialects: Java can keep their captures after backtracking.
         if (opening is "(?=" or "(?!")
             return content.Contains('(', StringComparison.Ordinal) ? throw Unsupported() : $"{opening}{content})";
 
-        // Java and .NET end a loop differently after an empty match, and keep different captures from earlier repetitions.
+        // Repeated groups differ: Java and .NET stop differently after an empty match, and keep different captures of earlier repetitions.
         string? quantifier = Take(Quantifier())?.Value;
         if (quantifier is [not '?', ..] && (content.Contains('(', StringComparison.Ordinal) || Create(content).IsMatch("")))
             throw new FormatException("a repeated group must not contain another group or match the empty string");
@@ -170,7 +170,7 @@ internal sealed partial class JavaPattern
         return set.Append(']').ToString();
     }
 
-    /// <summary>In Java, the classes of digits, word characters and spaces contain only ASCII characters.</summary>
+    /// <summary>Expands <c>\d</c>, <c>\w</c>, <c>\s</c> and their negations into ranges, because Java's classes are ASCII-only.</summary>
     private string? ReadPredefined() =>
         Skip(@"\d") ? "0-9"
         : Skip(@"\D") ? @"\u0000-/:-\uffff"
@@ -181,7 +181,7 @@ internal sealed partial class JavaPattern
         : Skip(@"\p{L}") ? @"\p{L}"
         : null;
 
-    /// <summary>Within a set, Java has unions and intersections where .NET has subtraction.</summary>
+    /// <summary>Reads one character of a character class. Rejects Java's unions and intersections, which .NET lacks.</summary>
     private char ReadSetMember() => IsAt("[") || IsAt("&&") ? throw Unsupported() : ReadLiteral();
 
     private char ReadLiteral()
@@ -197,7 +197,7 @@ internal sealed partial class JavaPattern
 
     private string Range(char only) => Range(only, only);
 
-    /// <summary>Java ignores the case of ASCII letters only.</summary>
+    /// <summary>Translates a character range. Java's case-insensitive matching covers only ASCII letters.</summary>
     private string Range(char first, char last)
     {
         StringBuilder range = new($"{Escape(first)}-{Escape(last)}");

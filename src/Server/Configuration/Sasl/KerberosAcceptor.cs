@@ -5,8 +5,8 @@ using Coordination.Server.Operations;
 namespace Coordination.Server.Configuration;
 
 /// <summary>
-/// The Kerberos mechanism for clients, on the system's MIT Kerberos library. Verifying a ticket reads the key table and writes the
-/// library's replay cache, but never contacts the KDC.
+/// The Kerberos mechanism for clients, on the system's MIT Kerberos library. Verifying a ticket reads the keytab and writes the library's
+/// replay cache, but never contacts the KDC.
 /// </summary>
 /// <param name="keytab">The full path of the keytab, or null for the library's default (<c>KRB5_KTNAME</c>).</param>
 /// <param name="names">Maps principals to ids.</param>
@@ -14,7 +14,7 @@ internal sealed partial class KerberosAcceptor(string? keytab, KerberosNameRules
 {
     private const string Library = "libgssapi_krb5.so.2";
 
-    /// <summary>The library has one acceptor key table per process, and a process can host several servers.</summary>
+    /// <summary>Guards the Kerberos library's default keytab, which is shared by all servers in the process.</summary>
     private static readonly Lock KeytabGate = new();
 
     /// <summary>Checks the Kerberos settings and creates the mechanism.</summary>
@@ -54,7 +54,7 @@ internal sealed partial class KerberosAcceptor(string? keytab, KerberosNameRules
     [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
     private static partial uint SelectKeytab(string? name);
 
-    /// <summary>Creates a security context. .NET cannot pass it a key table, so the library's default changes for that moment.</summary>
+    /// <summary>Creates a security context. .NET cannot pass a keytab, so this temporarily changes the library's default keytab.</summary>
     private NegotiateAuthentication Accept()
     {
         lock (KeytabGate)

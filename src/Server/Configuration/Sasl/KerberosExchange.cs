@@ -5,14 +5,14 @@ using Coordination.Server.Operations;
 namespace Coordination.Server.Configuration;
 
 /// <summary>
-/// The server's side of a SASL GSSAPI exchange (RFC 4752): the client's ticket, the server's proof if the client asks for one, the offer
-/// of security layers and the client's choice. The only layer offered is "none", because ZooKeeper never wraps its traffic.
+/// The server's side of a SASL GSSAPI exchange (RFC 4752). The client sends its ticket, and the server authenticates itself if asked. The
+/// server then offers security layers, and the client chooses one. Only "none" is offered, because ZooKeeper never wraps its traffic.
 /// </summary>
 /// <param name="accept">Creates the security context.</param>
 /// <param name="names">Maps the client's principal to its id.</param>
 internal sealed class KerberosExchange(Func<NegotiateAuthentication> accept, KerberosNameRules names) : SaslExchange
 {
-    /// <summary>The limit exceeds the largest ticket that Active Directory issues.</summary>
+    /// <summary>The maximum token size, which exceeds the largest ticket that Active Directory issues.</summary>
     private const int MaxToken = 64 << 10;
     private const byte NoSecurityLayer = 1;
 
@@ -47,7 +47,7 @@ internal sealed class KerberosExchange(Func<NegotiateAuthentication> accept, Ker
         }
         catch (Exception e) when (e is not OutOfMemoryException)
         {
-            // The library's exception types are not public, and one client must not stop the event loop.
+            // Catch every exception, because the library's types are not public and one client must not stop the event loop.
             return Fail(e.GetType().Name);
         }
         finally
@@ -76,7 +76,7 @@ internal sealed class KerberosExchange(Func<NegotiateAuthentication> accept, Ker
 
     private SaslStep Offer()
     {
-        // The layer mask is followed by a buffer size of three bytes. The size is unused without a layer, and is the one Apache sends.
+        // The offer is a bit mask of security layers and a three-byte buffer size. The size is unused here, and matches Apache's.
         ArrayBufferWriter<byte> offer = new();
         NegotiateAuthenticationStatusCode status = _context!.Wrap([NoSecurityLayer, 1, 0, 0], offer, requestEncryption: false, out _);
         if (status != NegotiateAuthenticationStatusCode.Completed)
@@ -88,7 +88,7 @@ internal sealed class KerberosExchange(Func<NegotiateAuthentication> accept, Ker
 
     private SaslStep Complete(ReadOnlySpan<byte> token)
     {
-        // The choice can end with an authorization id. It is only a claim, so the identity comes from the ticket alone.
+        // The client's reply can end with an authorization id. Ignore that unverified claim: the identity comes from the ticket.
         ArrayBufferWriter<byte> choice = new();
         if (token.IsEmpty || _context!.Unwrap(token, choice, out _) != NegotiateAuthenticationStatusCode.Completed)
             return Fail("the client's last token has no valid signature");

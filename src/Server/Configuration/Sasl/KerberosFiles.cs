@@ -18,7 +18,7 @@ internal static class KerberosFiles
             if (rest is not [5, 2, ..])
                 throw new IOException("It is not a keytab file.");
 
-            // Each entry follows its length. A negative length marks a deleted entry, and zero marks the end.
+            // Each keytab entry has a length prefix. A negative length marks a deleted entry, and zero marks the end of the file.
             List<string> principals = [];
             rest = rest[2..];
             while (rest.Length >= sizeof(int) && BinaryPrimitives.ReadInt32BigEndian(rest) is not 0 and var length)

@@ -46,7 +46,7 @@ internal sealed partial class KerberosNameRules
         string[] parts = [realm, .. components];
         string? shortName = _rules.Select(rule => rule(parts)).FirstOrDefault(static result => result is not null);
 
-        // Apache falls back to the name that the client claims, which would let any principal impersonate any user.
+        // Apache falls back to the name that the client claims. Do not copy that, or any principal could impersonate any user.
         if (string.IsNullOrEmpty(shortName) || shortName.AsSpan().ContainsAny('/', '@'))
             return principal;
         return shortName + (_keepsHost && components is [_, var host] ? "/" + host : "") + (_keepsRealm ? "@" + realm : "");
@@ -79,7 +79,7 @@ internal sealed partial class KerberosNameRules
                 return null;
             string name = Placeholder().Replace(format, found => parts[Number(found.Groups["index"])]);
 
-            // An empty name ends the search, so that no later rule maps a principal that this one might have matched.
+            // Java might match this name differently. Return an empty name to end the search, so that no later rule maps it by mistake.
             if ((filter ?? from) is not null && !JavaPattern.IsPlain(name))
                 return "";
             return filter?.IsMatch(name) == false ? null : from?.Replace(name, to, replacements) ?? name;

@@ -1,13 +1,13 @@
 namespace Coordination.Server.Configuration;
 
 /// <summary>
-/// Reproduces how Apache ZooKeeper treats invalid values. Its file parser rejects them, but it reads most settings as Java system
+/// Reproduces how Apache ZooKeeper treats invalid values. Its <c>zoo.cfg</c> parser rejects them, but it reads most settings as Java system
 /// properties, where an invalid number means the default and an invalid switch means false.
 /// </summary>
 internal static class ApacheValues
 {
     /// <summary>
-    /// The groups that Apache reads leniently. Security settings are excluded, so that a typo cannot disable a protection.
+    /// The setting groups that tolerate invalid values. Security is excluded, so that a typo cannot disable a protection.
     /// </summary>
     private static readonly SettingGroup[] Lenient =
     [
@@ -15,16 +15,18 @@ internal static class ApacheValues
         EnsembleSettings.Limits, EnsembleSettings.Election, LearnerSettings.Learners, ThrottleSettings.Throttles, ZnodeSettings.Znodes,
     ];
 
-    /// <summary>Whether a comment or quotes can be removed from a value. Free text keeps them, because it can be a password.</summary>
+    /// <summary>
+    /// Whether a trailing comment or quotes may be stripped from a value. Free text, which can be a password, stays unchanged.
+    /// </summary>
     public static bool AllowsComment(ServerSetting setting, string value) => setting.Key switch
     {
-        // Apache keeps these protections on unless the value is exactly `yes` or `no`, so removing a comment would turn them off.
+        // Apache treats `skipACL=yes # ...` and `forceSync=no # ...` as the safe defaults. Stripping the comment would make them unsafe.
         "skipACL" or "forceSync" => false,
         "4lw.commands.whitelist" or "enforce.auth.schemes" => true,
         _ => !setting.Accepts(value),
     };
 
-    /// <summary>Returns the value to use instead of an invalid one, or null if the value is valid or must stop the start.</summary>
+    /// <summary>Returns the replacement for an invalid value, or null if the value is valid or must prevent startup.</summary>
     public static string? Correct(ServerSetting setting, string value, CoordinationServerOptions options)
     {
         bool isNumber = Setting.TryParse(value, out long number);

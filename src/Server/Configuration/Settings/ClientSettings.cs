@@ -92,11 +92,11 @@ internal static class ClientSettings
         }
     }
 
-    /// <summary>Prefers IPv4, as Java does, so that a name with both kinds of address still serves IPv4-only clients.</summary>
+    /// <summary>Prefers IPv4, as Java does, so that IPv4-only clients can connect if a name has both IPv4 and IPv6 addresses.</summary>
     public static IPAddress? Preferred(IPAddress[] addresses) =>
         addresses.MinBy(static address => address.AddressFamily != AddressFamily.InterNetwork);
 
-    /// <summary>Sets the port and opens it. A file that sets only <c>secureClientPort</c> gets no plaintext port.</summary>
+    /// <summary>Sets the client port and enables it. A file that sets only <c>secureClientPort</c> gets no plaintext port.</summary>
     private static void SetPort(CoordinationServerOptions options, long port)
     {
         options.Port = (int)port;

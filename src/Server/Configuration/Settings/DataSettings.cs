@@ -27,7 +27,7 @@ internal static class DataSettings
         Setting.Number("preAllocSize", "KiB", (0, 4 << 20), o => o.LogPreallocation >> 10, (o, v) => o.LogPreallocation = v << 10,
             "The amount by which a log file grows at a time."),
 
-        // Apache calls fsync unless the value is exactly `no`. A server with `false` has had durable writes and must keep them.
+        // Apache calls fsync unless the value is exactly `no`, so `false` must not turn fsync off here either.
         Setting.Switch("forceSync", o => o.ForceSync, (o, v) => o.ForceSync = v,
             "Whether to fsync each write before acknowledging it. With `no`, acknowledged writes can be lost if the machine fails, and "
             + "the server logs a warning at every start.")
@@ -77,7 +77,7 @@ internal static class DataSettings
     ]);
 
     /// <summary>
-    /// Allows the time units of Apache 3.10 after a number. The unit is ignored, because only zero and nonzero differ here.
+    /// Accepts a time unit after the number, as Apache 3.10 does. The unit is ignored, because only zero or nonzero matters.
     /// </summary>
     private static ServerSetting WithUnits(ServerSetting number) => number with
     {

@@ -2,7 +2,6 @@ using Coordination.Protocol;
 
 namespace Coordination.Server.Configuration;
 
-/// <summary>The settings for connections and elections between members. <see cref="EnsembleReader"/> reads the member list.</summary>
 internal static class EnsembleSettings
 {
     public static SettingGroup Limits { get; } = new("Ensemble",

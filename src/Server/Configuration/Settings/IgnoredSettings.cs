@@ -22,10 +22,10 @@ internal static class IgnoredSettings
     private const string Batches = "an fsync is never delayed to fill a batch; writes that arrive during one fsync form the next batch";
     private const string Throttler = "a request is read only when it can be processed, so it never goes stale in a queue";
 
-    // Marks a switch whose values make no visible difference, so that neither causes a warning.
+    // The harmless values of a switch that makes no visible difference whether on or off, and so never causes a warning.
     private const string Either = "true,yes,false,no";
 
-    /// <summary>The first entry that covers a key applies.</summary>
+    /// <summary>The ignored keys. The first entry whose pattern matches a key applies.</summary>
     public static IReadOnlyList<UnsupportedSetting> Table { get; } =
     [
         new("coordination.readers", "the event loop answers all reads"),

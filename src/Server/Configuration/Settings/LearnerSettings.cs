@@ -1,6 +1,6 @@
 namespace Coordination.Server.Configuration;
 
-/// <summary>The settings for a member's client sessions and for synchronizing learners.</summary>
+/// <summary>The settings for how an ensemble member handles client sessions and synchronizes learners.</summary>
 internal static class LearnerSettings
 {
     public static SettingGroup Learners { get; } = new("Ensemble clients and learners",

@@ -2,7 +2,6 @@ using Coordination.Server.Threading;
 
 namespace Coordination.Server.Configuration;
 
-/// <summary>Settings for monitoring and for benchmarks.</summary>
 internal static class OperationSettings
 {
     public static SettingGroup Monitoring { get; } = new("Monitoring",

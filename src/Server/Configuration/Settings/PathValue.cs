@@ -6,7 +6,7 @@ namespace Coordination.Server.Configuration;
 
 /// <summary>
 /// Resolves the path in a setting. Java keeps a trailing comment and quotes, drops single backslashes and reads UTF-8 as ISO 8859-1, so
-/// Apache ZooKeeper can store its data under an unintended name. If it has, the server must keep using that directory.
+/// Apache ZooKeeper can store its data under an unintended name. If such a directory has data, this server must keep using it.
 /// </summary>
 internal static partial class PathValue
 {
@@ -17,12 +17,10 @@ internal static partial class PathValue
         || setting.Key.EndsWith(".keyPath", StringComparison.Ordinal)
         || setting.Key.EndsWith(".passwordPath", StringComparison.Ordinal);
 
-    /// <summary>Returns the path to use, and warns if it differs from the value or from the intended path.</summary>
-    /// <param name="setting">A setting whose value is a path.</param>
+    /// <summary>Returns the path to use. Warns if that is not the parsed value, or not the path that the operator intended.</summary>
     /// <param name="value">The value as Java parses it.</param>
     /// <param name="line">The unparsed line, if the value is from a file.</param>
     /// <param name="where">The location, for messages.</param>
-    /// <param name="report">Receives the warning.</param>
     public static string Resolve(ServerSetting setting, string value, string? line, string where, ConfigurationReport report)
     {
         string? windowsPath = WindowsPath(line);
@@ -81,7 +79,7 @@ internal static partial class PathValue
             }
             else if (setting.Key.StartsWith("ssl.", StringComparison.Ordinal) || setting.Key == "java.security.krb5.conf")
             {
-                // The server may never read this file.
+                // Only warn, because the server may never need this file.
                 report.Warn($"{cause}. Write the full path");
             }
             else
@@ -97,7 +95,7 @@ internal static partial class PathValue
 
     private static bool IsDirectory(ServerSetting setting) => setting.Key is "dataDir" or "dataLogDir";
 
-    /// <summary>Whether the value only repeats <c>dataDir</c>, or names a file that the server creates there.</summary>
+    /// <summary>Whether a setting's path is derived from <c>dataDir</c>: the default log directory, or the generated secret file.</summary>
     private static bool IsDerived(ServerSetting setting, CoordinationServerOptions options) => setting.Key switch
     {
         "dataLogDir" => options.DataLogDirectory is null,
@@ -123,7 +121,7 @@ internal static partial class PathValue
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            // The directory exists and may hold data. The error is reported later, when the server opens it.
+            // The directory is unreadable and may hold data. The server reports the error later, when it opens the directory.
             return true;
         }
     }

@@ -2,7 +2,7 @@ using System.Security.Authentication;
 
 namespace Coordination.Server.Configuration;
 
-/// <summary>Keys that stop the start, because ignoring them would leave the server unprotected or put its data at risk.</summary>
+/// <summary>Keys that prevent startup, because ignoring them would leave the server unprotected or put its data at risk.</summary>
 internal static class RefusedSettings
 {
     private const string Members = "ensemble members must be listed in the configuration file";
@@ -13,7 +13,7 @@ internal static class RefusedSettings
     private static readonly RejectionCondition NoRevocationChecks = new(
         static (options, _) => Uses(options, static tls => !tls.CheckRevocation && !tls.UsesOcsp), Covered);
 
-    /// <summary>The first entry that covers a key applies.</summary>
+    /// <summary>The refused keys. The first entry whose pattern matches a key applies.</summary>
     public static IReadOnlyList<UnsupportedSetting> Table { get; } =
     [
         new("server.N", Members),
@@ -47,7 +47,7 @@ internal static class RefusedSettings
         },
     ];
 
-    /// <summary>Whether clients or members use TLS with settings that match.</summary>
+    /// <summary>Whether client TLS or quorum TLS is on and its options satisfy the predicate.</summary>
     private static bool Uses(CoordinationServerOptions options, Func<ServerTlsOptions, bool> matches) =>
         (options.Tls.IsOn && matches(options.Tls)) || (options.QuorumTls.IsOn && matches(options.QuorumTls.Common));
 }

@@ -7,7 +7,7 @@ internal static class SecuritySettings
     private const string Package = "org.apache.zookeeper.server.auth.";
     private const string SaslProvider = Package + "SASLAuthenticationProvider";
 
-    /// <summary>Java's names of the hash algorithms. The first name of each is the one displayed.</summary>
+    /// <summary>Java's names of the hash algorithms. If an algorithm has several names, the first is displayed.</summary>
     private static readonly (string Name, HashAlgorithmName Hash)[] Hashes =
     [
         ("SHA1", HashAlgorithmName.SHA1),

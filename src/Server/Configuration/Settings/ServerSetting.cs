@@ -6,7 +6,6 @@ namespace Coordination.Server.Configuration;
 /// </summary>
 internal sealed record ServerSetting
 {
-    /// <summary>The prefix of the environment variable of every setting.</summary>
     public const string EnvironmentPrefix = "ZOOKEEPER_";
 
     /// <summary>The key, without the optional prefix <c>zookeeper.</c>.</summary>
@@ -21,16 +20,14 @@ internal sealed record ServerSetting
     /// <summary>The valid values in words, for error messages and the documentation.</summary>
     public required string Range { get; init; }
 
-    /// <summary>The smallest and largest value of a whole number.</summary>
+    /// <summary>The minimum and maximum of an integer setting.</summary>
     public (long Min, long Max) Bounds { get; init; }
 
-    /// <summary>The description in the documentation.</summary>
     public required string Description { get; init; }
 
     /// <summary>A description of the default, if the formatted value would not explain it.</summary>
     public string? Default { get; init; }
 
-    /// <summary>Whether a text is an allowed value.</summary>
     public required Func<string, bool> Accepts { get; init; }
 
     /// <summary>Sets the option from an accepted value.</summary>
@@ -45,7 +42,6 @@ internal sealed record ServerSetting
 }
 
 /// <summary>Related settings, which share a heading in the documentation.</summary>
-/// <param name="Settings">The settings, in the order of the documentation.</param>
 internal sealed record SettingGroup(string Title, IReadOnlyList<ServerSetting> Settings)
 {
     /// <summary>Checks the group's values against each other after all settings are applied, and reports problems and warnings.</summary>

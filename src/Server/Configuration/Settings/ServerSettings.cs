@@ -37,7 +37,9 @@ internal static class ServerSettings
     /// <summary>Finds a setting by its key, with or without the prefix <c>zookeeper.</c>.</summary>
     public static ServerSetting? Find(string key) => ByKey.GetValueOrDefault(Plain(key));
 
-    /// <summary>Finds a key regardless of case and returns its spelling in <c>zoo.cfg</c>. An unknown key only loses its prefix.</summary>
+    /// <summary>
+    /// Returns the canonical spelling of a key, ignoring case and the prefix. An unknown key is returned without its prefix.
+    /// </summary>
     public static string SpellingOf(string key)
     {
         string plain = Plain(key);
@@ -50,7 +52,7 @@ internal static class ServerSettings
     /// <summary>Finds a key that has no effect, or returns null.</summary>
     public static UnsupportedSetting? FindIgnored(string key) => Find(IgnoredSettings.Table, key);
 
-    /// <summary>The key without Apache's prefix for system properties.</summary>
+    /// <summary>Removes the prefix <c>zookeeper.</c>, which Apache uses for system properties.</summary>
     public static string Plain(string key) => key.StartsWith("zookeeper.", StringComparison.Ordinal) ? key["zookeeper.".Length..] : key;
 
     private static UnsupportedSetting? Find(IReadOnlyList<UnsupportedSetting> table, string key)

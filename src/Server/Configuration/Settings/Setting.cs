@@ -4,7 +4,6 @@ namespace Coordination.Server.Configuration;
 
 internal static class Setting
 {
-    /// <summary>A whole number, decimal or hexadecimal.</summary>
     public static ServerSetting Number(
         string key,
         string unit,
@@ -32,7 +31,6 @@ internal static class Setting
         string meaning) => Number(
             key, "ms", range, options => (long)get(options).TotalMilliseconds, (options, value) => set(options, TimeSpan.FromMilliseconds(value)), meaning);
 
-    /// <summary>A number with a fraction.</summary>
     public static ServerSetting Fraction(
         string key,
         (double Min, double Max) range,
@@ -88,7 +86,6 @@ internal static class Setting
         string key, Func<CoordinationServerOptions, string?> get, Action<CoordinationServerOptions, string?> set, string meaning) =>
         Optional(key, options => string.IsNullOrEmpty(get(options)) ? "" : "******", set, meaning);
 
-    /// <summary>One of the names of an enumeration.</summary>
     public static ServerSetting Choice<T>(
         string key, Func<CoordinationServerOptions, T> get, Action<CoordinationServerOptions, T> set, string meaning)
         where T : struct, Enum => new()

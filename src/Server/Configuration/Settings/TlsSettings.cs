@@ -47,7 +47,7 @@ internal static class TlsSettings
         Only("authProvider.x509", X509Provider),
     ]);
 
-    /// <summary>The handshake keys that the client port and the ports between members have in common.</summary>
+    /// <summary>The TLS handshake settings that the client port and the quorum ports have in common.</summary>
     /// <param name="prefix"><c>ssl</c> or <c>ssl.quorum</c>.</param>
     /// <param name="tls">Selects the options that the keys set.</param>
     /// <param name="party">What the documentation calls the other end of a connection.</param>
@@ -95,7 +95,7 @@ internal static class TlsSettings
             $"The same as `{prefix}.crl`. The system decides whether to use a CRL or OCSP."),
     ];
 
-    /// <summary>The four keys of a key store or a trust store.</summary>
+    /// <summary>The settings of a key store or a trust store: location, password, password path and type.</summary>
     public static IEnumerable<ServerSetting> Store(string key, Func<CoordinationServerOptions, CertificateStoreFile> file, string meaning) =>
     [
         Setting.Optional($"{key}.location", o => file(o).Location, (o, v) => file(o).Location = v, $"The file that contains {meaning}."),
@@ -114,12 +114,12 @@ internal static class TlsSettings
         },
     ];
 
-    /// <summary>The key for a private key in its own file, as in a Kubernetes TLS Secret. Apache ZooKeeper has no such key.</summary>
+    /// <summary>The setting for a separate private key file, as in a Kubernetes TLS Secret. Apache ZooKeeper has no such setting.</summary>
     public static ServerSetting KeyPath(string store, Func<CoordinationServerOptions, CertificateStoreFile> file) =>
         Setting.Optional($"coordination.{store}.keyPath", o => file(o).KeyPath, (o, v) => file(o).KeyPath = v,
             $"A PEM file that contains the private key, if `{store}.location` is a PEM file without it.");
 
-    /// <summary>A key that selects an implementation in Apache ZooKeeper. Only one value is supported.</summary>
+    /// <summary>A setting that selects a provider in Apache ZooKeeper. This server accepts only the given value.</summary>
     private static ServerSetting Only(string key, string value) => new()
     {
         Key = key,
@@ -132,7 +132,7 @@ internal static class TlsSettings
 
     private static string[] Names(string text) => text.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
 
-    /// <summary>Java lists the renegotiation signal among its cipher suites, but it is not one.</summary>
+    /// <summary>Parses a list of cipher suites, skipping the renegotiation signal that Java lists as if it were a suite.</summary>
     private static IEnumerable<string> Suites(string text) => Names(text).Where(static name => name != "TLS_EMPTY_RENEGOTIATION_INFO_SCSV");
 
     private static bool IsObsoleteProtocol(string name) => name is "TLSv1" or "TLSv1.1" or "SSLv3" or "SSLv2Hello";

@@ -2,10 +2,9 @@ namespace Coordination.Server.Configuration;
 
 /// <summary>An Apache ZooKeeper key that this server does not implement.</summary>
 /// <param name="Pattern">A key. A final <c>*</c> matches any text, and a final <c>.N</c> matches a dot and a number.</param>
-/// <param name="Reason">The explanation for the operator.</param>
 /// <param name="Harmless">
-/// The values that match what the server does anyway, separated by commas. <c>no</c> and <c>false</c> are harmless too, unless the list
-/// contains <c>true</c> without them.
+/// Comma-separated values that match what this server does anyway. If the list lacks <c>true</c>, then <c>no</c> and <c>false</c> are
+/// harmless too.
 /// </param>
 internal sealed record UnsupportedSetting(string Pattern, string Reason, string Harmless = "")
 {
@@ -34,7 +33,7 @@ internal sealed record UnsupportedSetting(string Pattern, string Reason, string 
     };
 }
 
-/// <summary>Limits a refusal to the configurations in which the key matters.</summary>
-/// <param name="Holds">Whether the key matters, given the other settings and its value.</param>
-/// <param name="Otherwise">The reason in the warning if it does not.</param>
+/// <summary>The condition under which an unsupported key prevents startup.</summary>
+/// <param name="Holds">Whether to reject the key, given the other settings and the key's value.</param>
+/// <param name="Otherwise">The reason to give in the warning if the key is not rejected.</param>
 internal sealed record RejectionCondition(Func<CoordinationServerOptions, string, bool> Holds, string Otherwise);

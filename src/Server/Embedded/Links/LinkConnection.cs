@@ -12,7 +12,7 @@ namespace Coordination.Server.Embedded;
 [SuppressMessage("Design", "CA1001:Types that own disposable fields should be disposable", Justification = "It holds nothing but memory, and may be cut after its end.")]
 internal sealed class LinkConnection(Socket client, LinkFaults faults)
 {
-    /// <summary>Four-letter commands and TLS records, read as a frame length, exceed this limit.</summary>
+    /// <summary>The maximum frame length. The first four bytes of a four-letter command or a TLS record parse as a larger length.</summary>
     private const int MaxFrame = 64 << 20;
 
     private readonly CancellationTokenSource _cut = new();
@@ -56,7 +56,6 @@ internal sealed class LinkConnection(Socket client, LinkFaults faults)
         _replies.End();
     }
 
-    /// <param name="from">The source socket.</param>
     /// <param name="passes">Inspects each frame. False closes the connection instead of forwarding the frame.</param>
     private async Task PumpAsync(Socket from, Socket to, Func<ReadOnlySpan<byte>, bool> passes)
     {
@@ -126,7 +125,7 @@ internal sealed class LinkConnection(Socket client, LinkFaults faults)
             bytes = bytes[await to.SendAsync(bytes, _cut.Token)..];
     }
 
-    /// <summary>Closes the other side after one side has failed, as soon as the link is not blocked.</summary>
+    /// <summary>Cuts the connection after one of its sockets has failed, but waits until the link is unblocked.</summary>
     private async Task CutWhenOpenAsync()
     {
         try

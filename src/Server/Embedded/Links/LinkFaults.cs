@@ -32,7 +32,7 @@ internal sealed class LinkFaults
             return (_reply ??= new(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
     }
 
-    /// <summary>Claims a drop for a successful write. If this returns true, the caller must call <see cref="ReplyIsLost"/>.</summary>
+    /// <summary>Claims the pending fault for one reply. If this returns true, drop the reply and call <see cref="ReplyIsLost"/>.</summary>
     /// <param name="fault">The <see cref="PendingLoss"/> when the write was sent.</param>
     public bool TryTakeReply(Task fault)
     {

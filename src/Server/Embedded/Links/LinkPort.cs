@@ -36,7 +36,7 @@ internal sealed class LinkPort : IDisposable
             Socket listener = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
             try
             {
-                // On Windows, this option would take the port from another listener.
+                // Linux only: on Windows, ReuseAddress would take the port from another listener.
                 if (Storage.NativeLinux.IsEnabled)
                     listener.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.ReuseAddress, true);
                 listener.Bind(new IPEndPoint(IPAddress.Loopback, Port));
@@ -101,7 +101,7 @@ internal sealed class LinkPort : IDisposable
             }
             catch (SocketException e) when (e.SocketErrorCode is SocketError.ConnectionReset or SocketError.ConnectionAborted)
             {
-                // Windows and macOS report a client that disconnected before it was accepted.
+                // On Windows and macOS, an accept fails if the client has already disconnected.
                 continue;
             }
             catch (Exception e) when (e is SocketException or ObjectDisposedException)

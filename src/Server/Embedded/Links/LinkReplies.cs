@@ -5,11 +5,11 @@ namespace Coordination.Server.Embedded;
 
 /// <summary>
 /// Finds the reply to drop among the frames of one connection. Requests and replies arrive on different threads, but a request is recorded
-/// before it is forwarded, so its reply cannot overtake the record.
+/// before it is forwarded, so it is always known by the time its reply arrives.
 /// </summary>
 internal sealed class LinkReplies(LinkFaults faults)
 {
-    // Several writes can be in flight, and only their replies show which is the first to succeed.
+    // The writes in flight, by xid. All are tracked, because only the replies show which write is the first to succeed.
     private readonly ConcurrentDictionary<int, (OpCode Type, Task Fault)> _writes = new();
     private bool _hasHandshake;
     private bool _isLost;
@@ -18,7 +18,7 @@ internal sealed class LinkReplies(LinkFaults faults)
     /// <returns>Always true: requests are forwarded.</returns>
     public bool OnRequest(ReadOnlySpan<byte> frame)
     {
-        // The handshake has no header.
+        // The first frame is the session handshake, which has no request header.
         if (!_hasHandshake)
         {
             _hasHandshake = true;
@@ -67,7 +67,7 @@ internal sealed class LinkReplies(LinkFaults faults)
         _ => false,
     };
 
-    /// <summary>A multi that contains only checks is the heartbeat of a client that holds a lock, not a write.</summary>
+    /// <summary>Whether a multi contains a write. A multi with only checks is the heartbeat of a client that holds a lock.</summary>
     private static bool ContainsWrite(ref JuteReader reader)
     {
         try
@@ -76,7 +76,7 @@ internal sealed class LinkReplies(LinkFaults faults)
         }
         catch (JuteFormatException)
         {
-            // The server rejects the malformed request.
+            // The request is malformed, so the server will reject it.
             return false;
         }
     }
