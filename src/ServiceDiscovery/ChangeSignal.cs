@@ -5,9 +5,9 @@ namespace Coordination.ServiceDiscovery;
 
 /// <summary>A change token that reports the change only after its callbacks have run.</summary>
 /// <remarks>
-/// The framework polls a <see cref="CompositeChangeToken"/> while it holds a lock that its own callback needs. The composite has a second
-/// lock, which it takes to run that callback and also when a poll finds a changed token. If a poll saw the change before the callbacks had
-/// run, two threads could take these locks in opposite order and deadlock.
+/// Service discovery polls a <see cref="CompositeChangeToken"/> while it holds a lock that its own callback needs. The composite has a
+/// second lock, which it takes to run that callback and also when a poll finds a changed token. If a poll saw the change before the
+/// callbacks had run, two threads could take these locks in opposite order and deadlock.
 /// </remarks>
 internal sealed class ChangeSignal : IChangeToken
 {

@@ -1,6 +1,6 @@
 namespace Coordination.ServiceDiscovery;
 
-/// <summary>Provides options for the service endpoint provider. They have the same name as the client's options.</summary>
+/// <summary>Provides options for the service endpoint provider. For a keyed client, the options are named after its key.</summary>
 public sealed class CoordinationDiscoveryOptions
 {
     /// <summary>
@@ -10,8 +10,8 @@ public sealed class CoordinationDiscoveryOptions
     public TimeSpan InitialLookupTimeout { get; set; } = TimeSpan.FromSeconds(5);
 
     /// <summary>
-    /// Gets or sets a value that indicates whether <c>https+http</c> also calls instances without TLS while others have it. The default is
-    /// <see langword="true"/>. Set it to <see langword="false"/> to use only the first scheme that any instance supports.
+    /// Gets or sets a value that indicates whether <c>https+http</c> resolves to both HTTPS and HTTP instances when a service has both. The
+    /// default is <see langword="true"/>. Set it to <see langword="false"/> to use only the first scheme that any instance supports.
     /// </summary>
     public bool AllowMixedSchemes { get; set; } = true;
 

@@ -19,10 +19,10 @@ public static class CoordinationServiceDiscoveryExtensions
     /// <c>https+http://stock</c> to the registered instances and follow their changes.
     /// </summary>
     /// <remarks>
-    /// A name without a registered instance is resolved from the <c>Services</c> configuration section, and then by DNS. These callers
-    /// do not fail over to another instance, so this method also changes the default of
-    /// <see cref="ServiceRegistrationOptions.DrainDelay"/> to 3 seconds. Call it in services that only receive calls, too. It includes
-    /// <c>AddServiceDirectory()</c>, whose options set the base path.
+    /// A name without a registered instance is resolved from the <c>Services</c> configuration section, and then by DNS. HTTP, gRPC and
+    /// YARP clients do not fail over to another instance, so this method also changes the default of
+    /// <see cref="ServiceRegistrationOptions.DrainDelay"/> to 3 seconds. For that reason, also call it in services that only receive calls.
+    /// It includes <c>AddServiceDirectory()</c>, whose options set the base path.
     /// </remarks>
     /// <param name="builder">The builder of the client to use.</param>
     /// <param name="configure">An optional delegate that configures the options.</param>

@@ -4,7 +4,7 @@ using Microsoft.Extensions.ServiceDiscovery;
 
 namespace Coordination.ServiceDiscovery;
 
-/// <summary>Creates a provider for each address. Only an address that can name a service waits for the ensemble.</summary>
+/// <summary>Creates an endpoint provider for each address. Only addresses that could be service names wait for the ensemble.</summary>
 internal sealed class EndpointProviderFactory(ServiceCatalog catalog, CoordinationDiscoveryOptions options, ServiceDiscoveryOptions framework)
     : IServiceEndpointProviderFactory
 {
@@ -71,8 +71,8 @@ internal sealed class EndpointProviderFactory(ServiceCatalog catalog, Coordinati
             }
         }
 
-        // The catalog owns the change tokens, so there is nothing to dispose. The framework disposes a provider after a few idle seconds,
-        // while YARP still waits for those tokens.
+        // The catalog owns the change tokens, so there is nothing to dispose. The tokens must outlive the provider, which is disposed after
+        // a few idle seconds while YARP still waits on them.
         public ValueTask DisposeAsync() => ValueTask.CompletedTask;
 
         public override string ToString() => "Coordination";

@@ -5,7 +5,6 @@ using Microsoft.Extensions.Logging;
 
 namespace Coordination.ServiceDiscovery;
 
-/// <summary>The settings and dependencies of all watches.</summary>
 internal sealed record WatchSettings(string BasePath, TimeSpan InitialTimeout, TimeProvider Time, ILogger Logger)
 {
     /// <summary>
@@ -14,7 +13,7 @@ internal sealed record WatchSettings(string BasePath, TimeSpan InitialTimeout, T
     public TimeProvider RetryTime { get; init; } = TimeProvider.System;
 }
 
-/// <summary>A subscription that is renewed if the server rejects it. Callers wait for its first value for a limited time.</summary>
+/// <summary>A subscription that is retried if the server rejects it. Callers wait only a limited time for its first value.</summary>
 internal sealed partial class LiveQuery : IDisposable
 {
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);

@@ -31,10 +31,12 @@ internal sealed class ServiceCatalog : IHostedService, IDisposable
         _query = new(() => LiveQuery.Start(settings.BasePath, settings, () => client.ObserveChildren((ZnodePath)settings.BasePath), Update));
     }
 
-    /// <summary>Gets a token that signals when the names change, and after every <see cref="ChangesPerRelease"/> changes of instances.</summary>
+    /// <summary>
+    /// Gets a token that signals when the service names change, and after every <see cref="ChangesPerRelease"/> instance changes.
+    /// </summary>
     /// <remarks>
-    /// On each reload, YARP's resolver registers a callback for every cluster, and only a signal of that cluster's token releases it. The
-    /// result for every address includes this token, so callbacks cannot accumulate on a cluster that never changes.
+    /// On each reload, YARP's resolver registers a callback for every cluster, which stays registered until that cluster's token signals.
+    /// The result for every address includes this token, so callbacks cannot accumulate on a cluster that never changes.
     /// </remarks>
     public IChangeToken Changed => Volatile.Read(ref _changed);
 
@@ -63,7 +65,7 @@ internal sealed class ServiceCatalog : IHostedService, IDisposable
         return instances;
     }
 
-    // Load the names at startup, so that the first request does not have to wait for them.
+    // Load the service names at startup, so that the first request does not have to wait for them.
     public Task StartAsync(CancellationToken cancellationToken)
     {
         _ = _query.Value;
@@ -96,7 +98,7 @@ internal sealed class ServiceCatalog : IHostedService, IDisposable
         ServiceWatch[] obsolete;
         lock (_gate)
         {
-            // Of names that differ only in case, the lowercase one sorts last and is used.
+            // If service names differ only in case, the lowercase name sorts last and is the one used.
             _names.Clear();
             foreach (string name in view.Current?.Names.Order(StringComparer.Ordinal) ?? Enumerable.Empty<string>())
                 _names[name] = name;
@@ -119,8 +121,8 @@ internal sealed class ServiceCatalog : IHostedService, IDisposable
 
     private void Signal() => Interlocked.Exchange(ref _changed, new()).Raise();
 
-    // Keep the watch of an unlisted service while it has instances, because it may be holding the last list through an outage. Once it is
-    // empty, the next change of the names removes it.
+    // Keep watching a service that is no longer listed while it still has instances, because they may be cached from before an outage. Once
+    // it has none, the next change to the service names removes the watch.
     private bool IsObsolete(ServiceWatch watch) =>
         _names.TryGetValue(watch.Service, out string? listed) ? listed != watch.Service : watch.Read().Instances.Count == 0;
 }

@@ -7,8 +7,8 @@ namespace Coordination.ServiceDiscovery;
 /// <summary>The instances of one service. During an outage it keeps the last list.</summary>
 internal sealed class ServiceWatch : IDisposable
 {
-    // How long an empty list is ignored after an outage. All instances may replace their sessions at once, which briefly empties the list
-    // although they are running.
+    // How long an empty instance list is ignored after an outage. All instances may replace their sessions at once, which briefly empties
+    // the list although they are running.
     private static readonly TimeSpan RecoveryTime = TimeSpan.FromSeconds(10);
 
     private readonly Lock _gate = new();

@@ -25,10 +25,10 @@ internal sealed record ServerEnvironment
     /// <summary>Whether <see cref="Time"/> is advanced manually.</summary>
     public bool UsesManualTime { get; init; }
 
-    /// <summary>The random source, from 0 to below 1. A repeatable test supplies its own.</summary>
+    /// <summary>Returns a random number from 0 up to but excluding 1. Tests replace it to be repeatable.</summary>
     public Func<double> NextRandom { get; init; } = Random.Shared.NextDouble;
 
-    /// <summary>Whether the options are already validated. Validating again adds about 5% to the start time.</summary>
+    /// <summary>Whether the options are already validated. Validating them again would add about 5% to the startup time.</summary>
     public bool OptionsAreValid { get; init; }
 
     /// <summary>The links to other members that a test has blocked.</summary>

@@ -158,7 +158,6 @@ internal sealed class ServerHost : IAsyncDisposable
     /// <exception cref="InvalidOperationException">The server has stopped or failed.</exception>
     public Task<T> QueryAsync<T>(Func<CommandContext, T> ask) => _loop.CallAsync((_, _) => ask(Context));
 
-    /// <summary>Transfers leadership to another member. See <see cref="ReplicaLoop.TransferLeadershipAsync"/>.</summary>
     public Task<TransferOutcome> TransferLeadershipAsync(long successor) => _loop.TransferLeadershipAsync(successor, Timeout.InfiniteTimeSpan, _time);
 
     /// <summary>Completes the requests already received, closes all connections and releases the data directory.</summary>
@@ -181,7 +180,7 @@ internal sealed class ServerHost : IAsyncDisposable
         }
         finally
         {
-            // Release the directory for the next server even if a listener failed to stop.
+            // Release the data directory even if a listener failed to stop, so that another server can use it.
             _loop.Dispose();
             if (Faulted.IsCompleted)
                 _storage.Dispose();
@@ -219,8 +218,8 @@ internal sealed class ServerHost : IAsyncDisposable
     }
 
     /// <summary>
-    /// The wait is bounded, because a member without a quorum cannot complete its requests, and with a manual clock no client ever times
-    /// out.
+    /// Stops the event loop with a timeout. A member without a quorum cannot complete its requests, and with a manual clock no client ever
+    /// times out.
     /// </summary>
     private async Task StopLoopAsync(CancellationToken cancellationToken)
     {
@@ -255,7 +254,7 @@ internal sealed class ServerHost : IAsyncDisposable
     private static bool UsesPolling(CoordinationServerOptions options) =>
         options.Transport == TransportKind.Polling && NativeLinux.IsEnabled;
 
-    /// <summary>A clock that advances in real time, for threads that sleep.</summary>
+    /// <summary>Returns the clock for timed waits, which must advance in real time even if the server's clock is manual.</summary>
     private static MonotonicClock SleepingClock(MonotonicClock clock) => clock.IsManual ? MonotonicClock.Real : clock;
 
     private static ILoopRunner RunnerOf(ILoopRunner? poll, MonotonicClock clock, bool isMember)

@@ -15,18 +15,19 @@ internal sealed class ServerListeners : IAsyncDisposable
     private readonly DescriptorReserve _reserve = new();
 
     /// <summary>
-    /// Extra connection slots for probes. Null if <c>maxCnxns</c> is the effective limit, which covers probes as in Apache.
+    /// Extra connection slots for four-letter commands at the descriptor limit. Null if <c>maxCnxns</c> is the effective limit, which, as
+    /// in Apache, applies to those commands too.
     /// </summary>
     private readonly HandshakeSlots? _probes;
 
-    /// <summary>Serves the client port, or only its probes if <see cref="_polled"/> serves it.</summary>
+    /// <summary>
+    /// Serves the client port. If <see cref="_polled"/> serves that port, this serves only over-limit four-letter commands.
+    /// </summary>
     private readonly StreamTransport _client;
     private readonly PollingTransport? _polled;
     private readonly StreamTransport? _secure;
 
-    /// <param name="environment">The clock and the name resolver.</param>
     /// <param name="certificates">The certificates, or null without TLS.</param>
-    /// <param name="events">The event loop.</param>
     /// <param name="poll">The polling thread, or null to use streams for plain text too.</param>
     public ServerListeners(
         CoordinationServerOptions options, ServerEnvironment environment, TlsCertificates? certificates, IConnectionEvents events,

@@ -43,13 +43,13 @@ internal abstract class ClientConnection(IPEndPoint remoteAddress)
     /// <summary>The number of bytes that the socket has accepted.</summary>
     public long SentBytes { get; protected set; }
 
-    /// <summary>A number that changes when bytes arrive, even while nothing is read. It shows that a throttled peer is alive.</summary>
+    /// <summary>A counter that changes when bytes arrive, even while reading is paused. It shows that a throttled peer is alive.</summary>
     public virtual long Arrivals { get; protected set; }
 
     /// <summary>Whether the peer has closed its side or the connection has failed. <see cref="Received"/> may still hold bytes.</summary>
     public bool HasEnded { get; protected set; }
 
-    /// <summary>The bytes that were read and not taken. The span is valid until the next read.</summary>
+    /// <summary>The bytes that were received but not yet consumed. The span is valid until the next read.</summary>
     public ReadOnlySpan<byte> Received => _received.AsSpan(_start, _end - _start);
 
     /// <summary>A soft limit: once <see cref="Received"/> is this long, <see cref="Read"/> adds only a few more bytes.</summary>
@@ -59,7 +59,7 @@ internal abstract class ClientConnection(IPEndPoint remoteAddress)
     protected ArraySegment<byte> UnsentBytes => new(_unsent ?? [], _unsentStart, _unsentEnd - _unsentStart);
 
     /// <summary>Reads more bytes.</summary>
-    /// <returns>True if bytes or the end have arrived. Otherwise <see cref="IConnectionEvents.Readable"/> follows.</returns>
+    /// <returns>True if bytes arrived or the stream ended. Otherwise <see cref="IConnectionEvents.Readable"/> is raised later.</returns>
     public abstract bool Read();
 
     /// <summary>Completes the read that <see cref="IConnectionEvents.Readable"/> reported. Does nothing if no read is ready.</summary>
@@ -78,13 +78,13 @@ internal abstract class ClientConnection(IPEndPoint remoteAddress)
     /// </summary>
     public abstract void Close();
 
-    /// <summary>A cheaper <see cref="Close"/> for a peer that sends nothing more.</summary>
+    /// <summary>A cheaper <see cref="Close"/> for use when the peer is known to have finished sending.</summary>
     public virtual void CloseFinished() => Close();
 
     /// <summary>Resets the connection and discards unsent bytes.</summary>
     public abstract void Abort();
 
-    /// <summary>Reports arrivals only when at least this many bytes are waiting. The end of the connection is always reported.</summary>
+    /// <summary>Raises read notifications only when at least this many bytes are waiting, or when the connection ends.</summary>
     /// <returns>False if the transport does not support this.</returns>
     public virtual bool TrySetLowWaterMark(int bytes) => false;
 
@@ -93,7 +93,7 @@ internal abstract class ClientConnection(IPEndPoint remoteAddress)
     {
     }
 
-    /// <summary>Releases the unused part of the receive buffer, because nothing will be read for a while.</summary>
+    /// <summary>Releases the unused part of the receive buffer. Call it when reading pauses for a while.</summary>
     public virtual void TrimReceived() => Trim(ref _received, ref _start, ref _end);
 
     /// <summary>Removes bytes from the start of <see cref="Received"/>.</summary>
@@ -117,10 +117,10 @@ internal abstract class ClientConnection(IPEndPoint remoteAddress)
         return FrameStatus.Taken;
     }
 
-    /// <summary>Reads the first four bytes without taking them. Returns false if fewer have arrived.</summary>
+    /// <summary>Reads the first four bytes without consuming them. Returns false if fewer have arrived.</summary>
     public bool TryPeekWord(out int word) => BinaryPrimitives.TryReadInt32BigEndian(Received, out word);
 
-    /// <summary>Fills <paramref name="bytes"/> without taking them. Returns false if fewer have arrived.</summary>
+    /// <summary>Fills <paramref name="bytes"/> without consuming them. Returns false if fewer have arrived.</summary>
     public bool TryPeek(Span<byte> bytes) => _end - _start >= bytes.Length && Received[..bytes.Length].TryCopyTo(bytes);
 
     /// <summary>Returns space for a read. The buffer grows with the bytes that arrive, never with an untrusted length prefix.</summary>
@@ -204,7 +204,6 @@ internal abstract class ClientConnection(IPEndPoint remoteAddress)
     }
 }
 
-/// <summary>The result of <see cref="ClientConnection.TryTake"/>.</summary>
 internal enum FrameStatus
 {
     /// <summary>A complete frame was taken.</summary>

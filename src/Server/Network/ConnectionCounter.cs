@@ -13,7 +13,6 @@ internal sealed class ConnectionCounter(int perAddress, int total)
     private int _count;
     private long _ended;
 
-    /// <summary>The number of connections that have ended.</summary>
     public long Ended => Volatile.Read(ref _ended);
 
     /// <summary>Counts a new connection, unless it exceeds a limit.</summary>
@@ -37,7 +36,9 @@ internal sealed class ConnectionCounter(int perAddress, int total)
         }
     }
 
-    /// <summary>Releases a connection's place. Call it after the descriptor is closed, because the limits protect descriptors.</summary>
+    /// <summary>
+    /// Stops counting a connection. Call it only after the descriptor is closed, because the limits exist to save descriptors.
+    /// </summary>
     public void Leave(IPAddress address)
     {
         lock (_gate)

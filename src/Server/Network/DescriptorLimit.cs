@@ -8,13 +8,13 @@ namespace Coordination.Server.Network;
 /// </summary>
 internal static partial class DescriptorLimit
 {
-    /// <summary>Connections beyond the limit that may be open at a time to send a four-letter command.</summary>
+    /// <summary>The number of extra connections allowed above the limit, only for four-letter commands.</summary>
     public const int Probes = 16;
 
     private const int OpenFiles = 7;
 
     /// <summary>
-    /// The 64 descriptors of <see cref="DescriptorReserve"/>, plus 128 for data files and the runtime, which keeps about 100 open.
+    /// Descriptors kept free: 64 for <see cref="DescriptorReserve"/>, and 128 for data files and the runtime (about 100).
     /// </summary>
     private const int MinReserve = 192;
     private const int LargestReserve = 1024;
@@ -32,7 +32,7 @@ internal static partial class DescriptorLimit
         if (!OperatingSystem.IsLinux() || !Environment.Is64BitProcess || getrlimit(OpenFiles, out Limits limits) != 0)
             return configured;
 
-        // CoreCLR does this at startup, but Native AOT does not, which would leave a shell's usual limit of 1024.
+        // Raise the soft limit. CoreCLR does so at startup, but Native AOT would keep the shell's usual limit of 1024.
         Limits raised = new(limits.Largest, limits.Largest);
         if (limits.Current < limits.Largest && setrlimit(OpenFiles, raised) == 0)
             limits = raised;

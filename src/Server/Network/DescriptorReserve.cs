@@ -4,7 +4,7 @@ namespace Coordination.Server.Network;
 
 /// <summary>
 /// Spare file descriptors. A transport releases them when an accept fails for lack of descriptors, so that the server can still open its
-/// next log file or snapshot. It accepts again only when it has them back. Holds nothing outside Linux. Thread-safe.
+/// next log file or snapshot. The transport resumes accepting only after it has reopened them. Linux only. Thread-safe.
 /// </summary>
 internal sealed class DescriptorReserve : IDisposable
 {
@@ -12,7 +12,7 @@ internal sealed class DescriptorReserve : IDisposable
     private readonly List<SafeFileHandle> _held = [];
     private int _size = OperatingSystem.IsLinux() ? 64 : 0;
 
-    /// <summary>Opens all spare descriptors, or none if there are too few.</summary>
+    /// <summary>Opens all spare descriptors, or none if the process cannot open that many.</summary>
     public bool TryHold()
     {
         lock (_gate)
@@ -31,7 +31,6 @@ internal sealed class DescriptorReserve : IDisposable
         }
     }
 
-    /// <summary>Closes the spare descriptors.</summary>
     public void Release()
     {
         lock (_gate)

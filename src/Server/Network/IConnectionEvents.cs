@@ -2,7 +2,7 @@ using Coordination.Server.Configuration;
 
 namespace Coordination.Server.Network;
 
-/// <summary>The notifications of a transport. They arrive on any thread, including the event loop, and must not block.</summary>
+/// <summary>The notifications of a transport. The handlers run on any thread, including the event loop, and must not block.</summary>
 internal interface IConnectionEvents
 {
     void Accepted(ClientConnection connection);

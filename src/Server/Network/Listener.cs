@@ -9,18 +9,17 @@ namespace Coordination.Server.Network;
 internal sealed record Listener(Socket Socket, ConnectionCounter Counter, Action<ClientConnection> Accepted)
 {
     /// <summary>
-    /// Large, because a full accept queue makes the kernel drop connections that their clients consider established. Linux caps it at
-    /// <c>somaxconn</c>.
+    /// The default length of the accept queue, which Linux caps at <c>somaxconn</c>. It is large, because with a full queue the kernel
+    /// drops connections that their clients consider established.
     /// </summary>
     private const int DefaultBacklog = 4096;
 
-    /// <summary>The bound address.</summary>
     public IPEndPoint Endpoint { get; } = (IPEndPoint)Socket.LocalEndPoint!;
 
-    /// <summary>Descriptors to release when an accept fails for lack of them.</summary>
+    /// <summary>Spare descriptors to release when an accept fails because the process has run out of them.</summary>
     public DescriptorReserve? Reserve { get; init; }
 
-    /// <summary>Takes ownership of a socket that exceeds the total limit. If null, the socket is reset.</summary>
+    /// <summary>Takes ownership of a socket that exceeds the total connection limit. If null, the socket is reset.</summary>
     public Action<Socket, IPEndPoint>? Overflow { get; init; }
 
     /// <summary>Creates a listening socket. Accepted sockets inherit its options.</summary>

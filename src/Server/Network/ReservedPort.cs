@@ -32,8 +32,8 @@ internal sealed class ReservedPort : IDisposable
     public int Port { get; }
 
     /// <summary>
-    /// Call this before a listener binds the port. Only Linux keeps the reservation: Windows and macOS do not let a listener share the
-    /// port, and macOS lets connections to a reserved port time out instead of refusing them.
+    /// Call this before a listener binds the port. It releases the reservation except on Linux, because Windows and macOS do not let a
+    /// listener share the port, and macOS lets connections to a reserved port time out instead of refusing them.
     /// </summary>
     public void AllowListener()
     {

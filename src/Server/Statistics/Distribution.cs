@@ -3,8 +3,8 @@ using System.Numerics;
 namespace Coordination.Server.Statistics;
 
 /// <summary>
-/// A histogram for percentiles: exact below 64, and accurate to one part in 32 above. Adding a value allocates nothing, so the request
-/// path can use it.
+/// A histogram for percentiles. Values below 64 are exact, and larger ones are accurate to about 3%. Adding a value allocates nothing, so
+/// the request path can use it.
 /// </summary>
 internal sealed class Distribution
 {
@@ -20,7 +20,7 @@ internal sealed class Distribution
     private readonly long[] _counts = new long[Exact + ((MaxBits - ExactBits) * Steps)];
     private Summary _summary;
 
-    // Copies of the counts at the start of each window. The reader makes them, so the window adds no cost per request.
+    // Copies of the counts at the start of each time window. RecentPercentile makes them, so they add no cost per request.
     private Mark? _windowStart;
     private Mark? _nextWindowStart;
 
@@ -37,11 +37,9 @@ internal sealed class Distribution
     /// <summary>Returns the percentile for a fraction from 0 to 1, or 0 if there are no values.</summary>
     public long Percentile(double share) => PercentileSince(null, share) ?? 0;
 
-    /// <summary>
-    /// The percentile of the recent values, or null if there are none. For a regular reader, the window covers the last one to two minutes.
-    /// </summary>
-    /// <param name="share">0 to 1.</param>
-    /// <param name="now">Monotonic milliseconds.</param>
+    /// <summary>Returns a percentile of the last one to two minutes, if called regularly. Null if there were no values.</summary>
+    /// <param name="share">The percentile as a fraction from 0 to 1.</param>
+    /// <param name="now">The monotonic time in milliseconds.</param>
     public long? RecentPercentile(double share, long now)
     {
         if (_summary.Count > 0 && (_nextWindowStart is null || now - _nextWindowStart.At >= Window))

@@ -12,7 +12,7 @@ internal sealed class ElectionAddressBook(QuorumConfiguration? committed = null,
 {
     private const int MaxAddresses = 16;
 
-    /// <summary>The ids in both configurations.</summary>
+    /// <summary>The ids of the servers that are in either configuration.</summary>
     public IEnumerable<long> Members => MembersOf(committed).Union(MembersOf(lastSeen));
 
     /// <summary>Returns the addresses to try: those that the server advertised, then the committed ones, then the proposed ones.</summary>

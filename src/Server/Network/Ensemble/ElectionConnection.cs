@@ -4,7 +4,7 @@ using Coordination.Protocol;
 
 namespace Coordination.Server.Network.Ensemble;
 
-/// <summary>An election connection: a greeting from the opener, then length-prefixed notifications in both directions.</summary>
+/// <summary>An election connection: a greeting from the connecting side, then length-prefixed notifications in both directions.</summary>
 internal sealed class ElectionConnection(long number, PeerStream stream) : IDisposable
 {
     private readonly Channel<bool> _signal = Channel.CreateBounded<bool>(
@@ -42,7 +42,7 @@ internal sealed class ElectionConnection(long number, PeerStream stream) : IDisp
         return stream.WriteAsync(bytes.WrittenMemory, cancellationToken);
     }
 
-    /// <summary>Reads the opener's greeting.</summary>
+    /// <summary>Reads the connecting side's greeting.</summary>
     /// <exception cref="IOException">The connection closed first.</exception>
     /// <exception cref="JuteFormatException">The greeting is malformed.</exception>
     public async Task<ElectionGreeting> ReadGreetingAsync(CancellationToken cancellationToken)
@@ -104,7 +104,7 @@ internal sealed class ElectionConnection(long number, PeerStream stream) : IDisp
         }
         catch (JuteFormatException)
         {
-            // The length was valid, so the next message can still be read. Apache skips it too (ZOOKEEPER-3769).
+            // Skip the malformed notification, as Apache does (ZOOKEEPER-3769). Its length was valid, so the next one can be read.
         }
 
         return true;

@@ -3,14 +3,13 @@ using Coordination.Protocol;
 namespace Coordination.Server.Network.Ensemble;
 
 /// <summary>A notification from a peer, or a change in its reachability.</summary>
-/// <param name="Server">The peer's id.</param>
 /// <param name="Notification">The notification, or null for a change in reachability.</param>
 /// <param name="IsReachable">Whether the peer accepts connections.</param>
 internal readonly record struct ElectionArrival(long Server, ElectionNotification? Notification, bool IsReachable = true);
 
 /// <summary>
-/// Queues arrivals for the event loop. It keeps the latest 100 notifications, as Apache does, because an election relies on no single one.
-/// It also keeps the latest reachability of each peer.
+/// Queues election input for the event loop. Like Apache, it keeps only the latest 100 notifications, because an election can tolerate the
+/// loss of any of them. It also keeps the latest reachability of each peer.
 /// </summary>
 internal sealed class ElectionInbox
 {

@@ -20,7 +20,7 @@ internal enum ElectionLinkActionKind
     /// <summary>Wake the connection's writer, because a message is waiting.</summary>
     Write,
 
-    /// <summary>Report that the server accepts no connection.</summary>
+    /// <summary>Report that connections to the server fail.</summary>
     Unreachable,
 
     /// <summary>Report that the server is reachable again.</summary>

@@ -3,15 +3,14 @@ using Coordination.Protocol;
 namespace Coordination.Server.Network.Ensemble;
 
 /// <summary>
-/// Decides which election connections to keep. Two servers share one connection, opened by the one with the larger id. The other connects
-/// only to ask for a callback. Only the newest message waits for each peer, and a new connection repeats the last one. This class does no
-/// I/O: it identifies connections by number and lists its decisions in <see cref="Actions"/>. Not thread-safe.
+/// Decides which election connections to keep. Two servers share one connection, opened by the one with the larger id. The server with the
+/// smaller id connects only to ask the other to connect back (a callback). Only the newest unsent message is kept for each peer, and the
+/// last message is resent on a new connection. This class does no I/O: it identifies connections by number and lists its decisions in
+/// <see cref="Actions"/>. Not thread-safe.
 /// </summary>
 internal sealed class ElectionLinks(long myId)
 {
-    /// <summary>
-    /// The limit on peers that are not in the configuration. Joining servers must be admitted, but unknown peers must not exhaust memory.
-    /// </summary>
+    /// <summary>The maximum number of peers outside the member list. Joining servers need some, but they must not exhaust memory.</summary>
     public const int MaxUnknownPeers = 64;
 
     private const int ShortestPause = 20;
@@ -44,7 +43,7 @@ internal sealed class ElectionLinks(long myId)
             Open(server, link);
     }
 
-    /// <summary>Takes the message that waits for a connection.</summary>
+    /// <summary>Takes the queued message for a server, to send it on the given connection.</summary>
     /// <returns>False if there is none, or if the connection has been replaced.</returns>
     public bool TryTake(long server, long connection, out ReadOnlyMemory<byte> message)
     {
@@ -100,7 +99,6 @@ internal sealed class ElectionLinks(long myId)
             Use(server, link, connection);
     }
 
-    /// <summary>Handles a failed attempt to connect.</summary>
     public void OpenFailed(long server)
     {
         if (!_links.TryGetValue(server, out Link? link))
@@ -118,7 +116,7 @@ internal sealed class ElectionLinks(long myId)
         {
             SetReachable(server, link, false);
 
-            // Notifications back off for up to a minute on both sides, so without a retry a healed partition would go unnoticed.
+            // Retry the connection. Both sides delay their notifications by up to a minute, so they would notice a healed partition late.
             bool hasMessage = (link.Waiting ?? link.Last) is not null;
             if (hasMessage && link.PendingReconnects == 0 && _members.Contains(server))
                 ScheduleReconnect(LongestPause, server, link);
@@ -127,7 +125,6 @@ internal sealed class ElectionLinks(long myId)
         Forget(server, link);
     }
 
-    /// <summary>Handles a closed connection.</summary>
     public void Lost(long server, long connection)
     {
         if (!_links.TryGetValue(server, out Link? link) || link.Connection != connection)
@@ -140,8 +137,8 @@ internal sealed class ElectionLinks(long myId)
             return;
         }
 
-        // Reconnecting shows whether the peer is down. A peer with a larger id may be replacing the connection, and an immediate callback
-        // request would make it close the replacement. Repeated losses back off.
+        // Reconnect to find out whether the peer is down. Wait first if the peer has a larger id: it may be replacing the connection, and
+        // an immediate callback request would make it close the replacement. The delay grows with repeated losses.
         int pause = server < myId && link.Losses == 0 ? 0 : Math.Min(ShortestPause << Math.Min(link.Losses, 16), LongestPause);
         link.Losses++;
         if (pause == 0)

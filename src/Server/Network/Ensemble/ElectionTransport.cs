@@ -48,13 +48,12 @@ internal sealed class ElectionTransport(ElectionTransportOptions options, IElect
         _listeners.Enqueue(listener);
         Run(() => AcceptAsync(listener));
 
-        // DisposeAsync may have closed the other listeners during the bind.
+        // If DisposeAsync ran during the bind, it missed this listener, so close it here.
         if (_stopping.IsCancellationRequested)
             listener.Dispose();
         return bound;
     }
 
-    /// <summary>Sets the members and their addresses.</summary>
     public void SetConfiguration(QuorumConfiguration committed, QuorumConfiguration? lastSeen = null)
     {
         _addresses = new ElectionAddressBook(committed, lastSeen);
@@ -207,8 +206,8 @@ internal sealed class ElectionTransport(ElectionTransportOptions options, IElect
 
     private void Opened(long server, ElectionConnection connection)
     {
-        // A connection that only requests a callback is closed here. Closing it with unread TLS records would reset it, and the peer could
-        // lose the greeting.
+        // A connection that only requests a callback is closed next. Close it gracefully: unread TLS records would cause a reset, and the
+        // peer could lose the greeting.
         bool lingers = server > options.MyId && connection.Stream.IsEncrypted;
         Apply(static (links, it) => links.Opened(it.server, it.number), (server, number: lingers ? NoConnection : connection.Number));
         if (lingers)
@@ -272,8 +271,8 @@ internal sealed class ElectionTransport(ElectionTransportOptions options, IElect
     }
 
     /// <summary>
-    /// Passes an event to <see cref="ElectionLinks"/> and performs the resulting actions. Reachability is queued under the lock to keep its
-    /// order. The other actions name their connection, so they can overlap.
+    /// Passes an event to <see cref="ElectionLinks"/> and performs the resulting actions. Reachability changes are queued under the lock to
+    /// keep their order. The other actions each target one specific connection, so they can run outside the lock.
     /// </summary>
     private void Apply<T>(Action<ElectionLinks, T> decide, T argument)
     {
@@ -335,7 +334,7 @@ internal sealed class ElectionTransport(ElectionTransportOptions options, IElect
 
     private void Use(long server, ElectionConnection connection)
     {
-        // Set the server id before the check, so that either CutBlocked finds this connection or the check sees the block.
+        // Set the server id first, so that a concurrent partition is noticed either by CutBlocked or by the check below.
         connection.Server = server;
         if (options.Gate.Blocks(server))
             Release(connection);
@@ -395,14 +394,13 @@ internal sealed class ElectionTransport(ElectionTransportOptions options, IElect
             return _links.TryTake(server, connection.Number, out message);
     }
 
-    /// <summary>Sets the socket options of an election connection.</summary>
     internal static void Prepare(Socket socket, ElectionTransportOptions options)
     {
         socket.NoDelay = true;
         if (options.KeepAlive)
             socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
 
-        // Without this limit, TCP retransmits into a partition for 15 minutes with growing delays, and recovers late when it heals.
+        // Without TCP_USER_TIMEOUT, TCP retransmits for 15 minutes with growing delays, and recovers late after a partition heals.
         if (OperatingSystem.IsLinux())
             socket.SetRawSocketOption(Tcp, TcpUserTimeout, BitConverter.GetBytes((int)options.HandshakeTimeout.TotalMilliseconds));
     }

@@ -5,7 +5,7 @@ namespace Coordination.Server.Network.Ensemble;
 /// <summary>Events that the election transport reports to its owner. They are called from any thread and must not block.</summary>
 internal interface IElectionEvents
 {
-    /// <summary>The queue of received input has become non-empty.</summary>
+    /// <summary>The inbox of notifications and reachability changes is no longer empty.</summary>
     void Arrived();
 
     /// <summary>Connecting to a server failed.</summary>

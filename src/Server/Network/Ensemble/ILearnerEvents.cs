@@ -1,6 +1,6 @@
 namespace Coordination.Server.Network.Ensemble;
 
-/// <summary>The additional notifications of a <see cref="LearnerTransport"/>.</summary>
+/// <summary>The events that a <see cref="LearnerTransport"/> raises in addition to those of every transport.</summary>
 internal interface ILearnerEvents : IConnectionEvents
 {
     /// <summary>A connection was accepted on the observer master port.</summary>

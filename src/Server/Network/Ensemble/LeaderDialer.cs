@@ -25,14 +25,14 @@ internal sealed class LeaderDialer
     private string _failure = "its address is unknown";
     private volatile bool _isCanceled;
 
-    /// <summary>Starts the attempt. Its result goes to <paramref name="events"/>, unless it is canceled.</summary>
+    /// <summary>Starts the attempt. Unless the attempt is canceled, its result is reported to <paramref name="events"/>.</summary>
     public LeaderDialer(
         long number, long server, IReadOnlyList<HostPort> addresses, ITransport transport, ILearnerEvents events, LearnerTransportOptions options)
     {
         (_number, _server, _transport, _events, _options) = (number, server, transport, events, options);
         _start = options.Time.GetTimestamp();
 
-        // An address that drops packets must leave time for the other addresses and for a second try.
+        // Limit the time per address, so that an unresponsive one leaves enough time to try the others and to retry.
         _timePerAddress = options.ConnectLimit / Math.Max(2, addresses.Count * 2);
         _candidates = Candidates(addresses).GetEnumerator();
         Continue(_failure);
@@ -49,7 +49,7 @@ internal sealed class LeaderDialer
         }
     }
 
-    /// <summary>Dials the remaining candidates. Also runs after a failed handshake, which counts as a failed connect.</summary>
+    /// <summary>Tries the remaining addresses. Also called after a failed handshake, which counts as a failed connect.</summary>
     private void Continue(string failure)
     {
         _failure = failure;
@@ -86,7 +86,7 @@ internal sealed class LeaderDialer
             _events.LeaderReached(_number, connection);
     }
 
-    /// <summary>Resolves the names for every try, so that a server that has moved is found at its new address.</summary>
+    /// <summary>Lists the addresses to try. Host names are resolved again for each retry, in case a server has moved.</summary>
     private IEnumerable<IPEndPoint> Candidates(IReadOnlyList<HostPort> addresses)
     {
         for (int i = 0; i < _options.Tries && (i == 0 || Pause()); i++)
@@ -124,7 +124,7 @@ internal sealed class LeaderDialer
         }
         catch (Exception e) when (e is SocketException or ArgumentException)
         {
-            // Dns rejects a wildcard address as an argument, and a member list can contain one.
+            // Dns throws ArgumentException for a wildcard address, which a member list can contain.
             _failure = $"{host}: {e.Message}";
             return [];
         }
@@ -164,7 +164,7 @@ internal sealed class LeaderDialer
     {
         long start = _options.Time.GetTimestamp();
 
-        // Windows reports a failed connect as an error only. Unix also reports the socket as writable.
+        // Poll for both conditions: a failed connect is only an error on Windows, but on Unix the socket is also writable.
         while (!socket.Poll(PollMicroseconds, SelectMode.SelectWrite) && !socket.Poll(0, SelectMode.SelectError))
         {
             if (_isCanceled || !HasTime || _options.Time.GetElapsedTime(start) >= _timePerAddress)

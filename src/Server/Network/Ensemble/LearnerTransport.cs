@@ -22,8 +22,6 @@ internal sealed class LearnerTransport : IAsyncDisposable
     private LeaderDialer? _dialer;
     private long _lastAttempt;
 
-    /// <param name="thread">The polling thread, or null.</param>
-    /// <param name="events">Receives the connections and their notifications.</param>
     public LearnerTransport(PollingThread? thread, ILearnerEvents events, LearnerTransportOptions options)
     {
         _events = events;
@@ -66,7 +64,6 @@ internal sealed class LearnerTransport : IAsyncDisposable
     }
 
     /// <summary>Starts connecting to a leader and cancels the previous attempt.</summary>
-    /// <param name="server">The leader's id.</param>
     /// <param name="addresses">The addresses to try, in order.</param>
     /// <returns>The number by which <see cref="ILearnerEvents"/> identifies the attempt.</returns>
     public long Connect(long server, IReadOnlyList<HostPort> addresses)

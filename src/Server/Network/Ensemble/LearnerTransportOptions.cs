@@ -1,11 +1,10 @@
 namespace Coordination.Server.Network.Ensemble;
 
-/// <summary>The settings of a <see cref="LearnerTransport"/>.</summary>
 internal sealed record LearnerTransportOptions
 {
     /// <summary>
-    /// How often a learner tries each address of the leader. Apache followers try five times but start 200 ms later, and an Apache leader
-    /// opens its port equally late.
+    /// How many times a learner tries each address of the leader. Apache followers try only five times, but they start 200 ms later. Two
+    /// more tries make up for that, because an Apache leader also opens its port 200 ms later.
     /// </summary>
     public int Tries { get; init; } = 7;
 

@@ -10,14 +10,13 @@ internal sealed class LinkGate
     private volatile Action? _changed;
     private volatile bool _isPaused;
 
-    /// <summary>Whether the member imitates a stopped process, which sends no heartbeats from any thread.</summary>
+    /// <summary>Whether the member simulates a suspended process, in which case no thread may send heartbeats.</summary>
     public bool IsPaused
     {
         get => _isPaused;
         set => _isPaused = value;
     }
 
-    /// <summary>Whether traffic to and from a server is blocked.</summary>
     public bool Blocks(long server) => _blocked.Contains(server);
 
     /// <summary>Blocks these servers and no others.</summary>

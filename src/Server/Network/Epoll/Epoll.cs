@@ -25,7 +25,7 @@ internal sealed partial class Epoll : IDisposable
     private const int Interrupted = 4;
     private const int MaxEvents = 256;
 
-    // The kernel's struct is packed only on x64. This class is not used on 32-bit or big-endian systems.
+    // The kernel's epoll_event struct is packed only on x64. This class is not used on 32-bit or big-endian systems.
     private static readonly bool IsPacked = RuntimeInformation.ProcessArchitecture == Architecture.X64;
     private static readonly int EventSize = IsPacked ? 12 : 16;
     private static readonly int DataOffset = IsPacked ? 4 : 8;
@@ -42,7 +42,7 @@ internal sealed partial class Epoll : IDisposable
     public int WakeKey => _wake;
 
     /// <summary>Watches a descriptor until it is closed. Each event carries <paramref name="key"/>.</summary>
-    /// <exception cref="IOException">The kernel refuses.</exception>
+    /// <exception cref="IOException"><c>epoll_ctl</c> failed.</exception>
     public void Watch(int descriptor, uint interest, int key) => Check(Control(descriptor, interest, key), "epoll_ctl");
 
     /// <summary>Like <see cref="Watch"/>, but returns false if memory or the user's watch limit is exhausted.</summary>
@@ -93,7 +93,7 @@ internal sealed partial class Epoll : IDisposable
         }
     }
 
-    /// <summary>Resets the event that <see cref="Wake"/> raised.</summary>
+    /// <summary>Resets the eventfd that <see cref="Wake"/> signaled.</summary>
     public unsafe void ClearWake()
     {
         long count;

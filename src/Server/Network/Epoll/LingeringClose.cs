@@ -10,7 +10,7 @@ internal sealed class LingeringClose(PollingThread thread, int timeout = 1000)
     /// <summary>The shorter timeout while the server stops, in milliseconds.</summary>
     private const int TimeoutAtStop = 200;
 
-    /// <summary>Each read discards up to 1 MiB.</summary>
+    /// <summary>Limits how much is discarded per epoll event. Each read discards up to 1 MiB.</summary>
     private const int MaxReadsPerEvent = 16;
 
     private readonly Dictionary<int, (long Number, Action Closed)> _sockets = [];
@@ -70,7 +70,7 @@ internal sealed class LingeringClose(PollingThread thread, int timeout = 1000)
                 return count == TcpSocket.WouldBlock;
         }
 
-        // Stop draining a peer that still sends this much after the close.
+        // The peer is still sending a lot of data after the close, so stop waiting for it.
         return false;
     }
 

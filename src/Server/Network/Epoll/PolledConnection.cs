@@ -5,10 +5,9 @@ namespace Coordination.Server.Network;
 
 /// <summary>A connection of the <see cref="PollingTransport"/>. Used only on the polling thread.</summary>
 /// <param name="descriptor">A socket that epoll watches in edge-triggered mode.</param>
-/// <param name="events">Receives readiness notifications.</param>
 /// <param name="lingering">Takes over the socket on a graceful close.</param>
 /// <param name="closing">Runs when the connection ends, before its descriptor number can be reused.</param>
-/// <param name="released">Runs when the descriptor is closed, which is later after a graceful close.</param>
+/// <param name="released">Runs when the descriptor is closed. A graceful close delays that.</param>
 internal sealed class PolledConnection(
     int descriptor, IPEndPoint remoteAddress, IConnectionEvents events, LingeringClose lingering, Action<int> closing, Action released)
     : ClientConnection(remoteAddress)
@@ -17,14 +16,14 @@ internal sealed class PolledConnection(
     private bool _isClosed;
 
     /// <summary>
-    /// Whether the socket is known to be empty: the last read did not fill its buffer, and epoll has reported nothing since. Skipping the
-    /// read then saves half of all receive calls. False at first, so that a handshake that has already arrived shares the current
-    /// iteration's fsync.
+    /// Whether the socket is known to be empty: the last read did not fill its buffer, and epoll has reported nothing since. Skipping reads
+    /// in that state halves the receive calls. It starts as false, so that a handshake that has already arrived is read at once and shares
+    /// the current loop iteration's fsync.
     /// </summary>
     private bool _isDrained;
 
     /// <summary>
-    /// Whether epoll has reported a hang-up, possibly together with bytes. Only an empty read then shows that the socket is drained.
+    /// Whether epoll has reported a hang-up. After that, a short read is not enough: keep reading until a read returns nothing.
     /// </summary>
     private bool _mayHaveEnded;
 
@@ -98,7 +97,7 @@ internal sealed class PolledConnection(
                 continue;
             }
 
-            // After an error the rest is dropped. The next read reports the failure.
+            // After a send error, the unsent bytes are dropped. The next read reports the failure.
             if (count == TcpSocket.WouldBlock)
                 KeepUnsent(bytes);
             break;

@@ -20,7 +20,7 @@ internal sealed class PollingThread(MonotonicClock clock, TimeSpan spin = defaul
     /// <summary>The maximum number of loop iterations between two polls.</summary>
     private const int MaxIterationsPerPoll = 8;
 
-    /// <summary>Milliseconds after which the sockets are polled again, so that long iterations do not add up.</summary>
+    /// <summary>The time after which no further loop iteration starts until the sockets have been polled again.</summary>
     private const int MaxMillisecondsPerPoll = 2;
 
     private readonly Epoll _epoll = new();
@@ -46,7 +46,9 @@ internal sealed class PollingThread(MonotonicClock clock, TimeSpan spin = defaul
     /// <summary>Whether the thread was started. Until then, commands only queue up.</summary>
     public bool IsStarted => _iterate is not null;
 
-    /// <summary>Whether the log thread is writing. This thread then does not spin, because an fsync outlasts the spin.</summary>
+    /// <summary>
+    /// Whether the log thread is writing. The polling thread does not spin then, because an fsync takes longer than a spin.
+    /// </summary>
     public bool IsLogBusy { get; set; }
 
     /// <summary>Registers a transport. Call it before the transport watches a descriptor.</summary>
@@ -186,7 +188,9 @@ internal sealed class PollingThread(MonotonicClock clock, TimeSpan spin = defaul
         return count;
     }
 
-    /// <summary>The loop keeps running after a failure, because it closes the connections and completes pending calls.</summary>
+    /// <summary>
+    /// Reports a failure. The event loop keeps running, because it must close the connections and complete pending calls.
+    /// </summary>
     private void Fail(Exception reason)
     {
         _failed!(reason);

@@ -26,9 +26,7 @@ internal sealed class PollingTransport : ITransport
     private readonly TaskCompletionSource _stopped = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private bool _isStopped;
 
-    /// <param name="thread">The thread. It supports one transport for clients and one for members.</param>
-    /// <param name="events">Receives the notifications.</param>
-    /// <param name="isForMembers">Whether this is the transport for members.</param>
+    /// <param name="thread">The polling thread, which supports one transport for clients and one for members.</param>
     public PollingTransport(PollingThread thread, IConnectionEvents events, bool isForMembers = false)
     {
         _thread = thread;
@@ -109,7 +107,7 @@ internal sealed class PollingTransport : ITransport
             _lingering.Ready(descriptor);
     }
 
-    /// <summary>Accepts in batches, so that first requests share a loop iteration and an fsync. Epoll repeats the event if more wait.</summary>
+    /// <summary>Accepts a batch of connections, so that their handshakes share one fsync. Epoll fires again if more are waiting.</summary>
     private void Accept(int listening, Listener listener)
     {
         for (int i = 0; i < MaxAcceptsPerEvent && !_isStopped; i++)

@@ -2,7 +2,7 @@ namespace Coordination.Server.Network;
 
 /// <summary>
 /// Decides whether to spin before sleeping. A wake-up costs more than answering one request, but a spin that finds nothing wastes CPU.
-/// Short waits raise a score, and each failed spin lowers it by more.
+/// Spinning is on while a score is positive: each short wait raises the score, and each failed spin lowers it by a larger amount.
 /// </summary>
 /// <param name="duration">How long to spin, in any time unit. Zero disables spinning.</param>
 internal sealed class SpinPolicy(long duration)
@@ -10,14 +10,13 @@ internal sealed class SpinPolicy(long duration)
     private const int MaxScore = 16;
     private const int MissPenalty = 4;
 
-    // A measured sleep includes the wake-up, so a wait of twice the spin duration still counts as short.
+    // A measured sleep includes the wake-up latency, so a sleep of up to twice the spin duration still counts as short.
     private const int SleepFactor = 2;
 
     private int _score;
 
     public long Duration => duration;
 
-    /// <summary>Whether the next wait should start with a spin.</summary>
     public bool ShouldSpin => _score > 0;
 
     /// <summary>An event arrived during a spin.</summary>
@@ -26,7 +25,6 @@ internal sealed class SpinPolicy(long duration)
     /// <summary>A spin ended without an event.</summary>
     public void RecordMiss() => _score -= MissPenalty;
 
-    /// <summary>Records the length of a sleep.</summary>
     public void RecordSleep(long elapsed)
     {
         if (elapsed <= duration * SleepFactor)

@@ -6,8 +6,8 @@ using System.Runtime.InteropServices;
 namespace Coordination.Server.Network;
 
 /// <summary>
-/// Socket calls on raw descriptors. A <see cref="Socket"/> object, with its safe handle and finalizer, costs more than the accept itself
-/// and adds to every call.
+/// Socket calls on raw descriptors. Creating a <see cref="Socket"/>, with its safe handle and finalizer, costs more than the accept itself,
+/// and the object adds overhead to every call.
 /// </summary>
 internal static unsafe partial class TcpSocket
 {
@@ -34,7 +34,6 @@ internal static unsafe partial class TcpSocket
     private const int LargestAddress = 28;
 
     /// <summary>Accepts a connection. The socket is non-blocking and inherits the listener's options.</summary>
-    /// <param name="listener">The listener's descriptor.</param>
     /// <param name="remote">The peer's address. An IPv4 address that is mapped into IPv6 becomes an IPv4 address.</param>
     /// <returns>The descriptor, or the negated error number.</returns>
     public static int Accept(int listener, out IPEndPoint? remote)
@@ -98,7 +97,7 @@ internal static unsafe partial class TcpSocket
     /// <summary>Closes the sending side. The peer can continue to send.</summary>
     public static void EndSending(int descriptor) => _ = shutdown(descriptor, SendingSide);
 
-    /// <summary>Closes the socket. Sent bytes are still delivered, unless received bytes are unread.</summary>
+    /// <summary>Closes the socket. Sent bytes are still delivered, unless unread input makes the kernel reset the connection.</summary>
     public static void Close(int descriptor) => _ = close(descriptor);
 
     /// <summary>Resets the connection and discards unsent bytes.</summary>

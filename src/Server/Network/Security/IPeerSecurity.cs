@@ -16,7 +16,8 @@ internal interface IPeerSecurity
     bool IsActive { get; }
 
     /// <summary>
-    /// Authenticates a learner, including the server id in its first packet, which the returned stream still delivers. Logs a rejection.
+    /// Authenticates a learner and checks the server id in its first packet. The returned stream still delivers that packet. A rejection is
+    /// logged.
     /// </summary>
     Task<Stream> AcceptAsync(Socket socket, CancellationToken cancellationToken);
 

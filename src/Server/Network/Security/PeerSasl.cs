@@ -6,8 +6,8 @@ using Coordination.Server.Operations;
 namespace Coordination.Server.Network;
 
 /// <summary>
-/// Runs SASL DIGEST-MD5 between members in Apache's packets: an 8-byte magic number, a 4-byte status, and a length-prefixed token. Messages
-/// never name a user, because a mistyped configuration can put a password in its place.
+/// Runs SASL DIGEST-MD5 between members in Apache's packets: an 8-byte magic number, a 4-byte status, and a length-prefixed token. Error
+/// messages never include a user name, because a configuration mistake can put a password there.
 /// </summary>
 /// <param name="passwords">The users that this member accepts.</param>
 /// <param name="own">The credential for outgoing connections, or null if they do not authenticate.</param>
@@ -35,7 +35,7 @@ internal sealed class PeerSasl(Dictionary<string, string> passwords, (string Use
     /// <summary>Authenticates an incoming connection. A wrong credential is rejected even while SASL is optional.</summary>
     public async Task AcceptAsync(PeerStream stream, CancellationToken cancellationToken)
     {
-        // Quorum packets and election messages start with a zero byte.
+        // The first byte shows whether the peer uses SASL: quorum packets and election messages start with a zero instead.
         if (!await stream.FillToAsync(1, cancellationToken) || stream.Buffered[0] != FirstMagicByte)
         {
             if (isRequired)

@@ -9,15 +9,15 @@ using Coordination.Server.Threading;
 namespace Coordination.Server.Network;
 
 /// <summary>
-/// Secures connections between members in Apache's order: TLS first, then on the election port the greeting, then SASL. The election
-/// transport calls the steps itself, because its greeting comes between them.
+/// Secures connections between members in Apache's order: TLS, then the greeting (election port only), then SASL. The election transport
+/// calls the steps itself, because its greeting comes between them.
 /// </summary>
 internal sealed class PeerSecurity : IPeerSecurity
 {
     /// <summary>The first byte of a TLS handshake. No plaintext message between members starts with it.</summary>
     private const byte TlsHandshakeRecord = 0x16;
 
-    /// <summary>A learner's first packet has its type, zxid and data length, and then its server id.</summary>
+    /// <summary>The offset of the server id in a learner's first packet, after the type, the zxid and the data length.</summary>
     private const int LearnerIdOffset = 16;
 
     /// <summary>How long to wait for optional SASL after the greeting of an election connection.</summary>
@@ -29,7 +29,6 @@ internal sealed class PeerSecurity : IPeerSecurity
 
     private PeerSecurity(PeerTls? tls, PeerSasl? sasl, PeerSecurityLog? log) => (_tls, _sasl, _log) = (tls, sasl, log);
 
-    /// <summary>No TLS and no SASL.</summary>
     public static PeerSecurity None { get; } = new(null, null, null);
 
     /// <inheritdoc/>
@@ -62,7 +61,7 @@ internal sealed class PeerSecurity : IPeerSecurity
         return new PeerSecurity(tls, sasl, log.PeerSecurity);
     }
 
-    /// <summary>Sets the members whose hosts certificates are matched against.</summary>
+    /// <summary>Sets the member lists whose host names are matched against peers' certificates.</summary>
     public void SetMembers(QuorumConfiguration committed, QuorumConfiguration? proposed) => _tls?.SetMembers(committed, proposed);
 
     /// <summary>Reloads changed certificate files until cancelled, if that is configured.</summary>
@@ -159,8 +158,8 @@ internal sealed class PeerSecurity : IPeerSecurity
         !isAccepted ? "off" : !isUsed ? "accepted but not used" : isRequired ? "required" : "used but not required";
 
     /// <summary>
-    /// Whether the peer sends data soon after its greeting, as a peer with SASL does. Other peers may stay silent until they receive a
-    /// vote.
+    /// Whether the peer sends data soon after its greeting, as it does if it uses SASL. A peer without SASL may stay silent until it
+    /// receives a vote.
     /// </summary>
     private static async Task<bool> SendsSoonAsync(PeerStream stream, CancellationToken cancellationToken)
     {
@@ -176,7 +175,7 @@ internal sealed class PeerSecurity : IPeerSecurity
         }
     }
 
-    /// <summary>Closes a connection after a failed handshake, and converts socket errors as <see cref="IPeerSecurity"/> promises.</summary>
+    /// <summary>Closes a connection after a failed handshake, and rethrows a socket error as an <see cref="IOException"/>.</summary>
     private static void Close(Socket socket, PeerStream? stream, Exception failure)
     {
         stream?.Dispose();
@@ -185,7 +184,9 @@ internal sealed class PeerSecurity : IPeerSecurity
             throw new IOException(failure.Message, failure);
     }
 
-    /// <summary>If ids are bound to certificates, only a plaintext connection under port unification can lack a certificate.</summary>
+    /// <summary>
+    /// Checks the claimed server id against the certificate. Plaintext connections under port unification are not checked.
+    /// </summary>
     private void CheckServerId(PeerStream stream, long server)
     {
         if (stream.Certificate is { } certificate && _tls?.CheckServerId(certificate, server) is { } rejection)

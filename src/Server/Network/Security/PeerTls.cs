@@ -52,7 +52,9 @@ internal sealed class PeerTls(QuorumTlsOptions options, TlsCertificates certific
                     : $"{Describe(certificate)} contains neither the host of {Describe(server)} nor the peer's address. {NameAdvice}");
     }
 
-    /// <summary>Returns why a certificate cannot be used for a server id, or null. A wildcard would match every member.</summary>
+    /// <summary>
+    /// Returns why a certificate is not valid for a server id, or null. Wildcards do not count, as they could match any member.
+    /// </summary>
     public string? CheckServerId(X509Certificate2 certificate, long server) =>
         !options.BindCertificateToServerId || _names.NamesMember(certificate, server, allowWildcards: false)
             ? null
@@ -89,7 +91,9 @@ internal sealed class PeerTls(QuorumTlsOptions options, TlsCertificates certific
     {
         public string? Rejection { get; private set; }
 
-        /// <summary>Ignores a name mismatch in <paramref name="errors"/>, because the names are checked against the member list.</summary>
+        /// <summary>
+        /// Validates the peer's certificate. Ignores .NET's name mismatch error, because the member list decides the valid names.
+        /// </summary>
         public bool Validate(object sender, X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors)
         {
             if (certificate is not X509Certificate2 peer || chain is null)

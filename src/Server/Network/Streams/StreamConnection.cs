@@ -8,11 +8,13 @@ namespace Coordination.Server.Network;
 
 /// <summary>
 /// A connection of the <see cref="StreamTransport"/>. The event loop reads and writes the stream directly. An operation that must wait
-/// completes in a callback that only notifies the loop, so a request allocates no task and its reply changes no thread.
+/// completes in a callback that only notifies the loop, so a request allocates no task and its reply needs no thread switch.
 /// </summary>
 internal sealed class StreamConnection : ClientConnection
 {
-    /// <summary>The maximum bytes per write. A stream reports no progress within a write, and slow readers are judged by progress.</summary>
+    /// <summary>
+    /// The maximum bytes per write. A stream reports progress only between writes, and slow-reader detection needs that progress.
+    /// </summary>
     private const int MaxWrite = 256 << 10;
 
     private const int Failed = -1;
@@ -31,9 +33,7 @@ internal sealed class StreamConnection : ClientConnection
     private int _writeLength;
     private bool _hasWriteFailed;
 
-    /// <param name="socket">The socket under the stream.</param>
     /// <param name="secured">The stream. It must support one pending read and one pending write, including reads of zero bytes.</param>
-    /// <param name="events">Receives readiness notifications.</param>
     public StreamConnection(Socket socket, SecuredStream secured, IPEndPoint remoteAddress, IConnectionEvents events)
         : base(remoteAddress)
     {
@@ -60,10 +60,12 @@ internal sealed class StreamConnection : ClientConnection
     {
         Idle,
 
-        /// <summary>A read of zero bytes waits for data, so that an idle connection needs no buffer.</summary>
+        /// <summary>A zero-byte read is waiting for data, so that an idle connection needs no buffer.</summary>
         Waiting,
 
-        /// <summary>A read fills the receive buffer, which must not move. It normally completes at once.</summary>
+        /// <summary>
+        /// A read into the receive buffer is pending, so the buffer must not move. Such a read normally completes at once.
+        /// </summary>
         Filling,
     }
 
@@ -91,7 +93,7 @@ internal sealed class StreamConnection : ClientConnection
 
     private bool IsClosed => _closed.Task.IsCompleted;
 
-    /// <summary>Waits for the first byte without taking it. Call it only before the event loop has the connection.</summary>
+    /// <summary>Waits for the first byte without consuming it. Call it only before the event loop has the connection.</summary>
     /// <returns>The byte, or -1 at the end of the stream.</returns>
     public async Task<int> PeekAsync(CancellationToken cancellationToken)
     {
@@ -152,7 +154,7 @@ internal sealed class StreamConnection : ClientConnection
         if (_stream is NetworkStream)
             bytes = SendDirectly(bytes);
 
-        // The caller reuses its buffer, and a stream keeps reading the memory of a write until it completes.
+        // Copy the bytes, because the caller reuses its buffer while the stream's write may still be pending.
         if (!bytes.IsEmpty)
         {
             KeepUnsent(bytes);
@@ -170,7 +172,7 @@ internal sealed class StreamConnection : ClientConnection
             MarkSent(_writeLength);
             _writeLength = 0;
 
-            // After an error the rest is dropped. The next read reports the failure.
+            // After a send error, the unsent bytes are dropped. The next read reports the failure.
             if (_hasWriteFailed || Unsent == 0)
                 ReleaseUnsent();
             else if (!TryWrite())
@@ -223,7 +225,9 @@ internal sealed class StreamConnection : ClientConnection
             _read.UnsafeOnCompleted(_onRead);
     }
 
-    /// <summary>Any error of the stream, such as a reset or an invalid TLS record, ends only this connection.</summary>
+    /// <summary>
+    /// Completes the pending read. Any stream error, such as a reset or an invalid TLS record, ends only this connection.
+    /// </summary>
     private void CompleteRead()
     {
         try
@@ -244,7 +248,7 @@ internal sealed class StreamConnection : ClientConnection
         {
             while (!bytes.IsEmpty)
             {
-                // Windows accepts a send of any length while its buffer has some free space.
+                // Limit each send, because Windows would accept any length as long as its buffer has some free space.
                 int count = _socket.Send(bytes[..Math.Min(bytes.Length, MaxWrite)], SocketFlags.None, out SocketError error);
                 if (error != SocketError.Success)
                     break;
@@ -260,7 +264,7 @@ internal sealed class StreamConnection : ClientConnection
         }
     }
 
-    /// <returns>True if the write has completed. Otherwise <see cref="IConnectionEvents.Writable"/> follows.</returns>
+    /// <returns>True if the write has completed. Otherwise <see cref="IConnectionEvents.Writable"/> is raised later.</returns>
     private bool TryWrite()
     {
         TrimUnsent();

@@ -12,7 +12,7 @@ internal static class StreamLinger
 
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(1);
 
-    /// <summary>Shared by all connections, because its content is never read.</summary>
+    /// <summary>The buffer for discarded input. All connections share it, because its content is never used.</summary>
     private static readonly byte[] Discarded = new byte[16 << 10];
 
     /// <summary>Ends the output, then discards input until the peer closes its side or the time is up.</summary>
@@ -26,7 +26,7 @@ internal static class StreamLinger
             count = await socket.ReceiveAsync(Discarded.AsMemory(), limit.Token);
     }
 
-    /// <summary>Suppresses errors, because the caller may have stopped waiting.</summary>
+    /// <summary>Sends the TLS close_notify alert. Suppresses errors, because the caller may no longer be awaiting the task.</summary>
     private static async Task SendCloseNotifyAsync(SslStream tls) =>
         await tls.ShutdownAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 }

@@ -16,7 +16,6 @@ internal readonly record struct SecuredStream(Stream Stream, string? Certificate
 /// The portable transport: .NET sockets with an optional handshake, such as TLS. Handshakes run on the thread pool, and the event loop
 /// receives a connection only after its handshake has succeeded.
 /// </summary>
-/// <param name="events">Receives the notifications.</param>
 /// <param name="time">The clock for the timeout of a probe.</param>
 internal sealed class StreamTransport(IConnectionEvents events, TimeProvider time) : ITransport
 {
@@ -25,7 +24,9 @@ internal sealed class StreamTransport(IConnectionEvents events, TimeProvider tim
     /// <summary>How long a stop waits for peers to close their side.</summary>
     private static readonly TimeSpan StopLingerTime = TimeSpan.FromMilliseconds(200);
 
-    /// <summary>Bounds a stop if a handshake ignores its cancellation, for example in an application's callback.</summary>
+    /// <summary>
+    /// The longest that a stop waits for a handshake that ignores cancellation, for example in an application's callback.
+    /// </summary>
     private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(5);
 
     private static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(5);
@@ -33,11 +34,15 @@ internal sealed class StreamTransport(IConnectionEvents events, TimeProvider tim
     private readonly ConcurrentQueue<Listener> _listeners = new();
     private readonly ShutdownScope _scope = new();
 
-    /// <summary>Secures an accepted socket within its own time limit. Throws <see cref="IOException"/> to reject it.</summary>
+    /// <summary>
+    /// Runs the handshake of an accepted socket, with its own timeout. Throws <see cref="IOException"/> to reject the peer.
+    /// </summary>
     public Func<Socket, IPEndPoint, CancellationToken, Task<SecuredStream>> AcceptHandshake { get; init; } =
         static (socket, _, _) => Plain(socket);
 
-    /// <summary>Secures a dialed socket within its own time limit. Throws <see cref="IOException"/> to reject it.</summary>
+    /// <summary>
+    /// Runs the handshake of an outgoing socket, with its own timeout. Throws <see cref="IOException"/> to reject the peer.
+    /// </summary>
     public Func<DialedSocket, CancellationToken, Task<SecuredStream>> ConnectHandshake { get; init; } =
         static (dialed, _) => Plain(dialed.Socket);
 
@@ -54,7 +59,7 @@ internal sealed class StreamTransport(IConnectionEvents events, TimeProvider tim
             }
             catch (Exception e) when (!_scope.Stopping.IsCancellationRequested)
             {
-                // A server that no longer accepts must stop, whatever the cause.
+                // Any failure of the accept loop stops the server, which could no longer accept connections.
                 events.Failed(e);
             }
         });
@@ -96,8 +101,8 @@ internal sealed class StreamTransport(IConnectionEvents events, TimeProvider tim
                 using TimeLimit limit = new(ProbeTimeout, time, _scope.Stopping);
                 StreamConnection connection = new(socket, secured, remote, events);
 
-                // A command starts with a letter. A frame that started with one would exceed every size limit, so this connection cannot
-                // open a session.
+                // A four-letter command starts with a letter. As a frame length, that would exceed every size limit, so this connection
+                // cannot open a session.
                 isProbe = await connection.PeekAsync(limit.Token) is >= 'a' and <= 'z';
                 if (isProbe)
                     await ServeAsync(connection, Announce);
@@ -135,11 +140,14 @@ internal sealed class StreamTransport(IConnectionEvents events, TimeProvider tim
 
     private static Task<SecuredStream> Plain(Socket socket) => Task.FromResult(new SecuredStream(new NetworkStream(socket, ownsSocket: true)));
 
-    /// <summary>SslStream throws <see cref="InvalidOperationException"/> once it has failed. That includes a disposed socket.</summary>
+    /// <summary>
+    /// Whether an exception means that the connection broke. After a failure or disposal, SslStream throws
+    /// <see cref="InvalidOperationException"/>.
+    /// </summary>
     private static bool IsConnectionError(Exception e) =>
         e is IOException or SocketException or OperationCanceledException or InvalidOperationException or AuthenticationException;
 
-    /// <summary>Raise Readable explicitly: the command is already in the receive buffer, so no further read would report it.</summary>
+    /// <summary>Passes a probe to the event loop and raises Readable, because its command is already in the receive buffer.</summary>
     private void Announce(ClientConnection probe)
     {
         events.Accepted(probe);
@@ -154,7 +162,7 @@ internal sealed class StreamTransport(IConnectionEvents events, TimeProvider tim
         }
         catch (SocketException e) when (e.SocketErrorCode is SocketError.ConnectionAborted or SocketError.ConnectionReset)
         {
-            // Windows and macOS report a peer that disconnected before it was accepted.
+            // On Windows and macOS, an accept fails if the peer has already disconnected.
         }
         catch (SocketException e) when (e.SocketErrorCode is SocketError.TooManyOpenSockets or SocketError.NoBufferSpaceAvailable)
         {
@@ -214,7 +222,7 @@ internal sealed class StreamTransport(IConnectionEvents events, TimeProvider tim
         }
         finally
         {
-            // Resets the connection after a failed handshake. Otherwise the stream has closed the socket already.
+            // This resets the connection after a failed handshake. In every other case, the stream has already closed the socket.
             socket.Close(0);
             listener.Counter.Leave(remote.Address);
         }

@@ -24,7 +24,7 @@ internal static class CertificateFiles
                 "PEM" => LoadPem(Encoding.UTF8.GetString([.. bytes, (byte)'\n', .. ReadOptional(file.KeyPath)]), password),
                 _ when file.KeyPath is { Length: > 0 } => throw new InvalidDataException("a separate key file requires the store type PEM"),
 
-                // Java reads either format under both names, and keytool writes PKCS12 into a .jks file by default.
+                // Detect the format from the content. Java reads both formats under either type, and keytool writes PKCS12 into .jks files.
                 "PKCS12" or "JKS" => bytes is [DerSequence, ..]
                     ? X509CertificateLoader.LoadPkcs12Collection(bytes, password)
                     : JavaKeyStore.Load(bytes, password),
@@ -39,7 +39,9 @@ internal static class CertificateFiles
         }
     }
 
-    /// <summary>Hashes a store with its password and key files, because a renewal can replace them at different times.</summary>
+    /// <summary>
+    /// Hashes a certificate store together with its password and key files, because a renewal can replace each separately.
+    /// </summary>
     public static byte[] Fingerprint(CertificateStoreFile file)
     {
         if (file.Location is null)

@@ -9,13 +9,14 @@ using Coordination.Server.Threading;
 namespace Coordination.Server.Network;
 
 /// <summary>The server side of the TLS handshake with clients. Handshakes are limited in duration and in number.</summary>
-/// <param name="certificates">The current certificates.</param>
 /// <param name="slots">The handshakes in progress on all client ports.</param>
 /// <param name="events">Receives the reason for each failed handshake.</param>
 internal sealed class ClientTlsHandshake(
     ServerTlsOptions options, TlsCertificates certificates, HandshakeSlots slots, IConnectionEvents events, TimeProvider time)
 {
-    /// <summary>The first byte of a TLS connection. A plain-text frame cannot start with it, because it would exceed every size limit.</summary>
+    /// <summary>
+    /// The first byte of a TLS connection. No plaintext frame starts with it, because that length would exceed every limit.
+    /// </summary>
     private const byte HandshakeRecord = 0x16;
 
     /// <summary>Runs the handshake if the client starts one, and otherwise serves plain text (port unification).</summary>
@@ -53,7 +54,9 @@ internal sealed class ClientTlsHandshake(
         return await socket.ReceiveAsync(first, SocketFlags.Peek, cancellationToken) == 0 ? -1 : first[0];
     }
 
-    /// <summary>Matches only the IP address. A reverse lookup would trust the DNS server of the address's owner.</summary>
+    /// <summary>
+    /// Whether a certificate contains the client's IP address. No reverse lookup is done, because the client may control it.
+    /// </summary>
     private static bool ContainsAddress(X509Certificate2? certificate, IPEndPoint remote) =>
         certificate is null || certificate.MatchesHostname(remote.Address.ToString(), allowWildcards: false, allowCommonName: false);
 

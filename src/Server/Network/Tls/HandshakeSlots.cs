@@ -2,9 +2,8 @@ namespace Coordination.Server.Network;
 
 /// <summary>
 /// Limits the connections that are not authenticated yet. A handshake costs memory and a private-key operation. When all slots are taken, a
-/// new connection evicts the oldest one, so peers that start and then stay silent cannot block others.
+/// new connection evicts the oldest one, so peers that stall during the handshake cannot block others.
 /// </summary>
-/// <param name="limit">The number of slots.</param>
 internal sealed class HandshakeSlots(int limit, TimeProvider time)
 {
     private readonly Lock _gate = new();
@@ -26,7 +25,7 @@ internal sealed class HandshakeSlots(int limit, TimeProvider time)
         }
     }
 
-    /// <summary>Takes a slot. Returns null if all slots are taken and within their grace period.</summary>
+    /// <summary>Takes a slot. Returns null if all slots are held by handshakes that are still within the grace period.</summary>
     /// <param name="abandon">Closes the connection if it is evicted. It runs on any thread.</param>
     public IDisposable? TryTake(Action abandon)
     {

@@ -3,9 +3,9 @@ using Coordination.Server.Diagnostics;
 namespace Coordination.Server.Network;
 
 /// <summary>
-/// Holds the current certificates and reloads them when their files change. It polls the content by path, because file events and
-/// timestamps miss a Kubernetes secret update, which swaps a link to the parent directory. Invalid files leave the old certificates in use,
-/// and a certificate outside its validity period never replaces one that is within it.
+/// Holds the current certificates and reloads them when their files change. It polls the files' content, because file events and timestamps
+/// miss a Kubernetes secret update, which swaps a link to the parent directory. Invalid files leave the old certificates in use, and a
+/// certificate outside its validity period never replaces one that is within it.
 /// </summary>
 internal sealed class TlsCertificates : IAsyncDisposable
 {
@@ -20,15 +20,12 @@ internal sealed class TlsCertificates : IAsyncDisposable
     private TlsMaterial _current;
     private byte[] _seen = [];
 
-    /// <summary>
-    /// Loaded certificates that are outside their validity period, and so have not replaced the valid <see cref="Current"/> ones.
-    /// </summary>
+    /// <summary>Reloaded certificates that are not yet valid or have expired, and so have not replaced <see cref="Current"/>.</summary>
     private TlsMaterial? _waiting;
 
     /// <summary>Loads the certificates.</summary>
-    /// <param name="options">The files.</param>
     /// <param name="log">Receives the result of each reload.</param>
-    /// <param name="calendar">Decides validity. The default is the system clock, which peers use even if the server's clock is manual.</param>
+    /// <param name="calendar">The clock for validity periods. The default is the system clock, because peers use real time.</param>
     /// <exception cref="ServerConfigurationException">A file cannot be used.</exception>
     public TlsCertificates(ServerTlsOptions options, ServerLog log, TimeProvider time, TimeProvider? calendar = null)
     {

@@ -54,7 +54,7 @@ internal sealed class TlsMaterial
 
         try
         {
-            // Offline, so that a URL in a certificate causes no network request.
+            // Build the chain offline, so that a URL in a certificate causes no network request.
             TlsMaterial material = new(options, SslStreamCertificateContext.Create(own, others, offline: true), roots);
             material.CreateHandshake();
             return material;
@@ -100,9 +100,9 @@ internal sealed class TlsMaterial
     };
 
     /// <summary>
-    /// Decides on a member's chain that .NET has rejected. Java trusts every certificate in a trust store while .NET trusts only roots, so
-    /// a chain that contains a trusted certificate is accepted if all that it lacks is a trusted root. Revocation checks rule that out,
-    /// because .NET performs them only on a chain that ends in a trusted root.
+    /// Whether to accept a member's certificate chain that .NET has rejected. Java trusts every certificate in a trust store, but .NET
+    /// trusts only roots. A chain that contains a trusted certificate is therefore accepted if its only error is an untrusted or missing
+    /// root. This does not apply with revocation checks, which .NET performs only on a chain that ends in a trusted root.
     /// </summary>
     public bool IsTrustedPeer(X509Chain chain, out X509ChainStatusFlags errors)
     {
@@ -124,7 +124,10 @@ internal sealed class TlsMaterial
         return own;
     }
 
-    /// <summary>.NET fails every handshake if TLS 1.3 is enabled without one of its suites. Java uses TLS 1.2 in that case.</summary>
+    /// <summary>
+    /// Returns the TLS versions to offer. As in Java, TLS 1.3 is left out if none of its cipher suites is allowed, because .NET would fail
+    /// every handshake.
+    /// </summary>
     private SslProtocols Protocols() => _options.Protocols.HasFlag(SslProtocols.Tls12) && _options.CipherSuites is { } suites
         && !suites.Any(static suite => suite is >= TlsCipherSuite.TLS_AES_128_GCM_SHA256 and <= TlsCipherSuite.TLS_AES_128_CCM_8_SHA256)
             ? SslProtocols.Tls12
@@ -149,7 +152,7 @@ internal sealed class TlsMaterial
             RevocationFlag = X509RevocationFlag.ExcludeRoot,
             UrlRetrievalTimeout = RevocationTimeout,
 
-            // An untrusted certificate can name any URL as the source of its issuer.
+            // Never download issuer certificates, because an untrusted certificate can name any URL.
             DisableCertificateDownloads = true,
         };
         policy.CustomTrustStore.AddRange(_roots);
@@ -157,7 +160,7 @@ internal sealed class TlsMaterial
         return policy;
     }
 
-    /// <summary>With a callback, .NET no longer rejects a missing certificate itself, so this method must.</summary>
+    /// <summary>Validates a client certificate. Once a callback is set, .NET leaves it to the callback to reject a missing one.</summary>
     private bool Validate(object sender, X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors) => certificate is null
         ? _options.ClientCertificates == ClientCertificates.Want
         : errors == SslPolicyErrors.None;
