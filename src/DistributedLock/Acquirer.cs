@@ -18,9 +18,7 @@ internal sealed class Acquirer(
     public ValueTask<IDistributedSynchronizationHandle> AcquireAsync(TimeSpan? timeout, CancellationToken cancellationToken) =>
         AcquireOrThrowAsync(Validate(timeout ?? Timeout.InfiniteTimeSpan), cancellationToken);
 
-    /// <summary>
-    /// Validates a timeout as DistributedLock does: truncates it to milliseconds, and throws synchronously if it is invalid.
-    /// </summary>
+    /// <summary>Truncates a timeout to milliseconds and throws synchronously if it is invalid, as DistributedLock does.</summary>
     private static TimeSpan Validate(TimeSpan timeout)
     {
         long milliseconds = (long)timeout.TotalMilliseconds;

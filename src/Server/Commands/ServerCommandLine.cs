@@ -29,9 +29,7 @@ internal static class ServerCommandLine
         return IsPlain(others) ? StandaloneProgram.RunAsync(others is [var file] ? file : null, definitions) : ParseAsync(others, definitions);
     }
 
-    /// <summary>
-    /// Whether the arguments are empty or just a file name. Skipping the parser in that case saves 10% of the startup time.
-    /// </summary>
+    /// <summary>Whether the arguments are empty or just a file name. Skipping the parser then saves 10% of the startup time.</summary>
     public static bool IsPlain(string[] arguments) => arguments switch
     {
         [] => true,

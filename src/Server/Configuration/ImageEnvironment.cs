@@ -14,9 +14,7 @@ internal sealed class ImageEnvironment(IDictionary environment)
     private const string Servers = "ZOO_SERVERS";
     private const string Extra = "ZOO_CFG_EXTRA";
 
-    /// <summary>
-    /// Maps each variable to its <c>zoo.cfg</c> key, and to the image's default if that differs from the key's usual default.
-    /// </summary>
+    /// <summary>Maps each variable to its <c>zoo.cfg</c> key, and to the image's default if that differs from the usual one.</summary>
     private static readonly (string Variable, string Key, string? Default)[] Keys =
     [
         ("ZOO_DATA_DIR", "dataDir", null),
@@ -45,9 +43,7 @@ internal sealed class ImageEnvironment(IDictionary environment)
     /// <summary>Returns the <c>zoo.cfg</c> that is mounted where the image expects it, or null.</summary>
     public string? FindFile() => IsSet && Path.Combine(this["ZOO_CONF_DIR"] ?? "/conf", "zoo.cfg") is var file && File.Exists(file) ? file : null;
 
-    /// <summary>
-    /// Rejects Bitnami's security variables. With a <c>zoo.cfg</c> it only warns, because the file may enable the same features.
-    /// </summary>
+    /// <summary>Rejects Bitnami's security variables, or only warns if a <c>zoo.cfg</c> may enable the same features.</summary>
     public void CheckProtections(ConfigurationReport report, bool hasFile)
     {
         foreach (string variable in Protections.Where(variable => this[variable] is { } value && (value == "1" || Setting.IsYes(value))))
@@ -97,9 +93,7 @@ internal sealed class ImageEnvironment(IDictionary environment)
             ensemble.MyId = IdFor(options.DataDirectory, fallback: 1);
     }
 
-    /// <summary>
-    /// Returns the server id from <c>ZOO_MY_ID</c>, or null if the directory has a <c>myid</c> file, which takes precedence.
-    /// </summary>
+    /// <summary>Returns the server id from <c>ZOO_MY_ID</c>, or null if a <c>myid</c> file exists and takes precedence.</summary>
     /// <exception cref="ServerConfigurationException"><c>ZOO_MY_ID</c> is not a number.</exception>
     public long? IdFor(string dataDirectory, long? fallback = null)
     {

@@ -107,14 +107,10 @@ internal sealed partial class SettingsReader(CoordinationServerOptions options, 
         }
     }
 
-    /// <summary>
-    /// Splits a variable at white space, as a shell does. That includes line breaks, which a YAML manifest can leave in it.
-    /// </summary>
+    /// <summary>Splits a variable at white space, as a shell does. A value from a YAML manifest can contain line breaks.</summary>
     public static string[] SplitWords(string? text) => text?.Split([' ', '\t', '\n', '\r'], StringSplitOptions.RemoveEmptyEntries) ?? [];
 
-    /// <summary>
-    /// Matches the variables that Kubernetes sets for a service, such as <c>ZOOKEEPER_SSL_SERVICE_HOST</c>, but no setting.
-    /// </summary>
+    /// <summary>Matches Kubernetes service variables, such as <c>ZOOKEEPER_SSL_SERVICE_HOST</c>. It matches no real setting.</summary>
     [GeneratedRegex(
         "_SERVICE_HOST$|_SERVICE_PORT(_|$)|_PORT_[0-9]+_(TCP|UDP|SCTP)(_|$)|^ZOOKEEPER_(SSL|ADMIN|OBSERVER|TEST)_PORT$",
         RegexOptions.ExplicitCapture,

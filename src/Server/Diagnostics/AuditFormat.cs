@@ -12,9 +12,7 @@ namespace Coordination.Server.Diagnostics;
 /// </summary>
 internal static class AuditFormat
 {
-    /// <summary>
-    /// The maximum length of the user field. A multi repeats the field for every write, so a long one could flood the log.
-    /// </summary>
+    /// <summary>Caps the user field. A multi repeats the field for every write, so a long one could flood the log.</summary>
     public const int MaxUserLength = 2048;
 
     private const string DigestScheme = "digest";

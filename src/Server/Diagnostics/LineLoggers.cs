@@ -14,9 +14,7 @@ internal sealed class LineLoggers : ILoggerFactory
 {
     private const int MaxWaiting = 10_000;
 
-    /// <summary>
-    /// Queued audit entries are limited by size, not count, because one transaction can exceed <see cref="MaxWaiting"/> entries.
-    /// </summary>
+    /// <summary>Limits queued audit entries by size, because one transaction can exceed <see cref="MaxWaiting"/> entries.</summary>
     private const int MaxWaitingAuditChars = 32 << 20;
 
     private static readonly TimeSpan FlushTimeout = TimeSpan.FromSeconds(2);

@@ -10,9 +10,7 @@ internal sealed class LogThrottle(TimeProvider time, Action<string, long> summar
     private readonly Lock _gate = new();
     private readonly Dictionary<string, Kind> _kinds = [];
 
-    /// <summary>
-    /// Starts the runtime's timer thread early, because it cannot start once the process has run out of file descriptors.
-    /// </summary>
+    /// <summary>Starts the runtime's timer thread early, because it cannot start once the process is out of file descriptors.</summary>
     public void Prepare() => time.CreateTimer(static _ => { }, null, Interval, Timeout.InfiniteTimeSpan).Dispose();
 
     /// <summary>Whether a message may be logged now.</summary>

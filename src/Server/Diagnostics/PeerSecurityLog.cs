@@ -3,9 +3,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Coordination.Server.Diagnostics;
 
-/// <summary>
-/// Log messages about quorum TLS and SASL: events 860 to 879. Failures are rate-limited, because any host can cause them.
-/// </summary>
+/// <summary>Messages about quorum TLS and SASL: events 860 to 879. Failures are rate-limited, as any host can cause them.</summary>
 internal sealed partial class PeerSecurityLog(ILogger logger, LogThrottle throttle)
 {
     public void Secured(string tls, string sasl) => LogSecured(logger, tls, sasl);

@@ -38,9 +38,7 @@ internal sealed partial class RuntimeLog(ILogger logger, LogThrottle throttle)
             LogHistoryShortened(logger, remaining);
     }
 
-    /// <summary>
-    /// Escapes and truncates a path from a client, which may be invalid, so that it cannot forge a log line or flood the log.
-    /// </summary>
+    /// <summary>Escapes and truncates a client's unvalidated path, so that it cannot forge a log line or flood the log.</summary>
     private static string Quote(string? path)
     {
         if (path is null)

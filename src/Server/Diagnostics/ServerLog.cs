@@ -15,9 +15,7 @@ internal sealed partial class ServerLog(ILogger logger, MonotonicClock clock)
     /// <summary>The number of slow-fsync warnings logged per interval. Further ones are only counted.</summary>
     private const int SlowSyncsPerInterval = 3;
 
-    /// <summary>
-    /// Allows several per interval, because the replica already suppresses repeated warnings about the same parent or quota.
-    /// </summary>
+    /// <summary>Several are allowed, because the replica already suppresses repeated warnings about the same parent or quota.</summary>
     private const int TreeWarningsPerInterval = 10;
 
     private readonly LogThrottle _throttle = new(

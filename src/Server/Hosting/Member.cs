@@ -242,9 +242,7 @@ internal sealed class Member : IAsyncDisposable
         _loop!.CutBlocked();
     }
 
-    /// <summary>
-    /// Creates and measures the reserve of free disk space. Other members are assumed to have a reserve of the same size.
-    /// </summary>
+    /// <summary>Measures the reserve of free disk space. Other members are assumed to have a reserve of the same size.</summary>
     private static DiskReserve ReserveOf(CoordinationServerOptions options, IDisk disk, StorageOptions storage)
     {
         DiskReserve reserve = new(disk, storage, options.DiskReserve);

@@ -61,9 +61,7 @@ internal sealed class OwnAddresses(ServerEnvironment environment)
     private static string Describe(IPAddress[] addresses) =>
         string.Join(", ", addresses.Select(static ip => $"{ip}").Order(StringComparer.Ordinal));
 
-    /// <summary>
-    /// Whether an address belongs to this machine. A trial bind also detects addresses that no interface lists, like 127.0.0.2.
-    /// </summary>
+    /// <summary>Uses a trial bind, which also detects local addresses that no interface lists, such as 127.0.0.2.</summary>
     private static bool IsLocal(IPAddress address)
     {
         try

@@ -36,9 +36,7 @@ internal sealed class ConnectionCounter(int perAddress, int total)
         }
     }
 
-    /// <summary>
-    /// Stops counting a connection. Call it only after the descriptor is closed, because the limits exist to save descriptors.
-    /// </summary>
+    /// <summary>Stops counting a connection. Call it after closing the socket, because the limits exist to save descriptors.</summary>
     public void Leave(IPAddress address)
     {
         lock (_gate)

@@ -13,9 +13,7 @@ internal static partial class DescriptorLimit
 
     private const int OpenFiles = 7;
 
-    /// <summary>
-    /// Descriptors kept free: 64 for <see cref="DescriptorReserve"/>, and 128 for data files and the runtime (about 100).
-    /// </summary>
+    /// <summary>Descriptors set aside: 64 for <see cref="DescriptorReserve"/>, and 128 for data files and the runtime.</summary>
     private const int MinReserve = 192;
     private const int LargestReserve = 1024;
 

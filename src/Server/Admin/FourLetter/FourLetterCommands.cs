@@ -88,9 +88,7 @@ internal sealed class FourLetterCommands(IReadOnlySet<string> allowed, CommandCo
 
     private static int Encode(string word) => (word[0] << 24) | (word[1] << 16) | (word[2] << 8) | word[3];
 
-    /// <summary>
-    /// Checks the allow list. <c>*</c> excludes the commands that change the leader, because it is often set just for monitoring.
-    /// </summary>
+    /// <summary>Checks the allow list. Monitoring setups often allow <c>*</c>, so it excludes commands that change the leader.</summary>
     private bool IsAllowed(string name) => name is RequestLeadership or YieldLeadership
         ? allowed.Contains(name)
         : name == "srvr" || allowed.Contains(name) || allowed.Contains("*") || (name == "isro" && context.Options.Ensemble.ReadOnlyMode)

@@ -39,9 +39,7 @@ internal sealed record AdminCommand(string[] Names, Func<CommandCall, Fields>? R
 internal sealed record CommandCall(
     CommandContext Server, ServerStatus Status, SystemStatistics? Disk, IQueryCollection Query, ClientTraffic? Traffic = null);
 
-/// <summary>
-/// The AdminServer commands: those of Apache ZooKeeper 3.9, with the same names and JSON fields, plus leadership transfer.
-/// </summary>
+/// <summary>The commands of Apache ZooKeeper 3.9's AdminServer, with the same JSON fields, plus leadership transfer.</summary>
 internal static class AdminCommands
 {
     public static IReadOnlyList<AdminCommand> All { get; } =

@@ -138,9 +138,7 @@ internal sealed class AdminServer(CommandContext server, ReplicaLoop loop, Statu
             await (await OnLoopAsync(context, _ => reply.WriteSlice())).SendSliceAsync(context);
     }
 
-    /// <summary>
-    /// Runs a call on the event loop. Posts from a pool thread, because a poster may run the loop and then cannot time out.
-    /// </summary>
+    /// <summary>Posts a call from a pool thread, because the posting thread may run the event loop and miss its timeout.</summary>
     private Task<T> OnLoopAsync<T>(HttpContext context, Func<ClientTraffic, T> call) =>
         Task.Run(() => loop.CallAsync((_, traffic) => call(traffic))).WaitAsync(Timeout, server.Time, context.RequestAborted);
 

@@ -13,9 +13,7 @@ internal sealed class EndHoldCommand(CommandContext server, ReplicaLoop loop)
 
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50);
 
-    /// <summary>
-    /// The command's timeout. It allows two pings for an observer's report to reach the leader, and one tick of expiry rounding.
-    /// </summary>
+    /// <summary>The timeout. An observer's report takes up to two pings to reach the leader, and expiry rounds up to a tick.</summary>
     private TimeSpan Limit => (server.Options.TickTime * 4) + (AdminServer.Timeout * 2);
 
     public async Task RunAsync(HttpContext context)
@@ -43,9 +41,7 @@ internal sealed class EndHoldCommand(CommandContext server, ReplicaLoop loop)
         await JsonReply.SendAsync(context, 200, Name, ("ended", wasHeld));
     }
 
-    /// <summary>
-    /// Runs a call on the event loop. Posts from a pool thread, because a poster may run the loop and then cannot time out.
-    /// </summary>
+    /// <summary>Posts a call from a pool thread, because the posting thread may run the event loop and miss its timeout.</summary>
     private Task<bool> OnLoopAsync(Func<Replica, bool> call, CancellationToken cancellationToken) =>
         Task.Run(() => loop.CallAsync((replica, _) => call(replica)), cancellationToken)
             .WaitAsync(AdminServer.Timeout, server.Time, cancellationToken);

@@ -15,9 +15,7 @@ internal sealed class TransferCommand(CommandContext server, ReplicaLoop loop)
 
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(10);
 
-    /// <summary>
-    /// The command's timeout: <c>syncLimit</c>, after which a leader abandons a transfer, plus time for the successor to start.
-    /// </summary>
+    /// <summary>The timeout: <c>syncLimit</c>, after which a leader abandons a transfer, plus time for the successor to start.</summary>
     private TimeSpan Limit => (server.Options.TickTime * server.Options.Ensemble.SyncLimit) + AdminServer.Timeout;
 
     public async Task RunAsync(HttpContext context)
@@ -96,9 +94,7 @@ internal sealed class TransferCommand(CommandContext server, ReplicaLoop loop)
             : null,
         cancellationToken);
 
-    /// <summary>
-    /// Runs a call on the event loop. Posts from a pool thread, because a poster may run the loop and then cannot time out.
-    /// </summary>
+    /// <summary>Posts a call from a pool thread, because the posting thread may run the event loop and miss its timeout.</summary>
     private Task<T> OnLoopAsync<T>(Func<T> call, CancellationToken cancellationToken) =>
         Task.Run(() => loop.CallAsync((_, _) => call()), cancellationToken).WaitAsync(AdminServer.Timeout, server.Time, cancellationToken);
 

@@ -75,9 +75,7 @@ public sealed partial class CoordinationServerOptions
     /// <value>Default: no members, so the server is standalone.</value>
     public EnsembleOptions Ensemble { get; } = new();
 
-    /// <summary>
-    /// The host name configured for <see cref="ListenAddress"/>, or null. A member waits until it resolves to this machine.
-    /// </summary>
+    /// <summary>The host name for <see cref="ListenAddress"/>, or null. A member waits until it resolves to this machine.</summary>
     internal string? ListenHost { get; set; }
 
     internal List<string> Warnings { get; } = [];

@@ -74,9 +74,7 @@ public sealed class QuorumTlsOptions
 
     internal bool HasCertificate => Certificate is not null || KeyStore.Location is not null;
 
-    /// <summary>
-    /// Whether TLS is used in either direction. As in Apache, port unification without a certificate means plaintext only.
-    /// </summary>
+    /// <summary>Whether TLS is used in either direction. As in Apache, port unification without a certificate is plaintext.</summary>
     internal bool IsOn => Enabled || (PortUnification && HasCertificate);
 
     /// <summary>Returns TLS options for the AdminServer, which uses the quorum certificates as in Apache ZooKeeper.</summary>

@@ -6,18 +6,14 @@ namespace Coordination.Server.Configuration;
 /// </summary>
 internal static class ApacheValues
 {
-    /// <summary>
-    /// The setting groups that tolerate invalid values. Security is excluded, so that a typo cannot disable a protection.
-    /// </summary>
+    /// <summary>The groups that tolerate invalid values. Security is excluded, so that a typo cannot disable a protection.</summary>
     private static readonly SettingGroup[] Lenient =
     [
         ClientSettings.Sessions, ClientSettings.Limits, DataSettings.Directories, DataSettings.Log, DataSettings.Snapshots,
         EnsembleSettings.Limits, EnsembleSettings.Election, LearnerSettings.Learners, ThrottleSettings.Throttles, ZnodeSettings.Znodes,
     ];
 
-    /// <summary>
-    /// Whether a trailing comment or quotes may be stripped from a value. Free text, which can be a password, stays unchanged.
-    /// </summary>
+    /// <summary>Whether a comment or quotes may be stripped from a value. Free text stays unchanged, as it can be a password.</summary>
     public static bool AllowsComment(ServerSetting setting, string value) => setting.Key switch
     {
         // Apache treats `skipACL=yes # ...` and `forceSync=no # ...` as the safe defaults. Stripping the comment would make them unsafe.

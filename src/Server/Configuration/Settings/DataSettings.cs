@@ -76,9 +76,7 @@ internal static class DataSettings
             + "a container's limit, or the machine's memory. 0 disables the limit. Other values must be at least 1024."),
     ]);
 
-    /// <summary>
-    /// Accepts a time unit after the number, as Apache 3.10 does. The unit is ignored, because only zero or nonzero matters.
-    /// </summary>
+    /// <summary>Accepts a time unit after the number, as Apache 3.10 does, but ignores it: only zero or nonzero matters.</summary>
     private static ServerSetting WithUnits(ServerSetting number) => number with
     {
         Range = $"{number.Range}, optionally followed by ms, s, m, h or d",

@@ -37,9 +37,7 @@ internal static class ServerSettings
     /// <summary>Finds a setting by its key, with or without the prefix <c>zookeeper.</c>.</summary>
     public static ServerSetting? Find(string key) => ByKey.GetValueOrDefault(Plain(key));
 
-    /// <summary>
-    /// Returns the canonical spelling of a key, ignoring case and the prefix. An unknown key is returned without its prefix.
-    /// </summary>
+    /// <summary>Returns the canonical spelling of a key, ignoring case. An unknown key is returned without its prefix.</summary>
     public static string SpellingOf(string key)
     {
         string plain = Plain(key);

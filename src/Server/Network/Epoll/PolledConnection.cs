@@ -22,9 +22,7 @@ internal sealed class PolledConnection(
     /// </summary>
     private bool _isDrained;
 
-    /// <summary>
-    /// Whether epoll has reported a hang-up. After that, a short read is not enough: keep reading until a read returns nothing.
-    /// </summary>
+    /// <summary>Whether epoll has reported a hang-up. Reading must then continue until a read returns no bytes.</summary>
     private bool _mayHaveEnded;
 
     /// <inheritdoc/>

@@ -46,9 +46,7 @@ internal sealed class PollingThread(MonotonicClock clock, TimeSpan spin = defaul
     /// <summary>Whether the thread was started. Until then, commands only queue up.</summary>
     public bool IsStarted => _iterate is not null;
 
-    /// <summary>
-    /// Whether the log thread is writing. The polling thread does not spin then, because an fsync takes longer than a spin.
-    /// </summary>
+    /// <summary>Whether the log thread is writing. The polling thread does not spin then, because an fsync outlasts a spin.</summary>
     public bool IsLogBusy { get; set; }
 
     /// <summary>Registers a transport. Call it before the transport watches a descriptor.</summary>
@@ -188,9 +186,7 @@ internal sealed class PollingThread(MonotonicClock clock, TimeSpan spin = defaul
         return count;
     }
 
-    /// <summary>
-    /// Reports a failure. The event loop keeps running, because it must close the connections and complete pending calls.
-    /// </summary>
+    /// <summary>Reports a failure. The event loop keeps running, to close the connections and complete pending calls.</summary>
     private void Fail(Exception reason)
     {
         _failed!(reason);

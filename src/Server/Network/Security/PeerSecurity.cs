@@ -184,9 +184,7 @@ internal sealed class PeerSecurity : IPeerSecurity
             throw new IOException(failure.Message, failure);
     }
 
-    /// <summary>
-    /// Checks the claimed server id against the certificate. Plaintext connections under port unification are not checked.
-    /// </summary>
+    /// <summary>Checks the claimed server id against the certificate. Plaintext connections (port unification) are exempt.</summary>
     private void CheckServerId(PeerStream stream, long server)
     {
         if (stream.Certificate is { } certificate && _tls?.CheckServerId(certificate, server) is { } rejection)

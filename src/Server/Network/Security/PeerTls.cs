@@ -52,9 +52,7 @@ internal sealed class PeerTls(QuorumTlsOptions options, TlsCertificates certific
                     : $"{Describe(certificate)} contains neither the host of {Describe(server)} nor the peer's address. {NameAdvice}");
     }
 
-    /// <summary>
-    /// Returns why a certificate is not valid for a server id, or null. Wildcards do not count, as they could match any member.
-    /// </summary>
+    /// <summary>Returns why a certificate is invalid for a server id, or null. Wildcards are ignored, as they match any member.</summary>
     public string? CheckServerId(X509Certificate2 certificate, long server) =>
         !options.BindCertificateToServerId || _names.NamesMember(certificate, server, allowWildcards: false)
             ? null
@@ -91,9 +89,7 @@ internal sealed class PeerTls(QuorumTlsOptions options, TlsCertificates certific
     {
         public string? Rejection { get; private set; }
 
-        /// <summary>
-        /// Validates the peer's certificate. Ignores .NET's name mismatch error, because the member list decides the valid names.
-        /// </summary>
+        /// <summary>Ignores .NET's name mismatch error, because the certificate's names are checked against the member list.</summary>
         public bool Validate(object sender, X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors)
         {
             if (certificate is not X509Certificate2 peer || chain is null)

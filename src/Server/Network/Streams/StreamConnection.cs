@@ -12,9 +12,7 @@ namespace Coordination.Server.Network;
 /// </summary>
 internal sealed class StreamConnection : ClientConnection
 {
-    /// <summary>
-    /// The maximum bytes per write. A stream reports progress only between writes, and slow-reader detection needs that progress.
-    /// </summary>
+    /// <summary>Caps each write, because a stream reports progress only between writes, and slow-reader detection needs it.</summary>
     private const int MaxWrite = 256 << 10;
 
     private const int Failed = -1;
@@ -63,9 +61,7 @@ internal sealed class StreamConnection : ClientConnection
         /// <summary>A zero-byte read is waiting for data, so that an idle connection needs no buffer.</summary>
         Waiting,
 
-        /// <summary>
-        /// A read into the receive buffer is pending, so the buffer must not move. Such a read normally completes at once.
-        /// </summary>
+        /// <summary>A read into the receive buffer is pending, so the buffer must not move. It normally completes at once.</summary>
         Filling,
     }
 
@@ -225,9 +221,7 @@ internal sealed class StreamConnection : ClientConnection
             _read.UnsafeOnCompleted(_onRead);
     }
 
-    /// <summary>
-    /// Completes the pending read. Any stream error, such as a reset or an invalid TLS record, ends only this connection.
-    /// </summary>
+    /// <summary>Completes the pending read. A stream error, such as a reset or a bad TLS record, ends only this connection.</summary>
     private void CompleteRead()
     {
         try

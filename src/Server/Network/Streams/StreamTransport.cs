@@ -24,9 +24,7 @@ internal sealed class StreamTransport(IConnectionEvents events, TimeProvider tim
     /// <summary>How long a stop waits for peers to close their side.</summary>
     private static readonly TimeSpan StopLingerTime = TimeSpan.FromMilliseconds(200);
 
-    /// <summary>
-    /// The longest that a stop waits for a handshake that ignores cancellation, for example in an application's callback.
-    /// </summary>
+    /// <summary>How long a stop waits for a handshake that ignores cancellation, for example in an application's callback.</summary>
     private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(5);
 
     private static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(5);
@@ -34,15 +32,11 @@ internal sealed class StreamTransport(IConnectionEvents events, TimeProvider tim
     private readonly ConcurrentQueue<Listener> _listeners = new();
     private readonly ShutdownScope _scope = new();
 
-    /// <summary>
-    /// Runs the handshake of an accepted socket, with its own timeout. Throws <see cref="IOException"/> to reject the peer.
-    /// </summary>
+    /// <summary>Runs the handshake of an accepted socket, with its own timeout. Throws <see cref="IOException"/> on failure.</summary>
     public Func<Socket, IPEndPoint, CancellationToken, Task<SecuredStream>> AcceptHandshake { get; init; } =
         static (socket, _, _) => Plain(socket);
 
-    /// <summary>
-    /// Runs the handshake of an outgoing socket, with its own timeout. Throws <see cref="IOException"/> to reject the peer.
-    /// </summary>
+    /// <summary>Runs the handshake of an outgoing socket, with its own timeout. Throws <see cref="IOException"/> on failure.</summary>
     public Func<DialedSocket, CancellationToken, Task<SecuredStream>> ConnectHandshake { get; init; } =
         static (dialed, _) => Plain(dialed.Socket);
 

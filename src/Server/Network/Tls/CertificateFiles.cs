@@ -39,9 +39,7 @@ internal static class CertificateFiles
         }
     }
 
-    /// <summary>
-    /// Hashes a certificate store together with its password and key files, because a renewal can replace each separately.
-    /// </summary>
+    /// <summary>Hashes a certificate store with its password and key files, because a renewal can replace each separately.</summary>
     public static byte[] Fingerprint(CertificateStoreFile file)
     {
         if (file.Location is null)

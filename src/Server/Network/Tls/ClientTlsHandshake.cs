@@ -14,9 +14,7 @@ namespace Coordination.Server.Network;
 internal sealed class ClientTlsHandshake(
     ServerTlsOptions options, TlsCertificates certificates, HandshakeSlots slots, IConnectionEvents events, TimeProvider time)
 {
-    /// <summary>
-    /// The first byte of a TLS connection. No plaintext frame starts with it, because that length would exceed every limit.
-    /// </summary>
+    /// <summary>The first byte of a TLS connection. No plaintext frame starts with it, because the frame would be too long.</summary>
     private const byte HandshakeRecord = 0x16;
 
     /// <summary>Runs the handshake if the client starts one, and otherwise serves plain text (port unification).</summary>
@@ -54,9 +52,7 @@ internal sealed class ClientTlsHandshake(
         return await socket.ReceiveAsync(first, SocketFlags.Peek, cancellationToken) == 0 ? -1 : first[0];
     }
 
-    /// <summary>
-    /// Whether a certificate contains the client's IP address. No reverse lookup is done, because the client may control it.
-    /// </summary>
+    /// <summary>Matches only the IP address, because the client may control the answer to a reverse DNS lookup.</summary>
     private static bool ContainsAddress(X509Certificate2? certificate, IPEndPoint remote) =>
         certificate is null || certificate.MatchesHostname(remote.Address.ToString(), allowWildcards: false, allowCommonName: false);
 
