@@ -1,12 +1,12 @@
 namespace Coordination.Recipes;
 
 /// <summary>
-/// Provides overloads that take a cancellation token without a timeout. Each uses the default of the omitted argument: a method whose name
-/// starts with <c>Try</c> does not wait, and the others wait indefinitely.
+/// Provides overloads that take a cancellation token without a timeout. Each uses the default timeout: a method whose name starts with
+/// <c>Try</c> does not wait, and the others wait indefinitely.
 /// </summary>
 /// <remarks>
-/// They are extension methods so that a call such as <c>AcquireAsync(default)</c> is not ambiguous, and a fake needs only the interface's
-/// own method.
+/// They are extension methods so that a call such as <c>AcquireAsync(default)</c> is not ambiguous, and so that a test double does not have
+/// to implement them.
 /// </remarks>
 public static class CancellationExtensions
 {

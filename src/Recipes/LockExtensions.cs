@@ -3,13 +3,13 @@ using Coordination.Protocol;
 
 namespace Coordination.Recipes;
 
-/// <summary>Provides extension methods that create locks and elections from a client, without dependency injection.</summary>
+/// <summary>Provides extension methods that create locks and elections without dependency injection.</summary>
 public static class LockExtensions
 {
     /// <summary>Creates a reader-writer lock.</summary>
     /// <param name="client">The client to use. The caller remains responsible for disposing it.</param>
     /// <param name="path">The path of the lock.</param>
-    /// <param name="options">The identity and hold policy, or <see langword="null"/> to use the defaults.</param>
+    /// <param name="options">The lock's owner identity and hold policy, or <see langword="null"/> to use the defaults.</param>
     /// <returns>The lock.</returns>
     public static IDistributedReaderWriterLock CreateReaderWriterLock(
         this ICoordinationClient client, ZnodePath path, LockOptions? options = null) =>
@@ -21,7 +21,7 @@ public static class LockExtensions
     /// <param name="maxCount">
     /// The maximum number of concurrent leases. The server does not store this value, so all processes must use the same one.
     /// </param>
-    /// <param name="options">The identity and hold policy, or <see langword="null"/> to use the defaults.</param>
+    /// <param name="options">The lock's owner identity and hold policy, or <see langword="null"/> to use the defaults.</param>
     /// <returns>The semaphore.</returns>
     public static IDistributedSemaphore CreateSemaphore(
         this ICoordinationClient client, ZnodePath path, int maxCount, LockOptions? options = null) =>
@@ -30,7 +30,7 @@ public static class LockExtensions
     /// <summary>Creates a composite lock, which acquires either all of the specified locks or none of them.</summary>
     /// <param name="client">The client to use. The caller remains responsible for disposing it.</param>
     /// <param name="paths">The paths of the locks, in any order.</param>
-    /// <param name="options">The identity and hold policy, or <see langword="null"/> to use the defaults.</param>
+    /// <param name="options">The lock's owner identity and hold policy, or <see langword="null"/> to use the defaults.</param>
     /// <returns>The lock.</returns>
     public static IDistributedCompositeLock CreateCompositeLock(
         this ICoordinationClient client, IReadOnlyList<ZnodePath> paths, LockOptions? options = null)

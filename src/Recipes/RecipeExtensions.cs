@@ -3,13 +3,13 @@ using Coordination.Protocol;
 
 namespace Coordination.Recipes;
 
-/// <summary>Provides extension methods that create recipes from a client, without dependency injection.</summary>
+/// <summary>Provides extension methods that create recipes without dependency injection.</summary>
 public static class RecipeExtensions
 {
     /// <summary>Creates a lock.</summary>
     /// <param name="client">The client to use. The caller remains responsible for disposing it.</param>
     /// <param name="path">The path of the lock.</param>
-    /// <param name="options">The identity and hold policy, or <see langword="null"/> to use the defaults.</param>
+    /// <param name="options">The lock's owner identity and hold policy, or <see langword="null"/> to use the defaults.</param>
     /// <returns>The lock.</returns>
     public static IDistributedLock CreateLock(this ICoordinationClient client, ZnodePath path, LockOptions? options = null) =>
         new DistributedLock(RecipeContext.Of(client), path.Value, path, options ?? new LockOptions());

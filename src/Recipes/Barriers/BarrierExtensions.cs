@@ -3,7 +3,7 @@ using Coordination.Protocol;
 
 namespace Coordination.Recipes;
 
-/// <summary>Provides extension methods that create barriers at exact paths from a client.</summary>
+/// <summary>Provides extension methods that create a barrier at a specified znode path.</summary>
 public static class BarrierExtensions
 {
     /// <summary>Creates a barrier that blocks all waiters while it is closed.</summary>

@@ -19,16 +19,13 @@ internal sealed class BarrierMembers(RecipeContext context, ZnodePath path, int 
     /// <summary>This participant's znode.</summary>
     public ZnodePath Own { get; private set; } = path / NewName();
 
-    /// <summary>
-    /// The zxid of the latest known admission to this participant's round. A leaving participant does not wait for later arrivals.
-    /// </summary>
+    /// <summary>The zxid of the last known admission to this round. A leaving participant does not wait for later arrivals.</summary>
     public long EnteredAt { get; set; }
 
     /// <summary>Returns the names of the children that may be participants, in ordinal order. Nested barriers are included.</summary>
     public static List<string> Of(ZnodeChildren children) => [.. children.Names.Where(static child => child != Ready)];
 
-    /// <summary>Whether enough of the children are participants. A nested barrier is not ephemeral and does not count.</summary>
-    /// <returns>Whether there were enough when the children were listed.</returns>
+    /// <summary>Whether the listed children include enough participants. Nested barriers are not ephemeral and do not count.</summary>
     public async Task<bool> HasEnoughMembersAsync(List<string> present, CancellationToken cancellationToken) => present.Count >= enough
         && (await Task.WhenAll(present.Select(name => IsNestedAsync(name, cancellationToken)))).Count(static nested => !nested) >= enough;
 
@@ -55,8 +52,8 @@ internal sealed class BarrierMembers(RecipeContext context, ZnodePath path, int 
             }
             catch (ZnodeExistsException)
             {
-                // The znode exists and its name is unique to this participant. An earlier create lost its reply, or belongs to an expired
-                // session.
+                // Only this participant uses the name, so its own earlier create succeeded: the reply was lost, or that session has
+                // expired.
                 owner = (await context.Client.ExistsAsync(Own, cancellationToken))?.EphemeralOwner ?? 0;
             }
 
@@ -65,10 +62,8 @@ internal sealed class BarrierMembers(RecipeContext context, ZnodePath path, int 
         }
     }
 
-    /// <summary>
-    /// Opens a round for all participants that have arrived. <paramref name="counted"/> is the znode of a participant that was counted.
-    /// </summary>
-    /// <returns>False if <paramref name="counted"/> is gone, because the remaining participants may be too few.</returns>
+    /// <summary>Opens a round by creating <c>ready</c>, if the participant znode <paramref name="counted"/> still exists.</summary>
+    /// <returns>False if <paramref name="counted"/> was deleted, in which case too few participants may remain.</returns>
     public async Task<bool> TryOpenAsync(ZnodePath counted, ReadOnlyMemory<byte> data, CancellationToken cancellationToken)
     {
         TransactionOutcome outcome = await context.Client.BeginTransaction()
@@ -79,7 +74,7 @@ internal sealed class BarrierMembers(RecipeContext context, ZnodePath path, int 
     }
 
     /// <summary>
-    /// Deletes the <c>ready</c> znode of a finished round, and never that of a newer round. Both can have the same version, so the
+    /// Deletes the <c>ready</c> znode of a finished round, and never that of a newer round. The two can have the same version, so the
     /// transaction checks and increments the version of the barrier's znode instead.
     /// </summary>
     /// <returns>False if another round may have opened since the listing.</returns>
@@ -91,19 +86,18 @@ internal sealed class BarrierMembers(RecipeContext context, ZnodePath path, int 
         TransactionOutcome outcome = await context.Client.BeginTransaction()
             .Set(path, barrier.Data, children.Stat.Version).Delete(path / Ready).CommitAsync(cancellationToken);
 
-        // If only the delete fails, a Curator or kazoo participant has deleted the znode, and the listing is otherwise still valid.
+        // If only the delete fails, a Curator or kazoo participant has already deleted the ready znode, and the listing is still valid.
         if (outcome.Committed || outcome.Error is ErrorCode.BadVersion or ErrorCode.NoNode)
             return outcome.Committed || outcome.FailedIndex == 1;
 
-        // An ACL can permit the deletion but not the write. If it permits neither, this throws.
+        // The ACL may allow deleting the ready znode but not writing the barrier's znode. If it allows neither, this call throws.
         return await context.Client.DeleteAsync(path / Ready, expectedVersion: null, options: null, cancellationToken);
     }
 
     /// <summary>
-    /// Leaves in Curator's order. Every participant except the lowest deletes its znode immediately and waits for the lowest. The lowest
-    /// waits for the highest until it is the only one left.
+    /// Leaves in the same order as Curator, by znode name. Every participant except the first deletes its znode immediately and waits for
+    /// the first to leave. The first waits for the last remaining one, repeatedly, until it is alone.
     /// </summary>
-    /// <param name="limit">The timeout.</param>
     /// <returns>False if another participant was still inside after the timeout.</returns>
     public async Task<bool> LeaveAsync(WaitLimit limit, CancellationToken cancellationToken)
     {
@@ -121,8 +115,8 @@ internal sealed class BarrierMembers(RecipeContext context, ZnodePath path, int 
                 if (round is null && !present.Contains(Own.Name))
                     break;
 
-                // Read the ready znode after listing the children. If the listing shows that the round is empty, no participant can be
-                // admitted later, so this read includes the round's last admission.
+                // Read the ready znode after listing the children. A round that is empty in the listing can admit no more participants, so
+                // this read shows the round's last admission.
                 ZnodeStat? ready = (await context.Client.TryGetAsync(path / Ready, cancellationToken))?.Stat;
                 round ??= ready?.Czxid ?? 0;
                 if (ready is { } readyNode && readyNode.Czxid == round && readyNode.Mzxid > EnteredAt)
@@ -212,7 +206,8 @@ internal sealed class BarrierMembers(RecipeContext context, ZnodePath path, int 
                 if (!children.Names.Contains(Ready) || !await TryCloseAsync(children, cancellationToken))
                     return;
 
-                // Curator and kazoo participants may have arrived meanwhile and mistaken the old ready znode for that of their round.
+                // New Curator or kazoo participants may have mistaken the old ready znode for their own round's, so open that round for
+                // them.
                 List<string> arrived = Of(await context.Client.GetChildrenAsync(path, cancellationToken));
                 if (await HasEnoughMembersAsync(arrived, cancellationToken))
                     await TryOpenAsync(path / arrived[0], default, cancellationToken);

@@ -2,7 +2,6 @@ using Coordination.Protocol;
 
 namespace Coordination.Recipes;
 
-/// <summary>A participant that has entered a double barrier.</summary>
 internal sealed class BarrierStay(RecipeContext context, BarrierMembers members) : IBarrierStay
 {
     private int _left;

@@ -26,7 +26,7 @@ internal sealed class DistributedBarrier(RecipeContext context, ZnodePath path) 
             }
             catch (OutcomeUnknownException)
             {
-                // Retry. It does not matter which client closed the barrier.
+                // Retry the create. If the lost attempt succeeded, the retry finds the barrier closed, which is all that matters.
             }
         }
     }
@@ -78,7 +78,7 @@ internal sealed class DistributedBarrier(RecipeContext context, ZnodePath path) 
             }
         }
 
-        // If the czxid has changed, the barrier was opened and closed again. That opening releases all waiters.
+        // A different czxid means that the barrier was opened and closed again. Even such a brief opening releases all waiters.
         bool IsStillClosed(ZnodeStat current) => current.Czxid == (closedBy ??= current.Czxid);
     }
 }

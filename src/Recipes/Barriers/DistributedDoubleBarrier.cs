@@ -6,11 +6,11 @@ namespace Coordination.Recipes;
 
 /// <summary>
 /// Layout: one ephemeral <c>&lt;path&gt;/&lt;uuid&gt;</c> per participant, and the persistent <c>&lt;path&gt;/ready</c> once enough have
-/// arrived. A round consists of the participants that are older than the last write of <c>ready</c>, which exists until the last of them
-/// has left. A slow participant can therefore always tell that it was counted, even after the others have deleted their znodes. A late
-/// participant joins the round by writing <c>ready</c> again while another one is still inside.
+/// arrived. A round consists of the participants whose znodes were created before the last write of <c>ready</c>, which exists until the
+/// last of them has left. A slow participant can therefore always tell that it was counted, even after the others have deleted their
+/// znodes. A late participant joins the round by writing <c>ready</c> again while another participant is still inside.
 /// </summary>
-/// <param name="participants">The number of participants that opens the barrier.</param>
+/// <param name="participants">How many participants must arrive before the barrier opens.</param>
 internal sealed class DistributedDoubleBarrier(RecipeContext context, ZnodePath path, int participants) : IDistributedDoubleBarrier
 {
     private readonly ZnodePath _ready = path / BarrierMembers.Ready;
@@ -72,7 +72,7 @@ internal sealed class DistributedDoubleBarrier(RecipeContext context, ZnodePath 
                 using IDisposable lost = session.CancelWhenLost(untilLost);
                 using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, untilLost.Token);
 
-                // The stream is shared and can still show the previous round, so only a znode created after the listing counts.
+                // The shared watch may still show the previous round's ready znode, so accept only one that was created after the listing.
                 IObservable<ZnodeView> readyNode = context.Client.Observe(_ready);
                 if (await limit.WaitAsync(WaitForReadyAsync, either.Token))
                     return true;
@@ -111,7 +111,7 @@ internal sealed class DistributedDoubleBarrier(RecipeContext context, ZnodePath 
         return inside.Length == 0 ? null : (ready, inside);
     }
 
-    /// <summary>Admits a late participant. The write succeeds only while the round lasts, so every participant sees it before it leaves.</summary>
+    /// <summary>Admits a late participant by writing <c>ready</c>. This succeeds only during the round, so the others all see it.</summary>
     /// <returns>False if the barrier has changed and must be read again.</returns>
     private async Task<bool> TryJoinRoundAsync(BarrierMembers members, Znode ready, ZnodePath[] inside, CancellationToken cancellationToken)
     {
@@ -121,7 +121,7 @@ internal sealed class DistributedDoubleBarrier(RecipeContext context, ZnodePath 
             return true;
         }
 
-        // The lowest participant is the last to leave.
+        // The participant with the lowest name leaves last, so its znode exists for as long as the round lasts.
         TransactionOutcome outcome = await context.Client.BeginTransaction()
             .Check(members.Own, -1).Check(inside[0], -1).Set(_ready, ready.Data).CommitAsync(cancellationToken);
 

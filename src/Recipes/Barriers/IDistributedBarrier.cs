@@ -7,13 +7,13 @@ namespace Coordination.Recipes;
 public interface IDistributedBarrier
 {
     /// <summary>Closes the barrier. It stays closed until a client opens it, even if the process that closed it exits.</summary>
-    /// <param name="cancellationToken">A token to cancel the wait. The barrier might still be closed.</param>
+    /// <param name="cancellationToken">A token to cancel the wait. The call might close the barrier anyway.</param>
     /// <returns><see langword="true"/> if this call closed the barrier; <see langword="false"/> if it was already closed.</returns>
     /// <exception cref="ConnectionUnavailableException">No server could be reached.</exception>
     ValueTask<bool> CloseAsync(CancellationToken cancellationToken = default);
 
     /// <summary>Opens the barrier.</summary>
-    /// <param name="cancellationToken">A token to cancel the wait. The barrier might still be opened.</param>
+    /// <param name="cancellationToken">A token to cancel the wait. The call might open the barrier anyway.</param>
     /// <returns><see langword="true"/> if this call opened the barrier; <see langword="false"/> if it was already open.</returns>
     /// <exception cref="ConnectionUnavailableException">No server could be reached.</exception>
     ValueTask<bool> OpenAsync(CancellationToken cancellationToken = default);

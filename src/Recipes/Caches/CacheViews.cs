@@ -13,7 +13,7 @@ internal sealed class CacheViews : SnapshotBuilder<ZnodeCacheView>
 
     private CacheViews(ZnodePath root) => _root = root;
 
-    /// <summary>Watches a path and emits complete views. The first view follows the initial read.</summary>
+    /// <summary>Watches a path and emits a complete view after the initial read and after each change.</summary>
     public static IObservable<ZnodeCacheView> Follow(ICoordinationClient client, ZnodePath root, CacheScope scope)
     {
         // A single znode does not need a recursive watch.
@@ -23,7 +23,6 @@ internal sealed class CacheViews : SnapshotBuilder<ZnodeCacheView>
         return Observe(() => client.ObserveTree(root, OptionsOf(scope)), () => new CacheViews(root));
     }
 
-    /// <summary>Returns the tree watch options for a scope.</summary>
     public static TreeObserveOptions OptionsOf(CacheScope scope) => new()
     {
         MaxDepth = scope switch
@@ -34,7 +33,7 @@ internal sealed class CacheViews : SnapshotBuilder<ZnodeCacheView>
         },
     };
 
-    /// <summary>Merges an undelivered view into a newer one, so that the subscriber still learns of a resync.</summary>
+    /// <summary>Merges an undelivered view into a newer one, preserving its <c>Resynced</c> state for the subscriber.</summary>
     public static ZnodeCacheView Merge(ZnodeCacheView waiting, ZnodeCacheView newer) =>
         newer.With(ObservableReading.Merge(waiting.Freshness, newer.Freshness));
 

@@ -4,7 +4,7 @@ using Coordination.Protocol;
 
 namespace Coordination.Recipes;
 
-/// <summary>An immutable index of znodes by parent. A changed copy shares all but a logarithmic part with the original.</summary>
+/// <summary>An immutable index of znodes by parent. Each change copies only O(log n) nodes and shares the rest.</summary>
 internal sealed class ChildIndex
 {
     public static readonly ChildIndex Empty = new(ImmutableDictionary<ZnodePath, ImmutableList<Znode>>.Empty);
@@ -15,7 +15,6 @@ internal sealed class ChildIndex
 
     private ChildIndex(ImmutableDictionary<ZnodePath, ImmutableList<Znode>> children) => _children = children;
 
-    /// <summary>Returns the children of a path in ordinal order.</summary>
     public ImmutableList<Znode> ChildrenOf(ZnodePath parent) => _children.TryGetValue(parent, out ImmutableList<Znode>? list) ? list : [];
 
     /// <summary>Adds a znode, or replaces the one with the same path.</summary>

@@ -13,7 +13,6 @@ internal abstract class SnapshotBuilder<TSnapshot>
     private bool _isLoaded;
     private bool _isSuspended;
 
-    /// <summary>Converts a sequence of changes to a sequence of snapshots.</summary>
     public static IObservable<TSnapshot> Observe(Func<IObservable<TreeChange>> changes, Func<SnapshotBuilder<TSnapshot>> create) =>
         Observable.Defer(() => changes().Select(create().Next)
             .Where(static snapshot => snapshot is not null).Select(static snapshot => snapshot!));

@@ -3,10 +3,8 @@ using System.Collections.Immutable;
 
 namespace Coordination.Recipes;
 
-/// <summary>
-/// An immutable list that knows how it differs from the previous snapshot, so that a reader can update instead of rebuild.
-/// </summary>
-/// <param name="source">Identifies the series of snapshots. A snapshot must not keep its predecessors alive.</param>
+/// <summary>An immutable list that records its last change, so that a consumer can apply that change instead of rebuilding.</summary>
+/// <param name="source">Identifies the series of snapshots without keeping the earlier snapshots alive.</param>
 /// <param name="version">The number of changes in that series so far.</param>
 /// <param name="lastChange">The most recent of those changes.</param>
 internal sealed class SnapshotList<T>(ImmutableList<T> items, object source, long version, (T? Removed, T? Added) lastChange)

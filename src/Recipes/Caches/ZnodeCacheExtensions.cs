@@ -3,7 +3,7 @@ using Coordination.Protocol;
 
 namespace Coordination.Recipes;
 
-/// <summary>Provides extension methods that create znode caches from a client.</summary>
+/// <summary>Provides extension methods that create a znode cache.</summary>
 public static class ZnodeCacheExtensions
 {
     /// <summary>

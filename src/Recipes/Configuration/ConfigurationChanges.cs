@@ -1,6 +1,6 @@
 namespace Coordination.Recipes;
 
-/// <summary>Describes a change for the log. Any value can be a secret, so values are shown only if the application classifies them.</summary>
+/// <summary>Describes a configuration change for the log. Values are omitted unless the application identifies the secret keys.</summary>
 /// <param name="isSecret">Identifies the keys whose values are masked, or null to show no values.</param>
 internal sealed class ConfigurationChanges(Func<string, bool>? isSecret)
 {

@@ -2,10 +2,8 @@ using Coordination.Client;
 
 namespace Coordination.Recipes;
 
-/// <summary>Creates the client of a configuration source, and validates its connection settings.</summary>
 internal static class ConfigurationClient
 {
-    /// <summary>Creates a client from the source's connection settings. The client connects in the background.</summary>
     public static ICoordinationClient Create(CoordinationConfigurationSource source) => CoordinationClient.Create(source.ConnectionString, options =>
     {
         options.ConnectTimeout = source.ConnectTimeout;

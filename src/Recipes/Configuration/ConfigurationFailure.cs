@@ -5,10 +5,8 @@ namespace Coordination.Recipes;
 /// <summary>Explains why the first load of a configuration source failed.</summary>
 internal static class ConfigurationFailure
 {
-    /// <summary>States the cause and how to fix it.</summary>
+    /// <summary>Returns one or more sentences that state why the load failed and how to fix it.</summary>
     /// <param name="failure">The error, or null if the load timed out.</param>
-    /// <param name="hasConnected">Whether the client has established a session.</param>
-    /// <returns>One or more complete sentences.</returns>
     public static string Cause(CoordinationConfigurationSource source, Exception? failure, bool hasConnected) => failure switch
     {
         null when hasConnected && PoolStarvation.Describe(source.Time) is { } starvation =>
@@ -31,9 +29,7 @@ internal static class ConfigurationFailure
         _ => failure.Message.TrimEnd().TrimEnd('.') + ".",
     };
 
-    /// <summary>Names the settings that would let the application start, leaving out those already in use.</summary>
-    /// <param name="source">A required source that has no values to fall back on.</param>
-    /// <returns>One or more complete sentences.</returns>
+    /// <summary>Returns advice on the settings that would let the application start although a required source failed to load.</summary>
     public static string HowToStartAnyway(CoordinationConfigurationSource source) => source.FallbackFile is { } file
         ? $"The fallback file '{file}' is missing, empty or unreadable; it is written after a successful load. "
             + $"To start without values, set {nameof(source.Optional)}."

@@ -4,19 +4,19 @@ using Microsoft.Extensions.Configuration;
 
 namespace Coordination.Recipes;
 
-/// <summary>Keeps a copy of the znodes and the keys that they produce. An update costs in proportion to the znodes that changed.</summary>
+/// <summary>Maps a copy of the znodes to configuration keys. An update's cost is proportional to the number of changed znodes.</summary>
 /// <param name="roots">The roots. A later one overrides an earlier one.</param>
 /// <param name="layout">How znodes map to keys.</param>
 /// <param name="warn">Receives a description of data that is ignored or damaged, once per write.</param>
 internal sealed class ConfigurationKeys(ZnodePath[] roots, ConfigurationLayout layout, Action<string> warn)
 {
     /// <summary>
-    /// The name of the child that holds the keys that a znode cannot represent. It starts with the key delimiter, so it is unlikely to
-    /// collide with a real key.
+    /// The name of the child znode that stores, as JSON, the keys that cannot have a znode of their own. The name starts with the key
+    /// delimiter, so it is unlikely to collide with a real key.
     /// </summary>
     public const string ExtraKeysName = ":extra-keys";
 
-    /// <summary>The most levels that a key can have. The index of sections needs memory in proportion to a key's length times its depth.</summary>
+    /// <summary>The maximum number of segments in a key. It bounds the section index, whose size is key length times depth.</summary>
     public const int MaxDepth = 100;
 
     /// <summary>The characters that separate the segments of a Spring key, including the brackets in <c>servers[0].name</c>.</summary>
@@ -40,11 +40,10 @@ internal sealed class ConfigurationKeys(ZnodePath[] roots, ConfigurationLayout l
     /// <summary>Whether the copy contains no znodes other than empty roots.</summary>
     public bool HasOnlyEmptyRoots => _znodes.All(pair => pair.Value.Data.IsEmpty && roots.Contains(pair.Key));
 
-    /// <summary>Why <see cref="Values"/> must not be used, or null.</summary>
+    /// <summary>The error that makes <see cref="Values"/> unusable, or null if the values are valid.</summary>
     public InvalidDataException? Error => SubtreeSnapshot.SizeError(_znodes.Count, roots[0]) ?? _errors.Values.FirstOrDefault();
 
-    /// <summary>Checks the depth of a key.</summary>
-    /// <returns>A sentence that states the limit if the key exceeds <see cref="MaxDepth"/>, otherwise null.</returns>
+    /// <summary>Returns an error message if the key has more than <see cref="MaxDepth"/> segments, or null otherwise.</summary>
     public static string? DepthViolation(string key) => key.AsSpan().Count(':') < MaxDepth
         ? null
         : $"The key that starts with '{InstanceReport.Clean(key[..40])}' has more than {MaxDepth} levels. Use a shorter key.";
@@ -76,7 +75,7 @@ internal sealed class ConfigurationKeys(ZnodePath[] roots, ConfigurationLayout l
         ? [roots[0]]
         : [.. _suppliers.GetValueOrDefault(key)?.Select(static supplier => supplier.Path) ?? []];
 
-    /// <summary>The key that a znode's data supplies, or null if the znode is not a single key.</summary>
+    /// <summary>Returns the configuration key that a znode stores, or null if the znode does not map to exactly one key.</summary>
     public string? KeyOf(ZnodePath path)
     {
         int root = Array.FindLastIndex(roots, path.IsAtOrBelow);

@@ -5,13 +5,13 @@ using Coordination.Protocol;
 
 namespace Coordination.Recipes;
 
-/// <summary>The background loop of a source. It decides when to read, and passes each result to the provider.</summary>
+/// <summary>The background loop of a configuration source. It schedules reads and passes each result to the provider.</summary>
 internal sealed class ConfigurationLoader(
     CoordinationConfigurationSource source, IReadOnlyList<ZnodePath> roots, CoordinationConfigurationProvider provider) : IDisposable
 {
     /// <summary>
-    /// Continuous writes to different znodes can postpone a reload by at most this many reload delays, or by <see cref="MinDelayCap"/> if that
-    /// is longer.
+    /// Caps how long continuous writes can postpone a reload: this many times the reload delay, or <see cref="MinDelayCap"/> if that is
+    /// longer.
     /// </summary>
     private const int MaxDelays = 20;
     private static readonly TimeSpan MinDelayCap = TimeSpan.FromSeconds(1);
@@ -186,9 +186,7 @@ internal sealed class ConfigurationLoader(
         }
     }
 
-    /// <summary>
-    /// Assigns the queued reload requests to the next read. A read that started before a request could return older values.
-    /// </summary>
+    /// <summary>Assigns the queued reload requests to the next read, because a read already in flight could return stale values.</summary>
     /// <returns>Whether any request was queued.</returns>
     private bool TakeRequests()
     {

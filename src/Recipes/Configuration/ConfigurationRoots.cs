@@ -2,7 +2,6 @@ using Coordination.Protocol;
 
 namespace Coordination.Recipes;
 
-/// <summary>Determines the root znodes that a configuration source reads.</summary>
 internal static class ConfigurationRoots
 {
     private const string Shared = "application";

@@ -8,7 +8,7 @@ internal sealed class ConfigurationValues
 {
     private static readonly ImmutableDictionary<string, int> NoNames = ImmutableDictionary.Create<string, int>(StringComparer.OrdinalIgnoreCase);
 
-    /// <summary>For each key prefix (empty, or ending in the delimiter): the next segments, with the number of keys that use each.</summary>
+    /// <summary>Maps each section prefix (empty, or ending in a colon) to its child names and the number of keys under each.</summary>
     private readonly ImmutableDictionary<string, ImmutableDictionary<string, int>> _sections;
 
     private ConfigurationValues(ImmutableDictionary<string, string?> keys, ImmutableDictionary<string, ImmutableDictionary<string, int>> sections) =>
@@ -33,7 +33,7 @@ internal sealed class ConfigurationValues
     public IEnumerable<string> ChildrenOf(string? section) =>
         _sections.GetValueOrDefault(section is null ? "" : section + ConfigurationPath.KeyDelimiter, NoNames).Keys;
 
-    /// <summary>Whether another set has a different value for a key, or only one of the sets has the key.</summary>
+    /// <summary>Whether a key has different values in the two sets, or exists in only one of them.</summary>
     public bool Differs(ConfigurationValues other, string key) =>
         Keys.TryGetValue(key, out string? own) != other.Keys.TryGetValue(key, out string? value) || own != value;
 

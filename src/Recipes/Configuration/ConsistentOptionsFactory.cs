@@ -4,7 +4,7 @@ using Microsoft.Extensions.Options;
 
 namespace Coordination.Recipes;
 
-/// <summary>Binds each options object from one snapshot. Two reads of plain <see cref="IConfiguration"/> have no such guarantee.</summary>
+/// <summary>Binds each options object from a single snapshot, so that a reload during binding cannot mix old and new values.</summary>
 internal sealed class ConsistentOptionsFactory<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicParameterlessConstructor)] TOptions>(
     IEnumerable<IConfigureOptions<TOptions>> setups,
     IEnumerable<IPostConfigureOptions<TOptions>> postConfigures,

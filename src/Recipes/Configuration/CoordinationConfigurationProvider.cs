@@ -4,7 +4,7 @@ using Microsoft.Extensions.Configuration;
 
 namespace Coordination.Recipes;
 
-/// <summary>Decides which snapshot is in effect: the server's latest acceptable one, the fallback file's, or none.</summary>
+/// <summary>Supplies the latest valid configuration from the server, or else the values of the fallback file, or else no values.</summary>
 internal sealed class CoordinationConfigurationProvider : SnapshotProvider, IDisposable
 {
     private readonly ZnodePath _root;
@@ -46,7 +46,6 @@ internal sealed class CoordinationConfigurationProvider : SnapshotProvider, IDis
 
     public CoordinationConfigurationSource Source { get; }
 
-    /// <summary>The log entries, buffered until a logger is attached.</summary>
     public ConfigurationLog Log { get; } = new();
 
     /// <summary>Whether a snapshot from the server has been accepted.</summary>
@@ -87,7 +86,7 @@ internal sealed class CoordinationConfigurationProvider : SnapshotProvider, IDis
 
     public override string ToString() => $"{nameof(CoordinationConfigurationProvider)} for {_root}";
 
-    /// <summary>Puts a new state of the znodes into effect, unless it is rejected. A rejection keeps all current values.</summary>
+    /// <summary>Applies znode changes to the configuration. If the result is rejected, all current values are kept.</summary>
     /// <param name="changes">The changes since the previous call.</param>
     public void Apply(SubtreeChanges changes)
     {
@@ -115,7 +114,6 @@ internal sealed class CoordinationConfigurationProvider : SnapshotProvider, IDis
         RefreshReport();
     }
 
-    /// <summary>Records and logs why the server's values could not be read.</summary>
     public void Fail(Exception exception) => Fail(exception, ConfigurationRejection.OfLoad(exception), readFailed: true);
 
     /// <summary>Starts reporting the rollout status, unless reporting has already started or is disabled.</summary>
@@ -175,7 +173,7 @@ internal sealed class CoordinationConfigurationProvider : SnapshotProvider, IDis
         }
     }
 
-    /// <summary>Writes the fallback file, if the values are the server's and the application accepts them.</summary>
+    /// <summary>Writes the fallback file, if the current values came from the server and the application accepts them.</summary>
     public void Save()
     {
         lock (_gate)
@@ -197,8 +195,8 @@ internal sealed class CoordinationConfigurationProvider : SnapshotProvider, IDis
     }
 
     /// <summary>
-    /// Restores the state from before a series of deletes that ended with the deletion of the root. Every source restores its fallback
-    /// file. A required source also restores its values.
+    /// Undoes the effect of a recursive delete of the root. Every source restores its fallback file, and a required source also restores
+    /// its values.
     /// </summary>
     private void UndoDeletions(ConfigurationValues inEffect, ConfigurationValues? saved)
     {
@@ -238,9 +236,8 @@ internal sealed class CoordinationConfigurationProvider : SnapshotProvider, IDis
     }
 
     /// <summary>
-    /// Whether the root is missing by mistake or through data loss, in which case a required source keeps its values. A source that uses
-    /// the host's client may start on an empty server, unless its fallback file has values. Re-creating a lost root as an empty znode does
-    /// not restore it.
+    /// Whether a missing root is an error, in which case a required source keeps its values. It is no error if a source that uses the
+    /// host's client starts on an empty server, unless its fallback file has values. A lost root stays lost if it is re-created empty.
     /// </summary>
     private bool IsRootLost() => _keys.HasRoot
         ? _isRootLost && _keys.HasOnlyEmptyRoots

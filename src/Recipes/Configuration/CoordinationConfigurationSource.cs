@@ -74,8 +74,8 @@ public sealed class CoordinationConfigurationSource : IConfigurationSource
     public bool ReloadOnChange { get; set; } = true;
 
     /// <summary>
-    /// Gets or sets how long a reload waits for changes to further znodes, so that a burst of writes causes one reload. Repeated writes to
-    /// one znode do not extend the wait. The default is 250 milliseconds, or 15 milliseconds with <c>AddConfiguration</c>.
+    /// Gets or sets how long a reload is delayed in case other znodes change too, so that a burst of writes causes one reload. Repeated
+    /// writes to one znode do not extend the wait. The default is 250 milliseconds, or 15 milliseconds with <c>AddConfiguration</c>.
     /// </summary>
     public TimeSpan ReloadDelay { get; set; } = TimeSpan.FromMilliseconds(250);
 
@@ -122,9 +122,7 @@ public sealed class CoordinationConfigurationSource : IConfigurationSource
     /// <summary>The host that uses the source, once it is built.</summary>
     internal HostConfiguration? Host { get; set; }
 
-    /// <summary>
-    /// The set of this source's undisposed providers. The configuration may not list them, because another provider can wrap them.
-    /// </summary>
+    /// <summary>This source's undisposed providers. The configuration itself does not list a provider that another one wraps.</summary>
     internal ConcurrentDictionary<CoordinationConfigurationProvider, bool> Providers { get; } = new();
 
     /// <summary>

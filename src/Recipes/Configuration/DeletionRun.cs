@@ -6,14 +6,12 @@ namespace Coordination.Recipes;
 /// </summary>
 internal sealed class DeletionRun(TimeProvider time)
 {
-    /// <summary>
-    /// A delete after a longer pause than this starts a new series, so that a key that was deliberately removed earlier is not restored.
-    /// </summary>
+    /// <summary>The longest pause within one series of deletes. Keys that were deleted before a longer pause are not restored.</summary>
     private static readonly TimeSpan MaxPause = TimeSpan.FromSeconds(10);
 
     private long _lastDelete;
 
-    /// <summary>The values that were in effect and those that were in the fallback file, or null if the last change was not a delete.</summary>
+    /// <summary>The active and the fallback values from before the series of deletes. Null if the last change was not a delete.</summary>
     public (ConfigurationValues InEffect, ConfigurationValues? Saved)? Before { get; private set; }
 
     /// <summary>Records a change before it takes effect.</summary>

@@ -66,7 +66,7 @@ internal sealed class FallbackFile(string path, ConfigurationLog log)
 
     private void WriteNew(string temporary, IReadOnlyDictionary<string, string?> keys)
     {
-        // Without WriteThrough, a power failure can leave the new name with no content.
+        // Without WriteThrough, a power failure after the rename can leave an empty file.
         var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write, Options = FileOptions.WriteThrough };
         if (!OperatingSystem.IsWindows())
             options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;

@@ -28,7 +28,7 @@ internal sealed class HostConfiguration(IServiceProvider services) : IHealthChec
     /// <summary>Whether the application accepts the current values, so that they can be saved in a fallback file.</summary>
     public bool CanSave => _isLoaded && FirstError() is null;
 
-    /// <summary>Resolved only after the first load, because the services that configure options may read the configuration.</summary>
+    /// <summary>The live options. Resolve them only after the first load, because their setup code may read the configuration.</summary>
     private IEnumerable<ILiveOptions> AllOptions => services.GetServices<ILiveOptions>();
 
     /// <summary>
@@ -40,7 +40,7 @@ internal sealed class HostConfiguration(IServiceProvider services) : IHealthChec
     private IEnumerable<CoordinationConfigurationProvider> Providers =>
         Sources.SelectMany(static source => source.Providers.Keys).Union(FindIn(services.GetService<IConfiguration>()));
 
-    /// <summary>Finds the providers that a configuration lists, including those of chained configurations.</summary>
+    /// <summary>Finds this library's providers in a configuration, including those in chained configurations.</summary>
     public static IEnumerable<CoordinationConfigurationProvider> FindIn(IConfiguration? configuration) =>
         (configuration as IConfigurationRoot)?.Providers.SelectMany(static provider => provider switch
         {
@@ -49,7 +49,6 @@ internal sealed class HostConfiguration(IServiceProvider services) : IHealthChec
             _ => [],
         }) ?? [];
 
-    /// <summary>Registers the service and its health check once.</summary>
     public static void AddTo(IServiceCollection services)
     {
         if (services.Any(static service => service.ServiceType == typeof(HostConfiguration)))
@@ -69,7 +68,7 @@ internal sealed class HostConfiguration(IServiceProvider services) : IHealthChec
         }
     }
 
-    /// <summary>Connects a provider to the host's log and starts its status reports. Calling this method twice is harmless.</summary>
+    /// <summary>Connects a provider to the host's log and starts its status reports. This method is idempotent.</summary>
     public void Adopt(CoordinationConfigurationProvider provider)
     {
         if (!_isLoaded)
@@ -83,7 +82,7 @@ internal sealed class HostConfiguration(IServiceProvider services) : IHealthChec
 
     public Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default)
     {
-        // The health check omits the reasons, because they can quote secret values. The reasons appear only in the log.
+        // Error details can quote secret values, so they appear only in the log and not in the health check result.
         string[] problems =
         [
             .. Providers.Where(static provider => provider.IsStale)
@@ -135,7 +134,7 @@ internal sealed class HostConfiguration(IServiceProvider services) : IHealthChec
 
         Array.ForEach(waiting, static provider => provider.Load());
 
-        // At startup, invalid options have no earlier valid object to keep. Switch one source after another to its fallback file until the
+        // At startup, there are no earlier valid options to keep. Switch the sources to their fallback files, one at a time, until the
         // options are valid.
         List<CoordinationConfigurationProvider> rejected = [];
         foreach (CoordinationConfigurationProvider provider in waiting)
@@ -149,8 +148,7 @@ internal sealed class HostConfiguration(IServiceProvider services) : IHealthChec
         if (FirstError() is { } error)
             throw error;
 
-        // The last rejection made the options valid, so the earlier ones may have been unnecessary. Try the server's values of those
-        // sources again.
+        // Rejecting the last source made the options valid, so the other rejected sources may be fine. Try their server values again.
         foreach (CoordinationConfigurationProvider provider in rejected.SkipLast(1))
         {
             provider.RestoreFirstLoad();

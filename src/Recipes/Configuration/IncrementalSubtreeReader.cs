@@ -5,11 +5,11 @@ namespace Coordination.Recipes;
 
 /// <summary>Reads only the znodes that changed.</summary>
 /// <remarks>
-/// The server sends a watch event before any response that shows the change. So if no event arrives during a pass, the copy matches the
-/// server. A znode that keeps changing would prevent that, so znodes that change again are read together in one atomic request. Further
+/// The server sends a watch event before any response that shows the change. If no event arrives during a round of reads, the copy matches
+/// the server. A znode that keeps changing would prevent that, so znodes that change again are read together in one atomic request. Further
 /// events for them do not matter: the copy then matches the server at the moment of that request.
 /// </remarks>
-/// <param name="roots">The roots, none under another.</param>
+/// <param name="roots">The roots. Their subtrees must not overlap.</param>
 /// <param name="tracker">The tracker of the roots, which the reader disposes.</param>
 /// <param name="copy">What earlier readers of the same roots have read. This reader keeps it up to date.</param>
 internal sealed class IncrementalSubtreeReader(
@@ -17,7 +17,7 @@ internal sealed class IncrementalSubtreeReader(
 {
     private const int MaxInFlight = 256;
 
-    /// <summary>Keeps an atomic read and its response well within the default size limits.</summary>
+    /// <summary>The size limit of one atomic read. It keeps the request and response well below the default packet size limits.</summary>
     private const int MaxAtomicBytes = 512 * 1024;
     private const int BytesPerZnode = 100;
 

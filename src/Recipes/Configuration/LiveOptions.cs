@@ -25,7 +25,7 @@ internal interface ILiveOptions
 /// <summary>The name and section that one call of <c>AddLiveOptions</c> registered.</summary>
 internal sealed record LiveOptionsBinding(Type Type, string Name, string Section);
 
-/// <summary>Passes each name that <c>AddLiveOptions</c> registered to its <see cref="LiveOptions{TOptions}"/>.</summary>
+/// <summary>Creates options through <see cref="LiveOptions{TOptions}"/> if <c>AddLiveOptions</c> registered their name.</summary>
 internal sealed class LiveOptionsFactory<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicParameterlessConstructor)] TOptions>
     : IOptionsFactory<TOptions>
     where TOptions : class
@@ -55,7 +55,7 @@ internal sealed class LiveOptionsFactory<[DynamicallyAccessedMembers(Dynamically
     public TOptions Create(string name) => Instances.TryGetValue(name, out LiveOptions<TOptions>? live) ? live.Get() : _factory.Create(name);
 }
 
-/// <summary>Binds one options instance once per change and keeps the last valid object.</summary>
+/// <summary>Binds one named options instance after each configuration change, and keeps the last valid result.</summary>
 internal sealed class LiveOptions<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicParameterlessConstructor)] TOptions>(
     string name,
     ConsistentOptionsFactory<TOptions> factory,
@@ -80,7 +80,7 @@ internal sealed class LiveOptions<[DynamicallyAccessedMembers(DynamicallyAccesse
         {
             Check();
 
-            // Without a valid object to keep, bind again so that the caller receives the usual exception.
+            // There are no valid options to fall back on, so bind again to throw the binding or validation error to the caller.
             return _lastValid ??= factory.Create(name);
         }
     }

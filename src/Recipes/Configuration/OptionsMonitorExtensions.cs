@@ -67,7 +67,7 @@ public static class CoordinationOptionsMonitorExtensions
             lock (gate)
                 values.Publish(present = monitor.Get(name));
 
-            // An exception from this first call goes to the caller of Subscribe. The replay of the same value below is not a change.
+            // Deliver the first value directly, so that an exception reaches the caller of Subscribe. Its replay below is filtered out.
             observer.OnNext(present);
             return [changes, values.Subscribe(observer)];
         }

@@ -26,7 +26,9 @@ internal sealed class OptionsState
     private readonly Type? _onlyKnownType;
     private bool _isIncomplete;
 
-    /// <summary>Copies the values.</summary>
+    /// <summary>
+    /// <param name="onlyKnownType">With Native AOT, the only type whose properties are available to reflection; otherwise
+    /// null.</param></summary>
     /// <param name="onlyKnownType">With Native AOT, the only type whose properties are known; otherwise null.</param>
     public OptionsState(object? options, Type? onlyKnownType)
     {

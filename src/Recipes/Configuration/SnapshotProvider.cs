@@ -17,7 +17,7 @@ internal class SnapshotProvider : ConfigurationProvider
         [.. SnapshotScope.ValuesOf(this).ChildrenOf(parentPath).Concat(earlierKeys).Order(ConfigurationKeyComparer.Instance)];
 }
 
-/// <summary>While a scope is open, its thread keeps reading the snapshot that it first read from each provider.</summary>
+/// <summary>Pins each provider's snapshot for the current thread, from the thread's first read until the scope is disposed.</summary>
 internal sealed class SnapshotScope : IDisposable
 {
     private readonly SnapshotScope? _outer = Current;

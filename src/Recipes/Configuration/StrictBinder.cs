@@ -33,7 +33,7 @@ internal sealed class StrictBinder
         binder.VisitChildren(section, typeof(TOptions));
         bool hasFindings = binder._error is not null || binder._emptyElements.Count > 0;
 
-        // Report the problems only if the application's delegate binds like the reflection binder. Other delegates have their own rules.
+        // Ignore the findings if the application has a custom binding delegate that behaves differently from the reflection binder.
         if (hasFindings && (custom is null || binder.BindsAlike(section, custom)))
             section = binder._error is { } error ? throw error : binder.WithoutEmptyElements(section);
         (custom ?? binder._bind)(section, options);
@@ -65,7 +65,7 @@ internal sealed class StrictBinder
         }
     }
 
-    /// <returns>Whether the section holds nothing but empty parents.</returns>
+    /// <returns>Whether the section has no content: it stems only from empty znodes.</returns>
     private bool Visit(IConfigurationSection section, Type type, bool isElement)
     {
         if (_error is not null || type == typeof(object) || typeof(IConfiguration).IsAssignableFrom(type))
@@ -97,13 +97,13 @@ internal sealed class StrictBinder
         if (VisitChildren(section, type))
             return true;
 
-        // Binding an element by itself reveals a missing constructor argument or a setter that throws.
+        // Bind the collection element separately, to detect a missing constructor argument or a setter that throws.
         if (isElement && !isCollection && !type.IsAbstract && _error is null)
             CheckBinding(section, type);
         return false;
     }
 
-    /// <returns>Whether every child is an empty parent.</returns>
+    /// <returns>Whether all children of the section stem only from empty znodes.</returns>
     private bool VisitChildren(IConfiguration section, Type type)
     {
         if (ElementTypesOf(type) is { } types)

@@ -3,9 +3,9 @@ using Coordination.Protocol;
 
 namespace Coordination.Recipes;
 
-/// <summary>Changes that bring a copy of the subtrees to a state that existed on the server at one moment.</summary>
+/// <summary>The changes that bring a copy of the subtrees to a consistent snapshot of the server's state.</summary>
 /// <param name="Znodes">The new state of each znode; null for a deleted one.</param>
-/// <param name="IsComplete">Whether every znode is listed, so that all others are deleted.</param>
+/// <param name="IsComplete">Whether this is a full listing, so that any znode not in it no longer exists.</param>
 internal sealed record SubtreeChanges(IReadOnlyDictionary<ZnodePath, Znode?> Znodes, bool IsComplete);
 
 /// <summary>Watches subtrees and reads consistent snapshots of them. One caller uses it at a time.</summary>
@@ -17,7 +17,7 @@ internal interface ISubtreeReader : IDisposable
     /// <summary>Whether collected changes are waiting to be read.</summary>
     bool HasPending { get; }
 
-    /// <summary>The number of passes after which a read returns without a result.</summary>
+    /// <summary>How many rounds of reads <see cref="TryReadAsync"/> makes before it gives up on znodes that keep changing.</summary>
     int MaxPasses { get; }
 
     /// <summary>Collects the change notifications that have arrived.</summary>

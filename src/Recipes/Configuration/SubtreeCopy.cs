@@ -3,7 +3,7 @@ using Coordination.Protocol;
 
 namespace Coordination.Recipes;
 
-/// <summary>The znodes as last read. The copy outlives a connection, so that the next reader can skip those that did not change.</summary>
+/// <summary>A copy of the znodes that outlives a connection, so that the next reader can skip the unchanged ones.</summary>
 internal sealed class SubtreeCopy
 {
     private readonly Dictionary<ZnodePath, Znode> _znodes = [];
@@ -11,7 +11,6 @@ internal sealed class SubtreeCopy
 
     public void Clear() => _znodes.Clear();
 
-    /// <summary>Records the result of a read that was made while the tracker was valid.</summary>
     public void Apply(SubtreeChanges changes, IZnodeChangeTracker tracker)
     {
         if (changes.IsComplete)

@@ -7,7 +7,7 @@ namespace Coordination.Recipes;
 /// <param name="Znodes">Every znode that exists.</param>
 internal sealed record SubtreeSnapshot(IReadOnlyList<Znode> Znodes)
 {
-    /// <summary>The most znodes that a configuration can have. The limit keeps a wrong root from exhausting memory.</summary>
+    /// <summary>The maximum number of znodes in a configuration. It prevents a misconfigured root from exhausting memory.</summary>
     public const int MaxZnodes = 50_000;
 
     private const int MaxPasses = 10;
@@ -17,7 +17,7 @@ internal sealed record SubtreeSnapshot(IReadOnlyList<Znode> Znodes)
     /// <exception cref="TimeoutException">The znodes change faster than they can be read.</exception>
     public static async Task<SubtreeSnapshot> ReadAsync(ICoordinationClient client, ZnodePath[] roots, CancellationToken cancellationToken)
     {
-        // A tracker lets the read finish even while one key changes constantly.
+        // With a change tracker, the read can finish even while one key changes constantly.
         if (await client.TryTrackChangesAsync(roots, static () => { }, cancellationToken) is { } tracker)
         {
             using var reader = new IncrementalSubtreeReader(client, roots, tracker);
@@ -38,7 +38,7 @@ internal sealed record SubtreeSnapshot(IReadOnlyList<Znode> Znodes)
     /// Reads subtrees in two passes: first the data and children, and then every stat again. If no stat differs, the result is a consistent
     /// snapshot of the moment between the passes.
     /// </summary>
-    /// <param name="roots">The roots, none under another.</param>
+    /// <param name="roots">The roots. Their subtrees must not overlap.</param>
     /// <returns>The snapshot, or null if the tree changed meanwhile.</returns>
     /// <exception cref="InvalidDataException">The tree is too large.</exception>
     public static async Task<SubtreeSnapshot?> TryReadAsync(
@@ -73,7 +73,6 @@ internal sealed record SubtreeSnapshot(IReadOnlyList<Znode> Znodes)
         return Array.TrueForAll(same, static s => s) ? new([.. read.Select(static e => e.Znode)]) : null;
     }
 
-    /// <summary>Checks the size of a configuration.</summary>
     public static InvalidDataException? SizeError(int count, ZnodePath root) =>
         count > MaxZnodes ? new($"The configuration under {root} exceeds the limit of {MaxZnodes} znodes. Use a smaller subtree.") : null;
 

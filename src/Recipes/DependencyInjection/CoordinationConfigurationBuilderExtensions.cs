@@ -137,8 +137,8 @@ public static class CoordinationConfigurationBuilderExtensions
     }
 
     /// <summary>
-    /// Binds with the application's delegate, and checks for dropped values because the delegate may call the reflection binder. Native AOT
-    /// needs no check, because its generated binder drops no element.
+    /// Binds options with the application's delegate, and checks that no value was dropped, because the delegate may call the reflection
+    /// binder. Native AOT skips the check, because its generated binder drops no values.
     /// </summary>
     [UnconditionalSuppressMessage("Trimming", "IL2026", Justification = "The check applies only if the delegate binds like reflection.")]
     private static void BindWith<TOptions>(Action<IConfiguration, TOptions> bind, IConfiguration values, TOptions options)

@@ -32,7 +32,7 @@ public static class CoordinationDiscoveryBuilderExtensions
         if (builder.Services.Has<IServiceRegistration>(own))
             return builder;
 
-        // Always add the health check services, because the options that may name a readiness tag are not resolved until later.
+        // Always add the health check services, because it is not yet known whether the options set a readiness tag.
         builder.Services.AddHealthChecks();
         builder.Services.AddKeyedSingleton(own, (services, _) => new HostedServiceRegistration(
             services.Recipes(key),
@@ -46,7 +46,7 @@ public static class CoordinationDiscoveryBuilderExtensions
         return builder;
     }
 
-    /// <summary>Registers <see cref="IServiceDirectory"/>. Its options have the same name as the client's options.</summary>
+    /// <summary>Registers <see cref="IServiceDirectory"/>. Its named options use the same name as the client's options.</summary>
     /// <param name="builder">The builder to add to.</param>
     /// <param name="configure">An optional delegate that configures the options.</param>
     /// <returns>The same builder, so that calls can be chained.</returns>

@@ -33,7 +33,7 @@ public static class CoordinationHostBuilderExtensions
         ArgumentNullException.ThrowIfNull(builder);
         ArgumentException.ThrowIfNullOrWhiteSpace(connectionString);
 
-        // Aspire's integrations take a resource name in this position. Reject such a name, which would otherwise be treated as a host name.
+        // Aspire integrations take a resource name as this argument. Reject such a name, which would be treated as a host name.
         if (builder.Configuration.GetConnectionString(connectionString) is not null)
         {
             throw new ArgumentException(

@@ -12,11 +12,10 @@ public static class CoordinationHttpClientBuilderExtensions
     /// </summary>
     /// <remarks>
     /// <c>http://orders</c> and <c>https://orders</c> are also routed, unless the host contains a dot or has a port.
-    /// <c>http://_grpc.orders</c> is routed to the endpoint named <c>grpc</c>. The connect timeout is
-    /// 5 seconds unless the primary handler sets <see cref="SocketsHttpHandler.ConnectTimeout"/>. A primary handler of another type must
-    /// enforce its own connect timeout; otherwise, an unresponsive machine is not skipped. Add handlers that time out requests before this
-    /// one. The options have the name of the HTTP client and are validated when the host starts. Calling this method again applies the
-    /// additional settings.
+    /// <c>http://_grpc.orders</c> is routed to the endpoint named <c>grpc</c>. The connect timeout is 5 seconds unless the primary handler
+    /// sets <see cref="SocketsHttpHandler.ConnectTimeout"/>. A primary handler of another type must enforce its own connect timeout;
+    /// otherwise, an unresponsive machine is not skipped. Add handlers that time out requests before this one. The options are named after
+    /// the HTTP client and are validated when the host starts. Calling this method again applies the additional settings.
     /// </remarks>
     /// <param name="builder">The HTTP client builder.</param>
     /// <param name="configure">
@@ -39,8 +38,7 @@ public static class CoordinationHttpClientBuilderExtensions
         builder.Services.AddKeyedSingleton(name, (services, _) => new ServiceRouter(
             Directory(services, serviceKey), services.OptionsNamed<ServicePickerOptions>(name), services.GetService<TimeProvider>() ?? TimeProvider.System));
 
-        // PostConfigure runs after all other configuration of the client, so the adjustment also covers a primary handler that is set
-        // later.
+        // PostConfigure runs after all other HttpClient configuration, so it also adjusts a primary handler that is set later.
         builder.Services.PostConfigure<HttpClientFactoryOptions>(name, static o => o.HttpMessageHandlerBuilderActions.Add(HandlerPipeline.Adjust));
         return builder.AddHttpMessageHandler(services => new ServiceDiscoveryHandler(services.GetRequiredKeyedService<ServiceRouter>(name)));
     }

@@ -84,7 +84,6 @@ public static class CoordinationRecipesBuilderExtensions
     /// </summary>
     internal static string KeyOf(this ICoordinationBuilder builder, string name) => builder.ServiceKey is { } key ? $"{key}:{name}" : name;
 
-    /// <summary>Whether a service is registered under a key.</summary>
     internal static bool Has<TService>(this IServiceCollection services, object key) =>
         services.Any(service => service.ServiceType == typeof(TService) && Equals(service.ServiceKey, key));
 
@@ -96,7 +95,7 @@ public static class CoordinationRecipesBuilderExtensions
     internal static ILogger RecipesLog(this IServiceProvider services) =>
         new ShieldedLogger((services.GetService<ILoggerFactory>() ?? NullLoggerFactory.Instance).CreateLogger("Coordination.Recipes"));
 
-    /// <summary>Registers the services that every recipe needs. Calling this method twice is harmless.</summary>
+    /// <summary>Registers the services that every recipe needs. This method is idempotent.</summary>
     internal static void AddRecipes(this ICoordinationBuilder builder)
     {
         ArgumentNullException.ThrowIfNull(builder);
@@ -124,9 +123,7 @@ public static class CoordinationRecipesBuilderExtensions
     private static DistributedLockProvider NewLocks(IServiceProvider services, object? key, string name) =>
         new(services.Recipes(key), services.GetRequiredService<IOptionsMonitor<LockOptions>>().Get(name));
 
-    /// <summary>
-    /// Returns the client's options, or null if they are invalid. A client that the application created itself works without them.
-    /// </summary>
+    /// <summary>Returns the client's options, or null if they are invalid. An application-created client does not need them.</summary>
     private static CoordinationOptions? OptionsOf(IServiceProvider services, string name)
     {
         try

@@ -9,8 +9,6 @@ namespace Coordination.Recipes;
 internal static class RecipeOptions
 {
     /// <summary>Adds a configuration delegate for the named options, and registers their validation once.</summary>
-    /// <typeparam name="TOptions">The options.</typeparam>
-    /// <param name="configure">The delegate that configures the options.</param>
     /// <param name="violation">Returns the error message, or null if the options are valid.</param>
     public static void AddRecipeOptions<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicParameterlessConstructor)] TOptions>(
         this IServiceCollection services, string name, Action<TOptions>? configure, Func<TOptions, string?> violation)
@@ -27,8 +25,6 @@ internal static class RecipeOptions
         services.AddSingleton<IValidateOptions<TOptions>>(s => new UnitlessDurationRule<TOptions>(name, s.GetService<IConfiguration>()));
     }
 
-    /// <summary>Returns the current value of the named options.</summary>
-    /// <exception cref="OptionsValidationException">The options are invalid, and no host has validated them at startup.</exception>
     public static TOptions OptionsNamed<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicParameterlessConstructor)] TOptions>(
         this IServiceProvider services, string name)
         where TOptions : class => services.GetRequiredService<IOptionsMonitor<TOptions>>().Get(name);

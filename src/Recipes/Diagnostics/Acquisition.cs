@@ -5,8 +5,8 @@ using Coordination.Protocol;
 namespace Coordination.Recipes;
 
 /// <summary>
-/// Measures and traces one acquisition. The span <c>coordination.lock.acquire</c> links to the trace of the holder that the caller waited
-/// for. A listener that throws never affects the acquisition.
+/// Measures and traces one lock acquisition. The span <c>coordination.lock.acquire</c> links to the trace of the holder that the caller
+/// waited for. Exceptions from diagnostic listeners never affect the acquisition.
 /// </summary>
 internal sealed class Acquisition : IDisposable
 {
@@ -69,7 +69,7 @@ internal sealed class Acquisition : IDisposable
         }
         catch (Exception)
         {
-            // A failing listener must not affect the recipe.
+            // An exception from a diagnostic listener must not affect the recipe.
         }
     }
 

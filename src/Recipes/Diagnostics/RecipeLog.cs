@@ -4,8 +4,8 @@ using Microsoft.Extensions.Logging;
 namespace Coordination.Recipes;
 
 /// <summary>
-/// The recipes' log events. IDs are stable: 3000 contenders, 3100 leadership, 3200 configuration, 3300 discovery, 3400 values,
-/// 3410 partitions, 3420 queues.
+/// The recipes' log events. The ID ranges are stable and start at 3000 for contenders, 3100 for leadership, 3200 for configuration, 3300
+/// for discovery, 3400 for values, 3410 for partitions and 3420 for queues.
 /// </summary>
 internal static partial class RecipeLog
 {

@@ -5,14 +5,13 @@ namespace Coordination.Recipes;
 
 /// <summary>
 /// The recipes' metrics. Paths and lock names are never tags, because their cardinality is unbounded. Exceptions from listeners are caught,
-/// so that they cannot prevent a release.
+/// so that they cannot prevent the release of a lock.
 /// </summary>
 internal sealed class RecipeMetrics
 {
-    /// <summary>The same meter name as the client's.</summary>
     public const string MeterName = CoordinationDiagnostics.MeterName;
 
-    // Histogram buckets in seconds, from an uncontended lock to a leadership term. Declared first, because Shared uses them.
+    // Histogram buckets in seconds, sized for anything from an uncontended lock to a leadership term. Must be declared before Shared.
     private static readonly InstrumentAdvice<double> Durations = new()
     {
         HistogramBucketBoundaries = [0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30, 60, 300, 900, 3600],
@@ -21,7 +20,6 @@ internal sealed class RecipeMetrics
     /// <summary>The metrics of recipes that are created from a client without dependency injection.</summary>
     public static readonly RecipeMetrics Shared = new(new Meter(MeterName));
 
-    /// <summary>An instance that records no metrics.</summary>
     public static readonly RecipeMetrics None = new();
 
     private readonly Histogram<double>? _wait;
@@ -74,10 +72,8 @@ internal sealed class RecipeMetrics
     public void Waited(string recipe, bool acquired, TimeSpan elapsed) =>
         Record(_wait, elapsed, Tag("coordination.recipe", recipe), Tag("coordination.outcome", Outcome(acquired)));
 
-    /// <summary>Records how long a lock, lease or leadership was held.</summary>
     public void Held(string recipe, TimeSpan elapsed) => Record(_hold, elapsed, Tag("coordination.recipe", recipe));
 
-    /// <summary>Counts a lock, lease or leadership that was lost.</summary>
     public void Lost(string recipe, HoldLoss cause) =>
         Count(_lost, Tag("coordination.recipe", recipe), Tag("coordination.cause", cause switch
         {
@@ -86,13 +82,11 @@ internal sealed class RecipeMetrics
             _ => "suspended",
         }));
 
-    /// <summary>Counts a service entry that could not be read.</summary>
     public void BrokenEntry() => Count(_broken);
 
     /// <summary>Records how late an occurrence started. Job names are fixed at startup, so they can be tags.</summary>
     public void JobStarted(string job, TimeSpan delay) => Record(_jobDelay, delay, Tag("coordination.job.name", job));
 
-    /// <summary>Records the duration of a job's attempt.</summary>
     public void JobEnded(string job, string outcome, TimeSpan elapsed) =>
         Record(_jobDuration, elapsed, Tag("coordination.job.name", job), Tag("coordination.outcome", outcome));
 
@@ -107,7 +101,7 @@ internal sealed class RecipeMetrics
         }
         catch (Exception)
         {
-            // A failing listener must not affect the recipe.
+            // An exception from a diagnostic listener must not affect the recipe.
         }
     }
 
@@ -119,7 +113,7 @@ internal sealed class RecipeMetrics
         }
         catch (Exception)
         {
-            // A failing listener must not affect the recipe.
+            // An exception from a diagnostic listener must not affect the recipe.
         }
     }
 

@@ -4,7 +4,7 @@ namespace Coordination.Recipes;
 
 /// <summary>
 /// Wraps the application's logger and swallows its exceptions. Recipes log between related steps and on background threads, where an
-/// exception could prevent a release or end the process.
+/// exception could prevent the release of a lock or crash the process.
 /// </summary>
 internal sealed class ShieldedLogger(ILogger inner) : ILogger
 {

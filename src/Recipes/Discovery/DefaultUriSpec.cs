@@ -2,15 +2,13 @@ namespace Coordination.Recipes;
 
 /// <summary>
 /// Stores a default URI template for an instance that has none, because Curator and Spring Cloud cannot build a URI without one. The
-/// default splits <c>://</c> into two parts, which the parser never does, so a reader can distinguish it from an application's template.
+/// default splits <c>://</c> into two parts, which the parser never does, so that it can be told apart from an application's own template.
 /// </summary>
 internal static class DefaultUriSpec
 {
-    /// <summary>Returns the instance with the default template, if it has none of its own.</summary>
     public static ServiceInstance AddTo(ServiceInstance instance) =>
         instance.UriSpec is null && Of(instance) is { } spec ? instance with { UriSpec = spec } : instance;
 
-    /// <summary>Returns the instance without the default template.</summary>
     public static ServiceInstance RemoveFrom(ServiceInstance instance) =>
         instance.UriSpec is { Parts: [_, { Value: ":" }, ..] } spec && spec.Equals(Of(instance)) ? instance with { UriSpec = null } : instance;
 
@@ -20,8 +18,8 @@ internal static class DefaultUriSpec
         if (instance.FindEndpoint(isSecure ? Uri.UriSchemeHttps : Uri.UriSchemeHttp) is not { } uri)
             return null;
 
-        // For a TLS instance, fix the scheme to https, because a reader can override {scheme} and would then send plain text to the TLS
-        // port. Otherwise keep the variable, so that a request for TLS is not downgraded.
+        // For a TLS instance, hard-code https, because a caller that overrides {scheme} would send plain text to the TLS port. Otherwise,
+        // keep the variable, so that a caller that asks for https never gets http.
         UriPart scheme = isSecure ? Literal(Uri.UriSchemeHttps) : Variable("scheme");
 
         // Store an IPv6 address as a literal with brackets, because Curator does not add them when it expands {address}.

@@ -10,7 +10,7 @@ namespace Coordination.Recipes;
 
 /// <summary>
 /// Registers the service once the application has started listening, and deregisters it on shutdown. It then delays the shutdown by the
-/// drain delay, so that the host's servers keep serving callers that still list the instance.
+/// drain delay, so that the host's servers keep serving callers that have not yet seen the deregistration.
 /// </summary>
 internal sealed class HostedServiceRegistration : IHostedLifecycleService, IServiceRegistration, IDisposable
 {
@@ -263,8 +263,7 @@ internal sealed class HostedServiceRegistration : IHostedLifecycleService, IServ
         }
         else if (_retractedAt is { } since)
         {
-            // A deployment often makes an instance unready just before it stops the instance. Callers may still list it, so wait for the
-            // rest of the drain delay.
+            // An instance often becomes unready just before it stops. Callers may still use it, so wait for the rest of the drain delay.
             await Task.Delay(LockTimeout.Left(_options.DrainDelay, _context.Time.GetElapsedTime(since)), _context.Time);
         }
 

@@ -57,8 +57,6 @@ public sealed class ServiceDirectoryOptions
     /// <summary>Gets or sets the parent path of all services. The default is <c>/services</c>.</summary>
     public string BasePath { get; set; } = "/services";
 
-    /// <summary>Validates the options.</summary>
-    /// <returns>The error message, or null if the options are valid.</returns>
     internal string? Violation() =>
         ZnodePath.Violation(BasePath) is { } reason ? $"{nameof(BasePath)} '{BasePath}' is not a valid znode path: {reason}." : null;
 }

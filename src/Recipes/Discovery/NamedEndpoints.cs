@@ -2,7 +2,7 @@ using System.Collections.ObjectModel;
 
 namespace Coordination.Recipes;
 
-/// <summary>An immutable map of endpoint names to URIs. It compares by value, as the record that contains it does.</summary>
+/// <summary>An immutable map of endpoint names to URIs. It has value equality, because it is a member of a record.</summary>
 internal sealed class NamedEndpoints : ReadOnlyDictionary<string, Uri>
 {
     private NamedEndpoints(SortedDictionary<string, Uri> endpoints)
@@ -12,7 +12,7 @@ internal sealed class NamedEndpoints : ReadOnlyDictionary<string, Uri>
 
     public static NamedEndpoints None { get; } = new(new(StringComparer.OrdinalIgnoreCase));
 
-    /// <summary>Copies endpoints. Of two names that differ only in case, the later one supplies the URI.</summary>
+    /// <summary>Copies the endpoints. If two names differ only in case, the later entry wins.</summary>
     /// <exception cref="ArgumentException">A URI has no host.</exception>
     public static NamedEndpoints From(IEnumerable<KeyValuePair<string, Uri>>? endpoints)
     {

@@ -4,13 +4,12 @@ using System.Net.Sockets;
 
 namespace Coordination.Recipes;
 
-/// <summary>Determines the address and ports that a service advertises.</summary>
 internal static class ServiceEndpoint
 {
     /// <summary>Builds the instance to register.</summary>
     /// <param name="urls">The URLs that the application listens on, if known.</param>
     /// <param name="now">The time of registration.</param>
-    /// <param name="isLocal">Whether callers are expected on this machine, so that a loopback URL is useful.</param>
+    /// <param name="isLocal">Whether callers are expected on this machine, in which case a loopback URL is usable.</param>
     /// <param name="configured">The URLs that have a name in the web server's configuration.</param>
     /// <exception cref="InvalidOperationException">There is no address that a caller could use.</exception>
     public static ServiceInstance Describe(
@@ -24,7 +23,7 @@ internal static class ServiceEndpoint
     {
         configured ??= [];
 
-        // Callers expect HTTP/1.1 on the main ports, so a port with a special purpose is used only if there is no other.
+        // Callers expect HTTP/1.1 on the main ports, so use an HTTP/2-only port or a named endpoint only if there is no other port.
         HashSet<int> special =
         [
             .. configured.Where(static endpoint => endpoint.IsHttp2Only).Select(static endpoint => endpoint.Url.Port),
@@ -34,7 +33,7 @@ internal static class ServiceEndpoint
             service, options, [.. urls.Where(IsOnNetwork).Select(Parse).OrderBy(url => special.Contains(url.Port))], isLocal);
         string? host = listening.Select(HostOf).FirstOrDefault(static name => name is not null);
 
-        // An instance has one address, so both ports must be open on it. A configured address applies to all URLs.
+        // An instance advertises one address, so both ports must listen on it. A configured address applies to all URLs.
         if (options.Address is null && host is not null)
             listening = Array.FindAll(listening, url => (HostOf(url) ?? host) == host);
 
@@ -53,9 +52,7 @@ internal static class ServiceEndpoint
         return instance with { Endpoints = Named(instance, options, configured.Where(endpoint => listening.Contains(endpoint.Url))) };
     }
 
-    /// <summary>Parses a URL that a server listens on.</summary>
-    /// <param name="url">The URL, whose host can be a wildcard.</param>
-    /// <returns>Null if it is not a network URL.</returns>
+    /// <summary>Parses a server's listening URL, whose host can be a wildcard. Returns null if it is not a network URL.</summary>
     public static Uri? TryParse(string? url) =>
         url is not null && IsOnNetwork(url) && Uri.TryCreate(ReplaceWildcard(url), UriKind.Absolute, out Uri? uri) ? uri : null;
 
@@ -78,7 +75,7 @@ internal static class ServiceEndpoint
         Dictionary<string, Uri> endpoints = new(StringComparer.OrdinalIgnoreCase);
         foreach ((string name, Uri url, _) in configured)
         {
-            // The main ports already have the names "http" and "https".
+            // Skip an endpoint that duplicates a main port under that port's built-in name, "http" or "https".
             if (AtInstance(url) is { } uri && instance.FindEndpoint(url.Scheme, name) != uri)
                 endpoints[name] = uri;
         }
@@ -127,7 +124,7 @@ internal static class ServiceEndpoint
 
     private static bool IsTls(Uri url) => url.Scheme == Uri.UriSchemeHttps;
 
-    /// <returns>Null for a wildcard.</returns>
+    /// <returns>Null if the host is a wildcard.</returns>
     private static string? HostOf(Uri url)
     {
         string host = url.Host.Trim('[', ']');

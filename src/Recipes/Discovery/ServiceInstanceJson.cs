@@ -32,7 +32,7 @@ internal static class ServiceInstanceJson
         writer.WriteString("serviceType"u8, NameOf(instance.ServiceType));
         WriteUriSpec(writer, instance.UriSpec);
 
-        // Curator omits the field by default ("compatible mode"), and old readers reject it.
+        // Write "enabled" only if it is false. Curator omits the field by default ("compatible mode"), because old versions reject it.
         if (!instance.Enabled)
             writer.WriteBoolean("enabled"u8, false);
         WriteEndpoints(writer, instance.Endpoints);
@@ -73,7 +73,6 @@ internal static class ServiceInstanceJson
         }
     }
 
-    /// <summary>Returns the text as a quoted JSON string.</summary>
     public static string Quote(string text) => Encoding.UTF8.GetString(Build(writer => writer.WriteStringValue(text)));
 
     /// <summary>Returns the JSON of an object with <c>@class</c> added as its first property, where Java clients expect it.</summary>

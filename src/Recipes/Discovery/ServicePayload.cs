@@ -83,12 +83,7 @@ public sealed class ServicePayload : IEquatable<ServicePayload>
     public override string ToString() => Json;
 
     /// <summary>Extracts a value from a payload that is a JSON object.</summary>
-    /// <typeparam name="T">The type of the value.</typeparam>
-    /// <param name="inspect">Reads the value from the object.</param>
-    /// <returns>
-    /// The default if the value is missing, the payload is not an object, or a string is not valid UTF-16. JSON can contain an unpaired
-    /// surrogate.
-    /// </returns>
+    /// <returns> The default if the value is missing, the payload is not an object, or a string has an unpaired surrogate. </returns>
     internal T? Find<T>(Func<JsonElement, T?> inspect)
     {
         if (!Json.StartsWith('{'))

@@ -26,7 +26,7 @@ internal sealed class ServiceRegistration : IServiceRegistration
         _desired = instance;
         _status = new(context.Logger.SubscriberThrew);
 
-        // An instance that restarts with its old ID must not wait long for its own leftover znode.
+        // Set TakesOver, so that an instance that restarts with the same ID replaces the znode that its previous process left.
         PersistentNodeOptions options = new() { Ephemeral = instance.ServiceType is ServiceType.Dynamic, TakesOver = true };
         _node = new(context, basePath / instance.Name / instance.Id, Serialize(instance), options);
         _ = _node.Status.Relay(Follow, _status.Complete);

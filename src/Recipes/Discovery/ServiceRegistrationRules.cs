@@ -3,7 +3,7 @@ using Coordination.Protocol;
 
 namespace Coordination.Recipes;
 
-/// <summary>Validates the parts of a registration that are known before the application listens.</summary>
+/// <summary>Validates the registration options that are known before the application starts listening.</summary>
 internal static class ServiceRegistrationRules
 {
     /// <summary>The message for an application that has neither a web server nor a configured port.</summary>
@@ -13,7 +13,6 @@ internal static class ServiceRegistrationRules
     // Delays of a day or more are rejected as mistakes. A bare number in the configuration, such as 5, is parsed as that many days.
     private static readonly TimeSpan OneDay = TimeSpan.FromDays(1);
 
-    /// <summary>Validates the options. Returns the error message, or null if they are valid.</summary>
     public static string? Violation(ServiceRegistrationOptions options)
     {
         if (ZnodePath.Violation(options.BasePath) is { } reason)
@@ -56,7 +55,7 @@ internal static class ServiceRegistrationRules
         if (!isWildcard && Uri.CheckHostName(host) != UriHostNameType.Unknown)
             return null;
 
-        // A template for another protocol can use the address as something else, such as the path of a socket.
+        // Accept the address if the URI template is not for HTTP, because it may then be something else, such as a socket path.
         ServiceInstance sample = new() { Name = "name", Id = "id", Address = address, Port = 1, SslPort = 1 };
         if (!isWildcard && options.UriSpec is { } template
             && (sample with { UriSpec = UriSpec.Parse(template) }).ToUri() is { Scheme: not ("http" or "https") })

@@ -74,7 +74,7 @@ public sealed record UriSpec(IReadOnlyList<UriPart> Parts)
     public override int GetHashCode() => Parts.Aggregate(0, static (hash, part) => HashCode.Combine(hash, part));
 
     /// <summary>
-    /// Formats an address as the host of a URI. An IPv6 address gets brackets and loses the zone that Java clients write
+    /// Formats an address as the host of a URI. For an IPv6 address, it adds brackets and removes the zone ID that Java clients write
     /// (<c>fe80::1%eth0</c>).
     /// </summary>
     internal static string HostOf(string? address)

@@ -1,8 +1,8 @@
 namespace Coordination.Recipes;
 
 /// <summary>
-/// The application's ASP.NET Core server. It is found by name, because this library must also run without ASP.NET Core. The names are
-/// constants, so the trimmer keeps the properties.
+/// The application's ASP.NET Core server. It is accessed by reflection, because this library must also run without ASP.NET Core. The type
+/// and property names are constants, so that the trimmer keeps those members.
 /// </summary>
 /// <param name="Urls">The URLs that the server listens on.</param>
 /// <param name="IsInMemory">Whether it has no socket, like the test server of <c>WebApplicationFactory</c>.</param>
@@ -12,7 +12,7 @@ internal sealed record WebServer(IReadOnlyList<string> Urls, bool IsInMemory)
     private const string ServerType = "Microsoft.AspNetCore.Hosting.Server.IServer" + Assembly;
     private const string AddressesType = "Microsoft.AspNetCore.Hosting.Server.Features.IServerAddressesFeature" + Assembly;
 
-    /// <summary>Describes the server as it is now. Its URLs are final once the application has started.</summary>
+    /// <summary>Reads the web server's current URLs. They are final once the application has started.</summary>
     /// <returns>Null if the application has no web server.</returns>
     public static WebServer? Find(IServiceProvider services)
     {

@@ -4,8 +4,8 @@ using Coordination.Protocol;
 namespace Coordination.Recipes;
 
 /// <summary>
-/// Reports the deletion of an existing znode. A stream of views cannot do that reliably: if the znode is created and deleted between two
-/// reads, both views show it as absent.
+/// Reports the deletion of an existing znode. Observing the znode's state is not enough: if the znode is created and deleted between two
+/// reads, both reads show it as absent.
 /// </summary>
 /// <param name="onDeleted">
 /// Called when the znode is deleted. Also called when the session is lost, because the next session may already have re-created the znode.
@@ -27,7 +27,7 @@ internal sealed class DeletionGuard(RecipeContext context, ZnodePath path, Actio
         }
         catch (Exception e) when (e is OperationCanceledException or CoordinationException or ObjectDisposedException)
         {
-            // Any error other than a lost session means that the handle was disposed or the ACL denies reading.
+            // A lost session counts as a deletion. Any other error means that the handle was disposed or the ACL denies reading.
             isDeleted = e is SessionLostException;
         }
 

@@ -41,7 +41,7 @@ internal sealed class Group : IGroup
 
     public IDisposable Subscribe(IObserver<GroupView> observer) => _views.Subscribe(observer);
 
-    /// <summary>Feeds the changes of the group's children to a new builder for each subscription.</summary>
+    /// <summary>Observes the group's children, with a separate snapshot builder for each subscription.</summary>
     public IObservable<T> Observe<T>(Func<SnapshotBuilder<T>> create)
         where T : class => SnapshotBuilder<T>.Observe(() => _context.Client.ObserveTree(Path, CacheViews.OptionsOf(CacheScope.Children)), create);
 

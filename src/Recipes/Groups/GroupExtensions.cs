@@ -3,7 +3,7 @@ using Coordination.Protocol;
 
 namespace Coordination.Recipes;
 
-/// <summary>Provides extension methods that create groups and persistent nodes at exact paths from a client.</summary>
+/// <summary>Provides extension methods that create a group or a persistent node at a specified znode path.</summary>
 public static class GroupExtensions
 {
     /// <summary>Creates a group.</summary>

@@ -25,7 +25,7 @@ public interface IGroupProvider
     /// <summary>Creates a partitioner, which distributes partitions among processes.</summary>
     /// <param name="name">The name, relative to the base path. Use <c>/</c> to separate path segments.</param>
     /// <param name="partitions">The names of all partitions. Every process must use the same set.</param>
-    /// <param name="options">The identity and hold policy, or <see langword="null"/> to use the defaults.</param>
+    /// <param name="options">The lock's owner identity and hold policy, or <see langword="null"/> to use the defaults.</param>
     /// <returns>The partitioner.</returns>
     IPartitioner CreatePartitioner(string name, IEnumerable<string> partitions, LockOptions? options = null);
 }

@@ -36,7 +36,7 @@ public interface IPersistentNode : IAsyncDisposable
 /// <summary>Specifies the state of a persistent node.</summary>
 public enum PersistentNodeState
 {
-    /// <summary>The znode does not currently exist in the requested form. The handle keeps trying in the background.</summary>
+    /// <summary>The znode is missing, or does not have the requested data and owner. The handle keeps trying in the background.</summary>
     Pending,
 
     /// <summary>The znode exists with the requested data and, if it is ephemeral, is owned by the current session.</summary>

@@ -30,7 +30,7 @@ internal sealed class NodeClaim(RecipeContext context, bool ephemeral, bool shar
         (_created, _unconfirmed) = (stat.Czxid, null);
     }
 
-    /// <summary>Records a create that got no response. An unmodified znode with the same data is then assumed to be its result.</summary>
+    /// <summary>Records a create that got no response. An unmodified znode with the same data then counts as this handle's.</summary>
     public void Suspect(byte[] data) => _unconfirmed = data;
 
     /// <summary>Whether a znode belongs to the handle. An ephemeral znode must also belong to the current session.</summary>

@@ -11,7 +11,7 @@ internal sealed class NodeRemoval(RecipeContext context, ZnodePath path, NodeCla
 
     private readonly TaskCompletionSource _refused = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    /// <summary>Completes when the servers are rejecting writes, so that callers can stop waiting.</summary>
+    /// <summary>Completes if the servers reject writes, so that callers can stop waiting for the delete.</summary>
     public Task Refused => _refused.Task;
 
     /// <summary>Deletes the znode.</summary>
@@ -30,7 +30,7 @@ internal sealed class NodeRemoval(RecipeContext context, ZnodePath path, NodeCla
             context.Logger.ReleaseUnconfirmed(path, e);
             _refused.TrySetResult();
 
-            // The client keeps retrying the delete. Wait for it, or it could delete the next handle's znode.
+            // The client keeps retrying the delete. Wait until it succeeds, because a late retry could delete the next handle's znode.
             await context.Client.WaitUntilDeletedAsync(path, CancellationToken.None);
         }
     }
@@ -42,7 +42,7 @@ internal sealed class NodeRemoval(RecipeContext context, ZnodePath path, NodeCla
         {
             try
             {
-                // Sync first, so that the read shows the result of an interrupted create on whichever server answers.
+                // Sync first, so that even a lagging server shows the result of an interrupted create.
                 await context.Client.SyncAsync(path, CancellationToken.None);
                 if (ephemeral)
                     return await context.Client.ExistsAsync(path, CancellationToken.None) is { } stat && claim.IsOwned(stat);

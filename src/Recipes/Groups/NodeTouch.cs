@@ -15,9 +15,7 @@ internal sealed class NodeTouch(RecipeContext context, ZnodePath path, TimeSpan 
     private readonly ZnodePath _touch = path / "touch";
     private readonly CreateOptions _create = new() { TimeToLive = timeToLive };
 
-    /// <summary>
-    /// Touches the znode until it is canceled or the client is closed. Never throws, so the task does not need to be awaited.
-    /// </summary>
+    /// <summary>Touches the znode periodically until the token is canceled or the client is closed. Never throws.</summary>
     public async Task RunAsync(CancellationToken cancellationToken)
     {
         using IDisposable quiet = CoordinationDiagnostics.SuppressRootSpans();

@@ -5,7 +5,7 @@ namespace Coordination.Recipes;
 
 /// <summary>
 /// Performs the writes of a persistent node. After one lost reply, the znode is checked immediately. Two lost replies in a row suggest that
-/// the write itself breaks the shared connection, so the caller then gets the error and retries later.
+/// the write itself makes the server drop the connection, so the caller then gets the error and retries later.
 /// </summary>
 internal sealed class NodeWrites(RecipeContext context, ZnodePath path, PersistentNodeOptions options, NodeClaim claim)
 {
@@ -19,7 +19,7 @@ internal sealed class NodeWrites(RecipeContext context, ZnodePath path, Persiste
     private byte[]? _written;
     private bool _lacksReply;
 
-    /// <summary>Resets the count of lost replies, because the znode has reached the desired state.</summary>
+    /// <summary>Resets the count of lost replies. Call it when the znode has reached the desired state.</summary>
     public void Settled() => _lacksReply = false;
 
     /// <summary>

@@ -5,8 +5,8 @@ using Coordination.Protocol;
 namespace Coordination.Recipes;
 
 /// <summary>
-/// One loop reconciles the desired path, data and owner with the server. Every event (reconnect, new session, external change, update) only
-/// wakes that loop.
+/// Maintains a znode with one loop that reconciles its data and owner with the desired state. Events (a reconnect, a new session, an
+/// external change or an update) only wake that loop.
 /// </summary>
 internal sealed class PersistentNode : IPersistentNode
 {
@@ -88,8 +88,8 @@ internal sealed class PersistentNode : IPersistentNode
         await CallerContext.Leave();
         await _context.Cleanups.WaitAsync(Task.WhenAny(removal, _end.Refused));
 
-        // A non-ephemeral znode outlives its session, so wait for the next session to delete it before the caller closes the client. Do not
-        // wait if the servers reject writes, as they do when a disk is full.
+        // A non-ephemeral znode outlives its session, so wait until the next session has deleted it; the caller may close the client next.
+        // Do not wait if the servers reject writes, as they do when a disk is full.
         if (!_options.Ephemeral && !_end.Refused.IsCompleted)
             await _context.Cleanups.WaitAsync(removal.WaitAsync(_context.Client.Session.Timeout, _context.Time), CancellationToken.None);
     }
@@ -154,7 +154,7 @@ internal sealed class PersistentNode : IPersistentNode
         }
         finally
         {
-            // Release the path only now, so that the delete cannot remove the next handle's znode.
+            // Release the path reservation only after the delete, so that the delete cannot remove the next handle's znode.
             KeptPaths.Release(_context.Client, Path, this);
         }
 

@@ -3,7 +3,7 @@ using Coordination.Protocol;
 
 namespace Coordination.Recipes.Inspection;
 
-/// <summary>Represents the keys that a configuration source reads from a set of znodes. It applies the provider's own rules.</summary>
+/// <summary>Represents the keys that a configuration source would read from a set of znodes.</summary>
 /// <remarks>
 /// Of the source, only <c>Root</c>, <c>Layout</c>, <c>ApplicationName</c>, <c>Profiles</c> and <c>Validate</c> are used. To check an edit
 /// before you save it, call <see cref="From"/> with the edited znodes and compare the two snapshots.
@@ -11,8 +11,8 @@ namespace Coordination.Recipes.Inspection;
 public sealed class ConfigurationSnapshot
 {
     /// <summary>
-    /// The name of an optional child of each root, which the layouts with one znode per key read as a JSON object. It holds the keys that a
-    /// znode cannot represent, such as a key that contains a slash or has a <see langword="null"/> value.
+    /// The name of an optional child of each root. In the layouts with one znode per key, it contains a JSON object with the keys that
+    /// cannot have their own znode, such as a key that contains a slash or has a <see langword="null"/> value.
     /// </summary>
     public const string ExtraKeysName = ConfigurationKeys.ExtraKeysName;
 
@@ -65,7 +65,7 @@ public sealed class ConfigurationSnapshot
     /// <param name="cancellationToken">A token that cancels the read.</param>
     /// <returns>The snapshot. It has no znodes if the root does not exist.</returns>
     /// <exception cref="InvalidOperationException">The source's root, application name or profiles do not form valid paths.</exception>
-    /// <exception cref="InvalidDataException">The subtree has more znodes than the provider reads.</exception>
+    /// <exception cref="InvalidDataException">The subtree exceeds the limit on the number of znodes.</exception>
     /// <exception cref="TimeoutException">The znodes change faster than they can be read.</exception>
     public static async Task<ConfigurationSnapshot> ReadAsync(
         ICoordinationClient client, CoordinationConfigurationSource source, CancellationToken cancellationToken = default)

@@ -3,7 +3,7 @@ using Coordination.Protocol;
 
 namespace Coordination.Recipes.Inspection;
 
-/// <summary>Groups the kinds of contenders that wait for each other when they have the same parent.</summary>
+/// <summary>A set of contender kinds that share one queue when their znodes have the same parent.</summary>
 internal enum ContenderFamily
 {
     Latch,
@@ -35,7 +35,7 @@ internal readonly record struct ContenderShape(ContenderFamily Family, LockMode 
         ("write-", ContenderFamily.UnprefixedReaderWriter, LockMode.Exclusive),
     ];
 
-    /// <param name="stat">Its stat, or the default value if it cannot be read.</param>
+    /// <param name="stat">The znode's stat, or the default value if it cannot be read.</param>
     /// <returns>Null if the znode is not a contender.</returns>
     public static ContenderShape? Of(ZnodePath path, in ZnodeStat stat)
     {

@@ -27,9 +27,7 @@ internal sealed class QueueRecognition
         }
     }
 
-    /// <summary>
-    /// Returns the path of a kazoo semaphore's entry lock, where its waiters queue. The znode stays after the first acquisition.
-    /// </summary>
+    /// <summary>Returns the path of the entry lock at which a kazoo semaphore's waiters queue. Kazoo never deletes that znode.</summary>
     public static ZnodePath KazooEntryLockOf(ZnodePath semaphore) => new(semaphore.Value + KazooEntryLockSuffix);
 
     public static bool IsRelevant(ZnodePath path, in ZnodeStat stat) => IsKazooEntryLock(path) || ContenderShape.Of(path, stat) is not null;
@@ -38,8 +36,8 @@ internal sealed class QueueRecognition
     {
         var recognition = new QueueRecognition(znodes);
 
-        // Process semaphores first and kazoo's locks last, because an earlier recipe absorbs groups that would otherwise be reported as
-        // separate locks.
+        // Process semaphores first and kazoo's locks last. A semaphore includes its entry lock, and a Curator lock includes the kazoo
+        // contenders on its path, so those groups must not be reported as separate locks.
         (ZnodePath Parent, ContenderFamily Family)[] keys = [.. recognition._groups.Keys.OrderBy(static key => key.Family switch
         {
             ContenderFamily.Lease or ContenderFamily.KazooLease => 0,
@@ -109,7 +107,7 @@ internal sealed class QueueRecognition
             ContenderFamily.Lease =>
                 Semaphore(parent.Parent, ContenderNaming.Curator, entries, Remove(parent.Parent / "locks", ContenderFamily.Mutex)),
 
-            // Without the entry lock, znodes with such names are the members of a double barrier or a group.
+            // If there is no entry lock, these znodes are not kazoo leases but the members of a double barrier or a group.
             ContenderFamily.KazooLease => _kazooEntryLocks.Contains(KazooEntryLockOf(parent))
                 ? Semaphore(parent, ContenderNaming.Kazoo, entries, Remove(KazooEntryLockOf(parent), ContenderFamily.Kazoo))
                 : null,

@@ -6,7 +6,7 @@ namespace Coordination.Recipes.Inspection;
 /// <summary>One walk through a subtree. It keeps only the znodes that may belong to a recipe.</summary>
 internal sealed class RecipeScan(ICoordinationClient client, RecipeScanOptions options)
 {
-    /// <summary>Pipelining hides the round trips, and the limit bounds the memory that responses use.</summary>
+    /// <summary>The maximum number of pipelined requests. It bounds the memory that their responses use.</summary>
     private const int MaxInFlight = 128;
 
     public List<Znode> Relevant { get; } = [];

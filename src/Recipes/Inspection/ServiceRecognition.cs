@@ -17,8 +17,8 @@ internal static class ServiceRecognition
     ];
 
     /// <summary>
-    /// A registration has Curator's <c>registrationTimeUTC</c> field. Other writers may omit it, so an entry also counts if it has an
-    /// address and a port, and is under the service that it names.
+    /// Parses a znode as a service registration if it has Curator's <c>registrationTimeUTC</c> field. Other libraries may omit that field,
+    /// so a znode also qualifies if it has an address and a port, and its parent matches its service name.
     /// </summary>
     public static InstanceDescription? TryRead(Znode znode)
     {

@@ -16,7 +16,7 @@ public interface IScheduledJob
     Task RunAsync(ScheduledJobContext context, CancellationToken cancellationToken);
 }
 
-/// <summary>Describes the attempt that a scheduled job is running.</summary>
+/// <summary>Describes the current attempt of a scheduled job.</summary>
 public sealed class ScheduledJobContext
 {
     /// <summary>Gets the name of the job.</summary>

@@ -1,8 +1,8 @@
 namespace Coordination.Recipes;
 
 /// <summary>
-/// Estimates the servers' time from the creation time of the job's last lock znode. The estimate only decides when to try the lock. The new
-/// lock znode's time decides whether an occurrence is due, so an early estimate is harmless.
+/// Estimates the servers' time from the ctime of the job's last lock znode. The estimate only determines when to try to acquire the lock.
+/// The ctime of the new lock znode determines whether an occurrence is due, so trying too early is harmless.
 /// </summary>
 /// <param name="local">The instance's clock, which may be wrong.</param>
 /// <param name="replacement">See <see cref="ScheduledJobOptions.TimeProvider"/>.</param>
@@ -19,15 +19,15 @@ internal sealed class JobClock(TimeProvider local, TimeProvider? replacement)
     /// <summary>Whether a test's clock is used instead of the servers' clock.</summary>
     public bool IsReplaced => replacement is not null;
 
-    /// <summary>The estimate, or null before the first sample.</summary>
+    /// <summary>The estimated server time, or null before the first sample.</summary>
     public DateTimeOffset? Now => replacement?.GetUtcNow() ?? (_sample is { } sample ? sample.Server + AgeOf(sample) : null);
 
     public bool NeedsSample => !IsReplaced && (_sample is not { } sample || AgeOf(sample) > SampleLifetime);
 
-    /// <summary>Reads the local clocks. Call it before the request, so that a delay makes the estimate early and not late.</summary>
+    /// <summary>Reads the local clocks. Call it before the request, so that latency makes the instance try early and not late.</summary>
     public void BeginSample() => _begun = new(local.GetUtcNow(), local.GetTimestamp());
 
-    /// <summary>Stores a sample, and returns the time that decides whether the job is due.</summary>
+    /// <summary>Stores a sample of the server time. Returns that time, or the test clock's time if there is one.</summary>
     public DateTimeOffset EndSample(DateTimeOffset server)
     {
         _sample = _begun! with { Server = server };
@@ -35,8 +35,8 @@ internal sealed class JobClock(TimeProvider local, TimeProvider? replacement)
     }
 
     /// <summary>
-    /// Returns the larger of the sample's ages on two clocks, because the wall clock can be set back and the monotonic clock stops while
-    /// the machine sleeps.
+    /// Returns the sample's age by the wall clock or the monotonic clock, whichever is greater. The wall clock can be set back, and the
+    /// monotonic clock stops while the machine sleeps.
     /// </summary>
     private TimeSpan AgeOf(Sample sample) =>
         new(Math.Max((local.GetUtcNow() - sample.Local).Ticks, local.GetElapsedTime(sample.Timestamp).Ticks));

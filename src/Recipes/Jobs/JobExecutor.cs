@@ -5,7 +5,7 @@ using Microsoft.Extensions.Hosting;
 
 namespace Coordination.Recipes;
 
-/// <summary>Runs the application's code for a recorded attempt, in a scope and a trace of its own, and records the outcome.</summary>
+/// <summary>Runs one attempt of the application's job in its own service scope and trace, and records the outcome.</summary>
 internal sealed class JobExecutor(
     RecipeContext context,
     JobStore store,
@@ -57,13 +57,13 @@ internal sealed class JobExecutor(
         }
         catch (Exception)
         {
-            // A failing listener must not affect the job.
+            // An exception from a diagnostic listener must not affect the job.
         }
     }
 
     private async Task<(ScheduledJobOutcome Outcome, Exception? Error)> InvokeAsync(ScheduledJobRun run, IFenced holder, CancellationToken stopping)
     {
-        // This source is not disposed, because the timer may fire while the run ends.
+        // Do not dispose this token source, because the timer may fire while the run ends.
         var overdue = new CancellationTokenSource();
         using ITimer grace = context.Time.CreateTimer(
             static source => _ = ((CancellationTokenSource)source!).CancelAsync(), overdue, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
@@ -90,12 +90,12 @@ internal sealed class JobExecutor(
             error = e;
         }
 
-        // A job that returns after cancellation may have left its loop early, so it is not known to be complete.
+        // A job that returns after cancellation may have stopped early, so it does not count as complete.
         if (work.IsCancellationRequested || holder.HandleLostToken.IsCancellationRequested)
             return (ScheduledJobOutcome.Interrupted, error is OperationCanceledException ? null : error);
 
-        // During shutdown, a failure is likely to come from a dependency that has already stopped. The job can observe
-        // ApplicationStopping before the linked token is canceled.
+        // A failure during shutdown is probably caused by a stopped dependency, so it counts as an interruption. Check ApplicationStopping
+        // too, because the job can observe it before the linked token is canceled.
         bool isStopping = stopping.IsCancellationRequested || lifetime?.ApplicationStopping.IsCancellationRequested == true;
         return (error is null ? ScheduledJobOutcome.Succeeded
             : isStopping ? ScheduledJobOutcome.Interrupted

@@ -2,7 +2,7 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace Coordination.Recipes;
 
-/// <summary>Reports the jobs that failed, are overdue or cannot run. It uses what the instance has already seen, and sends no request.</summary>
+/// <summary>Reports the jobs that failed, are overdue or cannot run. It uses only cached state and sends no request.</summary>
 internal sealed class JobHealthCheck(IReadOnlyList<JobRunner> runners) : IHealthCheck
 {
     /// <summary>Describes what is wrong with a job. It omits the exception's message, because health endpoints are often public.</summary>

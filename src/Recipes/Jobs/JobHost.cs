@@ -3,8 +3,8 @@ using Microsoft.Extensions.Hosting;
 namespace Coordination.Recipes;
 
 /// <summary>
-/// Runs all jobs of an application. They start after every hosted service, such as one that migrates a database, and stop together before
-/// the first one does.
+/// Runs all jobs of an application. The jobs start after all hosted services (such as a database migration) have started, and stop before
+/// any hosted service stops.
 /// </summary>
 internal sealed class JobHost(IEnumerable<JobRunner> runners, IHostApplicationLifetime lifetime) : IHostedLifecycleService, IDisposable
 {

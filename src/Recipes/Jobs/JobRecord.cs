@@ -4,8 +4,8 @@ using Coordination.Client;
 
 namespace Coordination.Recipes;
 
-/// <summary>The stored state of a job, as JSON. Every write replaces the version that it read.</summary>
-/// <param name="Version">The format. An instance never changes a record in another format.</param>
+/// <summary>The stored state of a job, as JSON. Every write is a compare-and-set on the znode's version.</summary>
+/// <param name="Version">The format version. An instance never changes a record in another format.</param>
 /// <param name="Schedule">The schedule in effect.</param>
 /// <param name="Runs">The latest attempts, newest first. Only the first can be running.</param>
 /// <param name="TimeZone">The time zone of the schedule.</param>
@@ -26,7 +26,7 @@ internal sealed record JobRecord(
     /// <summary>Whether a manual run is waiting.</summary>
     public bool Triggered { get; init; }
 
-    /// <summary>How many attempts of the latest run's occurrence were lost.</summary>
+    /// <summary>The number of lost attempts at the most recent occurrence.</summary>
     public int Losses { get; init; }
 
     /// <exception cref="InvalidDataException">The data is not a record in the current format.</exception>

@@ -14,8 +14,8 @@ internal sealed class JobRules(JobSchedule schedule, bool skipsMissedRuns, strin
     public string InstanceName { get; } = $"{PrefixOf(schedule.Text, schedule.ZoneId)}{Guid.NewGuid():N}";
 
     /// <summary>
-    /// Whether this instance may run the job. The stored schedule stays in effect while any running instance uses it, so that the two
-    /// versions of a rolling deployment never alternate.
+    /// Whether this instance may run the job. The stored schedule stays in effect while any running instance uses it, so that the old and
+    /// new schedules do not alternate during a rolling deployment.
     /// </summary>
     public bool MayRun(JobRecord? record, IEnumerable<string> instances) =>
         record is null || HasOwnSchedule(record)
@@ -24,7 +24,7 @@ internal sealed class JobRules(JobSchedule schedule, bool skipsMissedRuns, strin
     /// <summary>Returns the record of a job that has never run.</summary>
     public JobRecord Create(DateTimeOffset now) => new(JobRecord.CurrentVersion, schedule.Text, [], schedule.ZoneId, schedule.After(now));
 
-    /// <summary>Returns the next record, which is equal to the given one if there is nothing to do.</summary>
+    /// <summary>Returns the updated job record, or an equal record if there is nothing to do.</summary>
     /// <param name="now">The time on the servers' clock.</param>
     /// <param name="fencingToken">The token of the lock. If the result has a running attempt with this token, the caller runs it.</param>
     public JobRecord Advance(JobRecord record, DateTimeOffset now, long fencingToken)
@@ -33,7 +33,7 @@ internal sealed class JobRules(JobSchedule schedule, bool skipsMissedRuns, strin
         if (record.RunOf(fencingToken) is not null)
             return record;
 
-        // The caller holds the lock, so the instance that started this attempt has lost it.
+        // The caller now holds the lock, so the instance that started this attempt must have lost the lock.
         if (record.Runs is [{ Outcome: ScheduledJobOutcome.Running } lost, ..])
         {
             ScheduledJobOutcome outcome = record.Losses + 1 < MaxLosses ? ScheduledJobOutcome.Lost : ScheduledJobOutcome.Abandoned;

@@ -6,7 +6,7 @@ namespace Coordination.Recipes;
 
 /// <summary>
 /// Runs one job on one instance. The instance holds the job's lock only while it changes the record or runs an attempt, and never queues
-/// for it, so an idle instance that hangs delays nothing.
+/// for it. An idle instance that hangs therefore cannot delay the job.
 /// </summary>
 internal sealed class JobRunner
 {
@@ -123,7 +123,7 @@ internal sealed class JobRunner
             await _executor.RunAsync(run, handle, stopping);
     }
 
-    /// <summary>Whether to try the lock now. If not, <paramref name="due"/> is when to check again even if nothing changes.</summary>
+    /// <summary>Whether to try to acquire the job's lock now. If not, <paramref name="due"/> is the time of the next check.</summary>
     private bool HasWork(JobView? view, out DateTimeOffset? due)
     {
         due = null;
@@ -224,9 +224,7 @@ internal sealed class JobRunner
             _context.Logger.JobAhead(Name, last, _store.StatePath.Value);
     }
 
-    /// <summary>
-    /// Logs an error. A transient error is logged as an interrupted wait, and any other is logged only once while it persists.
-    /// </summary>
+    /// <summary>Logs an error: a transient one as an interrupted wait, and any other only once for as long as it persists.</summary>
     private void Report(Exception error)
     {
         if (RetryRules.IsTransient(error))

@@ -17,7 +17,7 @@ internal sealed class JobStore(RecipeContext context, ZnodePath path)
 
     public ZnodePath InstancesPath { get; } = path / "instances";
 
-    /// <summary>Throws unless the name is a valid znode name that is distinguishable from others in a list.</summary>
+    /// <summary>Throws unless the job name is a valid znode name without leading or trailing white space.</summary>
     public static void CheckName(string name)
     {
         ArgumentException.ThrowIfNullOrWhiteSpace(name);
@@ -40,9 +40,11 @@ internal sealed class JobStore(RecipeContext context, ZnodePath path)
         }
     }
 
-    /// <summary>Changes the record with a guarded write. It retries through conflicts and outages for as long as the lock is held.</summary>
+    /// <summary>Updates the job record in a guarded transaction. Retries after conflicts and outages while the lock is held.</summary>
     /// <param name="holder">The job's lock.</param>
-    /// <param name="change">Returns the new record. After a lost reply, it can receive its own result and must return it unchanged.</param>
+    /// <param name="change">
+    /// Returns the new record. It must be idempotent, because it can receive its own result after a lost reply.
+    /// </param>
     /// <returns>The stored record.</returns>
     /// <exception cref="SessionLostException">The lock was lost.</exception>
     public async Task<JobRecord?> UpdateAsync(IFenced holder, Func<JobRecord?, JobRecord?> change)

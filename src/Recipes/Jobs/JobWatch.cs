@@ -4,7 +4,7 @@ using Coordination.Client;
 
 namespace Coordination.Recipes;
 
-/// <summary>An instance's cached view of a job. It can be stale, so it only decides whether to try the lock.</summary>
+/// <summary>An instance's cached view of a job. It can be stale, so it is used only to decide whether to try to acquire the lock.</summary>
 internal sealed record JobView(Znode? State, bool IsLocked, IReadOnlyList<string> Instances)
 {
     public JobRecord? ReadRecord() => State is null ? null : JobRecord.Parse(State);
@@ -47,7 +47,7 @@ internal sealed class JobWatch(RecipeContext context, JobStore store, JobClock c
         using ITimer timer = clock.Timers.CreateTimer(
             _ => _signals.Writer.TryWrite(true), state: null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
 
-        // If the clock jumps between reading it and setting the timer, as a test's clock does, the timer would be late by the jump.
+        // Set the timer again if the clock jumps meanwhile, as a test's clock can. The timer would otherwise fire late.
         DateTimeOffset? now;
         do
         {

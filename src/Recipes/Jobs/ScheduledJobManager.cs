@@ -115,7 +115,7 @@ public sealed class ScheduledJobManager(ICoordinationClient client, string baseP
 
     private static ScheduledJobStatus Describe(JobStore store, JobRecord record, ZnodeStat? instances)
     {
-        // If no instance is running, an attempt that is still recorded as running was lost. No instance is left to record that.
+        // If no instance is alive, an attempt that is recorded as running was lost, but no instance is left to update the record.
         int count = instances?.NumChildren ?? 0;
         if (count == 0 && record.Runs is [{ Outcome: ScheduledJobOutcome.Running } run, ..])
             record = record.WithEndedRun(run with { Outcome = ScheduledJobOutcome.Lost });

@@ -52,7 +52,7 @@ public sealed record ScheduledJobRun(
     /// <summary>Gets how long the attempt took, or <see langword="null"/> if it is running or was lost.</summary>
     public TimeSpan? Duration { get; init; }
 
-    /// <summary>Gets the type and the start of the message of the exception, if the attempt failed.</summary>
+    /// <summary>Gets the exception's type and truncated message, if the attempt failed.</summary>
     public string? Error { get; init; }
 }
 
@@ -74,6 +74,6 @@ public enum ScheduledJobOutcome
     /// <summary>The instance crashed or lost its lock before it recorded an outcome. The occurrence is repeated.</summary>
     Lost,
 
-    /// <summary>The attempt was the third of its occurrence to be lost. The occurrence is not repeated.</summary>
+    /// <summary>This is the third lost attempt at the same occurrence. The occurrence is not repeated.</summary>
     Abandoned,
 }

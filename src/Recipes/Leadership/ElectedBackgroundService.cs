@@ -80,8 +80,8 @@ public abstract class ElectedBackgroundService : IHostedLifecycleService, IAsync
         _latch?.Cleanups.BeginShutdown();
         await _stop.CancelAsync();
 
-        // Wait for the work first, because the next leader starts as soon as this one resigns. If the host's wait timed out, the service
-        // has already resigned.
+        // Wait for ExecuteAsync first, because the next leader starts as soon as this one resigns. If the host's shutdown timeout has
+        // elapsed, the service has already resigned.
         if (!_isLate)
         {
             await _loop.WaitAsync(_options.GracePeriod + FinalStopTimeout, _time).ConfigureAwait(RetryRules.NoThrow);
@@ -102,7 +102,6 @@ public abstract class ElectedBackgroundService : IHostedLifecycleService, IAsync
         GC.SuppressFinalize(this);
     }
 
-    /// <summary>Supplies the latch and the other dependencies that the service needs to take part in the election.</summary>
     internal void Attach(LeaderLatch latch, ILogger logger, TimeProvider time, ElectedServiceOptions options)
     {
         _latch = latch;
@@ -134,7 +133,7 @@ public abstract class ElectedBackgroundService : IHostedLifecycleService, IAsync
         }
     }
 
-    /// <summary>Only the election is background work. The application's own calls during a term are traced as usual.</summary>
+    /// <summary>Waits for the next term with root spans suppressed. The application's own calls during a term are still traced.</summary>
     private static async Task<LatchTerm?> NextTermAsync(IAsyncEnumerator<LeaderTerm> terms)
     {
         using IDisposable quiet = CoordinationDiagnostics.SuppressRootSpans();
@@ -165,7 +164,7 @@ public abstract class ElectedBackgroundService : IHostedLifecycleService, IAsync
 
     private async Task RunTermAsync(LatchTerm term)
     {
-        // This source is not disposed, because the timer may fire while the term ends.
+        // Do not dispose this token source, because the timer may fire while the term ends.
         var elapsed = new CancellationTokenSource();
         using ITimer grace = _time.CreateTimer(_ => elapsed.Cancel(), state: null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         using CancellationTokenSource ends = term.CreateLinkedTokenSource(elapsed.Token);

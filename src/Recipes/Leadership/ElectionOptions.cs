@@ -28,8 +28,6 @@ public abstract class ElectionOptions
     /// </summary>
     public TimeSpan? MaximumTerm { get; set; }
 
-    /// <summary>Validates the options.</summary>
-    /// <returns>The error message, or null if the options are valid.</returns>
     internal virtual string? Violation()
     {
         if (MaximumTerm <= TimeSpan.Zero || MaximumTerm > LongestTime)

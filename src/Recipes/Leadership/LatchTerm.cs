@@ -28,7 +28,7 @@ internal sealed class LatchTerm : LeaderTerm
 
     public override TimeSpan SafeFor => _hold.SafeFor;
 
-    /// <summary>The first read of this property starts watching the znode for requests from other clients.</summary>
+    /// <summary>A watch for other clients' resignation requests starts when this property is first read.</summary>
     public override CancellationToken EndRequestedToken
     {
         get

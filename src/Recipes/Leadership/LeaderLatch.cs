@@ -73,7 +73,7 @@ internal sealed class LeaderLatch : ILeaderLatch
     {
         while (true)
         {
-            // Each step of the enumeration starts in the consumer's context.
+            // Leave the context in every iteration, because each MoveNextAsync call resumes in the consumer's synchronization context.
             await CallerContext.Leave();
             if (await NextTermAsync(cancellationToken) is not { } term)
                 yield break;

@@ -10,7 +10,7 @@ public interface IJobLeaseProvider
 {
     /// <summary>Creates a lease for a job that must run in only one process at a time.</summary>
     /// <param name="name">The name of the job, relative to the base path. Use <c>/</c> to separate path segments.</param>
-    /// <param name="options">The identity and hold policy, or <see langword="null"/> to use the defaults.</param>
+    /// <param name="options">The lock's owner identity and hold policy, or <see langword="null"/> to use the defaults.</param>
     /// <returns>The job lease.</returns>
     IJobLease CreateJobLease(string name, LockOptions? options = null);
 }

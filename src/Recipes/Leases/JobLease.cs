@@ -6,7 +6,8 @@ namespace Coordination.Recipes;
 
 /// <summary>
 /// Layout: the persistent <c>&lt;path&gt;</c> is written at the end of each completed run, and <c>&lt;path&gt;/running</c> is an ordinary
-/// lock. The time since the last run is the lock znode's ctime minus the path's mtime, so only the leader's clock is used.
+/// lock. The time since the last run is the ctime of the lock znode minus the mtime of <c>&lt;path&gt;</c>, so only the ensemble's clock is
+/// used.
 /// </summary>
 internal sealed class JobLease(RecipeContext context, ZnodePath path, LockOptions options) : IJobLease
 {
@@ -29,11 +30,11 @@ internal sealed class JobLease(RecipeContext context, ZnodePath path, LockOption
             bool begins = false;
             try
             {
-                // These reads follow the acquisition, so the server has already applied the end of the previous run.
+                // These reads are sent after the lock was acquired, so they show the completion of the previous run.
                 ZnodeStat? own = await context.Client.ExistsAsync(hold.HolderPath!.Value, cancellationToken);
                 ZnodeStat? last = await context.Client.ExistsAsync(path, cancellationToken);
 
-                // The lock was lost with its session. Another process is not necessarily running the job, so try again.
+                // The session ended, and the lock with it. That does not mean that another process is running the job, so try again.
                 if (own is not { } now || last is not { } run)
                     continue;
 
@@ -48,9 +49,7 @@ internal sealed class JobLease(RecipeContext context, ZnodePath path, LockOption
         }
     }
 
-    /// <summary>
-    /// Creates the path as a persistent znode. A container would be deleted when empty, and lose the time of the last run.
-    /// </summary>
+    /// <summary>Creates the job's persistent znode. A container would be deleted when empty, losing the time of the last run.</summary>
     private async Task EnsureAsync(CancellationToken cancellationToken)
     {
         while (await context.Client.ExistsAsync(path, cancellationToken) is null)

@@ -19,7 +19,6 @@ internal sealed class DistributedLock : IDistributedLock
 
     public string Name { get; }
 
-    /// <summary>The request through which a composite lock acquires this lock.</summary>
     public HoldRequest Request => _request;
 
     public async ValueTask<IDistributedLockHandle?> TryAcquireAsync(

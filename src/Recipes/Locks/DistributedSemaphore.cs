@@ -9,13 +9,13 @@ namespace Coordination.Recipes;
 /// <c>&lt;path&gt;/leases/_c_&lt;uuid&gt;-lease-&lt;seq&gt;</c>.
 /// </summary>
 /// <remarks>
-/// Curator grants a lease if the total is within the limit. Here, its position must be within the limit. The rules are safe together,
-/// because both reject the last of too many holders. An attempt with a zero timeout can therefore skip the entry lock, and cannot fail just
-/// because that lock is held. <para>A caller that needs several leases holds the entry lock until it has them all. Only one waiter at a
-/// time has a partial set, so waiters cannot deadlock. Curator releases the entry lock after each lease, so two of its callers can.</para>
-/// <para>If enough leases are free for a waiter and all those ahead of it, the waiter makes such an attempt and keeps its position in case
-/// the attempt fails. Only the entry lock's holder may wait with a lease: Curator counts waiting leases, so it and a later waiting lease
-/// would wait for each other.</para>
+/// Curator grants a lease if the total number of lease znodes is within the limit. This class grants a lease if its position in the queue
+/// is within the limit. The rules are compatible, because both reject the newest lease when there are too many. An attempt with a zero
+/// timeout can therefore skip the entry lock, and cannot fail just because that lock is held. <para>A caller that needs several leases
+/// holds the entry lock until it has them all. Only one waiter at a time has a partial set, so waiters cannot deadlock. Curator releases
+/// the entry lock after each lease, so two Curator callers can deadlock.</para> <para>If enough leases are free for a waiter and all those
+/// ahead of it, the waiter makes a zero-timeout attempt and keeps its queue position in case that fails. Only the entry lock's holder may
+/// wait with a lease: Curator counts waiting leases, so a Curator waiter and a later waiting lease would wait for each other.</para>
 /// </remarks>
 internal sealed class DistributedSemaphore : IDistributedSemaphore
 {
@@ -137,11 +137,11 @@ internal sealed class DistributedSemaphore : IDistributedSemaphore
             if (leases is not null)
                 return leases;
 
-            // The timeout has elapsed, but the entry lock's holder may have crashed while leases are free.
+            // The timeout has elapsed, but try once without the entry lock, because its holder may have crashed while leases are free.
             if (entryLock is null)
                 return await GatherAsync(acquisition, count, limit, position: null, cancellationToken);
 
-            // Stop waiting for leases if the entry lock is lost. Two callers that both waited could deadlock.
+            // Stop waiting for leases if the entry lock is lost, because two callers that each hold some leases could deadlock.
             using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, entryLock.HandleLostToken);
             try
             {
@@ -188,8 +188,7 @@ internal sealed class DistributedSemaphore : IDistributedSemaphore
         {
             try
             {
-                // An attempt that has started is completed even if the wait ends, because the caller would otherwise create the same leases
-                // again.
+                // Let a started attempt finish even if the wait ends. Otherwise, the caller would create the same leases a second time.
                 while (leases is null && await LeaseAdmission.WaitAsync(_context.Client, _path, MaxCount, waiter.Path.Name, waitEnded))
                 {
                     leases = await WaitLimit.RunAsync(
@@ -239,7 +238,7 @@ internal sealed class DistributedSemaphore : IDistributedSemaphore
         }
     }
 
-    /// <summary>Reports the position at the entry lock plus one, because the caller then still waits for a lease.</summary>
+    /// <summary>Reports the queue position at the entry lock plus one, because the caller must then also wait for a lease.</summary>
     private sealed class EntryLockPosition(IProgress<int> position) : IProgress<int>
     {
         public void Report(int value)

@@ -15,7 +15,7 @@ internal abstract class HoldHandle(Hold hold, Type type) : IAsyncDisposable, IDi
 
     public TimeSpan SafeFor => Checked.SafeFor;
 
-    /// <summary>Whether ownership is lost or past its deadline. After a pause of the process, the lost token is canceled slightly later.</summary>
+    /// <summary>Whether ownership is lost or past its deadline. After a process pause, the lost token can lag behind this.</summary>
     public bool IsLost => hold.SafeFor <= TimeSpan.Zero;
 
     /// <inheritdoc cref="Hold.WasFoundDeleted"/>

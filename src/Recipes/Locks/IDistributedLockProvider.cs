@@ -6,8 +6,8 @@ namespace Coordination.Recipes;
 /// <remarks>
 /// Locks are created under the provider's base path, and <c>/</c> in a name separates path segments. A segment that is not a valid znode
 /// name, such as <c>..</c> or text with control characters, is percent-encoded, so untrusted input cannot escape the base path. The methods
-/// that end in <c>At</c> ignore the base path and take an exact path, such as one shared with Java clients. Each kind of lock has its own
-/// znode layout: a lock and a reader-writer lock with the same name do not exclude each other.
+/// that end in <c>At</c> ignore the base path and take a full znode path, such as one shared with Java clients. Each kind of lock has its
+/// own znode layout: a lock and a reader-writer lock with the same name do not exclude each other.
 /// </remarks>
 public interface IDistributedLockProvider
 {
@@ -16,7 +16,7 @@ public interface IDistributedLockProvider
     /// <returns>The lock.</returns>
     IDistributedLock CreateLock(string name);
 
-    /// <summary>Creates a lock at an exact path.</summary>
+    /// <summary>Creates a lock at a specified znode path, ignoring the base path.</summary>
     /// <param name="path">The path of the lock.</param>
     /// <returns>The lock.</returns>
     IDistributedLock CreateLockAt(ZnodePath path);
@@ -26,7 +26,7 @@ public interface IDistributedLockProvider
     /// <returns>The lock.</returns>
     IDistributedReaderWriterLock CreateReaderWriterLock(string name);
 
-    /// <summary>Creates a reader-writer lock at an exact path.</summary>
+    /// <summary>Creates a reader-writer lock at a specified znode path, ignoring the base path.</summary>
     /// <param name="path">The path of the lock.</param>
     /// <returns>The lock.</returns>
     IDistributedReaderWriterLock CreateReaderWriterLockAt(ZnodePath path);
@@ -39,7 +39,7 @@ public interface IDistributedLockProvider
     /// <returns>The semaphore.</returns>
     IDistributedSemaphore CreateSemaphore(string name, int maxCount);
 
-    /// <summary>Creates a semaphore at an exact path.</summary>
+    /// <summary>Creates a semaphore at a specified znode path, ignoring the base path.</summary>
     /// <param name="path">The path of the semaphore.</param>
     /// <param name="maxCount">
     /// The maximum number of concurrent leases. The server does not store this value, so all processes must use the same one.
@@ -52,7 +52,7 @@ public interface IDistributedLockProvider
     /// <returns>The lock.</returns>
     IDistributedCompositeLock CreateCompositeLock(params IReadOnlyList<string> names);
 
-    /// <summary>Creates a composite lock from exact paths. It acquires either all of the specified locks or none of them.</summary>
+    /// <summary>Creates a composite lock from znode paths. It acquires either all of the specified locks or none of them.</summary>
     /// <param name="paths">The lock paths, in any order. Each refers to the same lock as in <see cref="CreateLockAt"/>.</param>
     /// <returns>The lock.</returns>
     IDistributedCompositeLock CreateCompositeLockAt(params IReadOnlyList<ZnodePath> paths);

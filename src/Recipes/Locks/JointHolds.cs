@@ -20,7 +20,7 @@ internal abstract class JointHolds : IAsyncDisposable, IDisposable
         _following = [.. holds.Select(hold => hold.Loss.Link(_lost))];
     }
 
-    /// <summary>Stays usable after the handle is disposed, because its source is never disposed.</summary>
+    /// <summary>The lost token. Its source is never disposed, so it stays usable after the handle is disposed.</summary>
     public CancellationToken HandleLostToken { get; }
 
     public TimeSpan SafeFor => Kept.Min(static hold => (TimeSpan?)hold.SafeFor) ?? TimeSpan.Zero;
@@ -35,7 +35,7 @@ internal abstract class JointHolds : IAsyncDisposable, IDisposable
         if (holds.Length == 0 || !Array.TrueForAll(holds, static hold => hold.IsHeld))
             return false;
 
-        // A check operation cannot identify a znode whose name can be reused, so confirm each lock separately.
+        // A transaction's check cannot identify a znode whose name can be reused, so confirm each lock separately.
         if (Array.Exists(holds, static hold => hold.HolderPath is null))
             return await AllExistAsync(holds, cancellationToken);
 

@@ -8,16 +8,16 @@ using Coordination.Protocol;
 namespace Coordination.Recipes;
 
 /// <summary>
-/// Notifies a client's waiters at a semaphore's entry lock when enough leases are free for them and for every waiter ahead of them. The
-/// waiters share its reads and its one watch.
+/// Notifies a client's waiters at a semaphore's entry lock when enough leases are free for them and for every waiter ahead of them. All of
+/// these waiters share one watch and the same reads.
 /// </summary>
 /// <remarks>
-/// This class only decides when a waiter tries early. The position of a lease decides whether it is held, and the entry lock guarantees
-/// progress, so a stale or failed read here costs only time.
+/// This class only decides when a waiter tries to acquire without the entry lock. The position of a lease decides whether it is held, and
+/// the entry lock guarantees progress, so a stale or failed read here costs only time.
 /// </remarks>
 internal sealed class LeaseAdmission
 {
-    // A read of one znode costs about as much as this many names in a listing.
+    // Reading one znode costs about as much as listing this many children.
     private const int NamesPerRead = 8;
     private const string CountSuffix = "x-";
 
@@ -29,21 +29,21 @@ internal sealed class LeaseAdmission
     private readonly int _maxCount;
     private readonly Channel<bool> _signal = SignalChannel.Create();
 
-    // Guards the waiters. It is the client's entry in OfClients.
+    // The lock that guards the waiters. The object is this client's entry in OfClients.
     private readonly object _gate;
     private readonly Dictionary<string, TaskCompletionSource> _waiters = new(StringComparer.Ordinal);
 
-    // The last listing of the entry lock, without the znodes since found absent. New znodes can only join behind the waiters.
+    // The entry lock's children as last listed, minus those found deleted since. New znodes always queue after the known waiters.
     private LinkedList<string> _queue = new();
     private volatile bool _isBlocked;
 
     private LeaseAdmission(ICoordinationClient client, ZnodePath path, int maxCount, object gate) =>
         (_client, _entryLock, _leases, _maxCount, _gate) = (client, path / "locks", path / "leases", maxCount, gate);
 
-    /// <summary>Returns the text before <c>lock-</c> that tells other waiters how many leases a waiter needs.</summary>
+    /// <summary>Returns the znode name prefix (before <c>lock-</c>) that encodes how many leases a waiter needs.</summary>
     public static string NamePrefix(int count) => count == 1 ? "" : count.ToString(CultureInfo.InvariantCulture) + CountSuffix;
 
-    /// <summary>Waits until the waiter whose znode at the entry lock has the given name may try to acquire its leases.</summary>
+    /// <summary>Waits until the waiter with the given znode name may try to acquire its leases without the entry lock.</summary>
     /// <returns>False if the wait was canceled.</returns>
     public static async Task<bool> WaitAsync(
         ICoordinationClient client, ZnodePath path, int maxCount, string name, CancellationToken cancellationToken)
@@ -72,13 +72,13 @@ internal sealed class LeaseAdmission
                 admission._signal.Writer.Complete();
         }
 
-        // An admitted waiter is about to create a lease, which the watch reports.
+        // Signal only after a cancellation. An admitted waiter is about to create a lease, which triggers the watch anyway.
         if (cancellationToken.IsCancellationRequested)
             admission.Signal();
         return !cancellationToken.IsCancellationRequested;
     }
 
-    /// <summary>The znodes of Curator and of earlier releases have no prefix, and each needs one lease.</summary>
+    /// <summary>Parses how many leases a waiter needs. A name without a count, as from Curator or an earlier release, means one.</summary>
     private static int CountOf(string name)
     {
         ReadOnlySpan<char> head = name.AsSpan(0, Math.Max(0, name.LastIndexOf(CountSuffix + "lock-", StringComparison.Ordinal)));
@@ -108,7 +108,7 @@ internal sealed class LeaseAdmission
             {
                 await AdmitAsync();
 
-                // Only clients near the front watch the leases, so that a release does not wake every client.
+                // Only clients near the front of the queue watch the leases, so that releasing a lease does not wake every client.
                 if (FirstWaiter() is not { } first)
                     continue;
                 ZnodePath next = first < _maxCount ? _leases : _entryLock / _queue.ElementAt(first - _maxCount);
@@ -122,14 +122,14 @@ internal sealed class LeaseAdmission
         }
     }
 
-    /// <summary>A single free lease does not matter here, because it belongs to the holder of the entry lock.</summary>
+    /// <summary>Watches a waiter's znode or the leases. One free lease is ignored, because the entry lock's holder will take it.</summary>
     private IDisposable Watch(ZnodePath path) => path == _leases
         ? _client.ObserveChildren(path).Subscribe(view => Observed(view.Current?.Names.Count >= _maxCount - 1), _ => _isBlocked = false)
         : _client.Observe(path).Subscribe(view => Observed(view.Current is not null), _ => _isBlocked = false);
 
     private async Task AdmitAsync()
     {
-        // The queue is read first. A waiter that acquires its lease between the two reads is then counted twice, and never missed.
+        // Read the queue before the leases, so that a waiter that acquires a lease in between is counted twice instead of missed.
         Task refreshing = RefreshQueueAsync();
         Task<IReadOnlyList<string>> leases = _client.NamesAsync(_leases, CancellationToken.None).AsTask();
         await Task.WhenAll(refreshing, leases);
@@ -141,7 +141,7 @@ internal sealed class LeaseAdmission
         }
     }
 
-    /// <summary>Lists a short queue. In a long one, reads only the znodes at the front, so that the total work stays linear.</summary>
+    /// <summary>Lists a short queue again. For a long queue, it reads only the first znodes, to keep the total cost linear.</summary>
     private async Task RefreshQueueAsync()
     {
         if (FirstWaiter() is not { } first || (first + (long)_maxCount) * NamesPerRead > _queue.Count)

@@ -13,7 +13,8 @@ internal sealed class LockDowngrade(RecipeContext context, ContenderQueue reader
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(100);
 
     /// <summary>
-    /// Acquires the read lock. The write lock stays held until the caller releases it. Cancellation leaves no reader behind.
+    /// Acquires the read lock. The write lock stays held until the caller releases it. If the call is canceled, the reader's znode is
+    /// deleted.
     /// </summary>
     /// <exception cref="SessionLostException">The write lock was lost.</exception>
     /// <exception cref="NotSupportedException">The lock uses <see cref="ContenderNaming.Medallion"/> naming.</exception>
@@ -74,8 +75,8 @@ internal sealed class LockDowngrade(RecipeContext context, ContenderQueue reader
     }
 
     /// <summary>
-    /// Creates the reader's znode with the current data of the writer's znode. That data may be a release request that the holder has not
-    /// read yet, which would otherwise be deleted with the writer.
+    /// Creates the reader's znode with the current data of the writer's znode, so that a release request that the holder has not read yet
+    /// is not lost.
     /// </summary>
     private async Task<TransactionOutcome> CreateAsync(Contender reader, Hold write, CancellationToken cancellationToken)
     {

@@ -4,7 +4,6 @@ using Coordination.Protocol;
 
 namespace Coordination.Recipes;
 
-/// <summary>Maps the name of a lock to a path under a base path.</summary>
 internal static class LockName
 {
     /// <summary>
@@ -19,7 +18,7 @@ internal static class LockName
         return path;
     }
 
-    /// <summary>Whether a name has a leading, trailing or doubled slash, which makes it differ from the name without it.</summary>
+    /// <summary>Whether a lock name has a leading, trailing or doubled slash, which changes the path that the name maps to.</summary>
     public static bool HasExtraSlash(string name) =>
         name.StartsWith('/') || name.EndsWith('/') || name.Contains("//", StringComparison.Ordinal);
 

@@ -24,20 +24,17 @@ public sealed class LockOptions
     /// </summary>
     public ContenderNaming Naming { get; set; }
 
-    /// <summary>
-    /// Whether the lock is part of another recipe. Such a lock has few parents, so the client lets the server delete them when empty.
-    /// </summary>
+    /// <summary>Whether the lock belongs to another recipe. Such a lock has few parent znodes, so the server cleans them up.</summary>
     private bool IsPart { get; init; }
 
     /// <summary>
     /// Returns the options for a lock inside another recipe. It always uses Curator's naming, because no other clients lock its path and
-    /// not every naming can guard a transaction.
+    /// the Medallion naming does not support guarded transactions.
     /// </summary>
     internal LockOptions AsPart() => new() { Identity = Identity, Policy = Policy, IsPart = true };
 
     /// <summary>Returns the path under which the client deletes the empty parents that it created for a lock.</summary>
-    /// <param name="path">The path of the lock.</param>
-    /// <returns>The base path if the lock is in it. For other locks, the first level of the path serves as the base.</returns>
+    /// <returns>The base path if the lock is under it. Otherwise, the first segment of the lock's path.</returns>
     internal ZnodePath? TemporaryParentsOf(ZnodePath path)
     {
         if (IsPart)
@@ -49,7 +46,7 @@ public sealed class LockOptions
             if (path.IsAtOrBelow(basePath))
                 return basePath;
 
-            // This lock's znode is an ancestor of the base path, so it must stay too.
+            // This lock's znode is an ancestor of the base path, so it must not be deleted either.
             if (basePath.IsAtOrBelow(path))
                 return path;
         }
@@ -58,6 +55,5 @@ public sealed class LockOptions
         return slash < 0 ? ZnodePath.Root : new ZnodePath(path.Value[..slash]);
     }
 
-    /// <summary>Returns the identity that a contender stores in its znode.</summary>
     internal ContenderIdentity ToIdentity(RecipeContext context) => new(Identity ?? context.LockIdentity);
 }

@@ -96,7 +96,7 @@ public static class LockRunExtensions
         bool isLost;
         await using (handle)
         {
-            // A mocked handle returns null from CreateLinkedTokenSource, because mocking libraries override default interface methods.
+            // On a mocked handle, CreateLinkedTokenSource returns null, because mocking libraries override default interface methods.
             using CancellationTokenSource linked = handle.CreateLinkedTokenSource(cancellationToken)
                 ?? CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, handle.HandleLostToken);
             try
@@ -109,7 +109,7 @@ public static class LockRunExtensions
                 failure = e;
             }
 
-            // Check before the release. A session that ends during the release has still protected all of the work.
+            // Check for a loss before the release, because a loss during the release no longer affects the work.
             isLost = handle.HandleLostToken.IsCancellationRequested || handle is HoldHandle { IsLost: true };
             path = handle.HolderPath;
         }
@@ -123,7 +123,7 @@ public static class LockRunExtensions
                 failure);
         }
 
-        // Callers compare the exception's token with their own.
+        // Throw with the caller's token, because callers compare it with the exception's CancellationToken.
         if (failure is OperationCanceledException && cancellationToken.IsCancellationRequested)
             throw new OperationCanceledException(failure.Message, failure, cancellationToken);
         if (failure is not null)

@@ -2,10 +2,8 @@ using Coordination.Protocol;
 
 namespace Coordination.Recipes;
 
-/// <summary>Validates the timeouts of lock operations, and builds their timeout errors.</summary>
 internal static class LockTimeout
 {
-    /// <summary>Throws unless the timeout is zero, positive or infinite.</summary>
     public static void Check(TimeSpan timeout)
     {
         if (timeout < TimeSpan.Zero && timeout != Timeout.InfiniteTimeSpan)
@@ -33,13 +31,10 @@ internal static class LockTimeout
         return wait;
     }
 
-    /// <summary>Creates the exception for a wait that timed out.</summary>
     public static TimeoutException Passed(string what, TimeSpan timeout) => new(
         $"{TimeoutText.After(timeout)} waiting for {what}. Another caller holds it. "
         + "Increase the timeout, or call InspectAsync to list the holders.");
 
-    /// <summary>Identifies a lock in a message.</summary>
-    /// <param name="name">The lock's name, which equals the path if the lock was created from a path.</param>
-    /// <returns>The path, preceded by the name if that differs.</returns>
+    /// <summary>Formats a lock for an error message: its path, preceded by its name if the two differ.</summary>
     public static string Describe(string name, ZnodePath path) => name == path.Value ? name : $"'{name}' at {path}";
 }

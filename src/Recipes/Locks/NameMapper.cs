@@ -4,8 +4,8 @@ using Microsoft.Extensions.Logging;
 namespace Coordination.Recipes;
 
 /// <summary>
-/// Maps names to paths, and warns once about a name with an empty segment. The extra slash must stay significant: otherwise this version
-/// and a released one would lock different paths for the same name.
+/// Maps lock names to paths, and warns once about a name with an extra slash. The slash must not be ignored, because earlier versions of
+/// this library would then lock a different path for the same name.
 /// </summary>
 internal sealed class NameMapper(ILogger logger)
 {

@@ -21,7 +21,7 @@ public interface IPartitioner
     /// or throws before its token is canceled, it is restarted after 1 second.
     /// </param>
     /// <param name="cancellationToken">
-    /// A token that stops the partitioner. All work is canceled and awaited, and the znodes of this process are deleted.
+    /// A token that stops the partitioner. All running delegates are canceled and awaited, and the znodes of this process are deleted.
     /// </param>
     /// <returns>A task that completes when the token is canceled and all work has ended.</returns>
     /// <exception cref="ObjectDisposedException">The client has been disposed.</exception>

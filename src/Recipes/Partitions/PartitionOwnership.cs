@@ -26,7 +26,7 @@ internal sealed class PartitionOwnership(ZnodePath members, string self, string[
         return true;
     }
 
-    // Do not reassign partitions from a suspended view, which may be stale. The locks protect the current assignment.
+    // Keep the current assignment while the connection is suspended, because the view may be stale. The partition locks keep that safe.
     protected override ImmutableHashSet<string>? Build(Freshness freshness) =>
         freshness == Freshness.Suspended ? null : _ids.Contains(self) ? _won.ToImmutable() : [];
 

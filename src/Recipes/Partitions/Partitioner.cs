@@ -53,7 +53,7 @@ internal sealed class Partitioner : IPartitioner
             foreach (Share share in shares.Values)
                 ending.Add(share.DisposeAsync().AsTask());
 
-            // Leave the group before the work ends, so that the new owners are already waiting when the locks are released.
+            // Leave the group before the delegates return, so that the new owners are already waiting when the locks are released.
             await member.DisposeAsync();
             await Task.WhenAll(ending);
         }
@@ -125,7 +125,7 @@ internal sealed class Partitioner : IPartitioner
         }
     }
 
-    /// <summary>The running work for a partition that is assigned to this process.</summary>
+    /// <summary>The application's running delegate for one partition that is assigned to this process.</summary>
     private sealed class Share : IAsyncDisposable
     {
         private readonly CancellationTokenSource _end = new();
@@ -133,7 +133,6 @@ internal sealed class Partitioner : IPartitioner
 
         public Share(Func<CancellationToken, Task> work) => _work = Task.Run(() => work(_end.Token));
 
-        /// <summary>Cancels the work and waits for it to end.</summary>
         public async ValueTask DisposeAsync()
         {
             await _end.CancelAsync();

@@ -3,14 +3,14 @@ using Coordination.Protocol;
 
 namespace Coordination.Recipes;
 
-/// <summary>Provides extension methods that create partitioners at exact paths from a client.</summary>
+/// <summary>Provides extension methods that create a partitioner at a specified znode path.</summary>
 public static class PartitionerExtensions
 {
     /// <summary>Creates a partitioner, which distributes partitions among processes.</summary>
     /// <param name="client">The client to use. The caller remains responsible for disposing it.</param>
     /// <param name="path">The path of the partitioner. All processes that use this path share the partitions.</param>
     /// <param name="partitions">The names of all partitions. Every process must use the same set.</param>
-    /// <param name="options">The identity and hold policy, or <see langword="null"/> to use the defaults.</param>
+    /// <param name="options">The lock's owner identity and hold policy, or <see langword="null"/> to use the defaults.</param>
     /// <returns>The partitioner. It does not need to be disposed.</returns>
     public static IPartitioner CreatePartitioner(
         this ICoordinationClient client, ZnodePath path, IEnumerable<string> partitions, LockOptions? options = null)

@@ -11,8 +11,6 @@ internal static class RendezvousHash
 {
     private const int StackLimit = 256;
 
-    /// <summary>Finds the owner of a partition.</summary>
-    /// <returns>One of the member IDs, or null if there are none.</returns>
     public static string? OwnerOf(IEnumerable<string> members, string partition) => members
         .Select(member => (Weight: Weight(member, partition), Member: member))
         .DefaultIfEmpty()

@@ -3,7 +3,6 @@ using Coordination.Protocol;
 
 namespace Coordination.Recipes;
 
-/// <summary>Lists the children of a parent that may not exist.</summary>
 internal static class ChildNames
 {
     /// <summary>

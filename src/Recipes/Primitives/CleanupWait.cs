@@ -3,7 +3,7 @@ using Coordination.Client;
 namespace Coordination.Recipes;
 
 /// <summary>
-/// Limits how long a dispose waits for the server to delete a znode. It normally waits until the session is lost. During host shutdown, all
+/// Limits how long disposal waits for the server to delete a znode. It normally waits until the session is lost. During host shutdown, all
 /// recipes of the client share a limit of two seconds, because process managers kill a host that stops slowly.
 /// </summary>
 internal sealed class CleanupWait(ICoordinationClient client, TimeProvider time)
@@ -13,7 +13,7 @@ internal sealed class CleanupWait(ICoordinationClient client, TimeProvider time)
     private readonly TaskCompletionSource _stopping = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile Task _overdue = Task.CompletedTask;
 
-    /// <summary>Shortens the current waits and all later ones.</summary>
+    /// <summary>Applies the two-second shutdown limit to all current and future waits.</summary>
     public void BeginShutdown() => _stopping.TrySetResult();
 
     /// <summary>Waits for a cleanup, at most until the current session is lost. Never fails.</summary>

@@ -3,7 +3,7 @@ using Coordination.Protocol;
 
 namespace Coordination.Recipes;
 
-/// <summary>One znode in a queue.</summary>
+/// <summary>The znode of one holder or waiter in the queue of a lock, semaphore or election.</summary>
 /// <param name="Sequence">The sequence number in its name.</param>
 /// <param name="Czxid">The zxid of its create. A reader that was downgraded from a writer keeps the writer's czxid.</param>
 /// <param name="Owner">The session that owns it.</param>
@@ -17,13 +17,11 @@ internal sealed record Contender(ZnodePath Path, int Sequence, long Czxid, long 
 /// <summary>A newly created contender and its position. The position is null if the queue was not listed with the create.</summary>
 internal readonly record struct QueueArrival(Contender Contender, QueueView? View);
 
-/// <summary>
-/// The part of a queue listing that a waiter keeps. If every waiter kept all names, memory use would be quadratic in the queue's length.
-/// </summary>
+/// <summary>The part of a queue listing that one waiter needs. Keeping all names for every waiter would take quadratic memory.</summary>
 /// <param name="Place">The contender's position.</param>
 /// <param name="First">The name of the first contender, or null if there was none.</param>
 /// <param name="ChangedBy">The zxid of the last change to the queue.</param>
-/// <param name="Unverified">The blockers to check before waiting, because they may be nested locks.</param>
+/// <param name="Unverified">The children that appear to block the contender, but may be nested locks and must be checked.</param>
 internal readonly record struct QueueView(ContenderPlace Place, string? First, long ChangedBy, IReadOnlyList<string> Unverified);
 
 /// <summary>
@@ -37,9 +35,9 @@ internal enum WaitOutcome
     /// <summary>The contender is no longer blocked, and its znode belongs to the current session.</summary>
     First,
 
-    /// <summary>An earlier contender still blocks it.</summary>
+    /// <summary>The contender is still blocked by an earlier one.</summary>
     Behind,
 
-    /// <summary>Its znode is gone or belongs to a session that has ended.</summary>
+    /// <summary>The contender's znode was deleted or belongs to a session that has ended.</summary>
     Gone,
 }

@@ -8,7 +8,7 @@ namespace Coordination.Recipes;
 /// trace can link to the holder's. Other clients treat the data as diagnostic text.
 /// </summary>
 /// <param name="text">The identity from the options, or by default the host and process.</param>
-/// <param name="traced">False if the data must stay exact, as the id of an election participant must.</param>
+/// <param name="traced">False if nothing may be appended, as for the ID of an election participant.</param>
 internal sealed class ContenderIdentity(string text, bool traced = true)
 {
     private const string MarkPrefix = "_c_";
@@ -16,7 +16,7 @@ internal sealed class ContenderIdentity(string text, bool traced = true)
 
     private readonly byte[] _plain = Encoding.UTF8.GetBytes(text);
 
-    /// <summary>Returns the znode's data for an acquisition's span. It is never null, because Java clients fail on null data.</summary>
+    /// <summary>Returns the znode data, with the span's trace context. It is never null, because Java clients fail on null data.</summary>
     public ReadOnlyMemory<byte> Data(Activity? activity) =>
         traced && activity is { IdFormat: ActivityIdFormat.W3C, Recorded: true, Id: { } id }
             ? Encoding.UTF8.GetBytes($"{text} {id}")
@@ -44,7 +44,7 @@ internal sealed class ContenderIdentity(string text, bool traced = true)
         return (isNamed ? owner[..space] : owner, traceParent);
     }
 
-    /// <summary>Only the default identity is followed by an application name. A configured identity must be returned unchanged.</summary>
+    /// <summary>Whether an identity has the default format, which is the only format that an application name can follow.</summary>
     private static bool EndsWithProcessId(ReadOnlySpan<char> identity)
     {
         int last = identity.LastIndexOfAnyExceptInRange('0', '9');

@@ -6,7 +6,7 @@ namespace Coordination.Recipes;
 
 /// <summary>
 /// A queue of ephemeral sequential znodes under one path, in Curator's layout. The first contender is the holder. Each of the others waits
-/// only for the nearest contender that blocks it: in memory if the blocker belongs to the same client, and otherwise with a watch.
+/// only for the nearest contender that blocks it: in memory if that blocker belongs to the same client, and otherwise with a watch.
 /// </summary>
 internal sealed class ContenderQueue(RecipeContext context, ZnodePath path, QueueRules rules, ContenderKind kind)
 {
@@ -24,10 +24,10 @@ internal sealed class ContenderQueue(RecipeContext context, ZnodePath path, Queu
     /// <summary>The path under which the client deletes the empty parents that it created. If null, only the server deletes them.</summary>
     public ZnodePath? TemporaryParentsUnder { get; init; }
 
-    /// <summary>The text before the base name of each new contender. Other clients ignore it.</summary>
+    /// <summary>The text that precedes the base name (such as <c>lock-</c>) in new znode names. Other client libraries ignore it.</summary>
     public string NamePrefix { get; init; } = "";
 
-    /// <summary>Whether names have no UUID, so that they can be reused.</summary>
+    /// <summary>Whether znode names have no UUID, which means that the same name can occur again.</summary>
     public bool HasUnprefixedNames => rules.HasUnprefixedNames;
 
     public QueueInspector Inspector => new(context.Client, Path, rules);
@@ -36,14 +36,15 @@ internal sealed class ContenderQueue(RecipeContext context, ZnodePath path, Queu
 
     public ContenderKind Kind { get; } = kind;
 
-    /// <summary>Decides from a contender's position whether it holds, must wait, or must enter the queue again.</summary>
-    /// <param name="places">The number of contenders that can hold at the same time.</param>
+    /// <summary>Decides from a contender's position whether it is a holder, must wait, or must enter the queue again.</summary>
+    /// <param name="places">The maximum number of concurrent holders.</param>
     /// <param name="isOwned">The result of <see cref="IsOwned"/> after the position was read.</param>
     public static WaitOutcome Decide(ContenderPlace place, int places, bool isOwned) =>
         !place.IsPresent || !isOwned ? WaitOutcome.Gone : place.Ahead < places ? WaitOutcome.First : WaitOutcome.Behind;
 
     /// <summary>
-    /// Creates a contender. If this throws, no znode stays behind. If the lock may be free, the queue is listed in the same round trip.
+    /// Creates a contender's znode, and deletes it again if the call fails. If the lock may be free, the queue is listed in the same round
+    /// trip.
     /// </summary>
     /// <param name="data">The contender's data. It may be empty but not null, because Java clients fail on null data.</param>
     /// <returns>The contender, and the queue if it could be read.</returns>
@@ -83,7 +84,7 @@ internal sealed class ContenderQueue(RecipeContext context, ZnodePath path, Queu
         }
         catch (ZnodeExistsException)
         {
-            // The name contains a UUID, so it cannot collide. A Coordination server reports an exhausted counter with this error.
+            // The name contains a UUID, so it cannot collide. From a Coordination server, this error means an exhausted sequence counter.
             throw new SequenceExhaustedException(Path);
         }
         finally
@@ -94,8 +95,8 @@ internal sealed class ContenderQueue(RecipeContext context, ZnodePath path, Queu
     }
 
     /// <summary>
-    /// Waits until it is the contender's turn or the contender is gone. A lost connection does not end the wait: the session may survive
-    /// it.
+    /// Waits until the contender becomes a holder or its znode is deleted. The wait continues after a lost connection, because the session
+    /// may survive.
     /// </summary>
     public async Task<WaitOutcome> WaitUntilFirstAsync(
         QueueArrival arrival, WaitLimit limit, Acquisition acquisition, CancellationToken cancellationToken)
@@ -145,7 +146,7 @@ internal sealed class ContenderQueue(RecipeContext context, ZnodePath path, Queu
     /// <returns>True if the znode is known to have been deleted by another client or with its session.</returns>
     public Task<bool> LeaveAsync(Contender contender)
     {
-        // Send the delete first. The next local waiter's reads then follow it on the connection, and need not wait for its response.
+        // Send the delete before waking the next local waiter. Its reads are then ordered after the delete, without awaiting the reply.
         Task<bool> deleting = DeleteAsync(contender);
         contender.Waiter?.Leave();
         return deleting;
@@ -162,7 +163,7 @@ internal sealed class ContenderQueue(RecipeContext context, ZnodePath path, Queu
     }
 
     /// <summary>
-    /// Whether the znode that the caller has seen at the contender's path is this contender. A UUID in the name proves it. Without one, the
+    /// Whether an existing znode at the contender's path is really this contender. That is certain if the name has a UUID. Otherwise, the
     /// czxid must match.
     /// </summary>
     public async ValueTask<bool> StillExistsAsync(Contender contender, CancellationToken cancellationToken) =>
@@ -189,7 +190,7 @@ internal sealed class ContenderQueue(RecipeContext context, ZnodePath path, Queu
         return false;
     }
 
-    /// <summary>Reads the queue, after waiting for the contenders of the same client that are ahead.</summary>
+    /// <summary>Waits until this client's earlier contenders have left, and then reads the contender's position from the server.</summary>
     private async Task<QueueView> ReadQueueAsync(
         Contender contender, ContenderReader reader, WaitLimit limit, Acquisition acquisition, CancellationToken cancellationToken)
     {
@@ -200,12 +201,12 @@ internal sealed class ContenderQueue(RecipeContext context, ZnodePath path, Queu
             acquisition.WaitsFor(await IdentityAsync(first, cancellationToken));
         await waiter.WaitAsync(limit.Elapsed, cancellationToken);
 
-        // The wait ends inside the predecessor's release or a token's cancellation. Yield, so that the caller's code does not run there.
+        // Yield, so that the caller's code does not run inline in the predecessor's release or in a token's cancellation callback.
         return await Observer.ReadPositionAsync(contender, reader, cancellationToken)
             .ConfigureAwait(ConfigureAwaitOptions.ContinueOnCapturedContext | ConfigureAwaitOptions.ForceYielding);
     }
 
-    /// <summary>Verifies the blockers and waits for one to leave. After the timeout, it only verifies them.</summary>
+    /// <summary>Checks that the blockers are real contenders, and waits for one to leave unless the timeout has elapsed.</summary>
     /// <returns>Whether the contender is still blocked after the timeout, and its new position if the server sent the queue.</returns>
     private async ValueTask<(bool TimedOut, QueueView? Next)> WaitForBlockerAsync(
         Contender contender, QueueView queueView, ContenderReader reader, WaitLimit limit, Acquisition acquisition,
@@ -219,7 +220,7 @@ internal sealed class ContenderQueue(RecipeContext context, ZnodePath path, Queu
         if (!hasElapsed && contender.Waiter?.Predecessor is null)
             await limit.WaitAsync(wait.RunAsync, cancellationToken);
 
-        // A blocker was a nested lock. There may be thousands more, so identify them all with one listing.
+        // If a supposed blocker was a nested lock, there may be thousands more, so identify them all with one listing.
         bool isBlocked = await check;
         if (!isBlocked && reader.FoundNested)
             await reader.ListAsync(cancellationToken);

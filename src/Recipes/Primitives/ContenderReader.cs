@@ -67,7 +67,7 @@ internal sealed class ContenderReader(ICoordinationClient client, ZnodePath path
         }
         catch (AccessDeniedException)
         {
-            // Ignoring a real contender would let two clients hold the lock.
+            // Assume that the znode is a contender, because ignoring a real one would let two clients hold the lock.
             return true;
         }
     }

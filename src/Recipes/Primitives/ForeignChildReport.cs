@@ -45,7 +45,7 @@ internal sealed class ForeignChildReport(ICoordinationClient client, ILogger log
         using IDisposable quiet = CoordinationDiagnostics.SuppressRootSpans();
         try
         {
-            // The znode of a nested lock is an empty parent.
+            // Do not report empty persistent znodes, because they are the parents of nested locks.
             ZnodeStat?[] stats = await Task.WhenAll(sample.Select(name => client.ExistsAsync(path / name).AsTask()));
             string[] foreign = [.. sample.Where((_, i) => stats[i] is { EphemeralOwner: not 0 } or { DataLength: > 0 })];
             lock (_gate)

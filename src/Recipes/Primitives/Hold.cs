@@ -4,8 +4,9 @@ using Coordination.Protocol;
 namespace Coordination.Recipes;
 
 /// <summary>
-/// Ownership of a lock or leadership by a contender at the front of its queue. It holds the session (see
-/// <see cref="ICoordinationClient.HoldSession"/>) until the contender's delete, because the session deadline is reliable only during a hold.
+/// Ownership of a lock or leadership by a contender at the front of its queue. It keeps a session hold
+/// (<see cref="ICoordinationClient.HoldSession"/>) until the contender's znode is deleted, because the session deadline is reliable only
+/// during such a hold.
 /// </summary>
 internal sealed class Hold : IFenced, IAsyncDisposable
 {
@@ -53,9 +54,7 @@ internal sealed class Hold : IFenced, IAsyncDisposable
 
     public Contender Contender { get; }
 
-    /// <summary>
-    /// The holder's path, or null if names can be reused, because a transaction's check of the path would then prove nothing.
-    /// </summary>
+    /// <summary>The holder's znode path, or null if names can be reused, in which case the path does not prove ownership.</summary>
     public ZnodePath? HolderPath => _queue.HasUnprefixedNames ? (ZnodePath?)null : Contender.Path;
 
     /// <summary>Canceled when ownership is lost. Its source is never disposed, so the token stays usable after the release.</summary>
@@ -77,7 +76,7 @@ internal sealed class Hold : IFenced, IAsyncDisposable
     /// <summary>Whether ownership ended with a release, before any loss.</summary>
     public bool IsReleased => Volatile.Read(ref _state) == Released;
 
-    /// <summary>Whether the release found the znode already deleted, which proves a loss that was not noticed before.</summary>
+    /// <summary>Whether the release found the znode already deleted, which means that ownership had been lost unnoticed.</summary>
     public bool WasFoundDeleted => _left is { IsCompletedSuccessfully: true, Result: true };
 
     /// <summary>Completes when the hold has ended: true if it was lost, false if it was released.</summary>
@@ -85,7 +84,8 @@ internal sealed class Hold : IFenced, IAsyncDisposable
 
     /// <summary>
     /// Takes ownership for a contender that is no longer blocked, or returns null if its session is lost or no longer current. The result
-    /// owns <c>sessionHold</c>, which must come from <see cref="ISessionReservation.TryHold"/> or date from before the contender's create.
+    /// owns <c>sessionHold</c>, which must come from <see cref="ISessionReservation.TryHold"/> or have been taken before the contender's
+    /// znode was created.
     /// </summary>
     public static Hold? TryBegin(
         RecipeContext context, ContenderQueue queue, Contender contender, HoldPolicy policy, string recipe, IDisposable sessionHold)
@@ -175,7 +175,7 @@ internal sealed class Hold : IFenced, IAsyncDisposable
         }
         finally
         {
-            // Cancel the watch only now. The delete event normally ends it first, which avoids a request and an exception.
+            // Cancel the watch only after the delete. The delete event normally ends the watch first, saving a request and an exception.
             if (Volatile.Read(ref _isWatching))
                 _ = _watch.CancelAsync();
             _sessionHold.Dispose();
@@ -184,7 +184,7 @@ internal sealed class Hold : IFenced, IAsyncDisposable
 
     private void Start(HoldPolicy policy)
     {
-        // The client's own thread cancels the token, so a busy thread pool delays only the bookkeeping.
+        // The client's own thread cancels the lost token directly, so a busy thread pool delays only this callback's bookkeeping.
         _onSessionLost = _session.Lost.UnsafeRegister(static hold => ((Hold)hold!).Lose(HoldLoss.Session), this);
         if (policy == HoldPolicy.Standard)
             _onSuspended = _context.Client.SessionChanges.Subscribe(OnSessionChange);
@@ -198,14 +198,14 @@ internal sealed class Hold : IFenced, IAsyncDisposable
     }
 
     /// <summary>
-    /// Detects a deleted znode or an administratively ended session, which the deadline cannot predict. The watch starts after a short
-    /// delay.
+    /// Watches the holder's znode after a short delay. The session deadline alone cannot detect that the znode was deleted or that an
+    /// administrator ended the session.
     /// </summary>
     private async Task WatchOwnZnodeAsync()
     {
         using IDisposable quiet = CoordinationDiagnostics.SuppressRootSpans();
 
-        // Either this method sees the release, or the release sees the flag and cancels the watch.
+        // Full fence: either this method sees that the lock was released, or the release sees this flag and cancels the watch.
         Interlocked.Exchange(ref _isWatching, true);
         if (Volatile.Read(ref _state) != Held)
             return;
@@ -228,7 +228,7 @@ internal sealed class Hold : IFenced, IAsyncDisposable
         }
     }
 
-    /// <summary>Retries transient errors, because a failed read must not end the watch on the holder's znode.</summary>
+    /// <summary>Waits until the holder's znode is deleted. Transient errors are retried, so a failed read does not end the watch.</summary>
     private async Task WaitForDeletionAsync()
     {
         while (true)
@@ -256,7 +256,7 @@ internal sealed class Hold : IFenced, IAsyncDisposable
         _context.Metrics.Held(_recipe, _context.Time.GetElapsedTime(_began));
         _context.Logger.HoldLost(Contender.Path, cause);
 
-        // The znode can outlive ownership after a suspension or a presumed session loss. Delete it so that others can acquire.
+        // After a suspended connection or a presumed session loss, the znode may still exist. Delete it to free the lock.
         ThreadPool.UnsafeQueueUserWorkItem(static hold => _ = hold.ReleaseAsync(), this, preferLocal: false);
     }
 

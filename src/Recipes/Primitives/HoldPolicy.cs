@@ -13,7 +13,7 @@ public enum HoldPolicy
     Standard,
 }
 
-/// <summary>Why a hold was lost.</summary>
+/// <summary>Why ownership of a lock or leadership was lost.</summary>
 internal enum HoldLoss
 {
     /// <summary>The session ended or is presumed lost.</summary>

@@ -13,10 +13,10 @@ internal sealed class HoldRequest(RecipeContext context, ContenderQueue queue, s
 
     public ContenderQueue Queue { get; } = queue;
 
-    /// <summary>Work that runs while a contender may have to wait. When the wait ends, its token is canceled and it is awaited.</summary>
+    /// <summary>A task to run in the background while the contender waits. When the wait ends, the task is canceled and awaited.</summary>
     public Func<Contender, CancellationToken, Task>? WhileWaiting { get; init; }
 
-    /// <summary>Runs the attempt with its own metrics and span.</summary>
+    /// <summary>Runs the attempt and records its metrics and trace span.</summary>
     /// <param name="timeout">Zero to check once without waiting, or infinite to wait without a limit.</param>
     /// <param name="position">Receives the number of contenders ahead whenever it changes. Can be null.</param>
     /// <returns>The hold, or null after the timeout.</returns>
@@ -41,7 +41,7 @@ internal sealed class HoldRequest(RecipeContext context, ContenderQueue queue, s
     public async Task<Hold?> RunAsync(
         Acquisition acquisition, WaitLimit limit, IProgress<int>? position, bool hasQueued, CancellationToken cancellationToken)
     {
-        // A waiter protects nothing, so it needs no quorum heartbeats.
+        // Only reserve the session. A waiter does not own the lock yet, so it needs no quorum heartbeats.
         using ISessionReservation reservation = context.Client.ReserveSession();
         int failures = 0;
         while (true)
@@ -76,7 +76,8 @@ internal sealed class HoldRequest(RecipeContext context, ContenderQueue queue, s
                     : WaitWithSideWorkAsync(arrival, limit, acquisition, position, cancellationToken));
                 while (outcome == WaitOutcome.First && (sessionHold = reservation.TryHold()) is null)
                 {
-                    // The confirmation can take as long as an outage, so check again afterward that the contender's znode exists.
+                    // An outage can delay the quorum's confirmation of the session, so check afterward that the contender's znode still
+                    // exists.
                     await ConfirmAsync(reservation, limit, cancellationToken);
                     outcome = await Queue.WaitUntilFirstAsync(new(contender, View: null), limit, acquisition, cancellationToken);
                 }

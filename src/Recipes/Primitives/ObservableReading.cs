@@ -4,7 +4,6 @@ using Coordination.Client;
 
 namespace Coordination.Recipes;
 
-/// <summary>Adapts observables for asynchronous code.</summary>
 internal static class ObservableReading
 {
     /// <summary>
@@ -45,9 +44,7 @@ internal static class ObservableReading
         }
     }
 
-    /// <summary>
-    /// Returns the freshness of two merged views. A pending <c>Resynced</c> overrides <c>Live</c>, so the gap stays visible.
-    /// </summary>
+    /// <summary>Returns the freshness of two merged views. <c>Resynced</c> overrides <c>Live</c>, so that no resync is hidden.</summary>
     public static Freshness Merge(Freshness waiting, Freshness newer) =>
         waiting == Freshness.Resynced && newer == Freshness.Live ? Freshness.Resynced : newer;
 

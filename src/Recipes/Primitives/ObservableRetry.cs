@@ -4,13 +4,12 @@ using Coordination.Client;
 
 namespace Coordination.Recipes;
 
-/// <summary>Keeps the streams of long-lived recipes running after a server's rejection, which may be temporary.</summary>
+/// <summary>Resubscribes the observables of long-lived recipes after a server error, which may be temporary.</summary>
 internal static class ObservableRetry
 {
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
 
     /// <summary>Resubscribes one second after a server error.</summary>
-    /// <typeparam name="T">The type of the values.</typeparam>
     /// <param name="source">The stream. Each subscription must start with the current state.</param>
     /// <param name="suspended">Receives each error. The last value may be stale until the next one arrives.</param>
     /// <returns>A stream that fails only on permanent errors, such as rejected credentials.</returns>

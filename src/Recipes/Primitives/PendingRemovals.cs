@@ -6,8 +6,8 @@ using Coordination.Protocol;
 namespace Coordination.Recipes;
 
 /// <summary>
-/// Tracks the contenders without a UUID that a client is removing. Removal takes several round trips, and a new attempt would queue after
-/// the client's own previous one. Repeated attempts with a zero timeout could then never acquire a free lock.
+/// Tracks a client's unfinished deletes of contenders without a UUID, which take several round trips. A new attempt must wait for them.
+/// Otherwise it would queue after the client's old znode, and attempts with a zero timeout could keep failing on a free lock.
 /// </summary>
 internal static class PendingRemovals
 {

@@ -4,7 +4,7 @@ using Coordination.Protocol;
 
 namespace Coordination.Recipes;
 
-/// <summary>Operations on a queue of contenders for callers that are not in it.</summary>
+/// <summary>Lists a queue of contenders and sends release requests, without joining the queue.</summary>
 internal sealed class QueueInspector(ICoordinationClient client, ZnodePath path, QueueRules rules)
 {
     /// <summary>Returns the contenders in queue order, without those that leave during the read.</summary>
@@ -47,7 +47,7 @@ internal sealed class QueueInspector(ICoordinationClient client, ZnodePath path,
         bool asked = false;
         foreach (QueueEntry holder in holders)
         {
-            // Use the holder's name instead of this queue's naming, because clients with different namings can share a path.
+            // Infer the naming scheme from the holder's znode name, because clients with different schemes can share a path.
             bool isUnprefixed = holder.Name.StartsWith(holder.Kind.BaseName, StringComparison.Ordinal);
             asked |= await ReleaseRequest.SendAsync(client, path / holder.Name, keepsData: isUnprefixed, cancellationToken);
         }

@@ -10,29 +10,29 @@ internal sealed record ContenderKind(string BaseName, LockMode Mode, params stri
     public bool BlocksItself { get; } = BlockedBy.Contains(BaseName, StringComparer.Ordinal);
 }
 
-/// <summary>The rules of a queue: which znodes are contenders, and how many can hold at once.</summary>
+/// <summary>The rules of a queue: which znodes are contenders, and how many can be holders at once.</summary>
 /// <param name="Kinds">The kinds of contenders. All others under the same parent are foreign and ignored.</param>
-/// <param name="Places">How many contenders that block each other can hold at once.</param>
+/// <param name="Places">The maximum number of concurrent holders, not counting readers: 1 except for a semaphore.</param>
 /// <param name="HasUnprefixedNames">Whether names have no UUID. See <see cref="UnprefixedContenders"/>.</param>
 internal sealed record QueueRules(IReadOnlyList<ContenderKind> Kinds, int Places = 1, bool HasUnprefixedNames = false)
 {
     /// <summary>Curator's <c>LeaderLatch</c>.</summary>
     public static readonly QueueRules Latch = new([new("latch-", LockMode.Exclusive, "latch-")]);
 
-    // The instances are shared, because a client's local queues are keyed by path and kind.
+    // Cache the rules, because a client's local queues are keyed by path and ContenderKind instance.
     private static readonly QueueRules[] Mutexes = [.. Enum.GetValues<ContenderNaming>().Select(NewMutex)];
     private static readonly QueueRules[] ReaderWriters = [.. Enum.GetValues<ContenderNaming>().Select(NewReaderWriter)];
     private static readonly ContenderKind Lease = new("lease-", LockMode.Shared, "lease-");
 
     /// <summary>
     /// Returns the rules of Curator's <c>InterProcessMutex</c>, <c>LeaderSelector</c> and semaphore entry lock, or their equivalent in
-    /// another naming. Contenders enter as the first kind.
+    /// another naming. New contenders use the first entry of <c>Kinds</c>.
     /// </summary>
     public static QueueRules Mutex(ContenderNaming naming = ContenderNaming.Curator) => Mutexes[IndexOf(naming)];
 
     /// <summary>
-    /// Returns the rules of Curator's <c>InterProcessReadWriteLock</c>, or their equivalent in another naming. Readers enter as the first
-    /// kind and writers as the second.
+    /// Returns the rules of Curator's <c>InterProcessReadWriteLock</c>, or their equivalent in another naming. Readers use the first entry
+    /// of <c>Kinds</c>, and writers use the second.
     /// </summary>
     public static QueueRules ReaderWriter(ContenderNaming naming = ContenderNaming.Curator) => ReaderWriters[IndexOf(naming)];
 

@@ -16,7 +16,6 @@ internal sealed class QueueSnapshot
     private readonly List<QueueEntry> _entries;
     private readonly List<string>? _foreign;
 
-    /// <summary>Parses the names of the parent's children, which can be in any order.</summary>
     public QueueSnapshot(IReadOnlyList<string> names, QueueRules rules)
     {
         _rules = rules;
@@ -30,16 +29,14 @@ internal sealed class QueueSnapshot
         }
     }
 
-    /// <summary>The names of the contenders, in any order.</summary>
     public IEnumerable<string> Names => _entries.Select(static entry => entry.Name);
 
-    /// <summary>The contenders, in any order.</summary>
     public IReadOnlyList<QueueEntry> Entries => _entries;
 
     /// <summary>The children that are not named like contenders; null if there are none.</summary>
     public IReadOnlyList<string>? Foreign => _foreign;
 
-    /// <summary>The first of <see cref="InOrder"/>; null if there is none.</summary>
+    /// <summary>The name of the first contender in queue order, or null if the queue is empty.</summary>
     public string? First
     {
         get

@@ -24,7 +24,7 @@ internal sealed record RecipeContext(ICoordinationClient Client, ILogger Logger,
 
     public NameMapper Names { get; } = new(Logger);
 
-    /// <summary>Returns a context whose locks name the application as its host does. Without a name, they name the entry assembly.</summary>
+    /// <summary>Returns a context whose lock znodes store the given application name, or the entry assembly's if there is none.</summary>
     public RecipeContext ForApplication(string? name) =>
         string.IsNullOrEmpty(name) ? this : this with { LockIdentity = ContenderIdentity.WithApplication(DefaultIdentity, name) };
 

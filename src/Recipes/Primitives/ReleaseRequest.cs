@@ -5,8 +5,8 @@ namespace Coordination.Recipes;
 
 /// <summary>
 /// The holder's side of Curator's revocation, in which another client sets the znode's data to <c>__REVOKE__</c>. The watch starts when the
-/// token is first read. No request is missed, because the data stays until it is seen. The holder then restores its identity, so that other
-/// clients can still see it.
+/// token is first read. No request is missed, because the data stays until the holder reads it. The holder then writes its identity back,
+/// so that other clients can still read it.
 /// </summary>
 internal sealed class ReleaseRequest(RecipeContext context, Contender contender) : IDisposable
 {
@@ -33,8 +33,8 @@ internal sealed class ReleaseRequest(RecipeContext context, Contender contender)
     }
 
     /// <summary>
-    /// Asks a holder to release, and returns false if its znode is already gone. With <c>keepsData</c>, the signal is prepended to the
-    /// holder's data instead of replacing it.
+    /// Asks a holder to release, and returns false if its znode is already gone. With <c>keepsData</c>, <c>__REVOKE__</c> is prepended to
+    /// the holder's data instead of replacing it.
     /// </summary>
     public static async Task<bool> SendAsync(ICoordinationClient client, ZnodePath holder, bool keepsData, CancellationToken cancellationToken)
     {
@@ -80,7 +80,7 @@ internal sealed class ReleaseRequest(RecipeContext context, Contender contender)
     private static ReadOnlyMemory<byte> SignalBefore(ReadOnlyMemory<byte> data) =>
         data.Span.StartsWith(Signal.Span) ? data : (byte[])[.. Signal.Span, (byte)' ', .. data.Span];
 
-    /// <summary>Only logs a failed watch, because a lost session is detected and reported separately.</summary>
+    /// <summary>Logs a failed watch. No other handling is needed, because a lost session is detected and reported separately.</summary>
     private void OnFailed(Exception error) => context.Logger.WaitInterrupted(contender.Path, error);
 
     private async Task RestoreAsync(int version)

@@ -3,7 +3,6 @@ using Coordination.Protocol;
 
 namespace Coordination.Recipes;
 
-/// <summary>Which failures recipes retry, and how long they pause.</summary>
 internal static class RetryRules
 {
     /// <summary>The delay before a retry after a transient failure.</summary>

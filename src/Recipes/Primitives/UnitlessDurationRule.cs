@@ -5,12 +5,9 @@ using Microsoft.Extensions.Options;
 namespace Coordination.Recipes;
 
 /// <summary>
-/// Rejects a duration that the configuration gives as a bare number. .NET reads <c>5</c> as five days, which is valid for some options, so
-/// the value alone does not show the mistake. The rule looks for the setting that the value came from.
+/// Rejects a duration that is configured as a number without a unit. .NET parses <c>5</c> as five days, which is a valid value for some
+/// options, so this rule checks the text of the configuration setting instead of the bound value.
 /// </summary>
-/// <typeparam name="TOptions">The options of a recipe.</typeparam>
-/// <param name="optionsName">The name of the options to validate.</param>
-/// <param name="configuration">The application's configuration, if it has one.</param>
 internal sealed class UnitlessDurationRule<TOptions>(string optionsName, IConfiguration? configuration) : IValidateOptions<TOptions>
     where TOptions : class
 {

@@ -4,9 +4,9 @@ using Coordination.Protocol;
 namespace Coordination.Recipes;
 
 /// <summary>
-/// Creates and deletes contenders whose names have no UUID, as DistributedLock requires. DistributedLock deletes an empty parent on
-/// release, so names can repeat and do not identify a znode. A marker in the data finds the znode after a lost reply, and a delete checks
-/// the czxid first.
+/// Creates and deletes contenders whose names have no UUID, as the DistributedLock.ZooKeeper package requires. That package deletes an
+/// empty parent on release, so names can repeat and do not identify a znode. A marker in the data identifies the znode after a lost reply,
+/// and a delete checks the czxid first.
 /// </summary>
 internal sealed class UnprefixedContenders(RecipeContext context)
 {
@@ -71,8 +71,8 @@ internal sealed class UnprefixedContenders(RecipeContext context)
     }
 
     /// <summary>
-    /// Deletes the znode with the given czxid, whose path may have been reused, and retries until it is gone. If the servers reject writes,
-    /// the task fails and the retries continue in the background.
+    /// Deletes the znode at a path only if it has the given czxid, because the path may have been reused. Retries until it is deleted. If
+    /// the servers reject writes, the task fails and the retries continue in the background.
     /// </summary>
     public Task DeleteAsync(ZnodePath path, long czxid) =>
         PendingRemovals.NoteAsync(context.Client, path.Parent, PersistAsync(() => DeleteOnceAsync(path, czxid)));
@@ -109,7 +109,7 @@ internal sealed class UnprefixedContenders(RecipeContext context)
             await DeleteOnceAsync(left.Path, left.Stat.Czxid);
     });
 
-    /// <summary>Finds a znode by the marker at the end of its data. A release request prepends its text, so the marker survives.</summary>
+    /// <summary>Finds a znode by the marker at the end of its data. Release requests only prepend text, so they keep the marker.</summary>
     private async Task<Znode?> FindAsync(ZnodePath path, ReadOnlyMemory<byte> data, CancellationToken cancellationToken)
     {
         // Sync first, because the connected server may lag behind the one that received the create.
@@ -132,7 +132,7 @@ internal sealed class UnprefixedContenders(RecipeContext context)
     /// </summary>
     private async Task PersistAsync(Func<Task> step, TimeSpan delay = default)
     {
-        // The hold makes DetachAsync wait, because a detached client could not delete the znode.
+        // Hold the session so that DetachAsync waits for this cleanup. A detached client could no longer delete the znode.
         using IDisposable sessionHold = context.Client.HoldSession();
         await Task.Delay(delay, context.Time);
         while (true)

@@ -6,13 +6,13 @@ using Coordination.Protocol;
 namespace Coordination.Recipes;
 
 /// <summary>
-/// Runs one client's optimistic updates of one path one at a time, in call order. Run concurrently, all but one would conflict in every
-/// round. A queue exists only while it has callers.
+/// Serializes one client's optimistic updates of a path, in call order. If they ran concurrently, all but one would fail with a version
+/// conflict on every try. A queue exists only while it has callers.
 /// </summary>
 [SuppressMessage("Design", "CA1001:Types that own disposable fields should be disposable", Justification = "No wait handle is created.")]
 internal sealed class UpdateQueue
 {
-    // Limits how often an update reuses the previous result. A client that never reads would always beat clients that must read first.
+    // How many updates in a row may skip the read by reusing the previous result. Without a limit, this client could starve others.
     private const int MaxSkippedReads = 3;
 
     private static readonly ConditionalWeakTable<ICoordinationClient, Dictionary<ZnodePath, UpdateQueue>> OfClients = [];
@@ -59,7 +59,7 @@ internal sealed class UpdateQueue
         }
     }
 
-    /// <summary>Returns the znode that the previous update wrote, or reads it. A second call always reads.</summary>
+    /// <summary>Returns the cached result of the previous update, or else reads the znode. A second call always reads.</summary>
     public ValueTask<Znode?> ReadAsync(CancellationToken cancellationToken)
     {
         Znode? written = _skippedReads < MaxSkippedReads ? _written : null;
@@ -80,7 +80,7 @@ internal sealed class UpdateQueue
             if (_outage is { } outage && arrival <= outage.Arrivals)
                 throw new ConnectionUnavailableException(outage.Error.Message, _path, outage.Error);
 
-            // A write that began before this call may be older than a state that the caller has already seen.
+            // Do not reuse the result of a write that began before this call, because the caller may already have seen a newer state.
             if (arrival > _arrivalsAtLastUpdate)
                 _written = null;
             _arrivalsAtLastUpdate = Interlocked.Read(ref _arrivals);

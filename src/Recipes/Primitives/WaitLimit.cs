@@ -10,7 +10,7 @@ namespace Coordination.Recipes;
 /// </summary>
 internal sealed class WaitLimit : IDisposable
 {
-    /// <summary>The least time that a connected server gets to respond after the timeout.</summary>
+    /// <summary>The minimum time that a connected server has to answer the final check after the timeout.</summary>
     private static readonly TimeSpan LastCheck = TimeSpan.FromSeconds(1);
 
     /// <summary>Timers accept at most 49 days, so a longer timeout is measured in steps.</summary>
@@ -51,13 +51,13 @@ internal sealed class WaitLimit : IDisposable
     /// <summary>Canceled when the timeout elapses.</summary>
     public CancellationToken Elapsed => _elapsed?.Token ?? CancellationToken.None;
 
-    // A mock of the client returns zero.
+    // Fall back to the default, because a mocked client returns zero.
     private TimeSpan OperationTimeout =>
         _context!.Client.OperationTimeout is { Ticks: > 0 } timeout ? timeout : new CoordinationOptions().OperationTimeout;
 
     /// <summary>
-    /// Runs a call that may have to wait for other clients. <c>work</c> must use the token that it receives for its requests, and the limit
-    /// for its waits. The timeout is zero, positive or infinite, and the path is used only in messages.
+    /// Runs a call that may have to wait for other clients. <c>work</c> must use the token that it receives for its requests, and the
+    /// <see cref="WaitLimit"/> for its waits. The timeout is zero, positive or infinite, and the path is used only in messages.
     /// </summary>
     /// <exception cref="ConnectionUnavailableException">No server responded in time.</exception>
     public static async Task<T> RunAsync<T>(
@@ -116,8 +116,8 @@ internal sealed class WaitLimit : IDisposable
     }
 
     /// <summary>
-    /// Whether to call <see cref="PauseAsync"/> and retry after a failure. After the timeout, a request that found no connection is not
-    /// retried, because it has already waited for one.
+    /// Whether to call <see cref="PauseAsync"/> and retry after a failure. After the timeout, a request that failed for lack of a
+    /// connection is not retried, because it has already waited for one.
     /// </summary>
     public bool Retries(Exception failure) => RetryRules.IsTransient(failure) && !(HasElapsed && failure is ConnectionUnavailableException);
 
@@ -133,7 +133,9 @@ internal sealed class WaitLimit : IDisposable
             await WaitAsync(token => Task.Delay(delay, time, token), cancellationToken);
     }
 
-    /// <summary>Notes that one of several locks or leases was acquired. A server that keeps responding gets time for the next one.</summary>
+    /// <summary>
+    /// Records that one of several locks or leases was acquired. After the timeout, this extends the deadline for the next one.
+    /// </summary>
     public void Progressed()
     {
         if (!HasElapsed)
@@ -157,7 +159,7 @@ internal sealed class WaitLimit : IDisposable
         }
     }
 
-    // CancelAsync runs callbacks on the thread pool, so nothing runs under the lock.
+    // Use CancelAsync, so that cancellation callbacks run on the thread pool and not under the lock.
     private void OnTimer()
     {
         lock (_gate)

@@ -6,9 +6,7 @@ namespace Coordination.Recipes;
 /// <summary>Waits until a znode is deleted, even if its path is reused immediately.</summary>
 internal static class ZnodeDeletion
 {
-    /// <summary>
-    /// Waits until a znode that is known to exist is deleted. Throttled reads are retried, so overload does not end the wait.
-    /// </summary>
+    /// <summary>Waits until an existing znode is deleted. Throttled reads are retried, so server overload does not end the wait.</summary>
     public static async Task WaitUntilLostAsync(this RecipeContext context, ZnodePath path, CancellationToken cancellationToken)
     {
         while (true)
@@ -29,13 +27,13 @@ internal static class ZnodeDeletion
     public static async Task WaitForDeletionAsync(
         this RecipeContext context, ZnodePath path, Func<ZnodeStat, bool> isTarget, CancellationToken cancellationToken)
     {
-        // Connect first. Otherwise the check below could be sent before the wait's first read.
+        // Connect first. Otherwise, ExistsAsync below could be sent before the first read of WaitUntilLostAsync.
         await context.Client.ConnectAsync(cancellationToken);
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         Task deleted = context.WaitUntilLostAsync(path, stop.Token);
         try
         {
-            // This check follows the wait's first read, and the wait detects any deletion after that read.
+            // This read comes after the first read of WaitUntilLostAsync, so that task detects any later deletion.
             if (await context.Client.ExistsAsync(path, cancellationToken) is { } stat && isTarget(stat))
                 await deleted;
         }

@@ -6,8 +6,9 @@ using Coordination.Protocol;
 namespace Coordination.Recipes;
 
 /// <summary>
-/// Each item is a persistent znode, <c>&lt;path&gt;/queue-&lt;place&gt;&lt;10 digits&gt;</c>, whose data is in Curator's envelope format.
-/// Its lock is an ephemeral znode with the same name under the lock path. Simple queues use the prefix <c>qn-</c> and no envelope.
+/// Each item is a persistent znode, <c>&lt;path&gt;/queue-&lt;priority, due time or ID&gt;&lt;seq&gt;</c>, whose data is in Curator's
+/// envelope format. Its lock is an ephemeral znode with the same name under the lock path. Simple queues use the prefix <c>qn-</c> and no
+/// envelope.
 /// </summary>
 internal sealed class DistributedQueue(RecipeContext context, ZnodePath path, QueueOptions options) : IDistributedQueue
 {

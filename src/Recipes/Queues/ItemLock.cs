@@ -5,8 +5,8 @@ using Coordination.Protocol;
 namespace Coordination.Recipes;
 
 /// <summary>
-/// The lock of a queue item, owned by the client that creates the znode. The next worker reuses the name, so the lock cannot fence writes.
-/// It is deleted only while its session is current; otherwise the server deletes it with that session.
+/// The ephemeral znode that locks a queue item. The next consumer reuses its name, so the lock cannot fence writes. The client deletes it
+/// only in the session that created it; otherwise, the server deletes it when that session ends.
 /// </summary>
 internal sealed class ItemLock : IAsyncDisposable
 {
@@ -38,10 +38,10 @@ internal sealed class ItemLock : IAsyncDisposable
     public LossSignal Loss { get; }
 
     /// <summary>Tries to acquire the lock. If the call is canceled, a znode that it created is deleted in the background.</summary>
-    /// <returns>The lock, or null if another worker holds it.</returns>
+    /// <returns>The lock, or null if another consumer holds it.</returns>
     public static async Task<ItemLock?> TryTakeAsync(RecipeContext context, ZnodePath path, CancellationToken cancellationToken)
     {
-        // Other consumers in this process share the session, so only this data identifies the znode's owner after a lost reply.
+        // Consumers in this process share the session, so only this unique data identifies the znode's creator after a lost reply.
         byte[] mark = Encoding.UTF8.GetBytes($"{RecipeContext.DefaultIdentity} {Guid.NewGuid()}");
         IDisposable sessionHold = context.Client.HoldSession();
         ItemLock? taken = null;
@@ -75,12 +75,10 @@ internal sealed class ItemLock : IAsyncDisposable
         }
     }
 
-    /// <summary>
-    /// Cancels a source when the session is lost, before any request is sent in the next session. Dispose the result to unregister.
-    /// </summary>
+    /// <summary>Cancels a token source when the session is lost, before the next session sends any request.</summary>
     public IDisposable CancelWhenLost(CancellationTokenSource source) => _session.CancelWhenLost(source);
 
-    /// <summary>Whether the release has started. The znode with this name may then belong to the next worker.</summary>
+    /// <summary>Whether the release has started. The znode with this name may then belong to the next consumer.</summary>
     public bool IsReleased
     {
         get
@@ -107,7 +105,7 @@ internal sealed class ItemLock : IAsyncDisposable
         Loss.Detach();
         try
         {
-            // Send the delete once, and only in the lock's session. A second delete could remove the next worker's lock.
+            // Send the delete once, and only in the lock's session. A second delete could remove the next consumer's lock.
             if (!LostToken.IsCancellationRequested && _context.Client.Session.Id == _session.Id)
                 await _context.Client.DeleteAsync(Path, expectedVersion: null, options: null, _session.Lost);
         }

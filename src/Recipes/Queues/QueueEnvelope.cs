@@ -4,8 +4,8 @@ using Coordination.Client;
 namespace Coordination.Recipes;
 
 /// <summary>
-/// The item format of Curator's queues: the version 0x00010001, then a byte 01, a length and the bytes for each element, and a final byte
-/// 02. The version and the lengths are 4-byte big-endian integers.
+/// The item format of Curator's queues: the version 0x00010001; then, for each element, the byte 0x01, its length and its data; and finally
+/// the byte 0x02. The version and the lengths are 4-byte big-endian integers.
 /// </summary>
 internal static class QueueEnvelope
 {
@@ -13,7 +13,6 @@ internal static class QueueEnvelope
     private const byte Element = 1;
     private const byte End = 2;
 
-    /// <summary>Returns the znode data for an item with one element.</summary>
     public static byte[] Wrap(ReadOnlySpan<byte> element)
     {
         byte[] data = new byte[sizeof(int) + 1 + sizeof(int) + element.Length + 1];

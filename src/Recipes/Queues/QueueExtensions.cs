@@ -3,7 +3,7 @@ using Coordination.Protocol;
 
 namespace Coordination.Recipes;
 
-/// <summary>Provides extension methods that create queues at exact paths from a client.</summary>
+/// <summary>Provides extension methods that create a queue at a specified znode path.</summary>
 public static class QueueExtensions
 {
     /// <summary>Creates a queue.</summary>

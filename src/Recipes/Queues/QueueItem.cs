@@ -3,7 +3,6 @@ using Coordination.Protocol;
 
 namespace Coordination.Recipes;
 
-/// <summary>An item that this consumer has locked.</summary>
 internal sealed class QueueItem(RecipeContext context, ItemLock itemLock, Znode znode, IReadOnlyList<ReadOnlyMemory<byte>> elements)
     : IQueueItem
 {
@@ -49,7 +48,7 @@ internal sealed class QueueItem(RecipeContext context, ItemLock itemLock, Znode 
         await CallerContext.Leave();
         while (!HandleLostToken.IsCancellationRequested && !itemLock.IsReleased)
         {
-            // The next worker reuses the lock's name, so a request that waits for a connection must not be sent in a later session.
+            // The next consumer reuses the lock's name, so a request that waits for a connection must not be sent in a later session.
             using var commit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
             using IDisposable underThisSession = itemLock.CancelWhenLost(commit);
             try
@@ -59,8 +58,7 @@ internal sealed class QueueItem(RecipeContext context, ItemLock itemLock, Znode 
 
                 if (outcome.FailedIndex > DeleteIndex || (_unknownOutcome is null && outcome.Error is not (ErrorCode.Ok or ErrorCode.NoNode)))
                 {
-                    // An operation after the deletion fails only if the lock and the item both exist, so no earlier attempt succeeded
-                    // either.
+                    // An operation after the delete can fail only if the item still existed, so no earlier attempt succeeded either.
                     _unknownOutcome = null;
                     throw Refused(outcome.Error);
                 }

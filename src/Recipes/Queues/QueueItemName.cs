@@ -4,7 +4,8 @@ using Coordination.Protocol;
 namespace Coordination.Recipes;
 
 /// <summary>
-/// The names of items in Curator's queues: <c>queue-</c> or <c>qn-</c>, the priority, due time or ID, and a ten-digit sequence number.
+/// Builds and parses item names in Curator's queues: <c>queue-</c> or <c>qn-</c>, then the priority, due time or ID, and then a ten-digit
+/// sequence number.
 /// </summary>
 internal static class QueueItemName
 {
@@ -45,7 +46,7 @@ internal static class QueueItemName
             .ThenBy(item => byArrival ? item.Name[^SequenceDigits..] : item.Name, StringComparer.Ordinal);
     }
 
-    /// <summary>An item whose name has no due time, such as one that Curator has requeued, is due immediately.</summary>
+    /// <summary>Parses an item's due time. An item without one, such as one that Curator has requeued, is due immediately.</summary>
     private static long DueAt(string name)
     {
         ReadOnlySpan<char> place = name.AsSpan(Prefix.Length, name.Length - Prefix.Length - SequenceDigits);

@@ -4,7 +4,7 @@ using Coordination.Protocol;
 
 namespace Coordination.Recipes;
 
-/// <summary>One consumer's view of a queue: its items, their locks, and when to list them again.</summary>
+/// <summary>One consumer's cached list of a queue's items and locks, which it refreshes when the queue changes.</summary>
 internal sealed class QueueReader : IDisposable
 {
     private readonly RecipeContext _context;
@@ -44,7 +44,7 @@ internal sealed class QueueReader : IDisposable
             }
             catch (Exception e) when (RetryRules.IsTransient(e) || RetryRules.IsWriteRejection(e))
             {
-                // The failed item was already dequeued. Force a new listing, because no change may arrive to trigger one.
+                // The failed item was already removed from the cached list. Force a new listing, because no watch event may trigger one.
                 _known.Clear();
                 _context.Logger.WaitInterrupted(_path, e);
                 await Task.Delay(RetryRules.IsWriteRejection(e) ? RetryRules.WriteRejectionDelay : RetryRules.RetryDelay, _context.Time, cancellationToken);
@@ -65,11 +65,11 @@ internal sealed class QueueReader : IDisposable
 
     private async Task ListAsync(CancellationToken cancellationToken)
     {
-        // Consume the signal and clear the known items together, so that a reader never waits without listing the items again.
+        // Clear the cached items whenever the change signal is consumed, so that the reader lists the queue again before it waits.
         _changes.Reader.TryRead(out bool _);
         _known.Clear();
 
-        // List the locks before the items. A listed lock may belong to a finished item, but no available item is missed.
+        // List the locks before the items. The lock list may then include finished items, but no available item is missed.
         _locked = new(await _context.Client.NamesAsync(_locks, cancellationToken), StringComparer.Ordinal);
         IReadOnlyList<string> names = await _context.Client.NamesAsync(_path, cancellationToken);
         foreach ((string Name, long DueAt) item in QueueItemName.InOrder(_kind, names))

@@ -102,15 +102,15 @@ internal sealed class DistributedCounter(RecipeContext context, ZnodePath path, 
     private sealed record Addition(Znode? Basis, long Before, long After)
     {
         /// <summary>
-        /// Whether the znode was unchanged between the two reads. Repeating the write is then safe, because only one of the two attempts
-        /// can succeed on that version.
+        /// Whether both attempts read the same version of the znode. Repeating the write is then safe, because only one write can succeed
+        /// on that version.
         /// </summary>
         public bool HasSameBasisAs(Addition earlier) =>
             Basis?.Stat.Czxid == earlier.Basis?.Stat.Czxid && Basis?.Stat.Version == earlier.Basis?.Stat.Version;
 
         /// <summary>
-        /// Whether the value just read may be the result of an earlier attempt. If the next version has a different value, another client
-        /// wrote it, and the earlier attempt can no longer succeed.
+        /// Whether the earlier attempt may have succeeded, judging by the znode just read. It cannot have if the znode's version is exactly
+        /// one higher but its value is different, because another client then wrote that version.
         /// </summary>
         public bool MayShow(Addition earlier) => Before == earlier.After || Basis is null
             || Basis.Stat.Version != (earlier.Basis is { } basis ? unchecked(basis.Stat.Version + 1) : 0)

@@ -5,7 +5,7 @@ namespace Coordination.Recipes;
 
 /// <summary>
 /// Creates shared values and counters by name under the base path passed to <c>AddSharedValues</c>. Names are encoded as described for
-/// <see cref="IDistributedLockProvider"/>. To use an exact path, see <see cref="SharedValueExtensions"/>.
+/// <see cref="IDistributedLockProvider"/>. To use a full znode path, see <see cref="SharedValueExtensions"/>.
 /// </summary>
 public interface ISharedValueProvider
 {
@@ -30,8 +30,8 @@ public interface ISharedValueProvider
     ISharedValue<int> CreateCount(string name, int seed = 0);
 
     /// <summary>
-    /// Creates a shared 64-bit integer that supports compare-and-set. It has the same layout as the default of <see cref="CreateCounter"/>
-    /// and as Curator's <c>DistributedAtomicLong</c>.
+    /// Creates a shared 64-bit integer that supports compare-and-set. It is stored in the same format as a default
+    /// <see cref="CreateCounter"/> counter and Curator's <c>DistributedAtomicLong</c>.
     /// </summary>
     /// <param name="name">The name, relative to the base path. Use <c>/</c> to separate path segments.</param>
     /// <param name="seed">The value to use until the first write. A counter on the same path starts at zero regardless.</param>

@@ -8,7 +8,7 @@ namespace Coordination.Recipes;
 /// <summary>Layout: one persistent znode that contains the value. All subscribers share the client's watch on the path.</summary>
 internal sealed class SharedValue<T> : ISharedValue<T>
 {
-    /// <summary>The version that means "any" to a server; a znode reaches it after 2^32 - 1 writes.</summary>
+    /// <summary>The version that the server treats as "any version". A znode really has this version after 2^32 - 1 writes.</summary>
     private const int AnyVersion = -1;
 
     private static readonly CreateOptions WithParents = new() { CreateParents = true };
@@ -203,8 +203,8 @@ internal sealed class SharedValue<T> : ISharedValue<T>
     }
 
     /// <summary>
-    /// Applies this instance's own write to the current value immediately, if the watch has already seen this znode. Otherwise the watch
-    /// could miss both its creation and its deletion, and the written value would stay forever.
+    /// Applies this instance's own write to the current value immediately, but only if the watch has already seen this znode. The watch
+    /// could miss both the creation and the deletion of an unseen znode, and the written value would then never be replaced.
     /// </summary>
     private Versioned<T> Written(T value, ZnodeStat stat)
     {

@@ -4,7 +4,7 @@ using Coordination.Protocol;
 
 namespace Coordination.Recipes;
 
-/// <summary>Provides extension methods that create shared values and counters at exact paths from a client.</summary>
+/// <summary>Provides extension methods that create a shared value or a counter at a specified znode path.</summary>
 public static class SharedValueExtensions
 {
     /// <summary>Creates a shared value that is stored as JSON.</summary>
@@ -46,8 +46,8 @@ public static class SharedValueExtensions
         new SharedValue<int>(RecipeContext.Of(client), path, new Int32Format(), seed);
 
     /// <summary>
-    /// Creates a shared 64-bit integer that supports compare-and-set. It has the same layout as the default of <see cref="CreateCounter"/>
-    /// and as Curator's <c>DistributedAtomicLong</c>.
+    /// Creates a shared 64-bit integer that supports compare-and-set. It is stored in the same format as a default
+    /// <see cref="CreateCounter"/> counter and Curator's <c>DistributedAtomicLong</c>.
     /// </summary>
     /// <param name="client">The client to use. The caller remains responsible for disposing it.</param>
     /// <param name="path">The path of the znode.</param>

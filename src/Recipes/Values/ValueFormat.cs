@@ -6,7 +6,6 @@ using Coordination.Client;
 
 namespace Coordination.Recipes;
 
-/// <summary>Converts between a value and the data of its znode.</summary>
 internal abstract class ValueFormat<T>
 {
     public abstract ReadOnlyMemory<byte> Write(T value);
@@ -34,7 +33,6 @@ internal sealed class TextFormat : ValueFormat<string>
     public override string Read(Znode znode, string seed) => Encoding.UTF8.GetString(znode.Data.Span);
 }
 
-/// <summary>JSON as UTF-8.</summary>
 internal sealed class JsonFormat<T>(JsonTypeInfo<T> type) : ValueFormat<T>
 {
     public override ReadOnlyMemory<byte> Write(T value) => JsonSerializer.SerializeToUtf8Bytes(value, type);

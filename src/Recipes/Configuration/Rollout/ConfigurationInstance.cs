@@ -1,9 +1,9 @@
 namespace Coordination.Recipes;
 
-/// <summary>Specifies what a running instance did with the configuration.</summary>
+/// <summary>Specifies whether a running instance applied or rejected the configuration.</summary>
 public enum RolloutState
 {
-    /// <summary>The instance has not confirmed the configuration. It is behind or disconnected, has stopped, or has lost its session.</summary>
+    /// <summary>The instance has not confirmed the configuration. It is lagging, disconnected or stopped, or lost its session.</summary>
     Unknown,
 
     /// <summary>The instance uses the configuration.</summary>
@@ -13,7 +13,7 @@ public enum RolloutState
     Rejected,
 }
 
-/// <summary>Describes one running configuration source and what it did with the configuration.</summary>
+/// <summary>Describes one running application instance and whether it applied the configuration.</summary>
 public sealed record ConfigurationInstance
 {
     /// <summary>Gets an identifier that stays the same while the source runs.</summary>
@@ -31,7 +31,7 @@ public sealed record ConfigurationInstance
     /// <summary>Gets the zxid of the newest change that the instance has processed, or 0 if its root does not exist.</summary>
     public long Zxid { get; init; }
 
-    /// <summary>Gets what the instance did with the configuration.</summary>
+    /// <summary>Gets whether the instance applied or rejected the configuration.</summary>
     public RolloutState State { get; init; }
 
     /// <summary>

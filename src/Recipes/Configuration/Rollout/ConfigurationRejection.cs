@@ -29,9 +29,8 @@ internal static class ConfigurationRejection
             : error;
     }
 
-    /// <summary>Describes why options are invalid.</summary>
-    /// <param name="error">The error of binding or validation.</param>
-    /// <param name="fixedMessages">The failure messages that were registered before any value was known.</param>
+    /// <summary>Describes why options failed binding or validation.</summary>
+    /// <param name="fixedMessages">The validation messages that are constant, and therefore cannot contain a configuration value.</param>
     public static string OfOptions(string options, Exception error, IEnumerable<string> fixedMessages) => error switch
     {
         UnbindableException => error.Message,
@@ -45,7 +44,7 @@ internal static class ConfigurationRejection
     public static string OfValidate(Exception thrown) =>
         WithoutValue(thrown) is UnbindableException error ? error.Message : $"The source's Validate delegate rejected the values. {SeeLog}";
 
-    /// <summary>Describes a failure to load, or returns null if the failure does not depend on the znodes, such as an outage.</summary>
+    /// <summary>Describes a load failure that the znodes' content caused. Returns null for any other failure, such as an outage.</summary>
     public static string? OfLoad(Exception error) => error switch
     {
         ZnodeNotFoundException => "The root was deleted or never created. The instance keeps its previous values.",

@@ -22,7 +22,7 @@ public sealed class ConfigurationRollout
     private ConfigurationRollout(ICoordinationClient client, ZnodePath root, TimeProvider time, Entry[] before, Scope? scope = null) =>
         (_client, _root, _time, _before, _scope) = (client, root, time, before, scope);
 
-    /// <summary>Gets the number of instances that reported when the rollout began.</summary>
+    /// <summary>Gets the number of instances that had a status report when the rollout began.</summary>
     public int InstanceCount => _before.Length;
 
     /// <summary>Lists the instances of a root, and compares each with the current configuration.</summary>
@@ -55,10 +55,14 @@ public sealed class ConfigurationRollout
         return new(client, root, timeProvider ?? TimeProvider.System, await ListAsync(client, root, scope: null, cancellationToken));
     }
 
-    /// <summary>Records which running instances read the subtree that a <see cref="ConfigurationWriter"/> for a source changes.</summary>
+    /// <summary>
+    /// Records which running instances read the subtree that a <see cref="ConfigurationWriter"/> with this source would change.
+    /// </summary>
     /// <remarks>An instance that reads the subtree with another layout is <see cref="RolloutState.Unknown"/>.</remarks>
     /// <param name="client">The client.</param>
-    /// <param name="source">The writer's source. Only <c>Root</c>, <c>Layout</c>, <c>ApplicationName</c> and <c>Profiles</c> are used.</param>
+    /// <param name="source">
+    /// The writer's source. Only <c>Root</c>, <c>Layout</c>, <c>ApplicationName</c> and <c>Profiles</c> are used.
+    /// </param>
     /// <param name="timeProvider">The clock of the wait, or <see langword="null"/> for the system clock.</param>
     /// <param name="cancellationToken">A token that cancels the read.</param>
     /// <returns>The rollout. It holds no resources.</returns>
@@ -78,16 +82,16 @@ public sealed class ConfigurationRollout
         return new(client, root, timeProvider ?? TimeProvider.System, await ListAsync(client, root, scope, cancellationToken), scope);
     }
 
-    /// <summary>Waits until every instance has processed the configuration as it is now, or a later state of it.</summary>
+    /// <summary>Waits until every instance has processed the current configuration or a later one.</summary>
     /// <remarks>
-    /// The instances are those that reported when the rollout began or report now. An instance is <see cref="RolloutState.Unknown"/> if
-    /// it stops, loses its session or does not confirm in time.
+    /// The instances are those that reported when the rollout began or report now. An instance is <see cref="RolloutState.Unknown"/> if it
+    /// stops, loses its session or does not confirm in time.
     /// </remarks>
     /// <param name="timeout">How long to wait, or <see cref="Timeout.InfiniteTimeSpan"/>. The reports are read at least once.</param>
     /// <param name="cancellationToken">A token that cancels the wait.</param>
     /// <returns>The instances, sorted by application and host. The list is empty if no instance reports, which confirms nothing.</returns>
     /// <exception cref="AccessDeniedException">The client has no permission to list the reports.</exception>
-    /// <exception cref="InvalidDataException">The configuration has more znodes than a source reads.</exception>
+    /// <exception cref="InvalidDataException">The configuration exceeds the limit on the number of znodes.</exception>
     /// <exception cref="TimeoutException">The configuration changes faster than it can be read.</exception>
     public async Task<IReadOnlyList<ConfigurationInstance>> WaitAsync(TimeSpan timeout, CancellationToken cancellationToken = default)
     {
@@ -160,7 +164,7 @@ public sealed class ConfigurationRollout
             }
         }
 
-        // Keep a report that cannot be read, because its instance may use the subtree.
+        // Include unreadable reports, because their instances may read the changed subtree.
         return Array.FindAll(
             await ReadAsync(client, paths, cancellationToken), entry => scope is null || entry.Report?.Zxids.ContainsKey(scope.Subtree) != false);
     }

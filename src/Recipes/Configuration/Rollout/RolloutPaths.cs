@@ -3,8 +3,8 @@ using Coordination.Protocol;
 namespace Coordination.Recipes;
 
 /// <summary>
-/// Locates the znodes that hold a root's reports and history. They are directly under the client's chroot, so they are outside every
-/// configuration root except <c>/</c>.
+/// Locates the znodes that store the status reports and the history of a configuration root. They are directly under the client's chroot,
+/// so they are outside every configuration root except <c>/</c>.
 /// </summary>
 internal static class RolloutPaths
 {
@@ -21,7 +21,7 @@ internal static class RolloutPaths
     /// <param name="area"><see cref="Status"/> or <see cref="History"/>.</param>
     public static ZnodePath Of(string area, ZnodePath root) => Under(ZnodePath.Root, area, root);
 
-    /// <summary>Lists the directories of all clients whose chroot is the root or one of its ancestors. This client's own is last.</summary>
+    /// <summary>Lists the directory in each possible chroot (the configuration root and its ancestors). This client's is last.</summary>
     /// <param name="area"><see cref="Status"/> or <see cref="History"/>.</param>
     public static IEnumerable<ZnodePath> AllOf(string area, ZnodePath root)
     {
@@ -35,8 +35,8 @@ internal static class RolloutPaths
         path.Value.Contains("/:config-", StringComparison.Ordinal) && path.Value.Split('/').Any(static name => name is Status or History);
 
     /// <summary>
-    /// Returns the znode to read after a change, or null for none. For the status or history znode, that is the parent, because creating or
-    /// deleting a child changes the parent's stat.
+    /// Returns the znode to read again after a change, or null for none. For the status or history znode, it returns the parent, because
+    /// creating or deleting a child changes the parent's stat.
     /// </summary>
     public static ZnodePath? AffectedBy(ZnodePath changed) =>
         !IsReserved(changed) ? changed : IsReserved(changed.Parent) ? default(ZnodePath?) : changed.Parent;

@@ -3,17 +3,16 @@ using Coordination.Protocol;
 
 namespace Coordination.Recipes;
 
-/// <summary>The state that instances must reach. Each subtree is read once, when the first report names it.</summary>
+/// <summary>The zxids that instances must reach in a rollout. Each subtree's zxid is read once, when a report first mentions it.</summary>
 /// <param name="layout">The layout of the write, or null if it is not known.</param>
 internal sealed class RolloutTarget(ICoordinationClient client, ZnodePath root, ConfigurationLayout? layout)
 {
     /// <summary>The zxid of each subtree, or null if this client cannot read it.</summary>
     private readonly Dictionary<string, long?> _zxids = new(StringComparer.Ordinal);
 
-    /// <summary>Compares a report with the target.</summary>
-    /// <param name="writtenAt">The zxid that last wrote the report.</param>
-    /// <param name="cancellationToken">Cancels the read of a subtree.</param>
-    /// <returns>The state, its reason, and whether waiting can change an unknown state.</returns>
+    /// <summary>Determines from an instance's report whether the instance has reached the target.</summary>
+    /// <param name="writtenAt">The mzxid of the report's znode.</param>
+    /// <returns>The state, its reason, and whether an unknown state may still change.</returns>
     public async Task<(RolloutState State, string? Reason, bool IsPending)> CompareAsync(
         InstanceReport report, long writtenAt, CancellationToken cancellationToken)
     {

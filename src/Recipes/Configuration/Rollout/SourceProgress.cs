@@ -3,8 +3,7 @@ using Coordination.Protocol;
 
 namespace Coordination.Recipes;
 
-/// <summary>Records which state of the znodes a source has processed, and with what result.</summary>
-/// <param name="subtrees">The subtrees that the source reads.</param>
+/// <summary>Records the zxids that a configuration source has processed, and whether it applied or rejected them.</summary>
 internal sealed class SourceProgress(ZnodePath root, ZnodePath[] subtrees, ConfigurationLayout layout)
 {
     private readonly Lock _gate = new();
@@ -13,7 +12,7 @@ internal sealed class SourceProgress(ZnodePath root, ZnodePath[] subtrees, Confi
     private string? _rejection;
     private bool _readFailed;
 
-    /// <summary>Records a state that was read. It counts as applied unless <see cref="Reject"/> follows.</summary>
+    /// <summary>Records the zxids of newly read changes, which count as applied unless <see cref="Reject"/> is called next.</summary>
     public void Advance(SubtreeChanges changes)
     {
         lock (_gate)
@@ -36,7 +35,7 @@ internal sealed class SourceProgress(ZnodePath root, ZnodePath[] subtrees, Confi
         }
     }
 
-    /// <param name="reason">The reason, without any value, or null to withdraw a rejection.</param>
+    /// <param name="reason">The reason, which must not contain a configuration value, or null to clear the rejection.</param>
     /// <param name="readFailed">Whether the rejected state could not be read, so that its zxid is unknown.</param>
     public void Reject(string? reason, bool readFailed = false)
     {
@@ -50,7 +49,7 @@ internal sealed class SourceProgress(ZnodePath root, ZnodePath[] subtrees, Confi
     {
         lock (_gate)
         {
-            // Two profiles can name the same subtree. Only the last entry has its zxid recorded, so that entry overwrites the earlier one.
+            // Two profiles can name the same subtree. Only the last of them has a recorded zxid, so let it overwrite the others.
             Dictionary<string, long> zxids = new(StringComparer.Ordinal);
             for (int i = 0; i < subtrees.Length; i++)
                 zxids[RolloutPaths.Relative(subtrees[i], root).Value] = _zxids[i];

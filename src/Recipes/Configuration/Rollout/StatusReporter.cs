@@ -4,7 +4,7 @@ using Coordination.Protocol;
 
 namespace Coordination.Recipes;
 
-/// <summary>Keeps the ephemeral report of one source up to date. A failure never affects the source.</summary>
+/// <summary>Keeps a configuration source's ephemeral status report up to date. Failing to report never affects the source.</summary>
 /// <param name="describe">Returns the current report, or null if there is nothing to report.</param>
 internal sealed class StatusReporter(
     ICoordinationClient client, CoordinationConfigurationSource source, ConfigurationLog log, Func<InstanceReport?> describe) : IDisposable

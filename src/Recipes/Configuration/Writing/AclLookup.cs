@@ -3,7 +3,7 @@ using Coordination.Protocol;
 
 namespace Coordination.Recipes;
 
-/// <summary>Finds the ACL that each znode of a plan has or will get.</summary>
+/// <summary>Finds the current ACL of each znode in a plan, or the ACL that a new znode will get.</summary>
 internal sealed class AclLookup(ICoordinationClient client, ConfigurationPlan plan)
 {
     private const int MaxInFlight = 256;
@@ -15,8 +15,6 @@ internal sealed class AclLookup(ICoordinationClient client, ConfigurationPlan pl
     /// Returns an ACL for use in a create, or throws if its password hashes are masked. The server masks them for a client without the
     /// admin permission.
     /// </summary>
-    /// <param name="acl">The ACL as it was read.</param>
-    /// <param name="path">The znode that needs it, for the message.</param>
     public static IReadOnlyList<Acl>? RequireComplete(IReadOnlyList<Acl>? acl, ZnodePath path) =>
         acl?.Any(static entry => entry is { Scheme: "digest", Id: [.., ':', 'x'] }) == true
             ? throw new CoordinationException(ErrorCode.NoAuth, $"You need the admin permission to copy the digest ACL for {path}.", path)
@@ -29,7 +27,6 @@ internal sealed class AclLookup(ICoordinationClient client, ConfigurationPlan pl
     public static bool AddsReaders(IReadOnlyList<Acl> acl, IReadOnlyList<Acl> earlier) =>
         !IsPublic(earlier) && ReadersOf(acl).Except(ReadersOf(earlier)).Any();
 
-    /// <summary>Reads the ACLs of existing znodes together.</summary>
     public async Task LoadAsync(IEnumerable<ZnodePath> paths, CancellationToken cancellationToken)
     {
         foreach (ZnodePath[] group in paths.Chunk(MaxInFlight))

@@ -16,7 +16,7 @@ public sealed class ConfigurationCommit
     /// <summary>Gets the revision of the change, or <see langword="null"/> if nothing was written or the change is not in the history.</summary>
     public long? Revision { get; internal init; }
 
-    /// <summary>Gets a warning about the history, such as why the change is not in it, or <see langword="null"/>.</summary>
+    /// <summary>Gets a warning about the history, such as why the change was not recorded, or <see langword="null"/>.</summary>
     public string? Warning { get; internal init; }
 
     /// <summary>The previous content of the znodes that changed.</summary>

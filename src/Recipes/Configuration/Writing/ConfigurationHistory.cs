@@ -5,17 +5,14 @@ using Coordination.Protocol;
 
 namespace Coordination.Recipes;
 
-/// <summary>Reads and writes the revisions of one subtree. A revision holds what is needed to undo its change.</summary>
+/// <summary>Reads and writes the revisions of one configuration subtree. Each revision stores the values that it replaced.</summary>
 internal sealed class ConfigurationHistory(ICoordinationClient client, ZnodePath root)
 {
     public const int Kept = 50;
 
     private const int ListedKeys = 10;
 
-    /// <summary>
-    /// Finds and reads the history's directory. If several chroots have one, the deepest is used, because clients with a shallower chroot
-    /// can also reach it.
-    /// </summary>
+    /// <summary>Reads the history directory. If several chroots have one, it uses the deepest, which all their clients can reach.</summary>
     public async Task<HistoryHead> ReadHeadAsync(CancellationToken cancellationToken)
     {
         HistoryHead? used = null;
@@ -30,8 +27,8 @@ internal sealed class ConfigurationHistory(ICoordinationClient client, ZnodePath
         return used ?? new(await ChooseDirectoryAsync(cancellationToken));
     }
 
-    /// <summary>Returns the operations that record a change.</summary>
-    /// <param name="current">The state that the change follows.</param>
+    /// <summary>Returns the transaction operations that add a change to the history.</summary>
+    /// <param name="current">The configuration before the change.</param>
     /// <param name="rootAcl">The ACL of the configuration root, or null for the client's default.</param>
     public async Task<PendingRevision> PrepareAsync(
         StoredConfiguration current,
@@ -41,7 +38,7 @@ internal sealed class ConfigurationHistory(ICoordinationClient client, ZnodePath
         IReadOnlyList<Acl>? rootAcl,
         CancellationToken cancellationToken)
     {
-        // Use the root's ACL, so that a client that can change the root can also add and remove revisions.
+        // Base the history's ACL on the configuration root's, so that a client that can write the root can also add and remove revisions.
         IReadOnlyList<Acl>? acl = AclLookup.RequireComplete(rootAcl, root)?.Select(static entry => entry.Permissions.HasFlag(Permissions.Write)
             ? entry with { Permissions = entry.Permissions | Permissions.Create | Permissions.Delete }
             : entry).ToList();
@@ -120,9 +117,8 @@ internal sealed class ConfigurationHistory(ICoordinationClient client, ZnodePath
         return revisions;
     }
 
-    /// <summary>Returns the content that undoes changes.</summary>
-    /// <param name="head">The directory.</param>
-    /// <param name="changes">The numbers of recorded changes, newest first.</param>
+    /// <summary>Returns the znode contents to restore in order to undo the given changes.</summary>
+    /// <param name="changes">The revision numbers of the changes, newest first.</param>
     public async Task<Dictionary<ZnodePath, ZnodeContent>> ReadReplacedAsync(
         HistoryHead head, IEnumerable<long> changes, CancellationToken cancellationToken)
     {
@@ -210,8 +206,7 @@ internal sealed class ConfigurationHistory(ICoordinationClient client, ZnodePath
     }
 
     /// <summary>
-    /// Chooses the directory of a new history: in the deepest chroot that has reports, so that clients with the applications' chroot can
-    /// also reach it.
+    /// Chooses where to create the history: in the deepest chroot with status reports, so that applications can reach it.
     /// </summary>
     private async Task<ZnodePath> ChooseDirectoryAsync(CancellationToken cancellationToken)
     {
@@ -233,8 +228,8 @@ internal sealed class ConfigurationHistory(ICoordinationClient client, ZnodePath
     }
 
     /// <summary>
-    /// Deletes all revisions and protects the history if the root is protected but its history is still public, which is common after a
-    /// first import. Public revisions could reveal current secrets, or could have been forged.
+    /// If the configuration root has a restricted ACL but its history is still public, as is common after a first import, deletes all
+    /// revisions and restricts the history. Public revisions could reveal current secrets, or could have been forged.
     /// </summary>
     /// <returns>The number of revisions that were deleted.</returns>
     private async Task<int> RestrictAsync(ZnodePath directory, IReadOnlyList<Acl> acl, CancellationToken cancellationToken)

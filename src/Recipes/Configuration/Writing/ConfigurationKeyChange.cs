@@ -8,7 +8,7 @@ public enum ConfigurationChangeKind
     /// <summary>The key is new.</summary>
     Added,
 
-    /// <summary>The key has another value.</summary>
+    /// <summary>The key's value is different.</summary>
     Changed,
 
     /// <summary>The key is removed.</summary>

@@ -29,7 +29,7 @@ public static class ConfigurationLocator
                 : ConfigurationLayout.KeyPerZnode;
     }
 
-    /// <summary>Lists the roots at, above and under a path for which instances report, or did until recently.</summary>
+    /// <summary>Lists the configuration roots at, above and under a path that have current or recent status reports.</summary>
     /// <param name="client">The client.</param>
     /// <param name="path">The path. Instances are found if their chroot is this path or one of its ancestors.</param>
     /// <param name="cancellationToken">A token that cancels the read.</param>
@@ -46,7 +46,7 @@ public static class ConfigurationLocator
         ];
     }
 
-    /// <summary>Finds the configuration that a znode belongs to: the nearest root that instances report, or else that has a history.</summary>
+    /// <summary>Finds the configuration that contains a znode: the nearest root with status reports or else with a history.</summary>
     /// <param name="client">The client.</param>
     /// <param name="path">The path of the znode, which need not exist.</param>
     /// <param name="cancellationToken">A token that cancels the read.</param>
@@ -96,7 +96,7 @@ public static class ConfigurationLocator
     {
         List<Entry> entries = [];
 
-        // Limit the search to the maximum depth of a key, because each level costs a request.
+        // Each ancestor costs a request, so search no more of them than a key can have segments.
         foreach (ZnodePath parent in RolloutPaths.AllOf(area, path).TakeLast(ConfigurationKeys.MaxDepth).Select(static own => own.Parent))
         {
             foreach (string name in await NamesAsync(client, parent, cancellationToken))

@@ -11,15 +11,14 @@ public sealed class ConfigurationPlan
     /// <summary>The size of an operation's header, its path length field, and its version or flags.</summary>
     private const int BytesPerOperation = 17;
 
-    /// <summary>The encoded size of the ACL that allows everything to everyone.</summary>
+    /// <summary>The encoded size of the open ACL (<c>world:anyone</c>).</summary>
     private const int BytesPerAcl = 27;
 
-    /// <summary>Creates a plan that writes nothing.</summary>
     internal ConfigurationPlan(StoredConfiguration before) => (Before, After, Changes, Steps) = (before, before.Snapshot, [], []);
 
     /// <param name="before">The state that the plan is based on.</param>
-    /// <param name="desired">The data of every znode afterwards.</param>
-    /// <param name="target">The keys that applications must read from those znodes, or null for any.</param>
+    /// <param name="desired">The data of every znode after the commit.</param>
+    /// <param name="target">The keys that applications must read from those znodes, or null to accept any keys.</param>
     /// <param name="guarded">The znodes that must be unchanged at the commit, although the plan does not write them.</param>
     internal ConfigurationPlan(
         StoredConfiguration before,
@@ -53,13 +52,13 @@ public sealed class ConfigurationPlan
     /// <summary>Gets the keys that change.</summary>
     public IReadOnlyList<ConfigurationKeyChange> Changes { get; }
 
-    /// <summary>Gets a value indicating whether this is a rollback across writes that the history does not record.</summary>
+    /// <summary>Gets a value indicating whether this plan rolls back past writes that the history did not record.</summary>
     public bool CrossesGap { get; internal set; }
 
-    /// <summary>Gets the number of recorded changes that a rollback undoes, or 0 for another plan.</summary>
+    /// <summary>Gets the number of recorded changes that the plan undoes, or 0 if it is not a rollback.</summary>
     public int UndoneChangeCount { get; internal set; }
 
-    /// <summary>Gets the size of the request in bytes, without the history record, a chroot and longer ACLs.</summary>
+    /// <summary>Gets the minimum request size in bytes. It excludes the history record and chroot, and assumes open ACLs.</summary>
     public long MinimumRequestSize => Steps.Sum(static step => (long)BytesPerOperation + Encoding.UTF8.GetByteCount(step.Path.Value) + step.Type switch
     {
         OpCode.Create => sizeof(int) + step.Data.Length + BytesPerAcl,
@@ -67,15 +66,13 @@ public sealed class ConfigurationPlan
         _ => 0,
     });
 
-    /// <summary>The operations, without ACLs. There are none if the plan writes nothing.</summary>
+    /// <summary>The transaction's operations, without ACLs. The list is empty if the plan writes nothing.</summary>
     internal IReadOnlyList<TransactionStep> Steps { get; }
 
-    /// <summary>The content that the plan restores. A znode that is created again gets its former ACL.</summary>
+    /// <summary>The old znode contents that the plan restores. A re-created znode gets its former ACL.</summary>
     internal Dictionary<ZnodePath, ZnodeContent> Contents { get; init; } = [];
 
-    /// <summary>
-    /// The revision that a rollback returns to, or null for another plan. A rollback fails if a revision is added before its commit.
-    /// </summary>
+    /// <summary>The target revision of a rollback, or null for other plans. A rollback fails if a newer revision is added first.</summary>
     internal long? Revision { get; set; }
 
     private static List<TransactionStep> StepsOf(

@@ -1,6 +1,6 @@
 namespace Coordination.Recipes;
 
-/// <summary>Specifies what led to a revision.</summary>
+/// <summary>Specifies the origin of a revision.</summary>
 public enum ConfigurationRevisionKind
 {
     /// <summary>A change that the history records.</summary>
@@ -9,23 +9,23 @@ public enum ConfigurationRevisionKind
     /// <summary>Writes that the history does not record, such as those of other clients.</summary>
     Gap,
 
-    /// <summary>The state before the oldest change that is kept.</summary>
+    /// <summary>The state before the oldest change in the history.</summary>
     Start,
 }
 
 /// <summary>Describes one state of a configuration that you can roll back to. It contains no values.</summary>
 public sealed record ConfigurationRevision
 {
-    /// <summary>Gets the number of the revision. Numbers increase by one.</summary>
+    /// <summary>Gets the revision number. Revisions are numbered consecutively.</summary>
     public required long Number { get; init; }
 
-    /// <summary>Gets what led to the revision. The other properties are set only for <see cref="ConfigurationRevisionKind.Change"/>.</summary>
+    /// <summary>Gets the revision's origin. The other properties are set only for <see cref="ConfigurationRevisionKind.Change"/>.</summary>
     public required ConfigurationRevisionKind Kind { get; init; }
 
     /// <summary>Gets the time of the change, by the server's clock.</summary>
     public DateTimeOffset? Time { get; init; }
 
-    /// <summary>Gets the author, as the writer stated it. The server does not verify it.</summary>
+    /// <summary>Gets the author name that the writer supplied. The server does not verify it.</summary>
     public string? Author { get; init; }
 
     /// <summary>Gets the author's message.</summary>

@@ -55,8 +55,7 @@ internal sealed class ConfigurationTransaction(ICoordinationClient client, Confi
             }
             catch (CoordinationException e) when (e.Code is ErrorCode.NoAuth or ErrorCode.BadArguments)
             {
-                // Nothing was committed, so send the change again without its revision. If the change itself caused the error, that attempt
-                // fails too.
+                // Nothing was committed, so retry without the history record. If the change itself caused the error, the retry fails too.
                 problem = e.Code == ErrorCode.NoAuth ? e.Message : "With the old values, the request is too large.";
                 break;
             }
@@ -75,7 +74,7 @@ internal sealed class ConfigurationTransaction(ICoordinationClient client, Confi
                 break;
             }
 
-            // Only the revision conflicts, so another writer changed other keys. The plan is still valid, unless it is a rollback.
+            // Only the history record conflicts, so another writer changed other keys. The plan is still valid, unless it is a rollback.
             if (plan.Revision is not null || attempt == ConfigurationWriter.MaxAttempts)
                 throw Failure(ErrorCode.BadVersion, _root);
 
@@ -119,7 +118,7 @@ internal sealed class ConfigurationTransaction(ICoordinationClient client, Confi
                 ? new(znode.Data.ToArray(), await _acls.GetAsync(path, cancellationToken), znode.Stat.Czxid)
                 : ZnodeContent.Missing;
 
-            // The znode was just deleted. Its value must not be recorded without its ACL.
+            // Another client has just deleted the znode, so its ACL is unknown. The old value must not enter the history without that ACL.
             if (replaced[path] is { Data.Length: > 0, Acl: null })
                 throw Failure(ErrorCode.NoNode, path);
             if (Exposes(plan.Contents.GetValueOrDefault(path), replaced[path]))
@@ -154,8 +153,8 @@ internal sealed class ConfigurationTransaction(ICoordinationClient client, Confi
         return steps;
     }
 
-    /// <summary>Throws if the change itself is rejected.</summary>
-    /// <returns>Null after the commit, or the reason why the revision was rejected.</returns>
+    /// <summary>Sends the transaction, and throws if the server rejects the configuration change itself.</summary>
+    /// <returns>Null if the transaction committed, or the reason why the server rejected the history record.</returns>
     private async Task<Rejection?> SendAsync(List<TransactionStep> change, PendingRevision? revision, CancellationToken cancellationToken)
     {
         List<TransactionStep> steps = [.. change, .. revision?.Steps ?? []];
@@ -166,8 +165,8 @@ internal sealed class ConfigurationTransaction(ICoordinationClient client, Confi
         return index < change.Count ? throw Failure(failed.Error, steps[index].Path) : new(failed.Error, steps[index].Path);
     }
 
-    /// <summary>A transaction that creates a revision can commit only once, so it is safe to send again after a lost reply.</summary>
-    /// <returns>Null after the commit.</returns>
+    /// <summary>Resends the transaction after a lost reply. It creates a revision znode, so it cannot commit twice.</summary>
+    /// <returns>Null if the transaction committed.</returns>
     private async Task<TransactionOutcome?> SendUntilKnownAsync(
         List<TransactionStep> steps, PendingRevision? revision, CancellationToken cancellationToken)
     {
@@ -196,7 +195,7 @@ internal sealed class ConfigurationTransaction(ICoordinationClient client, Confi
 
     private async Task<string?> TryPurgeExposedAsync(ConfigurationCommit commit, CancellationToken cancellationToken)
     {
-        // Skip the check unless an identity may have lost access to a znode, because its ACL was set or another client re-created it.
+        // An identity can have lost access to a znode only if its ACL was set or another client re-created it. Otherwise, skip the check.
         StoredConfiguration before = plan.Before;
         if (before.Head.Stat is null || !(before.Znodes.Values.Any(static znode => znode.Stat.Aversion > 0) || before.Head.HasGap(before)))
             return null;

@@ -11,7 +11,7 @@ namespace Coordination.Recipes;
 /// </remarks>
 public sealed class ConfigurationWriter
 {
-    /// <summary>The most characters that a message can have.</summary>
+    /// <summary>The maximum number of characters in a history message.</summary>
     public const int MaxMessageLength = 1000;
 
     internal const int MaxAttempts = 50;
@@ -45,7 +45,7 @@ public sealed class ConfigurationWriter
         _history = new(client, Root);
     }
 
-    /// <summary>Gets the subtree that changes go to. With the Spring Cloud layout, it is the most specific context.</summary>
+    /// <summary>Gets the subtree that the writer changes. With the Spring Cloud layout, it is the most specific context.</summary>
     public ZnodePath Root { get; }
 
     /// <summary>Gets the author that the history shows. The default is the user and the machine, as in <c>ann@build-7</c>.</summary>
@@ -55,7 +55,7 @@ public sealed class ConfigurationWriter
         init => field = InstanceReport.Clean(value ?? throw new ArgumentNullException(nameof(value)));
     } = $"{Environment.UserName}@{Environment.MachineName}";
 
-    /// <summary>Sets one key. If another client interferes, the writer reads again and retries.</summary>
+    /// <summary>Sets one key. If another client's write conflicts, the writer retries.</summary>
     /// <param name="key">The key, such as <c>Prices:Vat</c>. Case does not matter.</param>
     /// <param name="value">The value.</param>
     /// <param name="message">A message for the history.</param>
@@ -67,7 +67,7 @@ public sealed class ConfigurationWriter
     public Task<ConfigurationCommit> SetAsync(string key, string? value, string? message = null, CancellationToken cancellationToken = default) =>
         UpdateAsync(stored => stored.PlanSet(key, value), message, cancellationToken);
 
-    /// <summary>Removes a key, or a section with all of its keys. If another client interferes, the writer reads again and retries.</summary>
+    /// <summary>Removes a key, or a section with all of its keys. If another client's write conflicts, the writer retries.</summary>
     /// <param name="key">The key or section.</param>
     /// <param name="message">A message for the history.</param>
     /// <param name="cancellationToken">A token that cancels the call.</param>
@@ -80,7 +80,7 @@ public sealed class ConfigurationWriter
     /// <summary>Reads the stored configuration, from which you can plan a change and review it before you commit it.</summary>
     /// <param name="cancellationToken">A token that cancels the read.</param>
     /// <returns>The configuration as it was at one moment.</returns>
-    /// <exception cref="InvalidDataException">The subtree has more znodes than applications read.</exception>
+    /// <exception cref="InvalidDataException">The subtree exceeds the limit on the number of znodes.</exception>
     /// <exception cref="TimeoutException">The znodes change faster than they can be read.</exception>
     public async Task<StoredConfiguration> ReadAsync(CancellationToken cancellationToken = default)
     {
@@ -88,7 +88,7 @@ public sealed class ConfigurationWriter
         HistoryHead head = await _history.ReadHeadAsync(cancellationToken);
         for (int attempt = 1; attempt <= MaxAttempts; attempt++)
         {
-            // The znodes belong to a revision only if it is the newest one both before and after the read.
+            // The snapshot matches the newest revision only if no revision was added during the read.
             ConfigurationSnapshot snapshot = await ConfigurationSnapshot.ReadAsync(_client, _source, cancellationToken);
             HistoryHead after = await _history.ReadHeadAsync(cancellationToken);
             if (after.Stat?.Mzxid == head.Stat?.Mzxid)
@@ -123,7 +123,7 @@ public sealed class ConfigurationWriter
         return await new ConfigurationTransaction(_client, this, plan).CommitAsync(message, cancellationToken);
     }
 
-    /// <summary>Undoes one change in a new change. It keeps later changes to other znodes, and does not need the history.</summary>
+    /// <summary>Reverts one change by committing a new one. It keeps later changes to other znodes, and needs no history.</summary>
     /// <param name="commit">A change by this writer.</param>
     /// <param name="message">A message for the history.</param>
     /// <param name="cancellationToken">A token that cancels the call.</param>
@@ -165,12 +165,10 @@ public sealed class ConfigurationWriter
         return await _history.ListAsync(await ReadAsync(cancellationToken), cancellationToken);
     }
 
-    /// <summary>
-    /// Plans to return to a revision by undoing every later change. The commit fails if there is a newer revision by then.
-    /// </summary>
+    /// <summary>Plans a rollback that undoes every change after a revision. The commit fails if a revision is added meanwhile.</summary>
     /// <param name="revision">The number of the revision.</param>
     /// <param name="force">
-    /// Whether to cross a gap. Writes in a gap cannot be undone, so they remain unless an undone change concerns the same znode.
+    /// Whether to proceed although the history has a gap. The unrecorded writes remain, unless an undone change affects the same znode.
     /// </param>
     /// <param name="cancellationToken">A token that cancels the read.</param>
     /// <returns>The plan.</returns>
@@ -205,7 +203,7 @@ public sealed class ConfigurationWriter
         return plan;
     }
 
-    /// <summary>Deletes every revision with its old values. The numbering continues.</summary>
+    /// <summary>Deletes every revision and its old values. Revision numbers are not reset.</summary>
     /// <remarks>The servers' transaction logs, snapshots and backups still contain the values until those files are deleted.</remarks>
     /// <param name="cancellationToken">A token that cancels the call.</param>
     /// <returns>The number of changes that were deleted.</returns>

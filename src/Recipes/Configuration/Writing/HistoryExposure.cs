@@ -12,7 +12,7 @@ internal sealed class HistoryExposure(ICoordinationClient client, ZnodePath root
 {
     private const int MaxInFlight = 256;
 
-    /// <param name="replaced">The znodes of a change that was just committed. Those that it deleted are compared by their last ACL.</param>
+    /// <param name="replaced">The znodes of a change that was just committed. For a deleted znode, its last ACL is used.</param>
     /// <returns>A message for the operator, or null if no old value was exposed.</returns>
     public async Task<string?> PurgeAsync(IReadOnlyDictionary<ZnodePath, ZnodeContent>? replaced, CancellationToken cancellationToken)
     {
@@ -41,8 +41,8 @@ internal sealed class HistoryExposure(ICoordinationClient client, ZnodePath root
     }
 
     /// <summary>
-    /// Whether an identity can read a record but can no longer read its znode. If the server has masked the digests, as it does for a
-    /// client without the admin permission, only the user names are compared.
+    /// Whether an identity can read a history record but no longer the znode that it came from. If the server has masked the digests, as it
+    /// does for a client without the admin permission, only the user names are compared.
     /// </summary>
     private static bool Exposes(IReadOnlyList<Acl> record, IReadOnlyList<Acl> current)
     {

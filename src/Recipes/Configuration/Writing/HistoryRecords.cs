@@ -6,7 +6,7 @@ using Coordination.Protocol;
 
 namespace Coordination.Recipes;
 
-/// <summary>The data of a history's directory. Each recorded change rewrites it, which orders the revisions.</summary>
+/// <summary>The data of the history directory. Each recorded change rewrites it, which serializes concurrent writers.</summary>
 /// <param name="Revision">The newest recorded revision.</param>
 /// <param name="BasedOn">The zxid of the newest write that the revision's writer had seen.</param>
 /// <param name="ZnodeCount">The number of znodes after that revision.</param>
@@ -14,7 +14,7 @@ namespace Coordination.Recipes;
 internal sealed record HistoryState(long Revision, long BasedOn, int ZnodeCount, ConfigurationLayout Layout);
 
 /// <summary>The data of a revision's znode. The old values are in its children, one child for each ACL.</summary>
-/// <param name="Id">Identifies the transaction after a lost reply.</param>
+/// <param name="Id">Lets the writer recognize its own revision after a lost reply.</param>
 /// <param name="FollowsGap">Whether the previous revision number represents a gap: writes that the history does not record.</param>
 /// <param name="Keys">The first keys that changed.</param>
 /// <param name="KeyCount">The number of keys that changed.</param>
@@ -29,7 +29,9 @@ internal sealed record HistoryHead(ZnodePath Path, ZnodeStat? Stat = null, Histo
     /// <summary>A warning that names a second history directory of the same root, or null if there is none.</summary>
     public string? Warning { get; init; }
 
-    /// <summary>Whether the znodes were written after the newest revision. It compares zxids, because a hash could reveal a weak secret.</summary>
+    /// <summary>
+    /// Whether any znode was written after the newest revision. It uses zxids, because a hash could reveal a weak secret.
+    /// </summary>
     public bool HasGap(StoredConfiguration stored) => State is not null
         && (stored.Znodes.Count != State.ZnodeCount
             || stored.Znodes.Values.Any(znode => znode.Stat.Mzxid > State.BasedOn && znode.Stat.Mzxid != Stat?.Mzxid));

@@ -38,8 +38,8 @@ internal sealed class JsonEditor
         text is null ? "null" : $"\"{JsonEncodedText.Encode(text, JavaScriptEncoder.UnsafeRelaxedJsonEscaping)}\"";
 
     /// <summary>
-    /// Formats a value as JSON, keeping a number or Boolean unquoted. The provider reads a number as it is written, but reads <c>true</c>
-    /// as <c>True</c>.
+    /// Formats a value as JSON, keeping a number or Boolean unquoted. The JSON provider preserves the text of a number, but reads
+    /// <c>true</c> as <c>True</c>.
     /// </summary>
     private static string LiteralOf(string? value, bool wasString) => value switch
     {

@@ -18,7 +18,7 @@ internal sealed class JsonPart(string name)
     /// <summary>The rest of the line after the value and its comma.</summary>
     public string After { get; set; } = "";
 
-    /// <summary>Whether to write an array if the members are numbered from zero.</summary>
+    /// <summary>Whether to write this part as a JSON array if its members are numbered from zero.</summary>
     public bool PrefersArray { get; set; } = true;
 
     public List<JsonPart> Members { get; } = [];

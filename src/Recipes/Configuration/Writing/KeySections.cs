@@ -4,7 +4,6 @@ using Microsoft.Extensions.Configuration;
 
 namespace Coordination.Recipes;
 
-/// <summary>Relates configuration keys to the sections that contain them.</summary>
 internal static class KeySections
 {
     public const char Delimiter = ':';

@@ -12,9 +12,7 @@ internal sealed class KeyTreeLayout
     private readonly Dictionary<ZnodePath, ReadOnlyMemory<byte>> _desired = [];
     private readonly SortedDictionary<string, string?> _extraKeys = new(StringComparer.OrdinalIgnoreCase);
 
-    /// <summary>
-    /// The znode of each known section. Keys are case-insensitive and paths are not, so a new key must reuse the existing spelling.
-    /// </summary>
+    /// <summary>The znode path of each known section. Paths are case-sensitive, so a new key must reuse its section's casing.</summary>
     private readonly Dictionary<string, ZnodePath> _spellings = new(StringComparer.OrdinalIgnoreCase);
 
     private KeyTreeLayout(StoredConfiguration layer)
@@ -25,7 +23,7 @@ internal sealed class KeyTreeLayout
             _spellings[path.Value] = path;
     }
 
-    /// <summary>Returns the data of every znode that must exist for exactly these keys, including the root.</summary>
+    /// <summary>Returns the data of all znodes, including the root, that are needed to represent exactly the given keys.</summary>
     public static Dictionary<ZnodePath, ReadOnlyMemory<byte>> Plan(StoredConfiguration layer, Dictionary<string, string?> target)
     {
         var layout = new KeyTreeLayout(layer);
@@ -51,7 +49,7 @@ internal sealed class KeyTreeLayout
         return layout._desired;
     }
 
-    /// <returns>The znode of the key, or null if it is among the extra keys.</returns>
+    /// <returns>The znode of the key, or null if the key is stored in the <c>:extra-keys</c> znode.</returns>
     private ZnodePath? Place(string key, string? value)
     {
         IReadOnlyList<ZnodePath> suppliers = _layer.Snapshot.GetPaths(key);
@@ -59,8 +57,7 @@ internal sealed class KeyTreeLayout
         bool isInOwnZnode = own.Length > 0 && own[^1] == suppliers[^1];
         bool isUnchanged = isInOwnZnode && _layer.Snapshot.Values[key] == value;
 
-        // A null value, or one that starts with a byte-order mark, must go into the extra keys. The provider would strip the mark from a
-        // znode's data.
+        // A znode's data cannot represent null or a leading byte-order mark, which the provider strips. Store such values in :extra-keys.
         bool fits = isUnchanged || value is not (null or ['\ufeff', ..]);
         if (!fits || (own.Length > 0 ? own[^1] : NewPath(key)) is not { } chosen)
         {

@@ -28,7 +28,9 @@ public sealed class StoredConfiguration
     /// <summary>Gets the keys and znodes of the subtree.</summary>
     public ConfigurationSnapshot Snapshot { get; }
 
-    /// <summary>Gets descriptions of data that applications ignore or repair, in any subtree that they read, and of a second history.</summary>
+    /// <summary>
+    /// Gets warnings about data that applications ignore or repair in any subtree that they read, and about duplicate histories.
+    /// </summary>
     public IReadOnlyList<string> Warnings { get; }
 
     /// <summary>Gets the zxid of the last write to any of the znodes, or 0 if there are none. Every change by a writer increases it.</summary>
@@ -86,7 +88,7 @@ public sealed class StoredConfiguration
         HashSet<string> arrays = KeySections.ArraysOf(json);
         Dictionary<string, string?> kept = Copy(ValidKeys().Where(pair => !KeySections.IsInElement(pair.Key, arrays)));
 
-        // An empty object in the document has nothing to add to a section that already has keys.
+        // Ignore an empty object in the imported document if its section already has keys.
         HashSet<string> sections = KeySections.SectionsOf(kept.Keys);
         sections.ExceptWith(KeySections.SectionsOf(file.Values.Keys).Concat(kept.Keys));
         Dictionary<string, string?> added = Copy(file.Values.Where(pair => !string.IsNullOrEmpty(pair.Value) || !sections.Contains(pair.Key)));
@@ -119,9 +121,7 @@ public sealed class StoredConfiguration
 
     internal bool Contains(ZnodePath path) => path.IsAtOrBelow(Root) && !RolloutPaths.IsReserved(path);
 
-    /// <summary>
-    /// Plans to set some znodes to exactly this content. A znode to delete that still has children is kept as an empty parent.
-    /// </summary>
+    /// <summary>Plans to restore the given znode contents. A znode to be deleted is emptied instead if it still has children.</summary>
     internal ConfigurationPlan PlanZnodes(Dictionary<ZnodePath, ZnodeContent> contents)
     {
         Dictionary<ZnodePath, ReadOnlyMemory<byte>> desired = CopyData();
@@ -173,7 +173,7 @@ public sealed class StoredConfiguration
 
     private Dictionary<ZnodePath, ReadOnlyMemory<byte>> CopyData() => Znodes.ToDictionary(static pair => pair.Key, static pair => pair.Value.Data);
 
-    /// <param name="target">All keys afterwards.</param>
+    /// <param name="target">All keys after the change.</param>
     /// <param name="document">A JSON document that has exactly these keys, if there is one.</param>
     /// <param name="guarded">The znodes that must be unchanged at the commit, although the plan does not write them.</param>
     private ConfigurationPlan Plan(Dictionary<string, string?> target, string? document, IEnumerable<ZnodePath> guarded)

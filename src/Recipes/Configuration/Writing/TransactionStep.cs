@@ -16,7 +16,7 @@ internal sealed record TransactionStep(
         OpCode.Check => transaction.Check(Path, Version),
         OpCode.Delete => transaction.Delete(Path, Version),
 
-        // The client creates the root of a missing chroot itself.
+        // The client creates a missing chroot automatically, so the path "/" is set instead of created.
         OpCode.Create when !Path.IsRoot => transaction.Create(Path, Data, new() { Acl = Acl }),
         _ => transaction.Set(Path, Data, Version),
     };

@@ -4,9 +4,7 @@ using Coordination.Protocol;
 
 namespace Coordination.Recipes;
 
-/// <summary>
-/// A znode's content before a change. Restoring the bytes also restores the spelling of keys, the comments and the encoding.
-/// </summary>
+/// <summary>A znode's content before a change. Restoring the raw bytes preserves key casing, comments and encoding.</summary>
 /// <param name="Data">The data, or null if the znode did not exist.</param>
 /// <param name="Acl">The znode's ACL, if it is known.</param>
 /// <param name="Zxid">A zxid at which the znode existed. A znode at the same path with a later czxid has been re-created since.</param>

@@ -7,7 +7,7 @@ namespace Coordination.Recipes;
 /// <summary>Adjusts the handlers of an <see cref="HttpClient"/> that has a <see cref="ServiceDiscoveryHandler"/>.</summary>
 internal static class HandlerPipeline
 {
-    // Without a limit, a request to a machine that has lost power waits for minutes.
+    // Without a connect timeout, a request to a machine that has lost power waits for minutes.
     private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(5);
 
     private static readonly Lock PrimaryGate = new();
@@ -16,7 +16,7 @@ internal static class HandlerPipeline
     {
         if (handlers.PrimaryHandler is SocketsHttpHandler sockets)
         {
-            // Clients that share the handler can be created at the same time.
+            // Several HttpClients that share the primary handler can be created concurrently.
             lock (PrimaryGate)
             {
                 if (!TryLimitConnecting(sockets))
@@ -28,7 +28,7 @@ internal static class HandlerPipeline
             }
         }
 
-        // The resolver of Microsoft.Extensions.ServiceDiscovery turns https+http into https, so it must run after the service is resolved.
+        // Microsoft.Extensions.ServiceDiscovery's handler rewrites https+http to https, so move it after this library's handler.
         IList<DelegatingHandler> chain = handlers.AdditionalHandlers;
         ServiceDiscoveryHandler[] own = [.. chain.OfType<ServiceDiscoveryHandler>()];
         DelegatingHandler[] resolvers = own.Length == 0 ? [] : [.. chain.Take(chain.IndexOf(own[^1])).Where(IsResolver)];

@@ -12,10 +12,7 @@ namespace Coordination.Recipes;
 /// </summary>
 internal sealed class InstanceBreaker
 {
-    /// <summary>
-    /// A request that the caller cancels after this long without a response counts as a timeout. An earlier cancellation says nothing about
-    /// the instance.
-    /// </summary>
+    /// <summary>A request that the caller cancels counts as a timeout only if it has had no response for at least this long.</summary>
     private static readonly TimeSpan Unanswered = TimeSpan.FromSeconds(1);
 
     private static readonly ResiliencePropertyKey<long> SentAt = new("coordination.sent-at");

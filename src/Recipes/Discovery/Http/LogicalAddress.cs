@@ -10,8 +10,8 @@ internal sealed record LogicalAddress(string Host, string[] Schemes)
 
     /// <summary>Parses an absolute URI as a service address.</summary>
     /// <returns>
-    /// Null if the scheme is not HTTP or HTTPS, or if the URI has a single scheme and names a host: an IP address, localhost, or a name
-    /// with a port or a dot.
+    /// Null if the scheme is not HTTP or HTTPS. Also null if the URI has a single scheme and an ordinary host: an IP address, localhost, or
+    /// a name with a port or a dot.
     /// </returns>
     public static LogicalAddress? Read(Uri uri)
     {
@@ -30,7 +30,7 @@ internal sealed record LogicalAddress(string Host, string[] Schemes)
     /// <summary>Returns whether an instance has a valid endpoint for one of the schemes.</summary>
     public bool Fits(ServiceInstance instance) => EndpointOf(instance) is not null;
 
-    /// <summary>Keeps only the instances that support the first scheme for which any instance accepts calls.</summary>
+    /// <summary>Picks the first scheme that any available instance supports, and removes the instances that do not support it.</summary>
     public ServiceSnapshot WithOneScheme(ServiceSnapshot snapshot)
     {
         foreach (string scheme in Schemes)
@@ -51,7 +51,7 @@ internal sealed record LogicalAddress(string Host, string[] Schemes)
 
     private Uri? EndpointOf(ServiceInstance instance)
     {
-        // A service can itself have a name of the form "_endpoint.service".
+        // If the whole host equals the service name, the "_endpoint." prefix is part of that name and selects no endpoint.
         string? name = EndpointEnd(Host) is { } dot && !Host.Equals(instance.Name, StringComparison.OrdinalIgnoreCase) ? Host[1..dot] : null;
         foreach (string scheme in Schemes)
         {

@@ -13,7 +13,7 @@ internal sealed class RedirectObserver : DelegatingHandler
 
     public static void Reset(HttpRequestMessage request) => request.Options.Remove(Target.Key, out _);
 
-    /// <summary>After a redirect, gives the response a copy of its request that keeps the last address.</summary>
+    /// <summary>After a redirect, replaces the response's <c>RequestMessage</c> with a copy that has the final address.</summary>
     public static HttpResponseMessage KeepTarget(HttpResponseMessage response)
     {
         if (response.RequestMessage is not { } request || TargetOf(request) is not { } target)

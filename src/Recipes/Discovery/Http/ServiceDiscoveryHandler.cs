@@ -10,7 +10,7 @@ internal sealed class ServiceDiscoveryHandler(ServiceRouter router) : Delegating
 {
     private const int MaxAttempts = 3;
 
-    /// <summary>Gets or sets the services that a later handler can resolve from the configuration while no instance is registered.</summary>
+    /// <summary>The configured service addresses. A later handler uses them while a service has no registered instance.</summary>
     public IConfiguration? ConfiguredServices { get; set; }
 
     protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
@@ -49,7 +49,7 @@ internal sealed class ServiceDiscoveryHandler(ServiceRouter router) : Delegating
             }
             finally
             {
-                // Outer handlers may send the same request again.
+                // Restore the original URI, because outer handlers may send the same request again.
                 request.RequestUri = wanted;
                 if (setsHost)
                     request.Headers.Host = null;

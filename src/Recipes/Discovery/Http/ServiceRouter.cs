@@ -14,7 +14,7 @@ internal sealed class ServiceRouter(IServiceDirectory directory, ServicePickerOp
     /// <summary>How long a request waits for a service that has no instances. It covers a quick restart of the service.</summary>
     private static readonly TimeSpan InstanceWaitTimeout = TimeSpan.FromSeconds(5);
 
-    /// <summary>How often the service names are listed again while requests go to an address from the configuration.</summary>
+    /// <summary>How often to look for a registered service again while its requests go to an address from the configuration.</summary>
     private static readonly TimeSpan LookupInterval = TimeSpan.FromSeconds(1);
 
     private readonly ConcurrentDictionary<(string Host, string Schemes), Task<NameLookup>> _names = new();
@@ -54,7 +54,7 @@ internal sealed class ServiceRouter(IServiceDirectory directory, ServicePickerOp
                 starvation = $"{TimeoutText.After(InstanceWaitTimeout)} looking up service '{address.Service}'. {cause}";
         }
 
-        // The service may register with a different spelling, so the next request looks the name up again.
+        // The service may register with different casing, so make the next request look up its name again.
         _names.TryRemove(new(target, lookup));
         throw new HttpRequestException(HttpRequestError.NameResolutionError, starvation ?? Describe(address, outage), outage);
     }
@@ -70,7 +70,7 @@ internal sealed class ServiceRouter(IServiceDirectory directory, ServicePickerOp
         NameLookup found = await lookup;
         bool hasInstance = PickerOf(found.Name, address).HasCandidates;
 
-        // The service may register later with a different spelling.
+        // The service may register later with different casing, so discard the lookup.
         if (found.Outage is not null || (!hasInstance && time.GetElapsedTime(found.At) >= LookupInterval))
             _names.TryUpdate(target, FindNameAsync(target), lookup);
         return hasInstance;
@@ -101,7 +101,7 @@ internal sealed class ServiceRouter(IServiceDirectory directory, ServicePickerOp
             ? directory.Observe(service)
             : directory.Observe(service).Select(address.WithOneScheme);
 
-    /// <summary>Looks up the registered spelling of a service name, because the host of a URI is always lowercase.</summary>
+    /// <summary>Looks up the registered casing of a service name, because the host of a URI is always lowercase.</summary>
     private async Task<NameLookup> FindNameAsync((string Host, string Schemes) target)
     {
         string host = new LogicalAddress(target.Host, []).Service;
@@ -126,8 +126,6 @@ internal sealed class ServiceRouter(IServiceDirectory directory, ServicePickerOp
         }
     }
 
-    /// <summary>
-    /// The result of a lookup. An outage is returned instead of thrown, because no request may still be waiting to observe the exception.
-    /// </summary>
+    /// <summary>The result of a name lookup. An outage is stored instead of thrown, to avoid an unobserved task exception.</summary>
     private sealed record NameLookup(string Name, long At, ConnectionUnavailableException? Outage = null);
 }

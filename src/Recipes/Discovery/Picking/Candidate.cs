@@ -5,7 +5,6 @@ namespace Coordination.Recipes;
 /// <param name="Load">The local load and failure state, kept for as long as the instance is registered.</param>
 internal sealed record Candidate(ServiceInstance Instance, CandidateLoad Load)
 {
-    /// <summary>The instance's weight, cached by <see cref="WeightedRule"/>.</summary>
     public int? Weight { get; set; }
 }
 
@@ -19,7 +18,6 @@ internal sealed class CandidateLoad(string id, CandidateSet set)
     /// <summary>The hash of the instance's ID, for <see cref="ConsistentHashRule"/>.</summary>
     public ulong Hash { get; } = StableHash.Of(id);
 
-    /// <summary>The number of calls in flight.</summary>
     public int Outstanding => Volatile.Read(ref _outstanding);
 
     /// <summary>The credit that the instance has accumulated under <see cref="WeightedRule"/>.</summary>

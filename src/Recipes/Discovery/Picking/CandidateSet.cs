@@ -18,7 +18,7 @@ internal sealed class CandidateSet(Func<ServiceInstance, bool>? accepts)
 
     public int Count => _ordered.Count;
 
-    /// <summary>Applies a new list. An instance keeps its load and failure state for as long as it remains a candidate.</summary>
+    /// <summary>Updates the candidates from a new instance list. Instances that remain keep their load and failure state.</summary>
     public void Update(IReadOnlyList<ServiceInstance> instances)
     {
         if (SnapshotList<ServiceInstance>.Difference(_instances, instances) is { } change)
@@ -45,7 +45,9 @@ internal sealed class CandidateSet(Func<ServiceInstance, bool>? accepts)
         return CollectionsMarshal.AsSpan(_up.Count > 0 ? _up : _ordered);
     }
 
-    /// <summary>Records that a candidate is down until a timestamp. After the latest such timestamp, a pick skips the check.</summary>
+    /// <summary>
+    /// Records that a candidate is down until a timestamp. After the latest one, picks skip the check for down instances.
+    /// </summary>
     public void NoteDown(long until)
     {
         lock (_downGate)

@@ -2,7 +2,7 @@ using Coordination.Client;
 
 namespace Coordination.Recipes;
 
-/// <summary>Detects an outage with an ordinary read. A watch cannot report one, because it waits for a connection without a limit.</summary>
+/// <summary>Detects an outage by sending an ordinary read. A watch would wait for a connection indefinitely instead of failing.</summary>
 /// <param name="read">A read that fails if the client has no connection within its operation timeout.</param>
 /// <param name="time">The clock for the delay between reads.</param>
 internal sealed class OutageProbe(Func<CancellationToken, Task> read, TimeProvider time)

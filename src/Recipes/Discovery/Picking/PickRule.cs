@@ -1,6 +1,6 @@
 namespace Coordination.Recipes;
 
-/// <summary>Implements one strategy. The picker calls it under its lock.</summary>
+/// <summary>Implements one <see cref="PickStrategy"/>. The picker calls it under its lock.</summary>
 internal abstract class PickRule
 {
     private uint _counter;
@@ -22,7 +22,6 @@ internal abstract class PickRule
     /// <summary>Selects a random candidate. The choice does not need to be cryptographically secure.</summary>
     protected static Candidate Any(ReadOnlySpan<Candidate> candidates) => candidates[Random.Shared.Next(candidates.Length)];
 
-    /// <summary>Returns the next index in round-robin order.</summary>
     protected int NextIndex(ReadOnlySpan<Candidate> candidates) => (int)(unchecked(_counter++) % (uint)candidates.Length);
 }
 
@@ -98,8 +97,8 @@ internal sealed class WeightedRule(Func<ServiceInstance, int> weight) : PickRule
 }
 
 /// <summary>
-/// Rendezvous hashing with bounded loads: each key ranks the instances and uses the highest one that is not full. A key therefore moves
-/// only if its instance is added, removed or full.
+/// Rendezvous hashing with bounded loads: the instances are ranked for each key, and the highest-ranked instance below the load limit is
+/// selected. A key therefore moves only if its instance is added, removed or overloaded.
 /// </summary>
 /// <param name="bound">The maximum number of in-flight calls per instance, as a multiple of the average.</param>
 internal sealed class ConsistentHashRule(double bound) : PickRule
@@ -123,7 +122,7 @@ internal sealed class ConsistentHashRule(double bound) : PickRule
                 (best, highest) = (candidate, rank);
         }
 
-        // Concurrent calls may have filled every instance since the total was computed.
+        // Concurrent calls may have brought every instance to its load limit since the total was computed.
         return best ?? Any(candidates);
     }
 }

@@ -3,9 +3,7 @@ using Coordination.Client;
 
 namespace Coordination.Recipes;
 
-/// <summary>
-/// Picks from the latest list. An empty list means "no instance" only while it is current; otherwise the picker reports an outage.
-/// </summary>
+/// <summary>Picks from the latest instance list. If that list is both empty and stale, the picker reports an outage.</summary>
 internal sealed class ServicePicker : IServicePicker
 {
     private readonly IDisposable _subscription;
@@ -22,10 +20,8 @@ internal sealed class ServicePicker : IServicePicker
     private volatile bool _disposed;
 
     /// <summary>Starts watching a service.</summary>
-    /// <param name="snapshots">The lists of instances.</param>
-    /// <param name="options">The strategy and its settings.</param>
     /// <param name="probe">A read that throws <see cref="ConnectionUnavailableException"/> during an outage.</param>
-    /// <param name="accepts">An additional condition for an instance.</param>
+    /// <param name="accepts">An additional filter for instances.</param>
     public ServicePicker(
         IObservable<ServiceSnapshot> snapshots,
         ServicePickerOptions options,
@@ -128,7 +124,7 @@ internal sealed class ServicePicker : IServicePicker
         return _candidates.Count == 0 ? null : _rule.Choose(_candidates.Available(_time.GetTimestamp()), key);
     }
 
-    // Pick cannot wait, so it needs to know in advance whether the first list is late because of an outage.
+    // Pick is synchronous, so detect in the background whether an outage is delaying the first instance list.
     private async Task DetectInitialOutageAsync(Task loaded)
     {
         await CallerContext.Leave();
@@ -178,7 +174,6 @@ internal sealed class ServicePicker : IServicePicker
             Load.Count(1);
         }
 
-        /// <summary>The instance's load and failure state in this process.</summary>
         public CandidateLoad Load { get; }
 
         /// <summary>Whether the instance is marked as down, and was picked only because all instances are.</summary>

@@ -32,7 +32,7 @@ public enum PickStrategy
 
 /// <summary>Provides options for a service picker.</summary>
 /// <remarks>
-/// The options for an <see cref="HttpClient"/> have the name of that client, for example
+/// The options for an <see cref="HttpClient"/> are named after that client, for example
 /// <c>services.Configure&lt;ServicePickerOptions&gt;("orders", section)</c>.
 /// </remarks>
 public sealed class ServicePickerOptions
@@ -93,8 +93,6 @@ public sealed class ServicePickerOptions
     internal static ServicePickerOptions Checked(ServicePickerOptions options) =>
         options.Violation() is { } violation ? throw new ArgumentOutOfRangeException(nameof(options), violation) : options;
 
-    /// <summary>Validates the options.</summary>
-    /// <returns>The error message, or null if the options are valid.</returns>
     internal string? Violation()
     {
         if (double.IsNaN(LoadBound) || LoadBound <= 1)

@@ -3,7 +3,6 @@ using System.Text.Json;
 
 namespace Coordination.Recipes;
 
-/// <summary>Reads the weight that an instance advertises in its payload.</summary>
 internal static class ServiceWeight
 {
     /// <summary>Returns the instance's weight, or 1 if it has no valid weight.</summary>

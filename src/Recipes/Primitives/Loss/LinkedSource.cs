@@ -2,7 +2,7 @@ using Coordination.Client;
 
 namespace Coordination.Recipes;
 
-/// <summary>The result of <see cref="IFenced.CreateLinkedTokenSource"/> for every handle of this library.</summary>
+/// <summary>The token source that <see cref="IFenced.CreateLinkedTokenSource"/> returns for this library's handles.</summary>
 internal sealed class LinkedSource : CancellationTokenSource
 {
     private readonly IDisposable[] _links;

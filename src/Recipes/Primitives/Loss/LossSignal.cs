@@ -5,8 +5,8 @@ using Coordination.Client;
 namespace Coordination.Recipes;
 
 /// <summary>
-/// The lost token of one ownership, and the sources that are linked to it. The thread that detects the loss cancels each of them directly,
-/// because a callback on the token would wait for the thread pool. Their own callbacks still run on the pool.
+/// The token that signals the loss of a lock or lease, and the token sources linked to it. The thread that detects the loss cancels each
+/// source directly, because a token callback would wait for the thread pool. The sources' callbacks still run on the pool.
 /// </summary>
 [SuppressMessage("Design", "CA1001:Types that own disposable fields should be disposable", Justification = "The token outlives the release.")]
 internal sealed class LossSignal

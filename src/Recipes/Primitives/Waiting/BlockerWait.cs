@@ -3,23 +3,21 @@ using Coordination.Protocol;
 
 namespace Coordination.Recipes;
 
-/// <summary>One wait of a contender for another client's contender to leave. It ends with the contender's session.</summary>
+/// <summary>A contender's wait for another client's contender to leave the queue. The wait also ends if the session is lost.</summary>
 /// <param name="path">The parent of the contenders.</param>
 /// <param name="queueView">The contender's position.</param>
 /// <param name="reader">Tracks which children are nested locks.</param>
-/// <param name="check">The check, possibly still in flight, that the blockers are contenders and exist.</param>
+/// <param name="check">The task that verifies that the blockers still exist and are not nested locks.</param>
 internal sealed class BlockerWait(
     ICoordinationClient client, ZnodePath path, Contender contender, int places, QueueView queueView, ContenderReader reader, Task<bool> check)
 {
-    /// <summary>The queue directly after the blocker left, if the server sent it with the event.</summary>
+    /// <summary>The queue's children just after the blocker left, if the server included them in the watch event.</summary>
     public ZnodeChildren? Queue { get; private set; }
 
-    /// <summary>
-    /// Waits for the nearest blocker of a lock, or for any lease of a semaphore. Only one contender at a time waits for a lease.
-    /// </summary>
+    /// <summary>Waits until the nearest blocker, or any lease of a semaphore, is deleted. Only one contender waits for a lease.</summary>
     public async Task RunAsync(CancellationToken cancellationToken)
     {
-        // The reads before this wait may have been retried in a newer session.
+        // The preceding reads may have been retried in a newer session, which does not own the contender.
         SessionInfo session = client.Session;
         if (session.Id != contender.Owner)
             return;

@@ -3,8 +3,8 @@ using Coordination.Protocol;
 namespace Coordination.Recipes;
 
 /// <summary>
-/// The contenders of one kind that one client has at one path, in the order of their creates. Only the first of them reads or watches
-/// znodes, and the others wait in memory. This queue decides when a waiter reads from the server. It never decides who holds the lock.
+/// One client's contenders of one kind at one path, in creation order. Only the first reads or watches znodes, and the others wait in
+/// memory. This queue decides only when a waiter reads from the server, and never which waiter holds the lock.
 /// </summary>
 internal sealed class LocalQueue(LocalQueues owner, ZnodePath path, ContenderKind kind)
 {
@@ -24,7 +24,7 @@ internal sealed class LocalQueue(LocalQueues owner, ZnodePath path, ContenderKin
     /// <summary>The number of callers, including those whose create is in flight. <see cref="LocalQueues"/> changes it.</summary>
     public int Users { get => _users; set => _users = value; }
 
-    /// <summary>Whether a listing is worth keeping for other callers.</summary>
+    /// <summary>Whether several callers use the queue, in which case a listing of the znodes is cached for the others.</summary>
     public bool IsShared => Users > 1;
 
     /// <summary>The name of the contender that was last seen at the front. It is used only for traces.</summary>
@@ -35,7 +35,7 @@ internal sealed class LocalQueue(LocalQueues owner, ZnodePath path, ContenderKin
     {
         lock (_gate)
         {
-            // Responses arrive in order, but their continuations can overtake each other.
+            // Insert in czxid order, because the continuations of create responses can run out of order.
             LinkedListNode<LocalWaiter>? before = _waiters.Last;
             while (before is not null && before.Value.Contender!.Czxid > czxid)
                 before = before.Previous;
@@ -72,7 +72,7 @@ internal sealed class LocalQueue(LocalQueues owner, ZnodePath path, ContenderKin
             return node.Previous?.Value.Contender;
     }
 
-    /// <summary>Returns a listing in flight that is worth waiting for, or a completed task.</summary>
+    /// <summary>Returns the task of the listing in flight, or a completed task if there is none or the waiter does not need it.</summary>
     public Task PendingListingFor(LocalWaiter waiter)
     {
         lock (_gate)
@@ -97,7 +97,7 @@ internal sealed class LocalQueue(LocalQueues owner, ZnodePath path, ContenderKin
             return listing.TryRemove(index);
     }
 
-    /// <summary>Announces a listing and returns its stamp. <see cref="EndListing"/> must follow.</summary>
+    /// <summary>Records that a listing is in flight and returns its logical timestamp. Call <see cref="EndListing"/> afterward.</summary>
     public long BeginListing()
     {
         lock (_gate)

@@ -14,7 +14,7 @@ internal sealed class LocalQueues
 
     public static LocalQueues Of(ICoordinationClient client) => OfClients.GetValue(client, static _ => new());
 
-    /// <summary>Adds a caller that is about to create its znode. It must call <see cref="LocalWaiter.Leave"/> in the end.</summary>
+    /// <summary>Adds a caller that is about to create its znode. The caller must eventually call <see cref="LocalWaiter.Leave"/>.</summary>
     public LocalWaiter Enter(ZnodePath path, ContenderKind kind)
     {
         lock (_gate)

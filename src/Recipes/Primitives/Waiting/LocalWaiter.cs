@@ -6,7 +6,7 @@ namespace Coordination.Recipes;
 /// </summary>
 internal sealed class LocalWaiter
 {
-    // Each reader lists the queue with its create, so a free read lock takes one round trip. More readers than this share a listing.
+    // Up to this many readers list the queue with their create, so a free read lock takes one round trip. Further readers share a listing.
     private const int MaxReadersListing = 64;
 
     private readonly LinkedListNode<LocalWaiter> _node;
@@ -26,13 +26,12 @@ internal sealed class LocalWaiter
     /// <summary>Whether to list the queue in the round trip of the create.</summary>
     public bool ListsOnEntry { get; }
 
-    /// <summary>The contender, after <see cref="Join"/>.</summary>
     public Contender? Contender { get; private set; }
 
     /// <summary>The time at which the response to the create arrived, on the queue's logical clock.</summary>
     public long JoinedAt { get; private set; }
 
-    /// <summary>Whether the holder has tried to downgrade, so that a reader may have its sequence number.</summary>
+    /// <summary>Whether the holder has attempted a downgrade, in which case a reader's znode may have the same sequence number.</summary>
     public bool MayDowngrade => Volatile.Read(ref _mayDowngrade);
 
     /// <summary>The nearest earlier contender in the local queue, or null.</summary>
@@ -49,7 +48,7 @@ internal sealed class LocalWaiter
     {
         var signal = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
 
-        // Either the predecessor sees the signal, or this waiter sees that the predecessor has left.
+        // Full fence: either the predecessor sees the signal, or this waiter sees that the predecessor has left.
         Interlocked.Exchange(ref _signal, signal);
         if (Predecessor is null)
             return;
@@ -70,7 +69,7 @@ internal sealed class LocalWaiter
     }
 
     /// <summary>
-    /// Sets <see cref="MayDowngrade"/>. Call it before the downgrade checks that the lock is held: a concurrent release then either sees
+    /// Sets <see cref="MayDowngrade"/>. Call it before the downgrade verifies that the lock is held. A concurrent release then either sees
     /// the flag or makes that check fail.
     /// </summary>
     public void BeginDowngrade() => Interlocked.Exchange(ref _mayDowngrade, true);

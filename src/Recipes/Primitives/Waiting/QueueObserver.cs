@@ -4,8 +4,8 @@ using Coordination.Protocol;
 namespace Coordination.Recipes;
 
 /// <summary>
-/// Finds a contender's position. A short queue is listed each time. For a long one, the waiters of a client share a listing and read only
-/// the znodes that were ahead of them in it, so that the total work is linear.
+/// Finds a contender's position. A short queue is listed each time. For a long queue, a client's waiters share one listing, and each reads
+/// only the znodes that the listing shows ahead of it. That keeps the total cost linear.
 /// </summary>
 /// <remarks>
 /// A contender is first only if the server's responses prove it: a listing made after its create shows no blocker, or each blocker in such
@@ -15,12 +15,11 @@ internal sealed class QueueObserver(RecipeContext context, ZnodePath path, Queue
 {
     public ContenderReader NewReader() => new(context.Client, path, rules);
 
-    /// <summary>Asks the server for a contender's position.</summary>
     public async Task<QueueView> ReadPositionAsync(Contender contender, ContenderReader reader, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
 
-        // The waiters of a lost session leave one after another, so none of them may wait for a connection here.
+        // Return early if the session is lost. Its waiters leave one at a time, so one that waited for a connection would block the rest.
         SessionInfo session = context.Client.Session;
         if (session.Id != contender.Owner || session.Lost.IsCancellationRequested)
             return new(default, First: null, ChangedBy: 0, Unverified: []);
@@ -35,7 +34,7 @@ internal sealed class QueueObserver(RecipeContext context, ZnodePath path, Queue
                 return new(new(IsPresent: true, Ahead: 1, ahead.Path.Name), waiter.Queue.First, ChangedBy: 0, Unverified: []);
             }
 
-            // Many waiters can time out at once. The first one's listing serves the others.
+            // Many waiters can time out at once, so let them share the first waiter's listing.
             while (waiter.Queue.PendingListingFor(waiter) is { IsCompleted: false } pending)
                 await pending.WaitAsync(cancellationToken);
             if (waiter.Queue.BlockersOf(waiter) is var (listing, blockers)
@@ -76,7 +75,7 @@ internal sealed class QueueObserver(RecipeContext context, ZnodePath path, Queue
                 local.Share(SharedListing.TryCreate(queue, kind, rules.DowngradeBlocks(kind), stamp));
         }
 
-        // Find the blockers that may be nested locks: a lock's nearest blocker, or a semaphore's leases without Curator's prefix.
+        // Find the blockers that may be nested locks: the nearest one for a lock, or those without the _c_ prefix for a semaphore.
         ContenderPlace place = queue.Find(contender.Path.Name, contender.Sequence, kind);
         string[] unverified = [];
         if (place.Ahead >= rules.Places)
@@ -85,8 +84,8 @@ internal sealed class QueueObserver(RecipeContext context, ZnodePath path, Queue
     }
 
     /// <summary>
-    /// Reports how many contenders must leave before this one can hold, whenever that number changes, until it is canceled. Each change to
-    /// the queue costs a read.
+    /// Reports the number of contenders that must leave before this one becomes a holder, whenever that number changes, until the token is
+    /// canceled. Each change to the queue costs a read.
     /// </summary>
     public async Task FollowPositionAsync(Contender contender, IProgress<int> position, CancellationToken cancellationToken)
     {

@@ -1,12 +1,12 @@
 namespace Coordination.Recipes;
 
 /// <summary>
-/// The contenders in one listing that block one kind of waiter, in queue order, without those that have since been found absent. No new
-/// blocker can appear ahead of a waiter, except the reader that a writer downgrades to. The lock of <see cref="LocalQueue"/> guards it.
+/// The blockers of one kind of waiter in one listing, in queue order, minus those found deleted since. No new blocker can appear ahead of a
+/// waiter, except a reader that results from a writer's downgrade. The lock of <see cref="LocalQueue"/> guards this object.
 /// </summary>
 internal sealed class SharedListing
 {
-    // A read of one znode costs about as much as this many names in a listing.
+    // Reading one znode costs about as much as listing this many children.
     private const int NamesPerRead = 8;
 
     private readonly Blocker[] _blockers;
@@ -19,11 +19,8 @@ internal sealed class SharedListing
     /// </summary>
     public long Stamp { get; }
 
-    /// <summary>Returns null if a sequence number has overflowed, because the numbers then have no common order.</summary>
-    /// <param name="queue">The listing.</param>
-    /// <param name="kind">The kind that waits.</param>
-    /// <param name="downgradeBlocks">Whether a writer can leave a reader behind that blocks this kind.</param>
-    /// <param name="stamp">See <see cref="Stamp"/>.</param>
+    /// <summary>Creates a listing, or returns null if a sequence number has overflowed, which makes the numbers unsortable.</summary>
+    /// <param name="downgradeBlocks">Whether a writer that downgrades to a reader still blocks this kind of waiter.</param>
     public static SharedListing? TryCreate(QueueSnapshot queue, ContenderKind kind, bool downgradeBlocks, long stamp)
     {
         if (queue.Entries.Any(static entry => entry.Sequence < 0))
@@ -60,7 +57,7 @@ internal sealed class SharedListing
         return ahead;
     }
 
-    /// <summary>Removes a blocker that is gone. Returns false, and keeps it, if it may have left a reader behind.</summary>
+    /// <summary>Removes a deleted blocker. Returns false, and keeps it, if it is a writer that may have downgraded to a reader.</summary>
     public bool TryRemove(int index)
     {
         if (_blockers[index].MayDowngrade)
@@ -90,9 +87,7 @@ internal sealed class SharedListing
         return low;
     }
 
-    /// <summary>
-    /// Returns the index of the last remaining blocker at or before an index, or -1. It compresses the links that it follows.
-    /// </summary>
+    /// <summary>Returns the index of the last remaining blocker at or before an index, or -1. It uses path compression.</summary>
     private int RemainingFrom(int index)
     {
         int found = index;
