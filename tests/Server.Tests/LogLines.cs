@@ -4,7 +4,7 @@ namespace Coordination.Server.Tests;
 
 internal static class LogLines
 {
-    /// <summary>Each message so far as one line: its event id, its text and its exception.</summary>
+    /// <summary>Formats each logged message as one line with its event id, text and exception.</summary>
     public static string[] Lines(this FakeLoggerProvider log) =>
         [.. log.Collector.GetSnapshot().Select(static record => $"{record.Id.Id} {record.Message} {record.Exception}")];
 }

@@ -26,7 +26,7 @@ internal sealed class ReplicaDriver : IClientHost
 
     public Replica Replica { get; }
 
-    /// <summary>Monotonic milliseconds.</summary>
+    /// <summary>The monotonic clock in milliseconds.</summary>
     public long Now { get; set; } = 5_000_000;
 
     /// <summary>The wall clock in milliseconds.</summary>
@@ -45,7 +45,7 @@ internal sealed class ReplicaDriver : IClientHost
 
     public IEnumerable<Transaction> Transactions => Log.Select(static entry => TransactionCodec.Read(entry));
 
-    /// <summary>Runs one loop iteration and carries out its output, as the real host does.</summary>
+    /// <summary>Runs one loop iteration, and then writes its log entries and delivers its replies.</summary>
     public void RunIteration(Action inputs)
     {
         Replica.BeginIteration(new ReplicaTime(Now, Wall));
@@ -55,7 +55,7 @@ internal sealed class ReplicaDriver : IClientHost
             Persist();
     }
 
-    /// <summary>Reports the log as durable, entirely or up to a zxid.</summary>
+    /// <summary>Tells the replica that its log is durable up to the given zxid, or to its end by default.</summary>
     public void Persist(Zxid? upTo = null)
     {
         Replica.BeginIteration(new ReplicaTime(Now, Wall));

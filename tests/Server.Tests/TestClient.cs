@@ -58,7 +58,7 @@ internal sealed class TestClient(IClientHost host, ClientLink link)
 
     public CloseReason Closed => Link.Close;
 
-    /// <summary>Frames that have arrived and were not read.</summary>
+    /// <summary>The number of received frames that the test has not read yet.</summary>
     public int Waiting
     {
         get
@@ -96,7 +96,6 @@ internal sealed class TestClient(IClientHost host, ClientLink link)
         return reply;
     }
 
-    /// <summary>Sends a request and returns the error code of its reply.</summary>
     public ErrorCode Error<T>(OpCode type, T record)
         where T : IJuteRecord<T> => Call(type, record).Error;
 

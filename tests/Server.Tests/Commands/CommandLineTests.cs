@@ -38,7 +38,7 @@ public sealed class CommandLineTests
     [InlineData("@file", false)]
     [InlineData("[diagram]", false)]
     [InlineData("a.cfg b.cfg", false)]
-    public void Parser_is_bypassed_only_for_no_arguments_or_a_single_file(string arguments, bool isPlain)
+    public void Command_line_parser_is_skipped_only_if_the_arguments_are_empty_or_a_single_file_path(string arguments, bool isPlain)
     {
         string[] words = arguments.Split(' ', StringSplitOptions.RemoveEmptyEntries);
         Assert.Equal(isPlain, ServerCommandLine.IsPlain(words));
@@ -47,7 +47,7 @@ public sealed class CommandLineTests
     }
 
     [Fact]
-    public void No_subcommand_is_mistaken_for_a_file() =>
+    public void Subcommand_name_is_never_mistaken_for_a_configuration_file_path() =>
         Assert.All(ServerCommandLine.Build([]).Subcommands, command => Assert.False(ServerCommandLine.IsPlain([command.Name])));
 
     [Fact]

@@ -6,7 +6,6 @@ using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Hosting;
 
-/// <summary>The offline commands read a data directory without modifying it.</summary>
 public sealed class OfflineToolsTests : IDisposable
 {
     private readonly TempDirectory _directory = new();
@@ -34,7 +33,7 @@ public sealed class OfflineToolsTests : IDisposable
     }
 
     [Fact]
-    public async Task Verify_reports_a_changed_end_marker_as_damage_that_startup_repairs()
+    public async Task Verify_reports_a_corrupt_end_of_record_marker_as_damage_that_startup_repairs()
     {
         Result result = await RunAsync("plain", "verify", static log =>
         {
@@ -82,7 +81,7 @@ public sealed class OfflineToolsTests : IDisposable
     [InlineData("dump", "version-2/log.26")]
     [InlineData("dump", "version-2/snapshot.25")]
     [InlineData("verify", "version-2/snapshot.25")]
-    public async Task Json_output_has_one_object_with_a_kind_per_line(string command, string? file)
+    public async Task Json_option_prints_one_object_per_line_and_each_has_a_kind_property(string command, string? file)
     {
         Result result = await RunAsync("restarted", command, file: file, option: "--json");
         Assert.Equal(ExitCode.Stopped, result.Code);
@@ -90,7 +89,7 @@ public sealed class OfflineToolsTests : IDisposable
     }
 
     [Fact]
-    public async Task Path_that_is_not_server_data_exits_with_the_configuration_error_code()
+    public async Task Verify_and_dump_exit_with_the_configuration_error_code_if_the_path_holds_no_server_data()
     {
         Assert.Equal(ExitCode.Configuration, (await RunAsync("plain", "verify", file: "none")).Code);
         Assert.Equal(ExitCode.Configuration, (await RunAsync("plain", "dump", file: "README")).Code);

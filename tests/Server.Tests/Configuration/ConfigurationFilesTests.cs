@@ -6,7 +6,7 @@ using Coordination.Server.Replication;
 
 namespace Coordination.Server.Tests.Hosting.Ensemble;
 
-/// <summary>Tests which configurations must have a quorum in addition to the member list that a server starts with.</summary>
+/// <summary>Tests when a starting server needs a quorum of a stored member list as well as of its configured one.</summary>
 public sealed class ConfigurationFilesTests
 {
     private const string Three = "server.1=a:1:2\nserver.2=b:1:2\nserver.3=c:1:2\n";
@@ -14,10 +14,10 @@ public sealed class ConfigurationFilesTests
     private const long First = 0x1_0000_0000;
 
     /// <summary>
-    /// An application's member list may be outdated and have a smaller quorum. The list in a <c>zoo.cfg</c> is authoritative, as in Apache.
+    /// A member list set in code may be outdated and have a smaller quorum. A list in <c>zoo.cfg</c> always wins, as in Apache.
     /// </summary>
     [Fact]
-    public void Stored_member_list_must_also_have_a_quorum_unless_it_is_overridden()
+    public void Member_list_stored_in_the_tree_counts_as_a_pending_reconfiguration_unless_it_is_overridden()
     {
         RecoveredState state = Showing(Five, First + 7);
         EnsembleOptions options = Started(Three, 0);
@@ -44,7 +44,7 @@ public sealed class ConfigurationFilesTests
     [Theory]
     [InlineData(null)]
     [InlineData("zoo.cfg")]
-    public void Stored_configuration_must_have_a_quorum_even_if_it_does_not_list_this_server(string? file)
+    public void Member_list_stored_in_the_tree_counts_as_a_pending_reconfiguration_even_if_it_omits_this_server(string? file)
     {
         EnsembleOptions options = Started(Three, 0);
         options.ConfigurationFile = file;
@@ -57,18 +57,17 @@ public sealed class ConfigurationFilesTests
     [InlineData(First + 9, First + 7, First + 7)]
     [InlineData((2 * First), First + 7, 2 * First)]
     [InlineData(First + 9, 0, 0)]
-    public void Proposed_configuration_is_kept_if_it_was_logged_or_is_a_leaders_first_proposal(long proposed, long shown, long expected)
+    public void Pending_reconfiguration_survives_a_restart_if_it_was_logged_or_is_a_leaders_first_proposal(
+        long proposed, long shown, long expected)
     {
         EnsembleOptions options = Started(Three, 0);
         options.Proposed = QuorumConfiguration.Parse(Three).WithVersion(proposed);
         Assert.Equal(expected, ConfigurationFiles.ProposedOf(options, shown == 0 ? new RecoveredState() : Showing(Five, shown))?.Version ?? 0);
     }
 
-    /// <summary>
-    /// The previous configuration does not list this server. Its quorum must still approve the change, regardless of <c>zoo.cfg</c>.
-    /// </summary>
+    /// <summary>A quorum of the previous members must approve the addition, even if <c>zoo.cfg</c> already has the new list.</summary>
     [Fact]
-    public void Server_being_added_uses_the_previous_configuration_as_the_committed_one()
+    public void Joining_server_treats_the_member_list_from_before_its_addition_as_the_committed_one()
     {
         QuorumConfiguration before = QuorumConfiguration.Parse("server.2=b:1:2\nserver.3=c:1:2\n").WithVersion(First + 5);
         QuorumConfiguration next = QuorumConfiguration.Parse(Three).WithVersion(First + 7);
@@ -79,10 +78,10 @@ public sealed class ConfigurationFilesTests
         options.Replaced = before;
         Assert.Same(before, ConfigurationFiles.CommittedOf(options, next));
 
-        // A server that is in neither list must not help former members to complete the change either.
+        // The previous member list also applies to a server that is in neither the previous nor the proposed list.
         Assert.Same(before, ConfigurationFiles.CommittedOf(options, before.WithVersion(First + 7)));
 
-        // Without a pending change, the operator's list applies.
+        // Without a pending reconfiguration, the configured member list applies.
         Assert.Same(options.Members, ConfigurationFiles.CommittedOf(options, null));
         options = Started(Five, First + 6);
         options.Replaced = before;

@@ -14,7 +14,6 @@ internal sealed class ConfigurationFixture : IDisposable
 
     public string Expand(string text) => text.Replace("{home}", _home.Path, StringComparison.Ordinal);
 
-    /// <returns>The path of the file.</returns>
     public string Write(string name, string text, Func<string, byte[]>? save = null)
     {
         string path = _home.Combine(name);

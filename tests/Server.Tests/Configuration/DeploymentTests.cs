@@ -12,7 +12,6 @@ public sealed class DeploymentTests : IDisposable
     private const string Tls = "secureClientPort=2281\nserverCnxnFactory=org.apache.zookeeper.server.NettyServerCnxnFactory\n"
         + "ssl.keyStore.location={home}/keys.p12\nssl.keyStore.password=p # w\nssl.trustStore.location={home}/roots.p12\n";
 
-    /// <summary>Each case has a name, a <c>zoo.cfg</c>, <c>JVMFLAGS</c>, the expected settings, and part of each warning.</summary>
     private static readonly (string Name, string File, string Flags, string Values, string[] Warnings)[] Deployments =
     [
         ("sample file", Single + Limits + "#maxClientCnxns=60\n", "", "tickTime=2000|members=0", []),
@@ -82,7 +81,7 @@ public sealed class DeploymentTests : IDisposable
 
     [Theory]
     [MemberData(nameof(Names))]
-    public void Deployment_is_accepted_with_the_expected_values_and_warnings(string name)
+    public void Sample_deployment_configuration_yields_the_expected_option_values_and_warnings(string name)
     {
         (_, string file, string flags, string values, string[] warnings) = Array.Find(Deployments, deployment => deployment.Name == name);
         _files.Write("data/myid", "2\n");
@@ -104,7 +103,7 @@ public sealed class DeploymentTests : IDisposable
     [InlineData("metricsProvider.httpsPort=7443", "has no TLS")]
     [InlineData("enforce.auth.enabled=ture", "enforce.auth.enabled=ture is not allowed")]
     [InlineData("emulate353TTLNodes=true\nextendedTypesEnabled=true", "emulate353TTLNodes cannot be used")]
-    public void Setting_is_refused_if_ignoring_it_would_leave_the_server_unprotected_or_risk_data(string lines, string expected) =>
+    public void Unsupported_setting_is_refused_if_ignoring_it_would_endanger_security_or_data(string lines, string expected) =>
         Assert.Contains(expected, _files.ErrorOf($"{Single}{lines}\n"), StringComparison.Ordinal);
 
     [Fact]

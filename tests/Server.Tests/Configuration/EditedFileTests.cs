@@ -56,7 +56,7 @@ public sealed class EditedFileTests : IDisposable
     [InlineData("4lw.commands.whitelist=ruok, stat # probes", "4lw.commands.whitelist=ruok,srvr,stat")]
     [InlineData("skipACL=yes # only for tests", "skipACL=no")]
     [InlineData("forceSync=no # only for tests", "forceSync=yes")]
-    public void Comment_or_quotes_in_a_value_cause_a_warning(string line, string expected)
+    public void Setting_value_with_a_trailing_comment_or_quotes_causes_a_warning(string line, string expected)
     {
         ServerConfiguration configuration = _files.Read($"clientPort=1\ndataDir=/d\n{line}\n");
         _files.AssertValues(configuration, expected);
@@ -66,7 +66,8 @@ public sealed class EditedFileTests : IDisposable
     [Theory]
     [InlineData("x # fast", "x # fast", "a comment")]
     [InlineData("caf\u00e9", "caf\u00c3\u00a9", "ISO 8859-1")]
-    public void Misparsed_data_path_is_kept_with_a_warning_if_Apache_already_stored_data_there(string written, string misread, string cause)
+    public void DataDir_is_read_as_Apache_misreads_it_if_the_misread_directory_already_holds_data(
+        string written, string misread, string cause)
     {
         _files.Write($"{misread}/version-2/snapshot.0", "");
         ServerConfiguration configuration = _files.Read($"dataDir={{home}}/{written}\n");
@@ -75,7 +76,7 @@ public sealed class EditedFileTests : IDisposable
     }
 
     [Fact]
-    public void Misparsed_path_warning_does_not_advise_a_move_if_both_directories_hold_data()
+    public void DataDir_warning_does_not_advise_moving_data_if_both_the_misread_and_the_intended_path_hold_data()
     {
         _files.Write("x # fast/version-2/snapshot.0", "");
         _files.Write("x/version-2/snapshot.9", "");
@@ -92,7 +93,7 @@ public sealed class EditedFileTests : IDisposable
         Assert.Contains(line.Split('=')[0], Assert.Single(_files.Read($"dataDir=/d\n{line}\n").Warnings), StringComparison.Ordinal);
 
     [Fact]
-    public void Hash_sign_is_not_a_comment_in_a_password_a_subject_or_the_middle_of_a_name()
+    public void Hash_sign_starts_no_comment_in_a_password_a_certificate_subject_or_the_middle_of_a_path()
     {
         ServerConfiguration configuration =
             _files.Read("dataDir=/disk#1\nssl.keyStore.password=\"a #b\"\nX509AuthenticationProvider.superUser=CN=a #1\n");
@@ -102,7 +103,7 @@ public sealed class EditedFileTests : IDisposable
     }
 
     [Fact]
-    public void Member_lines_and_the_id_can_have_comments()
+    public void Server_lines_and_the_myid_file_may_contain_comments()
     {
         _files.Write("data/myid", "# this host\n\n2 # zk2\n");
         string members = ConfigurationFixture.Members.Replace("\n", " # rack 4\n", StringComparison.Ordinal);
@@ -110,14 +111,14 @@ public sealed class EditedFileTests : IDisposable
     }
 
     [Fact]
-    public void Windows_path_that_swallows_the_next_line_is_refused() =>
+    public void Windows_path_with_a_trailing_backslash_is_refused_because_it_would_continue_on_the_next_line() =>
         Assert.Contains("ends with a backslash", _files.ErrorOf("dataDir=C:\\zk\\\nclientPort=2182\n"), StringComparison.Ordinal);
 
     [Fact]
     public void File_with_a_nul_byte_in_a_number_is_not_mistaken_for_UTF16() => Assert.Equal("5\0", EditedText.Decode("5\0"u8));
 
     [Fact]
-    public void Oversized_file_is_refused() =>
+    public void Oversized_configuration_file_is_refused() =>
         Assert.Contains("larger than the limit", _files.ErrorOf("dataDir=/d\n#" + new string('x', 1 << 20)), StringComparison.Ordinal);
 
     [Fact]

@@ -65,7 +65,7 @@ public sealed class EnsembleConfigurationTests : IDisposable
     [Theory]
     [InlineData("zoo.dynamic", 0)]
     [InlineData("zoo.cfg.dynamic.100000a", 0x100000a)]
-    public void Members_are_read_from_a_dynamic_file_whose_name_gives_the_version(string name, long version)
+    public void Dynamic_configuration_file_supplies_the_members_and_its_name_supplies_the_version(string name, long version)
     {
         string path = _directory.Combine(name);
         File.WriteAllText(path, Three.Trim());
@@ -97,7 +97,7 @@ public sealed class EnsembleConfigurationTests : IDisposable
         EnsembleOptions ensemble = Read(lines).Options.Ensemble;
         Assert.Equal((2, 0x100000005), (ensemble.Own!.Id, ensemble.Members!.Version));
 
-        // With the members listed in zoo.cfg, the server still finds the previous configuration, which must agree to the change.
+        // Even if zoo.cfg lists the members, the server finds the previous member list, whose quorum must approve the change.
         ensemble = Read($"{Limits}reconfigEnabled=true\n{Three}").Options.Ensemble;
         Assert.Equal((0, 0x100000005), (ensemble.Members!.Version, ensemble.Replaced!.Version));
     }
@@ -114,14 +114,15 @@ public sealed class EnsembleConfigurationTests : IDisposable
     [InlineData("server.2=[::]:2888:3888", true, true)]
     [InlineData("server.2=0.0.0.0:2888:3888", false, false)]
     [InlineData("server.2=b:2888:3888", true, false)]
-    public void Wildcard_in_the_servers_own_line_causes_a_warning_if_reconfiguration_is_enabled(string own, bool reconfigures, bool isNamed)
+    public void Wildcard_address_in_the_local_server_line_causes_a_warning_if_reconfiguration_is_enabled(
+        string own, bool reconfigures, bool isNamed)
     {
         ServerConfiguration read = Read($"{Limits}reconfigEnabled={reconfigures}\nserver.1=a:2888:3888\n{own}\nserver.3=c:2888:3888\n");
         Assert.Equal(isNamed, read.Warnings.Any(static warning => warning.Contains("quorumListenOnAllIPs=true", StringComparison.Ordinal)));
     }
 
     [Fact]
-    public void File_with_a_member_list_older_than_the_stored_one_is_refused()
+    public void Configuration_file_is_refused_if_the_data_directory_holds_a_newer_member_list()
     {
         EnsembleFile kept = new(PhysicalDisk.Instance, _directory.Path);
         kept.KeepCommitted(QuorumConfiguration.Parse($"{Three}server.4=d:2888:3888\nversion=100000005"));
@@ -171,14 +172,14 @@ public sealed class EnsembleConfigurationTests : IDisposable
         Assert.Contains(expected, Assert.Single(Read(Limits + lines).Warnings), StringComparison.Ordinal);
 
     [Fact]
-    public void Members_client_host_name_need_not_resolve_at_startup()
+    public void Client_host_name_in_a_server_line_need_not_resolve_when_the_configuration_is_read()
     {
         CoordinationServerOptions options = Read(Limits + "server.1=a:1:2\nserver.2=b:1:2;no..such.host:2777\nserver.3=c:1:2\n").Options;
         Assert.Equal((2777, "no..such.host"), (options.Port, options.ListenHost));
     }
 
     [Fact]
-    public void Client_address_in_the_member_list_applies_unless_it_contradicts_zoo_cfg()
+    public void Client_address_in_the_server_line_is_used_but_is_refused_if_it_contradicts_zoo_cfg()
     {
         const string list = "server.1=a:1:2\nserver.2=b:1:2:participant;127.0.0.1:2777\nserver.3=c:1:2\n";
         CoordinationServerOptions options = Read(Limits + list).Options;

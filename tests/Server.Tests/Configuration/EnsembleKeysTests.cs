@@ -4,7 +4,6 @@ using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Hosting;
 
-/// <summary>Each Apache ensemble setting either works, is ignored with a warning, or prevents the start.</summary>
 public sealed class EnsembleKeysTests
 {
     private const string Works =
@@ -34,7 +33,7 @@ public sealed class EnsembleKeysTests
 
     [Theory]
     [MemberData(nameof(Cases))]
-    public void Ensemble_key_is_applied_ignored_with_a_warning_or_refused(string verdict, string line)
+    public void Each_Apache_ensemble_setting_is_either_applied_or_ignored_with_a_warning_or_refused(string verdict, string line)
     {
         string key = line.Split('=')[0];
         if (verdict == nameof(Refused))

@@ -7,9 +7,7 @@ using Microsoft.Extensions.Configuration;
 
 namespace Coordination.Server.Tests.Hosting;
 
-/// <summary>
-/// Tests options that come from a configuration section or from code instead of <c>zoo.cfg</c>, including ensemble membership.
-/// </summary>
+/// <summary>Tests options that come from <c>IConfiguration</c> or from code instead of <c>zoo.cfg</c>.</summary>
 public sealed class HostedOptionsTests : IDisposable
 {
     private const string Three = "server.1=a:2888:3888;2181 server.2=b:2888:3888;127.0.0.1:2182 server:3=c:2888:3888:observer";
@@ -18,7 +16,7 @@ public sealed class HostedOptionsTests : IDisposable
     public void Dispose() => _directory.Dispose();
 
     [Fact]
-    public void Section_accepts_the_keys_of_zoo_cfg()
+    public void IConfiguration_section_accepts_the_same_setting_names_as_zoo_cfg()
     {
         CoordinationServerOptions options = Read(
             $"{Three} myid=2 TICKTIME=500 initLimit=7 jute:maxbuffer=0x20000 ssl:keyStore:location=/k clientPortAddress=0.0.0.0 reconfigEnabled=True "
@@ -46,7 +44,7 @@ public sealed class HostedOptionsTests : IDisposable
     [InlineData("server.1=a:1:2|b:1:2", "more than one address")]
     [InlineData("myid=-1", "'-1' is not a non-negative integer")]
     [InlineData("authProvider.2=x.Y", "authProvider.2 cannot be used")]
-    public void Invalid_section_setting_is_refused_with_its_path(string settings, string expected) =>
+    public void Invalid_IConfiguration_setting_is_refused_with_an_error_that_names_its_key_path(string settings, string expected) =>
         Assert.Contains(expected, Assert.Throws<ServerConfigurationException>(() => Read(settings)).Message, StringComparison.Ordinal);
 
     [Theory]
@@ -60,7 +58,7 @@ public sealed class HostedOptionsTests : IDisposable
         Assert.Contains(expected, Assert.Throws<ServerConfigurationException>(() => Resolve(Read(settings))).Message, StringComparison.Ordinal);
 
     [Fact]
-    public void Member_can_be_configured_as_a_subsection()
+    public void Ensemble_member_can_be_configured_with_separate_keys_for_its_host_ports_and_role()
     {
         EnsembleOptions ensemble = Read(
             "server:1:host=a server:1:quorumPort=5 server:1:electionPort=6 server:1:role=Observer server:1:clientAddress=c:7 server:2:Host=b").Ensemble;
@@ -77,7 +75,7 @@ public sealed class HostedOptionsTests : IDisposable
     }
 
     [Fact]
-    public void Member_id_is_read_from_myid_and_must_match_it()
+    public void Server_id_is_read_from_the_myid_file_and_a_conflicting_MyId_option_is_refused()
     {
         CoordinationServerOptions options = Read(Three);
         Assert.Contains("'myid' is missing", Assert.Throws<DataDirectoryException>(() => Resolve(options)).Message.Replace(_directory.Path + "/", "", StringComparison.Ordinal), StringComparison.Ordinal);
@@ -103,7 +101,7 @@ public sealed class HostedOptionsTests : IDisposable
     }
 
     [Fact]
-    public void Member_without_a_member_list_does_not_start_as_standalone()
+    public void Former_ensemble_member_refuses_to_start_as_standalone_if_no_members_are_configured()
     {
         CoordinationServerOptions options = Read("tickTime=500");
         Assert.Empty(Resolve(options));
@@ -130,7 +128,7 @@ public sealed class HostedOptionsTests : IDisposable
     }
 
     [Fact]
-    public void Stored_member_list_overrides_the_options_until_it_is_deleted()
+    public void Member_list_in_the_data_directory_overrides_the_configured_members_until_its_file_is_deleted()
     {
         CoordinationServerOptions options = Read(Three + " myid=1 reconfigEnabled=yes");
         EnsembleFile file = new(PhysicalDisk.Instance, _directory.Path);

@@ -3,7 +3,7 @@ using Coordination.Server.Storage;
 
 namespace Coordination.Server.Tests.Configuration;
 
-/// <summary>The <c>ZOO_*</c> variables of the official Docker image.</summary>
+/// <summary>Tests the <c>ZOO_*</c> environment variables of the official Docker image.</summary>
 public sealed class ImageEnvironmentTests : IDisposable
 {
     private const string Servers = "ZOO_SERVERS=server.1=a:2888:3888;2181 server.2=0.0.0.0:2888:3888;2182\n server.3=c:2888:3888;2183";
@@ -38,14 +38,14 @@ public sealed class ImageEnvironmentTests : IDisposable
     }
 
     [Fact]
-    public void Secret_file_from_an_earlier_start_is_still_used_with_the_image_variables()
+    public void Existing_ensemble_secret_file_is_still_used_if_ZOO_variables_configure_the_server()
     {
         _files.Write("data/ensemble.secret", "");
         Assert.EndsWith("ensemble.secret", Read().Options.Security.EnsembleSecretFile, StringComparison.Ordinal);
     }
 
     [Fact]
-    public void Configuration_file_overrides_the_variables_but_the_id_can_come_from_ZOO_MY_ID()
+    public void Configuration_file_overrides_the_ZOO_variables_but_the_server_id_can_come_from_ZOO_MY_ID()
     {
         const string file = "dataDir={home}/own\ninitLimit=9\nsyncLimit=4\n" + ConfigurationFixture.Members;
         const string expected = "dataDir={home}/own|dataLogDir={home}/own|tickTime=3000|myid=3|clientPort=2181";
@@ -56,15 +56,15 @@ public sealed class ImageEnvironmentTests : IDisposable
     }
 
     [Fact]
-    public void Flags_override_the_variables() =>
+    public void JVMFLAGS_overrides_the_ZOO_variables() =>
         _files.AssertValues(Read("ZOO_TICK_TIME=500", "ZOO_INIT_LIMIT=8", "JVMFLAGS=-Dzookeeper.tickTime=600"), "tickTime=600|initLimit=8");
 
     [Fact]
-    public void Environment_variables_of_Apache_scripts_do_not_expose_the_server_to_the_network() =>
+    public void Unrelated_ZOO_variables_do_not_change_the_listen_address_from_loopback() =>
         _files.AssertValues(_files.Read(null, "ZOO_LOG_DIR=/logs", "ZOO_PORT=tcp://10.0.0.1:2181"), "clientPortAddress=127.0.0.1");
 
     [Fact]
-    public void Error_names_every_invalid_variable()
+    public void Error_names_every_invalid_ZOO_variable()
     {
         string message = Assert.Throws<ServerConfigurationException>(() => Read(
             Servers, "ZOO_MY_ID=two", "ZOO_TICK_TIME=soon", "ZOO_ENABLE_AUTH=yes", "ZOO_CFG_EXTRA=ssl.keyStore.password=a canary")).Message;

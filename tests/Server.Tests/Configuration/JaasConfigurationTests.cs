@@ -7,7 +7,7 @@ public sealed class JaasConfigurationTests
     private const string Module = "org.apache.zookeeper.server.auth.DigestLoginModule";
 
     [Fact]
-    public void Users_are_read_from_the_Server_section()
+    public void SASL_users_are_read_from_the_Server_section_of_the_JAAS_file()
     {
         Dictionary<string, string> users = Users(
             $$"""
@@ -30,7 +30,7 @@ public sealed class JaasConfigurationTests
     [InlineData("# nothing\n")]
     [InlineData("Client { a.b required user_bob=\"secret\"; };")]
     [InlineData("Server { };")]
-    public void Missing_or_empty_Server_section_has_no_users(string text) => Assert.Empty(Users(text));
+    public void JAAS_file_with_a_missing_or_empty_Server_section_defines_no_users(string text) => Assert.Empty(Users(text));
 
     [Theory]
     [InlineData("Server", "jaas.conf:1: invalid JAAS file: unexpected end of file")]
@@ -43,7 +43,7 @@ public sealed class JaasConfigurationTests
     [InlineData("Server { " + Module + " required user_bob=\"canary\"; }", "unexpected end of file")]
     [InlineData("Server { " + Module + " required user_bob=\"canary\"", "unexpected end of file")]
     [InlineData("/* canary /", "unterminated comment")]
-    public void Invalid_file_is_refused_without_revealing_its_secrets(string text, string expected)
+    public void Invalid_JAAS_file_is_refused_without_revealing_its_secrets(string text, string expected)
     {
         ServerConfigurationException rejection = Assert.Throws<ServerConfigurationException>(() => Users(text));
         Assert.Contains(expected, rejection.Message, StringComparison.Ordinal);
@@ -51,7 +51,7 @@ public sealed class JaasConfigurationTests
     }
 
     [Fact]
-    public void Missing_file_prevents_the_start()
+    public void Missing_JAAS_file_prevents_the_start()
     {
         var options = new CoordinationServerOptions();
         options.Security.JaasFile = Path.Combine(Path.GetTempPath(), Path.GetRandomFileName());

@@ -49,7 +49,7 @@ public sealed class KerberosNameRulesTests
     [InlineData("RULE:[1:$1]([a-z-[b]]+)")]
     [InlineData("RULE:[1:$1]s/(?<first>a)(b)/$1/")]
     [InlineData("RULE:[1:$1](a{,2})")]
-    public void Invalid_rule_stops_the_start(string rules) => Assert.StartsWith(
+    public void Invalid_Kerberos_name_rule_prevents_the_start(string rules) => Assert.StartsWith(
         "security.auth_to_local: ", Assert.Throws<ServerConfigurationException>(() => Create(rules, true, true)).Message, StringComparison.Ordinal);
 
     [Theory]

@@ -15,7 +15,7 @@ public sealed class QuorumSecuritySettingsTests : IDisposable
     public void Dispose() => _directory.Dispose();
 
     [Fact]
-    public void Apache_keys_are_read_without_a_warning()
+    public void Apache_quorum_TLS_and_SASL_settings_are_applied_without_a_warning()
     {
         ServerConfiguration read = Read(
             $"sslQuorum=true\n{Stores}ssl.quorum.protocol=TLSv1.2\nssl.quorum.clientHostnameVerification=false\nsslQuorumReloadCertFiles=true\n"
@@ -67,7 +67,7 @@ public sealed class QuorumSecuritySettingsTests : IDisposable
     }
 
     [Fact]
-    public void Standalone_server_needs_no_certificate_or_credential() =>
+    public void Standalone_server_starts_without_quorum_credentials_even_if_quorum_TLS_and_SASL_are_enabled() =>
         Assert.True(Read($"sslQuorum=true\n{Sasl}", members: "").Options.QuorumTls.Enabled);
 
     private ServerConfiguration Read(string lines, string jaas = "", string members = "server.1=127.0.0.1:1:2\nserver.2=127.0.0.1:3:4\nserver.3=127.0.0.1:5:6")

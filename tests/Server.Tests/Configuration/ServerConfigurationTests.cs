@@ -55,11 +55,11 @@ public sealed class ServerConfigurationTests : IDisposable
         Assert.Null(ClientSettings.Preferred([]));
     }
 
-    /// <summary>The second key comes from an unreleased Apache change.</summary>
+    /// <summary>The second setting name comes from an Apache change that is not released yet.</summary>
     [Theory]
     [InlineData("coordination.maxEphemeralBytesPerSession")]
     [InlineData("ephemeralNodes.total.byte.limit")]
-    public void Ephemeral_byte_limit_is_accepted_under_both_keys(string key)
+    public void Ephemeral_byte_limit_is_accepted_under_both_of_its_setting_names(string key)
     {
         ServerConfiguration configuration = Read($"dataDir=/d\n{key}=2048\n");
         Assert.Equal(2048, configuration.Options.MaxEphemeralBytes);
@@ -67,7 +67,7 @@ public sealed class ServerConfigurationTests : IDisposable
     }
 
     [Fact]
-    public void Typical_file_is_parsed()
+    public void Typical_zoo_cfg_is_parsed()
     {
         ServerConfiguration configuration = Read("""
             # The number of milliseconds of each tick
@@ -116,7 +116,7 @@ public sealed class ServerConfigurationTests : IDisposable
     [InlineData("authProvider.1=x.Y", ":2: authProvider.1=x.Y is not allowed; it must be org.apache.zookeeper.server.auth.SASL")]
     [InlineData("sessionRequireClientSASLAuth=true", "sessionRequireClientSASLAuth requires authProvider.1")]
     [InlineData("minSessionTimeout=90000", "zoo.cfg: Invalid server configuration: minSessionTimeout (90000 ms) must not exceed maxSessionTimeout (60000 ms)")]
-    public void Invalid_line_prevents_the_start_and_names_the_file_line_and_range(string line, string expected)
+    public void Invalid_setting_prevents_the_start_with_an_error_that_gives_its_file_line_and_allowed_range(string line, string expected)
     {
         ServerConfigurationException rejection = Assert.Throws<ServerConfigurationException>(() => Read($"dataDir=/d\n{line}\n"));
         Assert.Contains(expected, rejection.Message, StringComparison.Ordinal);
@@ -127,7 +127,7 @@ public sealed class ServerConfigurationTests : IDisposable
     [InlineData("1d", true)]
     [InlineData("500MS", true)]
     [InlineData("0h", false)]
-    public void Purge_interval_accepts_a_unit(string interval, bool purges) =>
+    public void Purge_interval_accepts_a_time_unit_suffix(string interval, bool purges) =>
         Assert.Equal(purges, Read($"dataDir=/d\nautopurge.purgeInterval={interval}\n").Options.PurgeOldFiles);
 
     [Theory]
@@ -156,7 +156,7 @@ public sealed class ServerConfigurationTests : IDisposable
     [Theory]
     [InlineData("JVMFLAGS")]
     [InlineData("SERVER_JVMFLAGS")]
-    public void Flags_are_separated_by_any_white_space(string variable)
+    public void JVM_flags_in_an_environment_variable_may_be_separated_by_any_white_space(string variable)
     {
         Hashtable environment = new() { [variable] = "-Xmx1g\n-Dzookeeper.snapCount=77\t-Djute.maxbuffer=6000\r\n  -Dzookeeper.tickTime=200\n" };
         CoordinationServerOptions options = Read("dataDir=/d\n", null, environment).Options;
@@ -181,7 +181,7 @@ public sealed class ServerConfigurationTests : IDisposable
     [InlineData("ZOOKEEPER_ADMIN_PORT", "tcp://10.0.0.1:8080")]
     [InlineData("ZOOKEEPER_AUDIT_ENABLE", "false")]
     [InlineData("ZOOKEEPER_FLUSHDELAY", "0")]
-    public void Container_platform_variables_and_default_values_cause_no_warning(string name, string value) =>
+    public void Variables_set_by_container_platforms_and_variables_with_default_values_cause_no_warning(string name, string value) =>
         Assert.Empty(Read("dataDir=/d\n", null, new Hashtable { [name] = value }).Warnings);
 
     [Theory]
@@ -212,18 +212,18 @@ public sealed class ServerConfigurationTests : IDisposable
     [InlineData("flushDelay=20", "'flushDelay' has no effect: an fsync is never delayed to fill a batch")]
     [InlineData("snapshot.compression.method=gz", "'snapshot.compression.method' has no effect: snapshots are always written uncompressed")]
     [InlineData("zookeeper.nio.numWorkerThreads=8", "'zookeeper.nio.numWorkerThreads' has no effect: this server has no such thread pools")]
-    public void Ignored_key_causes_a_warning_that_states_the_actual_behavior(string line, string expected) =>
+    public void Ignored_setting_causes_a_warning_that_says_what_the_server_does_instead(string line, string expected) =>
         Assert.Contains(expected, Assert.Single(Read($"dataDir=/d\n{line}\n").Warnings), StringComparison.Ordinal);
 
     [Theory]
     [InlineData("admin.enableServer=false")]
     [InlineData("flushDelay=0")]
     [InlineData("serverCnxnFactory=org.apache.zookeeper.server.NettyServerCnxnFactory")]
-    public void Ignored_key_causes_no_warning_if_its_value_matches_the_actual_behavior(string line) =>
+    public void Ignored_setting_causes_no_warning_if_the_server_already_behaves_as_it_requests(string line) =>
         Assert.Empty(Read($"dataDir=/d\n{line}\n").Warnings);
 
     [Fact]
-    public void Options_set_in_code_are_validated_against_the_same_ranges()
+    public void Options_set_in_code_are_validated_against_the_same_ranges_as_zoo_cfg_settings()
     {
         CoordinationServerOptions options = new() { TickTime = TimeSpan.FromHours(2) };
         ServerConfigurationException rejection = Assert.Throws<ServerConfigurationException>(options.Validate);

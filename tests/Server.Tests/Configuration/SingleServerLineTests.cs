@@ -7,7 +7,7 @@ using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Hosting;
 
-/// <summary>A member list with one voter means a standalone server, which still listens on the client address in that line.</summary>
+/// <summary>A <c>zoo.cfg</c> with only one server line starts a standalone server, which uses that line's client address.</summary>
 public sealed class SingleServerLineTests : IDisposable
 {
     private const string Line = "server.1=localhost:2888:3888";
@@ -32,7 +32,7 @@ public sealed class SingleServerLineTests : IDisposable
     }
 
     [Fact]
-    public void Server_line_can_be_in_the_dynamic_file()
+    public void Standalone_server_reads_its_only_server_line_from_the_dynamic_configuration_file()
     {
         File.WriteAllText(_directory.Combine("members"), $"{Line};127.0.0.1:15730");
 
@@ -44,7 +44,8 @@ public sealed class SingleServerLineTests : IDisposable
     [Theory]
     [InlineData("clientPort=2000\nclientPortAddress=127.0.0.1", "127.0.0.1:2000", "clientPort is 2000")]
     [InlineData("clientPortAddress=127.0.0.2", "127.0.0.2:2181", "clientPortAddress is 127.0.0.2")]
-    public void Server_line_that_contradicts_the_file_is_ignored_with_a_warning(string settings, string endpoint, string warning)
+    public void Standalone_server_warns_about_and_ignores_a_server_line_address_that_contradicts_zoo_cfg(
+        string settings, string endpoint, string warning)
     {
         ServerConfiguration configuration = Read($"{Line};127.0.0.1:15730\n{settings}");
 
@@ -53,7 +54,7 @@ public sealed class SingleServerLineTests : IDisposable
     }
 
     [Fact]
-    public void A_hosted_server_listens_on_the_client_address_of_its_only_member()
+    public void Standalone_server_configured_in_code_listens_on_the_client_address_of_its_only_server_entry()
     {
         CoordinationServerOptions options = new() { DataDirectory = _directory.Path };
         options.Ensemble.Servers[1] = new() { Host = "localhost", ClientAddress = "127.0.0.2:15730" };

@@ -37,7 +37,7 @@ public sealed class UnexpandedPathTests : IDisposable
     [InlineData("dataDir", "myid")]
     [InlineData("dataLogDir", "version-2/log.1")]
     [InlineData("dataLogDir", "coordination.lock")]
-    public void Directory_named_after_an_unexpanded_variable_opens_with_a_warning_if_it_has_data(string key, string file)
+    public void Directory_with_an_unexpanded_variable_in_its_name_is_used_with_a_warning_if_it_holds_data(string key, string file)
     {
         _files.Write($"${{DATA}}/{file}", "1");
         ServerConfiguration configuration = _files.Read($"dataDir=/d\n{key}={{home}}/${{DATA}}\n");
@@ -46,7 +46,7 @@ public sealed class UnexpandedPathTests : IDisposable
     }
 
     [Fact]
-    public void Unexpanded_variable_in_a_possibly_unused_file_path_causes_only_a_warning() => Assert.Contains(
+    public void Unexpanded_variable_in_the_trust_store_path_causes_only_a_warning() => Assert.Contains(
         "does not expand", Assert.Single(_files.Read("dataDir=/d\nssl.trustStore.location=$CERTS/trust.jks\n").Warnings), StringComparison.Ordinal);
 
     [Theory]
@@ -54,6 +54,6 @@ public sealed class UnexpandedPathTests : IDisposable
     [InlineData("dataDir=C:/PROGRA~1/zk", "")]
     [InlineData("dataDir=/disk/50%/a%20b%20c", "")]
     [InlineData("dataDir=${DATA}", "ZOOKEEPER_DATADIR=/d")]
-    public void Literal_or_overridden_path_is_accepted(string line, string variable) =>
+    public void Path_that_only_resembles_a_variable_or_is_overridden_causes_no_unexpanded_variable_warning(string line, string variable) =>
         Assert.Empty(_files.Read($"{line}\n", variable.Length > 0 ? [variable] : []).Warnings);
 }

@@ -5,16 +5,14 @@ using Coordination.Server.Tests.Consensus.Cluster;
 
 namespace Coordination.Server.Tests.Consensus;
 
-/// <summary>
-/// Apache ignores <c>jute.maxbuffer</c> in <c>zoo.cfg</c>, so that setting applies only while all members are known to run Coordination.
-/// </summary>
+/// <summary>Apache ignores <c>jute.maxbuffer</c> in <c>zoo.cfg</c>, so a larger limit is safe only if no member runs Apache.</summary>
 public sealed class ApacheSizeLimitTests
 {
     private const int Limit = 8 << 20;
     private static readonly byte[] Large = new byte[3 << 20];
 
     [Fact]
-    public void Leader_accepts_large_writes_only_while_every_member_is_known_to_be_Coordination()
+    public void Leader_accepts_large_writes_only_while_it_knows_that_no_member_runs_Apache()
     {
         CoreScript script = Lead();
         script.AcceptLearner(isCoordination: true, sid: 2, accepted: 0);
@@ -60,7 +58,7 @@ public sealed class ApacheSizeLimitTests
     }
 
     [Fact]
-    public void Large_write_is_accepted_with_an_Apache_follower_if_Apache_honors_the_same_size_limit()
+    public void Large_write_is_accepted_despite_an_Apache_follower_if_LimitsSizeForApache_is_off()
     {
         CoreScript script = Lead(limitsSize: false);
         script.AcceptLearner(isCoordination: false, sid: 1, accepted: 0);

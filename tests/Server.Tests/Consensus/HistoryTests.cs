@@ -3,7 +3,6 @@ using Coordination.Server.Consensus;
 
 namespace Coordination.Server.Tests.Consensus;
 
-/// <summary>The tail of the log that is kept in memory.</summary>
 public sealed class HistoryTests
 {
     private static Zxid Z(int epoch, uint counter) => Zxid.Create(epoch, counter);
@@ -16,7 +15,7 @@ public sealed class HistoryTests
     }
 
     [Fact]
-    public void A_gap_inside_an_epoch_is_refused()
+    public void Appending_a_non_consecutive_zxid_to_the_history_throws()
     {
         var history = new History(Z(1, 5), 1000);
         Assert.Throws<InvariantException>(() => history.Append(Z(1, 7), Bytes(40)));
@@ -48,7 +47,7 @@ public sealed class HistoryTests
     }
 
     [Fact]
-    public void Persisted_and_committed_zxids_cannot_exceed_the_history_and_commits_cannot_regress()
+    public void History_throws_if_a_persisted_or_committed_zxid_is_beyond_its_end_or_a_commit_moves_backward()
     {
         var history = new History(Z(1, 4), 1000);
         history.Append(Z(1, 5), Bytes(40));
@@ -58,7 +57,7 @@ public sealed class HistoryTests
     }
 
     [Fact]
-    public void Oldest_entries_are_evicted_only_after_delivery()
+    public void History_evicts_its_oldest_entries_only_after_they_are_delivered()
     {
         var history = new History(Z(1, 0), maxBytes: 200);
         for (uint i = 1; i <= 20; i++)

@@ -7,7 +7,7 @@ namespace Coordination.Server.Tests.Consensus;
 public sealed class PeerStatisticsTests
 {
     [Fact]
-    public void Leader_counts_proposals_commits_and_synchronizations_across_reconnects()
+    public void Leader_statistics_count_proposals_commits_and_learner_synchronizations_across_reconnects()
     {
         var script = new CoreScript(sid: 2);
         PeerStatistics statistics = script.Core.Statistics;
@@ -28,7 +28,7 @@ public sealed class PeerStatisticsTests
     }
 
     [Fact]
-    public void Follower_counts_commits_and_each_election()
+    public void Follower_statistics_count_commits_and_elections()
     {
         var script = new CoreScript(sid: 1);
         script.Vote(from: 2, leader: 2);

@@ -32,7 +32,7 @@ public sealed class QuorumTests
     [Fact]
     public void Empty_configuration_has_no_quorum() => Assert.False(Quorum.MajorityOf([]).IsHeldBy(default));
 
-    /// <summary>The model counts as Apache's QuorumHierarchical does, with maps and integer division.</summary>
+    /// <summary>The reference model follows Apache's QuorumHierarchical, including its integer division.</summary>
     [Fact]
     public void Groups_and_weights_are_counted_as_Apache_counts_them()
     {
@@ -70,7 +70,7 @@ public sealed class QuorumTests
     }
 
     [Fact]
-    public void Observers_and_unknown_servers_never_count()
+    public void Observers_and_unknown_servers_never_count_toward_a_quorum()
     {
         Quorum quorum = Quorum.Of(QuorumConfiguration.Parse("server.1=a:1:2\nserver.2=b:1:2\nserver.3=c:1:2\nserver.4=d:1:2:observer"));
         Assert.Equal([1, 2, 3], quorum.Voters.ToArray());
@@ -81,7 +81,7 @@ public sealed class QuorumTests
     }
 
     [Fact]
-    public void Group_with_zero_weight_is_ignored()
+    public void Voting_group_with_zero_total_weight_is_ignored()
     {
         Quorum quorum = Quorum.Of(QuorumConfiguration.Parse(
             "server.1=a:1:2\nserver.2=b:1:2\nserver.3=c:1:2\ngroup.1=1\ngroup.2=2\ngroup.3=3\nweight.2=0\nweight.3=0"));
@@ -136,7 +136,7 @@ public sealed class QuorumTests
     }
 
     [Fact]
-    public void Tally_needs_both_quorums_during_a_reconfiguration()
+    public void Vote_tally_during_a_reconfiguration_needs_a_quorum_of_both_the_old_and_the_new_members()
     {
         var tally = new QuorumTally(Quorum.MajorityOf([1, 2, 3]), Quorum.MajorityOf([3, 4, 5]));
         Assert.True(tally.Add(1));

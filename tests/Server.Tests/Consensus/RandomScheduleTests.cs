@@ -15,7 +15,7 @@ public sealed class RandomScheduleTests(ITestOutputHelper output)
     private static int FirstSeed => int.TryParse(Environment.GetEnvironmentVariable("ZAB_FIRST"), out int first) ? first : 1;
 
     [Fact]
-    public void Three_servers_elect_a_leader_and_agree()
+    public void Three_servers_elect_a_leader_and_all_apply_its_writes()
     {
         var cluster = new SimulatedEnsemble(voters: 3, seed: 1);
         cluster.StartAll();
@@ -56,7 +56,7 @@ public sealed class RandomScheduleTests(ITestOutputHelper output)
 
         output.WriteLine($"{committed} commits, {epochs} epochs; {string.Join(", ", probes)}");
 
-        // Guards against schedules that never exercise one of these packet types.
+        // The test proves little unless the schedules produced each of these packet types.
         Assert.All(
             (string[])["Diff", "Truncate", "Snapshot", "Inform", "NewLeader", "UpToDate"],
             probe => Assert.True(probes.GetValueOrDefault(probe) > 0, probe));

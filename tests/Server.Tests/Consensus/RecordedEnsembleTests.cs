@@ -13,7 +13,7 @@ public sealed class RecordedEnsembleTests
     private static readonly string Folder = Path.Combine(AppContext.BaseDirectory, "Consensus", "Golden");
 
     [Fact]
-    public void Every_recorded_transaction_round_trips_as_a_log_entry()
+    public void Every_transaction_recorded_from_an_Apache_ensemble_round_trips_as_a_log_entry()
     {
         var types = new HashSet<OpCode>();
         foreach ((string what, byte[] bytes) in Recordings().Where(item => item.What is "Proposal" or "Inform" or "InformAndActivate"))
@@ -37,7 +37,7 @@ public sealed class RecordedEnsembleTests
     }
 
     [Fact]
-    public void Recorded_reconfiguration_carries_a_configuration_versioned_with_its_zxid()
+    public void Reconfiguration_recorded_from_Apache_uses_its_zxid_as_the_configuration_version()
     {
         int changes = 0;
         foreach ((_, byte[] bytes) in Recordings().Where(item => item.What == "Proposal"))
@@ -57,7 +57,7 @@ public sealed class RecordedEnsembleTests
     }
 
     [Fact]
-    public void Recorded_snapshot_stream_loads_like_the_body_of_a_snapshot_file()
+    public void Snapshot_stream_recorded_from_Apache_loads_with_the_snapshot_file_loader()
     {
         byte[][] streams = [.. Recordings().Where(item => item.What == "SnapshotStream").Select(item => item.Bytes)];
         Assert.NotEmpty(streams);

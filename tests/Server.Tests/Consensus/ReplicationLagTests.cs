@@ -67,7 +67,7 @@ public sealed class ReplicationLagTests
     }
 
     [Fact]
-    public void Follower_stops_reading_only_when_committed_entries_wait_for_its_disk()
+    public void Follower_pauses_reading_from_the_leader_only_if_too_many_committed_entries_are_not_yet_durable()
     {
         (CoreScript follower, ScriptLink leader) = Follower();
         leader.Receive("Diff 0x0", "NewLeader 0x100000000", "UpToDate -1");
@@ -123,7 +123,7 @@ public sealed class ReplicationLagTests
     }
 
     [Fact]
-    public void History_keeps_its_entries_when_it_releases_the_memory_of_a_burst()
+    public void History_entries_stay_intact_when_the_history_shrinks_its_buffer_after_a_write_burst()
     {
         History history = new(Zxid.Zero, maxBytes: 70_000);
         for (uint i = 1; i <= 2000; i++)

@@ -6,7 +6,6 @@ using Microsoft.Extensions.Logging.Testing;
 
 namespace Coordination.Server.Tests.Hosting;
 
-/// <summary>Tests the audit log and the log messages for ended sessions on a running server.</summary>
 public sealed class ActivityLogTests : IDisposable
 {
     private readonly TempDirectory _directory = new();
@@ -49,7 +48,7 @@ public sealed class ActivityLogTests : IDisposable
     }
 
     [Fact]
-    public void Log_filter_that_would_discard_audit_entries_is_reported()
+    public void Warning_is_logged_if_the_log_level_would_discard_audit_entries()
     {
         using var log = new FakeLoggerProvider();
         using ILoggerFactory loggers = LoggerFactory.Create(logging => logging.AddProvider(log).SetMinimumLevel(LogLevel.Warning));

@@ -8,7 +8,7 @@ namespace Coordination.Server.Tests.Hosting;
 public sealed class LineLoggersTests
 {
     [Fact]
-    public void Message_is_one_line_with_time_level_category_and_event_id()
+    public void Log_message_is_one_line_with_time_level_category_and_event_id()
     {
         string[] lines = Written(static loggers =>
         {
@@ -58,7 +58,7 @@ public sealed class LineLoggersTests
 
     /// <summary>Simulates a pipe whose reader is alive but has stopped reading.</summary>
     [Fact]
-    public async Task Blocked_output_drops_messages_instead_of_blocking_logging_or_dispose()
+    public async Task Logger_drops_messages_instead_of_blocking_if_its_output_stream_is_blocked()
     {
         const int Count = 50_000;
         using var output = new FullPipe();
@@ -83,7 +83,7 @@ public sealed class LineLoggersTests
     }
 
     [Fact]
-    public async Task Audit_entries_are_buffered_while_the_output_is_blocked_and_dropped_ones_are_reported()
+    public async Task Audit_entries_are_buffered_while_the_log_output_is_blocked_and_any_overflow_is_reported()
     {
         const int Small = 20_000;
         const int Large = 40;

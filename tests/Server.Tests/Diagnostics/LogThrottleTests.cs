@@ -13,7 +13,7 @@ public sealed class LogThrottleTests
     public LogThrottleTests() => _throttle = new LogThrottle(_time, (kind, leftOut) => _summaries.Add((kind, leftOut)));
 
     [Fact]
-    public void Ten_thousand_messages_produce_one_line_and_one_summary()
+    public void Ten_thousand_repeated_messages_produce_one_log_line_and_one_summary()
     {
         int output = Enumerable.Range(0, 10_000).Count(_ => _throttle.ShouldLog("silent"));
         Assert.Equal(1, output);
@@ -24,7 +24,7 @@ public sealed class LogThrottleTests
     }
 
     [Fact]
-    public void Single_message_has_no_summary_and_the_next_interval_logs_again()
+    public void Message_that_occurs_once_produces_no_summary_and_is_logged_again_in_the_next_interval()
     {
         Assert.True(_throttle.ShouldLog("silent"));
         _time.Advance(LogThrottle.Interval);
@@ -33,7 +33,7 @@ public sealed class LogThrottleTests
     }
 
     [Fact]
-    public void Each_kind_of_message_has_its_own_count_and_limit()
+    public void Log_throttle_counts_and_limits_each_kind_of_message_separately()
     {
         Assert.True(_throttle.ShouldLog("silent"));
         Assert.True(_throttle.ShouldLog("expired", perInterval: 2));

@@ -18,7 +18,7 @@ public sealed class SlowRequestLogTests : IDisposable
     [InlineData(100, 100, true)]
     [InlineData(100, 99, false)]
     [InlineData(0, 5000, false)]
-    public async Task Request_is_logged_if_its_latency_reaches_the_threshold(int threshold, int latency, bool isLogged)
+    public async Task Request_is_logged_as_slow_if_its_latency_reaches_the_threshold(int threshold, int latency, bool isLogged)
     {
         await using TestServer server = await StartAsync(threshold);
         using RawClient client = await server.ConnectAsync();
@@ -30,7 +30,7 @@ public sealed class SlowRequestLogTests : IDisposable
     }
 
     [Fact]
-    public async Task Paths_are_escaped_and_shortened()
+    public async Task Slow_request_log_escapes_and_truncates_znode_paths()
     {
         await using TestServer server = await StartAsync(threshold: 100);
         using RawClient client = await server.ConnectAsync();
@@ -42,21 +42,23 @@ public sealed class SlowRequestLogTests : IDisposable
     }
 
     [Fact]
-    public async Task Ten_requests_are_logged_per_interval_and_the_rest_are_counted()
+    public async Task At_most_ten_slow_requests_are_logged_per_interval_and_the_rest_are_only_counted()
     {
         await using TestServer server = await StartAsync(threshold: 100);
         using RawClient client = await server.ConnectAsync();
         await CreateAsync(client, 100, [.. Enumerable.Range(0, 17).Select(static i => $"/n{i}")]);
         Assert.Equal(10, (await LinesAsync(server)).Length);
 
-        // If the loop is setting its timer at this moment, the fake clock runs the due timers on the loop's thread instead.
+        // Advance may return before the summary is logged, because the timer can fire on the loop's thread instead.
         _time.Advance(TimeSpan.FromSeconds(10));
         await Eventually.HoldsAsync(
             () => server.Log.Any(static line => line.Contains("SlowRequest: suppressed 7 more", StringComparison.Ordinal)),
             Hang.Limit, () => string.Join('\n', server.Log), TestContext.Current.CancellationToken);
     }
 
-    /// <summary>A reply is sent before its line is logged, so this first waits for the end of that loop iteration.</summary>
+    /// <summary>
+    /// Returns the slow-request log lines. It first waits for the loop iteration to end, because logging follows the reply.
+    /// </summary>
     private static async Task<string[]> LinesAsync(TestServer server)
     {
         await server.Host.CallAsync(static (_, _) => true);

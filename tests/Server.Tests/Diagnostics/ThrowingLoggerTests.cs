@@ -7,7 +7,6 @@ using Microsoft.Extensions.Logging;
 
 namespace Coordination.Server.Tests.Hosting;
 
-/// <summary>An exception from the host's logger stops the replica, but never the host's process.</summary>
 public sealed class ThrowingLoggerTests : IDisposable
 {
     private readonly TempDirectory _directory = new();

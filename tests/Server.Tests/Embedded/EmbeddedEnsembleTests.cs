@@ -77,8 +77,8 @@ public sealed class EmbeddedEnsembleTests(ITestOutputHelper output) : IDisposabl
 
         await ensemble.StopAsync(old.Id);
 
-        // The successor starts a later epoch without waiting for a timeout. Read its epoch only once: the successor steps down if the old
-        // leader stays its only follower for a tick.
+        // The successor starts a new epoch without waiting for a timeout. Capture that epoch when it first appears, because the successor
+        // steps down if the stopped leader was its only follower.
         int next = 0;
         await ensemble.WaitAsync(all => (next = all.Leader?.Epoch ?? 0) > 0).AsTask().WaitAsync(Hang.Limit);
         Assert.True(next > epoch);
@@ -96,7 +96,7 @@ public sealed class EmbeddedEnsembleTests(ITestOutputHelper output) : IDisposabl
 
     /// <summary>The paused member's connections stay open, and its silence has not been detected yet.</summary>
     [Fact]
-    public async Task Transfer_to_a_paused_member_fails_without_blocking_writes()
+    public async Task Leadership_transfer_to_a_paused_member_fails_without_blocking_writes()
     {
         await using EmbeddedEnsemble ensemble = await StartAsync();
         EmbeddedMember leader = ensemble.Leader!;
@@ -157,7 +157,7 @@ public sealed class EmbeddedEnsembleTests(ITestOutputHelper output) : IDisposabl
     }
 
     [Fact]
-    public async Task Ensemble_opens_the_data_of_an_earlier_one_and_survives_killing_and_restarting_all_members()
+    public async Task New_ensemble_recovers_sessions_and_znodes_from_the_directory_of_a_killed_ensemble()
     {
         using TempDirectory directory = new("ensemble-");
         EmbeddedEnsembleOptions options = new() { DataDirectory = directory.Path };
@@ -183,7 +183,7 @@ public sealed class EmbeddedEnsembleTests(ITestOutputHelper output) : IDisposabl
 
     /// <summary>Two new voters could form a quorum that lacks the writes that the single voter acknowledged.</summary>
     [Fact]
-    public async Task Data_directory_is_refused_for_a_different_number_of_voters()
+    public async Task Data_directory_of_an_ensemble_with_a_different_number_of_voters_is_refused()
     {
         using TempDirectory directory = new("ensemble-");
         EmbeddedEnsembleOptions options = new() { DataDirectory = directory.Path, LoggerFactory = _log, TimeProvider = _time };
@@ -201,11 +201,10 @@ public sealed class EmbeddedEnsembleTests(ITestOutputHelper output) : IDisposabl
     }
 
     /// <summary>
-    /// A follower that rejects a transaction leaves its leader. That leader has the longest history, so it would be elected again and
-    /// resend the transaction.
+    /// A follower would disconnect on such a transaction. The same leader would then be reelected and resend it, forever.
     /// </summary>
     [Fact]
-    public async Task Request_cannot_create_a_transaction_too_large_for_followers()
+    public async Task Request_is_refused_if_its_transaction_would_be_too_large_for_followers_to_accept()
     {
         // The epoch can change here only if a follower rejects a transaction and disconnects.
         await using EmbeddedEnsemble ensemble = await StartAsync();
@@ -224,9 +223,9 @@ public sealed class EmbeddedEnsembleTests(ITestOutputHelper output) : IDisposabl
         Assert.Equal(epoch, ensemble.Leader!.Epoch);
     }
 
-    /// <summary>Identities are forwarded to the leader with each request, and can be larger than the maximum request.</summary>
+    /// <summary>A client's auth info is forwarded with each of its requests, and can exceed the maximum request size.</summary>
     [Fact]
-    public async Task Follower_forwards_a_write_with_the_maximum_size_of_identities()
+    public async Task Follower_forwards_a_write_from_a_client_whose_auth_info_has_the_maximum_size()
     {
         await using EmbeddedEnsemble ensemble = await StartAsync(
             new() { Configure = static (_, options) => options.MaxRequestSize = 4096 });
@@ -240,7 +239,7 @@ public sealed class EmbeddedEnsembleTests(ITestOutputHelper output) : IDisposabl
 
     /// <summary>The other members may need this member's vote even though it cannot lead.</summary>
     [Fact]
-    public async Task Reconfigured_member_listens_on_its_new_election_port_even_if_its_quorum_port_is_taken()
+    public async Task Reconfigured_member_listens_on_its_new_election_port_even_if_its_new_quorum_port_is_in_use()
     {
         await using EmbeddedEnsemble ensemble = await StartAsync(new EmbeddedEnsembleOptions
         {
@@ -274,7 +273,7 @@ public sealed class EmbeddedEnsembleTests(ITestOutputHelper output) : IDisposabl
     }
 
     [Fact]
-    public async Task Invalid_options_member_ids_and_ports_in_use_are_refused()
+    public async Task Embedded_ensemble_throws_for_invalid_options_unknown_member_ids_and_ports_in_use()
     {
         await Assert.ThrowsAsync<ArgumentOutOfRangeException>(async () => await EmbeddedEnsemble.StartAsync(0));
         await Assert.ThrowsAsync<ServerConfigurationException>(async () => await EmbeddedEnsemble.StartAsync(3, new() { SyncLimit = 0 }));

@@ -68,7 +68,7 @@ public sealed class EmbeddedLinkTests
     }
 
     [Fact]
-    public async Task Session_is_presumed_lost_while_the_link_is_blocked()
+    public async Task Client_considers_its_session_lost_if_the_link_stays_blocked_past_the_session_timeout()
     {
         await using EmbeddedServer server = await EmbeddedServer.StartAsync(new() { TimeProvider = new FakeTimeProvider() }, Stop);
         await using EmbeddedLink link = server.OpenLink();
@@ -102,7 +102,7 @@ public sealed class EmbeddedLinkTests
     }
 
     [Fact]
-    public async Task Connecting_through_a_refusing_link_fails_until_the_link_is_restored()
+    public async Task Link_in_refuse_mode_rejects_new_connections_until_it_is_restored()
     {
         await using EmbeddedServer server = await EmbeddedServer.StartAsync(new() { TimeProvider = new FakeTimeProvider() }, Stop);
         await using EmbeddedLink link = server.OpenLink();
@@ -156,7 +156,7 @@ public sealed class EmbeddedLinkTests
         await using CoordinationClient client = CoordinationClient.Create(link.ConnectionString);
         await client.CreateAsync("/a", cancellationToken: Stop);
 
-        // Only this client has a short timeout, because the first client's quorum writes may take longer.
+        // Use a second client for the short timeout, because the first client's writes could exceed it.
         await using CoordinationClient impatient = CoordinationClient.Create(
             link.ConnectionString, static o => o.OperationTimeout = TimeSpan.FromMilliseconds(300));
         await impatient.ConnectAsync(Stop);

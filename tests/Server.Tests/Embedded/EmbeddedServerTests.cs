@@ -61,7 +61,6 @@ public sealed class EmbeddedServerTests
         Assert.Equal(ErrorCode.Ok, (await pinging.CreateAsync("/alive", [])).Header.Error);
     }
 
-    /// <summary>The test sets no tight deadline for the expiry, so it cannot fail on a busy machine.</summary>
     [Fact]
     public async Task A_silent_session_expires_on_the_system_clock()
     {
@@ -95,7 +94,7 @@ public sealed class EmbeddedServerTests
     }
 
     [Fact]
-    public async Task Host_starts_the_embedded_server_exposes_its_address_and_stops_when_it_fails()
+    public async Task Generic_host_starts_the_embedded_server_and_shuts_down_if_that_server_is_killed()
     {
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Services.AddLogging();
@@ -117,7 +116,7 @@ public sealed class EmbeddedServerTests
     }
 
     [Fact]
-    public async Task A_standalone_server_runs_in_any_host()
+    public async Task AddCoordinationServer_runs_a_standalone_server_in_a_generic_host()
     {
         using TempDirectory directory = new();
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(null);
@@ -155,7 +154,7 @@ public sealed class EmbeddedServerTests
     }
 
     [Fact]
-    public async Task A_container_disposed_synchronously_stops_its_servers()
+    public async Task Disposing_the_service_provider_synchronously_stops_its_servers()
     {
         ServiceCollection services = new();
         services.AddLogging();

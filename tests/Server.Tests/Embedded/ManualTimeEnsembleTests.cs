@@ -6,7 +6,6 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace Coordination.Server.Tests.Hosting;
 
-/// <summary>An embedded ensemble with a clock that only the test advances.</summary>
 public sealed class ManualTimeEnsembleTests(ITestOutputHelper output) : IDisposable
 {
     private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(200);
@@ -46,7 +45,7 @@ public sealed class ManualTimeEnsembleTests(ITestOutputHelper output) : IDisposa
 
     /// <summary>The election must stop waiting for the vote of a member that is reachable but does not respond.</summary>
     [Fact]
-    public async Task Election_ends_without_a_paused_voter_on_a_frozen_clock()
+    public async Task Election_completes_on_a_frozen_clock_even_if_one_voter_is_paused()
     {
         await using EmbeddedEnsemble ensemble = await StartAsync(new(), servers: 5);
         (EmbeddedMember former, int epoch) = (ensemble.Leader!, ensemble.Leader!.Epoch);
@@ -58,7 +57,7 @@ public sealed class ManualTimeEnsembleTests(ITestOutputHelper output) : IDisposa
     }
 
     [Fact]
-    public async Task No_timeout_fires_while_real_time_passes()
+    public async Task No_timeout_fires_on_a_frozen_clock_even_though_real_time_passes()
     {
         await using EmbeddedEnsemble ensemble = await StartAsync(new()
         {
@@ -117,7 +116,7 @@ public sealed class ManualTimeEnsembleTests(ITestOutputHelper output) : IDisposa
     }
 
     [Fact]
-    public async Task Advancing_the_clock_right_after_a_member_resumes_keeps_the_leader()
+    public async Task Advancing_the_clock_right_after_a_paused_member_resumes_causes_no_election()
     {
         await using EmbeddedEnsemble ensemble = await StartAsync(new() { SyncLimit = 10 });
         (EmbeddedMember leader, int epoch) = (ensemble.Leader!, ensemble.Leader!.Epoch);

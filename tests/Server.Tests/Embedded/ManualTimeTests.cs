@@ -5,7 +5,6 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace Coordination.Server.Tests.Hosting;
 
-/// <summary>A server on a manual clock: timeouts fire only when the test advances it.</summary>
 public sealed class ManualTimeTests
 {
     private static CancellationToken Stop => TestContext.Current.CancellationToken;

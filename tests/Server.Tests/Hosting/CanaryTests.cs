@@ -5,7 +5,7 @@ using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Security;
 
-/// <summary>Puts a canary into each secret that the server accepts, and searches its log and command output for it.</summary>
+/// <summary>Puts a recognizable string into every secret that the server accepts, and searches the log and command output for it.</summary>
 public sealed class CanaryTests
 {
     private const string Canary = "kanarienvogel";

@@ -8,7 +8,6 @@ using Microsoft.Extensions.Logging.Testing;
 
 namespace Coordination.Server.Tests.Hosting;
 
-/// <summary>A member whose own host name does not resolve to its machine yet.</summary>
 public sealed class HostNameResolutionTests : IDisposable
 {
     private readonly TempDirectory _directory = new();
@@ -26,7 +25,7 @@ public sealed class HostNameResolutionTests : IDisposable
     }
 
     [Fact]
-    public async Task The_member_answers_probes_and_joins_once_its_name_resolves_to_this_machine()
+    public async Task Member_answers_ruok_while_its_host_name_is_unresolved_and_joins_once_it_resolves_locally()
     {
         await using ServerHost first = await StartAsync(1);
         await using ServerHost late = await StartAsync(2);
@@ -49,7 +48,7 @@ public sealed class HostNameResolutionTests : IDisposable
     }
 
     [Fact]
-    public async Task The_member_stops_while_a_lookup_hangs()
+    public async Task Member_can_be_stopped_while_a_DNS_lookup_hangs()
     {
         TaskCompletionSource asked = new(TaskCreationOptions.RunContinuationsAsynchronously);
         await using ServerHost late = await StartAsync(2);
@@ -66,7 +65,7 @@ public sealed class HostNameResolutionTests : IDisposable
     }
 
     [Fact]
-    public async Task The_member_fails_if_its_port_is_taken_when_its_name_resolves()
+    public async Task Member_fails_if_its_quorum_port_is_in_use_when_its_host_name_finally_resolves()
     {
         await using ServerHost late = await StartAsync(2);
         using Socket other = Listener.Bind(new IPEndPoint(IPAddress.Loopback, _ports[2].Port), "test port");

@@ -3,7 +3,6 @@ using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Hosting;
 
-/// <summary>A graceful stop gives clients a limited time to read their replies.</summary>
 public sealed class StopTimeoutTests
 {
     [Fact]

@@ -20,7 +20,7 @@ internal sealed class TestServer : IAsyncDisposable
 
     public ServerHost Host { get; private set; }
 
-    /// <summary>The server's clock, unless the test has passed another one. No timeout fires until the test advances it.</summary>
+    /// <summary>The server's default clock. No timeout fires until the test advances it.</summary>
     public FakeTimeProvider Time { get; } = new();
 
     public IPEndPoint Endpoint => Host.Endpoint;

@@ -15,7 +15,7 @@ public sealed class ArrivalTests : IDisposable
     [Theory]
     [InlineData(TransportKind.Polling)]
     [InlineData(TransportKind.Streams)]
-    internal async Task Pings_are_noticed_while_reading_from_their_connection_is_paused(TransportKind transport)
+    internal async Task Server_detects_incoming_pings_even_while_it_has_paused_reading_from_the_connection(TransportKind transport)
     {
         CoordinationServerOptions options = TestServer.Options(_directory.Path, transport);
         options.MaxRequestSize = 32 << 20;

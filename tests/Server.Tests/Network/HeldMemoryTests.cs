@@ -19,7 +19,7 @@ public sealed class HeldMemoryTests : IDisposable
     [InlineData(TransportKind.Streams)]
     internal async Task Unsent_tail_of_a_large_reply_does_not_retain_the_whole_buffer(TransportKind transport)
     {
-        // The kernel can buffer a whole send buffer (4 MiB on Linux) plus the client's window. A quarter of the reply must exceed that.
+        // A quarter of the reply must exceed what the kernel buffers: the send buffer (4 MiB on Linux) plus the client's TCP window.
         const int Large = 32 << 20;
         CoordinationServerOptions options = TestServer.Options(_directory.Path, transport);
         options.MaxRequestSize = 2 * Large;

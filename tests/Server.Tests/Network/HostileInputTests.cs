@@ -23,7 +23,7 @@ public sealed class HostileInputTests : IDisposable
     [InlineData(TransportKind.Polling, 0x100000)]
     [InlineData(TransportKind.Polling, 0x4001)]
     [InlineData(TransportKind.Polling, -1)]
-    internal async Task A_length_out_of_bounds_closes_that_connection_without_a_reply_and_is_logged_once(TransportKind transport, int length)
+    internal async Task Invalid_frame_length_closes_the_connection_without_a_reply_and_is_logged_once(TransportKind transport, int length)
     {
         await using TestServer server = await TestServer.StartAsync(TestServer.Options(_directory.Path, transport));
         using RawClient client = await RawClient.DialAsync(server.Endpoint);
@@ -94,7 +94,7 @@ public sealed class HostileInputTests : IDisposable
     [Theory]
     [InlineData(TransportKind.Streams)]
     [InlineData(TransportKind.Polling)]
-    internal async Task Silent_and_trickling_connections_are_closed_at_the_sessionless_timeout(TransportKind transport)
+    internal async Task Connection_that_sends_its_handshake_too_slowly_or_not_at_all_is_closed_after_a_timeout(TransportKind transport)
     {
         const int Silent = 50;
         FakeTimeProvider time = new();

@@ -18,7 +18,7 @@ public sealed class LimitTests : IDisposable
 
     /// <summary>Otherwise each short-lived connection would be retained until the sessionless timeout.</summary>
     [Fact]
-    public async Task Closed_connections_are_not_retained()
+    public async Task Server_keeps_no_reference_to_closed_connections()
     {
         await using TestServer server = await TestServer.StartAsync(TestServer.Options(_directory.Path));
         for (int i = 0; i < 100; i++)
@@ -35,7 +35,8 @@ public sealed class LimitTests : IDisposable
     [InlineData(TransportKind.Streams, 0, 3)]
     [InlineData(TransportKind.Polling, 3, 0)]
     [InlineData(TransportKind.Polling, 0, 3)]
-    internal async Task Connection_over_the_limit_is_rejected_until_another_closes(TransportKind transport, int perAddress, int total)
+    internal async Task Connection_over_the_connection_limit_is_rejected_until_another_closes(
+        TransportKind transport, int perAddress, int total)
     {
         CoordinationServerOptions options = TestServer.Options(_directory.Path, transport);
         options.MaxConnectionsPerAddress = perAddress;
@@ -112,7 +113,7 @@ public sealed class LimitTests : IDisposable
     [Theory]
     [InlineData(TransportKind.Streams)]
     [InlineData(TransportKind.Polling)]
-    internal async Task Requests_of_a_client_that_does_not_read_are_paused_instead_of_buffering_replies(TransportKind transport)
+    internal async Task Server_stops_reading_requests_from_a_client_that_does_not_read_its_replies(TransportKind transport)
     {
         await using TestServer server = await TestServer.StartAsync(TestServer.Options(_directory.Path, transport));
         using RawClient writer = await server.ConnectAsync();
@@ -130,7 +131,7 @@ public sealed class LimitTests : IDisposable
             Assert.Equal(xid, (await slow.ReadReplyAsync())!.Header.Xid);
     }
 
-    /// <summary>The reset may arrive during the connect or just after it.</summary>
+    /// <summary>A rejected connection may be reset during the connect or just after it.</summary>
     private static async Task<bool> IsRejectedAsync(TestServer server)
     {
         try
@@ -144,7 +145,7 @@ public sealed class LimitTests : IDisposable
         }
     }
 
-    /// <summary>Retries, because a closed connection frees its slot shortly after its socket closes.</summary>
+    /// <summary>Retries, because a closed connection counts toward the connection limit for a short time longer.</summary>
     private static async Task ConnectWhenSlotIsFreeAsync(TestServer server)
     {
         long start = Stopwatch.GetTimestamp();

@@ -8,7 +8,7 @@ using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Network;
 
-/// <summary>Records a transport's notifications as text. The test takes the role of the event loop.</summary>
+/// <summary>Stands in for the event loop, and records a transport's callbacks as text.</summary>
 internal sealed class RecordedEvents : ILearnerEvents
 {
     private readonly Channel<string> _events = Channel.CreateUnbounded<string>();

@@ -72,7 +72,7 @@ public sealed class AccessControlTests
         Assert.Equal(covered, AddressRange.Contains(range, address));
 
     [Fact]
-    public void Ip_ACL_check_does_not_depend_on_the_previous_check()
+    public void Ip_ACL_checks_stay_correct_when_a_client_alternates_between_znodes_and_permissions()
     {
         TestClient open = _driver.Connect();
         open.Create("/near", acl: [new(Permissions.Read, "ip", "10.1.0.0/16"), new(Permissions.Write, "ip", "10.2.0.0/16")]).Read<CreateResponse>();
@@ -125,7 +125,7 @@ public sealed class AccessControlTests
     }
 
     [Fact]
-    public void Duplicate_entries_are_removed_and_unknown_permission_bits_are_kept()
+    public void Duplicate_ACL_entries_are_removed_and_unknown_permission_bits_are_kept()
     {
         TestClient client = _driver.Connect();
         Acl odd = new((Permissions)(31 | 64), "world", "anyone");
@@ -147,7 +147,7 @@ public sealed class AccessControlTests
     }
 
     [Fact]
-    public void Ip_auth_needs_no_credentials_and_digest_auth_needs_no_colon()
+    public void Auth_request_accepts_the_ip_scheme_without_credentials_and_the_digest_scheme_without_a_colon()
     {
         TestClient client = _driver.Connect();
         Assert.Equal(ErrorCode.Ok, client.Call(OpCode.Auth, new AuthPacket(0, "ip", null)).Error);

@@ -66,7 +66,7 @@ public sealed class AclMatrixTests
 
     [Theory]
     [MemberData(nameof(Names))]
-    public void Operation_requires_exactly_its_own_permission(string scheme)
+    public void Each_operation_requires_exactly_the_ACL_permission_that_is_defined_for_it(string scheme)
     {
         foreach ((string name, Permissions needed, bool ofParent, Func<TestClient, ErrorCode> call) in Table)
         {
@@ -88,12 +88,10 @@ public sealed class AclMatrixTests
         }
     }
 
-    /// <summary>
-    /// A client without read permission gets no events, whichever way it set its watch. Events for missed changes are not covered here.
-    /// </summary>
+    /// <summary>Covers every way to set a watch, but not the events that SetWatches sends for changes missed while disconnected.</summary>
     [Theory]
     [MemberData(nameof(Names))]
-    public void Events_reach_only_clients_with_read_permission(string scheme)
+    public void Watch_events_reach_only_clients_with_read_permission(string scheme)
     {
         Action<TestClient>[] ways =
         [

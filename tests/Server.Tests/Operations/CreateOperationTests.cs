@@ -37,7 +37,7 @@ public sealed class CreateOperationTests
     [Theory]
     [InlineData(CreateMode.Ephemeral)]
     [InlineData(CreateMode.EphemeralSequential)]
-    public void An_ephemeral_belongs_to_the_session(CreateMode mode)
+    public void Ephemeral_znode_is_owned_by_the_session_that_created_it(CreateMode mode)
     {
         Assert.Equal(_client.SessionId, _client.Stat(_client.CreateOrFail("/e", mode)).EphemeralOwner);
         Assert.Equal(1, _driver.Replica.Statistics.EphemeralCount);
@@ -52,7 +52,7 @@ public sealed class CreateOperationTests
         Assert.Equal(0, read.Stat.DataLength);
     }
 
-    // Each case also breaks a rule that is checked later, to test the order of the checks.
+    // Each case has a second fault that is validated later, which tests the order of validation.
     [Theory]
     [InlineData("bad path", 99, false, ErrorCode.BadArguments)]
     [InlineData("/a", 5, false, ErrorCode.Unimplemented)]
@@ -127,7 +127,7 @@ public sealed class CreateOperationTests
     }
 
     [Fact]
-    public void Exhausted_sequence_is_refused_after_a_single_warning()
+    public void Sequential_create_warns_once_near_the_counter_limit_and_fails_at_the_limit()
     {
         _client.CreateOrFail("/s");
         DataTree tree = _driver.Replica.State.Tree;
@@ -149,7 +149,7 @@ public sealed class CreateOperationTests
     }
 
     [Fact]
-    public void Exhausted_sequence_number_fails_the_whole_multi()
+    public void Multi_fails_as_a_whole_if_a_sequential_create_in_it_exceeds_the_counter_limit()
     {
         _client.CreateOrFail("/s");
         _driver.Replica.State.Tree.RaiseParent("/s/n", int.MaxValue - 1, new Zxid(1));
@@ -177,5 +177,5 @@ public sealed class CreateOperationTests
     [InlineData("/...")]
     [InlineData("/ä")]
     [InlineData("/with space")]
-    public void Unusual_names_are_accepted(string path) => Assert.Equal(path, _client.CreateOrFail(path));
+    public void Znode_names_with_unusual_characters_are_accepted(string path) => Assert.Equal(path, _client.CreateOrFail(path));
 }

@@ -32,7 +32,7 @@ public sealed class IdentityTests
     }
 
     [Fact]
-    public void Auth_ACL_does_not_include_the_super_identity()
+    public void ACL_with_the_auth_scheme_does_not_expand_to_the_super_identity()
     {
         ReplicaDriver driver = With(new AccessRules { SuperDigest = "super:0bX78nEegDzJM3ju0iLBEJdWzjg=" });
         TestClient admin = driver.Connect();
@@ -42,7 +42,7 @@ public sealed class IdentityTests
     }
 
     [Fact]
-    public void Digests_are_made_with_the_configured_hash()
+    public void Digest_authentication_uses_the_configured_hash_algorithm()
     {
         ReplicaDriver driver = With(new AccessRules { DigestAlgorithm = HashAlgorithmName.SHA256 });
         TestClient bob = driver.Connect();
@@ -121,7 +121,7 @@ public sealed class IdentityTests
     [InlineData(8)]
     [InlineData(9)]
     [InlineData(300)]
-    public void Last_of_many_identities_still_grants_access(int count)
+    public void ACL_check_finds_a_match_in_the_last_of_a_clients_many_identities(int count)
     {
         ReplicaDriver driver = With(AccessRules.Default);
         TestClient owner = driver.Connect();
@@ -157,7 +157,7 @@ public sealed class IdentityTests
     }
 
     [Fact]
-    public void Required_ip_scheme_is_satisfied_by_every_client()
+    public void Every_client_counts_as_authenticated_if_ip_is_one_of_the_required_auth_schemes()
     {
         ReplicaDriver driver = With(new AccessRules { RequiredSchemes = ["sasl", "ip"] });
         Assert.Equal(ErrorCode.Ok, driver.Connect().Create("/a").Error);
@@ -172,13 +172,13 @@ public sealed class IdentityTests
             client.Call(OpCode.WhoAmI, default(EmptyRecord)).Read<WhoAmIResponse>().Identities!);
     }
 
-    /// <summary>An Apache server forwards its clients' identities in hash table order.</summary>
+    /// <summary>An Apache server forwards a client's identities in no particular order.</summary>
     [Theory]
     [InlineData(true, "ip", "digest")]
     [InlineData(true, "digest", "ip")]
     [InlineData(false, "digest")]
     [InlineData(false)]
-    public void Forwarded_ip_identity_is_matched_at_any_position(bool isGranted, params string[] schemes)
+    public void Ip_ACL_matches_the_ip_identity_at_any_position_in_the_forwarded_auth_info(bool isGranted, params string[] schemes)
     {
         var proved = Identities.Forwarded(
             AccessRules.Default, [.. schemes.Select(static scheme => new AuthId(scheme, scheme == "ip" ? "10.1.2.3" : "u:hash"))]);
@@ -187,7 +187,7 @@ public sealed class IdentityTests
     }
 
     [Fact]
-    public void Identities_of_a_connection_are_limited_in_total_size()
+    public void Total_size_of_the_auth_identities_of_a_connection_is_limited()
     {
         TestClient client = new ReplicaDriver().Connect();
         ErrorCode last = ErrorCode.Ok;

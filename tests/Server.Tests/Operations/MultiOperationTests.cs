@@ -33,7 +33,7 @@ public sealed class MultiOperationTests
     [InlineData(OpCode.Create2, CreateMode.Persistent, OpCode.Create2)]
     [InlineData(OpCode.CreateContainer, CreateMode.Container, OpCode.Create2)]
     [InlineData(OpCode.Create, CreateMode.Container, OpCode.Create2)]
-    public void Result_type_depends_on_the_kind_of_create(OpCode code, CreateMode mode, OpCode expected)
+    public void Result_type_of_a_create_in_a_multi_depends_on_its_opcode_and_create_mode(OpCode code, CreateMode mode, OpCode expected)
     {
         MultiResult result = _client.MultiResults(new MultiOperation(code, "/r", [], Acl.Open, mode)).Single();
         Assert.Equal(expected, result.Type);
@@ -44,7 +44,7 @@ public sealed class MultiOperationTests
     }
 
     [Fact]
-    public void Each_result_has_the_stat_from_right_after_its_operation()
+    public void Each_multi_result_has_the_stat_from_right_after_its_operation()
     {
         IReadOnlyList<MultiResult> results = _client.MultiResults(
             new(OpCode.Create2, "/r", [1], Acl.Open), new(OpCode.SetData, "/r", [1, 2]), new(OpCode.SetData, "/r", [1, 2, 3]));
@@ -68,7 +68,7 @@ public sealed class MultiOperationTests
     }
 
     [Fact]
-    public void Failure_response_matches_Apache_byte_for_byte()
+    public void Response_to_a_failed_multi_matches_Apache_byte_for_byte()
     {
         Reply reply = _client.Multi(Create("/x"), new(OpCode.Check, "/", Version: 9), new(OpCode.Delete, "/x"));
         Assert.Equal(
@@ -77,7 +77,7 @@ public sealed class MultiOperationTests
     }
 
     [Fact]
-    public void A_failed_multi_is_logged_as_Apache_logs_it()
+    public void Failed_multi_is_written_to_the_transaction_log_as_Apache_writes_it()
     {
         _client.Multi(Create("/x"), new(OpCode.Check, "/absent", Version: 1), new(OpCode.Delete, "/x"));
         var multi = Assert.IsType<MultiTransaction>(_driver.Transactions.Last().Record);
@@ -140,7 +140,7 @@ public sealed class MultiOperationTests
     [InlineData("/absent", ErrorCode.NoNode)]
     [InlineData("/hidden", ErrorCode.NoAuth)]
     [InlineData("/a", ErrorCode.BadVersion)]
-    public void Invalid_check_operation_returns_the_error_of_the_first_failed_rule(string path, ErrorCode expected)
+    public void Check_operation_with_several_faults_returns_the_error_that_is_validated_first(string path, ErrorCode expected)
     {
         _client.CreateOrFail("/a");
         _client.Create("/hidden", acl: [new(Permissions.Write, "world", "anyone")]);

@@ -43,7 +43,7 @@ public sealed class QuotaTests
     }
 
     [Fact]
-    public void Multi_computes_the_usage_of_its_new_stats_znodes_after_its_last_operation()
+    public void Quota_stats_znodes_created_in_a_multi_get_the_usage_from_after_its_last_operation()
     {
         _client.Multi(
             new MultiOperation(OpCode.Create, "/zookeeper/quota/a", null, Acl.Open),
@@ -60,7 +60,7 @@ public sealed class QuotaTests
     }
 
     [Fact]
-    public void Multi_that_creates_many_nested_stats_znodes_walks_the_subtree_once()
+    public void Multi_that_creates_many_nested_quota_stats_znodes_walks_the_subtree_once()
     {
         const int Depth = 300;
         string deep = "/deep";
@@ -86,7 +86,7 @@ public sealed class QuotaTests
     }
 
     [Fact]
-    public void Every_kind_of_deletion_lowers_the_usage()
+    public void Every_kind_of_znode_deletion_lowers_the_quota_usage()
     {
         Limit("/a", "count=-1,bytes=-1");
         TestClient other = _driver.Connect();
@@ -106,7 +106,7 @@ public sealed class QuotaTests
     }
 
     [Fact]
-    public void Usage_update_changes_no_version_or_time_and_fires_no_watch()
+    public void Updating_the_quota_stats_znode_changes_no_version_or_mtime_and_fires_no_watch()
     {
         Limit("/a", "count=-1,bytes=-1");
         ZnodeStat before = _client.Stat(Usage);
@@ -140,7 +140,7 @@ public sealed class QuotaTests
     }
 
     [Fact]
-    public void Quota_is_checked_before_the_version_and_after_all_other_rules()
+    public void QuotaExceeded_takes_precedence_over_BadVersion_but_not_over_other_errors()
     {
         Limit("/a", "count=0,bytes=0=;byteHardLimit=0;countHardLimit=0");
         Assert.Equal(ErrorCode.QuotaExceeded, _client.SetData("/a", new byte[10], version: 99).Error);
@@ -167,7 +167,7 @@ public sealed class QuotaTests
     }
 
     [Fact]
-    public void Creates_in_one_multi_are_each_checked_against_the_committed_usage()
+    public void Multi_can_exceed_a_quota_because_each_create_is_checked_only_against_the_committed_usage()
     {
         Limit("/a", "count=-1,bytes=-1=;countHardLimit=4");
         Assert.All(
@@ -178,7 +178,7 @@ public sealed class QuotaTests
     }
 
     [Fact]
-    public void Only_the_nearest_quota_applies()
+    public void Only_the_quota_of_the_nearest_ancestor_applies()
     {
         Limit("/a", "count=-1,bytes=-1");
         Limit("/a/b", "count=-1,bytes=-1=;countHardLimit=2");
@@ -191,7 +191,7 @@ public sealed class QuotaTests
     }
 
     [Fact]
-    public void Deleting_the_limits_znode_removes_the_quota()
+    public void Deleting_the_zookeeper_limits_znode_removes_the_quota()
     {
         Limit("/a", "count=-1,bytes=-1=;countHardLimit=1");
         _client.Delete(Limits);
@@ -208,7 +208,7 @@ public sealed class QuotaTests
     [InlineData("", "count=0,bytes=1")]
     [InlineData("count=x,,=;nonsense", "count=0,bytes=1")]
     [InlineData("count=4,bytes=4=;countHardLimit=9;byteHardLimit=-1", "count=5,bytes=6=;byteHardLimit=-1;countHardLimit=9")]
-    public void Usage_written_by_a_client_is_parsed_leniently_and_then_updated(string written, string after)
+    public void Quota_stats_written_by_a_client_are_parsed_leniently_and_then_updated(string written, string after)
     {
         Limit("/a", "count=-1,bytes=-1");
         _client.SetData(Usage, Encoding.UTF8.GetBytes(written)).Read<SetDataResponse>();
@@ -222,7 +222,7 @@ public sealed class QuotaTests
     [InlineData("/zookeeper/zookeeper_limits")]
     [InlineData("/zookeeper/quotax/zookeeper_limits")]
     [InlineData("/zookeeper_limits")]
-    public void Limits_znode_outside_a_valid_quota_path_has_no_effect(string path)
+    public void Quota_limits_znode_outside_a_valid_quota_path_has_no_effect(string path)
     {
         if (path.Contains("quotax", StringComparison.Ordinal))
             _client.CreateOrFail("/zookeeper/quotax");
@@ -233,7 +233,7 @@ public sealed class QuotaTests
     }
 
     [Fact]
-    public void Quota_without_a_stats_znode_or_a_subtree_causes_no_error()
+    public void Quota_causes_no_error_if_its_stats_znode_or_the_limited_znode_is_missing()
     {
         _client.CreateOrFail("/zookeeper/quota/a");
         _client.CreateOrFail(Limits, data: "count=-1,bytes=-1=;countHardLimit=1"u8.ToArray());
@@ -259,7 +259,7 @@ public sealed class QuotaTests
     }
 
     [Fact]
-    public void Hard_limit_is_only_logged_if_enforcement_is_off()
+    public void Exceeding_a_hard_quota_is_only_logged_if_enforceQuota_is_off()
     {
         var driver = new ReplicaDriver();
         TestClient client = driver.Connect();

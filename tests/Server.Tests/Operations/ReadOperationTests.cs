@@ -34,7 +34,7 @@ public sealed class ReadOperationTests
         Assert.Equal(ErrorCode.Ok, _client.Call(code, new GetDataRequest("", false)).Error);
 
     [Fact]
-    public void Exists_reports_BadArguments_for_a_nul_character_NoAuth_if_denied_and_NoNode_if_missing()
+    public void Exists_distinguishes_an_invalid_path_a_denied_permission_and_a_missing_znode()
     {
         Assert.Equal(ErrorCode.BadArguments, _client.Exists("/a\0").Error);
         Assert.Equal(ErrorCode.NoAuth, _client.Exists("/hidden").Error);
@@ -56,7 +56,7 @@ public sealed class ReadOperationTests
     [InlineData("/", 7)]
     [InlineData("/a", 2)]
     [InlineData("/a/x", 0)]
-    public void All_descendants_are_counted(string path, int expected) => Assert.Equal(
+    public void GetAllChildrenNumber_counts_all_descendants(string path, int expected) => Assert.Equal(
         expected,
         _client.Call(OpCode.GetAllChildrenNumber, new GetAllChildrenNumberRequest(path)).Read<GetAllChildrenNumberResponse>().Total);
 
@@ -74,7 +74,7 @@ public sealed class ReadOperationTests
     [InlineData("/b/e", 0)]
     [InlineData("a", 0)]
     [InlineData("/ae", 0)]
-    public void Ephemerals_of_the_session_are_filtered_by_string_prefix(string? prefix, int expected)
+    public void GetEphemerals_returns_only_the_sessions_own_ephemerals_that_match_the_prefix(string? prefix, int expected)
     {
         _client.CreateOrFail("/a/e1", CreateMode.Ephemeral);
         _client.CreateOrFail("/e2", CreateMode.Ephemeral);
@@ -91,7 +91,7 @@ public sealed class ReadOperationTests
     }
 
     [Fact]
-    public void Read_returns_the_last_zxid_without_consuming_one()
+    public void Read_reply_carries_the_last_zxid_and_does_not_increment_it()
     {
         Zxid last = _driver.Replica.LastProcessed;
         Assert.Equal(last.Value, _client.GetData("/a").Zxid);
@@ -117,7 +117,7 @@ public sealed class ReadOperationTests
     }
 
     [Fact]
-    public void A_multiread_with_a_write_is_refused_without_a_zxid()
+    public void Multi_read_that_contains_a_write_is_refused_without_consuming_a_zxid()
     {
         Zxid last = _driver.Replica.LastProcessed;
         Assert.Equal(ErrorCode.MarshallingError, _client.Error(OpCode.MultiRead, new MultiRequest([new(OpCode.Delete, "/a/x")])));

@@ -7,7 +7,6 @@ using Coordination.Server.Replication;
 
 namespace Coordination.Server.Tests.Operations;
 
-/// <summary>SASL with DIGEST-MD5: the exchange and the identity that it grants.</summary>
 [SuppressMessage("Security", "CA5351:Do not use broken cryptographic algorithms", Justification = "RFC 2831 leaves no choice.")]
 public sealed class SaslTests
 {
@@ -24,7 +23,7 @@ public sealed class SaslTests
         new byte[32]);
 
     [Fact]
-    public void Recorded_Apache_exchange_is_accepted_with_the_same_replies()
+    public void SASL_exchange_recorded_from_Apache_is_accepted_and_produces_the_same_replies()
     {
         var exchange = new DigestExchange(Users, Nonce);
         Assert.Equal($"realm=\"zk-sasl-md5\",nonce=\"{Nonce}\",charset=utf-8,algorithm=md5-sess", Text(exchange.Take([]).Reply));
@@ -55,7 +54,7 @@ public sealed class SaslTests
     [InlineData("authzid=\"golden\"", "authzid=\"golden\" x")]
     [InlineData("maxbuf=65536", "maxbuf")]
     [InlineData("maxbuf=65536", "=65536")]
-    public void Altered_response_is_refused(string output, string instead)
+    public void Altered_DIGEST_MD5_response_is_refused(string output, string instead)
     {
         Assert.Contains(output, Recorded, StringComparison.Ordinal);
         var exchange = new DigestExchange(Users, Nonce);
@@ -66,7 +65,7 @@ public sealed class SaslTests
     }
 
     [Fact]
-    public void Oversized_out_of_order_or_malformed_token_is_refused()
+    public void Oversized_out_of_order_or_malformed_SASL_token_is_refused()
     {
         Assert.Equal(default, new DigestExchange(Users, Nonce).Take(Encoding.ASCII.GetBytes(Recorded)));
         foreach (byte[] bad in (byte[][])[[], [0], [0xff, (byte)'=', 0xff], [.. "a=\"\\"u8], [.. Encoding.ASCII.GetBytes(Recorded.PadRight(4096))]])
@@ -83,7 +82,7 @@ public sealed class SaslTests
     }
 
     [Fact]
-    public void Authenticated_user_applies_only_to_its_own_connection()
+    public void SASL_identity_applies_only_to_the_connection_that_authenticated()
     {
         ReplicaDriver driver = With();
         TestClient bob = driver.Connect();
@@ -106,7 +105,7 @@ public sealed class SaslTests
     [Theory]
     [InlineData(false, ErrorCode.AuthFailed)]
     [InlineData(true, ErrorCode.SessionClosedRequireAuth)]
-    public void Failed_authentication_gets_a_null_token_and_closes_the_connection(bool demanded, ErrorCode expected)
+    public void Failed_SASL_authentication_returns_a_null_token_and_closes_the_connection(bool demanded, ErrorCode expected)
     {
         ReplicaDriver driver = With(demanded);
         foreach ((string user, string password) in ((string, string)[])[("bob", "wrong"), ("nobody", "secret")])
@@ -123,7 +122,7 @@ public sealed class SaslTests
     }
 
     [Fact]
-    public void Response_replayed_on_another_connection_is_refused()
+    public void SASL_response_replayed_on_another_connection_is_refused()
     {
         ReplicaDriver driver = With();
         TestClient bob = driver.Connect();

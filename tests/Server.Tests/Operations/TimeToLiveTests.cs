@@ -20,7 +20,7 @@ public sealed class TimeToLiveTests
 
     public TimeToLiveTests() => _client = _driver.Connect(int.MaxValue);
 
-    // Each case also breaks a rule that is checked later, to test the order of the checks.
+    // Each case has a second fault that is validated later, which tests the order of validation.
     [Theory]
     [InlineData(OpCode.CreateTtl, "nopath", 7, 1, ErrorCode.BadArguments)]
     [InlineData(OpCode.CreateTtl, "nopath", 5, 1, ErrorCode.Unimplemented)]
@@ -29,7 +29,8 @@ public sealed class TimeToLiveTests
     [InlineData(OpCode.Create, "nopath", 5, 0, ErrorCode.Unimplemented)]
     [InlineData(OpCode.Create2, "nopath", 6, 0, ErrorCode.Unimplemented)]
     [InlineData(OpCode.CreateContainer, "nopath", 5, 0, ErrorCode.Unimplemented)]
-    public void Ttl_modes_are_unimplemented_when_disabled(OpCode code, string path, int mode, long timeToLive, ErrorCode expected)
+    public void Ttl_creates_fail_with_Unimplemented_if_ttls_are_disabled(
+        OpCode code, string path, int mode, long timeToLive, ErrorCode expected)
     {
         TestClient client = new ReplicaDriver().Connect();
         Assert.Equal(expected, Create(client, code, path, mode, timeToLive).Error);
@@ -111,7 +112,7 @@ public sealed class TimeToLiveTests
     }
 
     [Fact]
-    public void Expired_znode_with_an_uncommitted_setData_is_not_deleted()
+    public void Expired_ttl_znode_is_not_deleted_while_a_setData_on_it_is_uncommitted()
     {
         Create(_client, OpCode.CreateTtl, "/t", 5, 1000).Read<Create2Response>();
         _driver.AutoPersist = false;
@@ -131,7 +132,8 @@ public sealed class TimeToLiveTests
     [InlineData(OpCode.CreateTtl, 4, -1, OpCode.Create2, ErrorCode.Ok)]
     [InlineData(OpCode.CreateTtl, 5, 0, OpCode.Error, ErrorCode.BadArguments)]
     [InlineData(OpCode.CreateTtl, 99, 1000, OpCode.Error, ErrorCode.BadArguments)]
-    public void Create_mode_determines_the_znode_kind_of_a_ttl_create_in_a_multi(OpCode code, int mode, long timeToLive, OpCode result, ErrorCode error)
+    public void Create_mode_rather_than_the_opcode_decides_whether_a_multi_creates_a_ttl_znode(
+        OpCode code, int mode, long timeToLive, OpCode result, ErrorCode error)
     {
         MultiResult only = _client.MultiResults(
             new MultiOperation(code, "/m", [], Acl.Open, (CreateMode)mode, TimeToLive: timeToLive)).Single();
@@ -144,7 +146,7 @@ public sealed class TimeToLiveTests
     [InlineData(OpCode.Create)]
     [InlineData(OpCode.Create2)]
     [InlineData(OpCode.CreateContainer)]
-    public void Ttl_mode_without_the_ttl_opcode_fails_a_multi(OpCode code) =>
+    public void Multi_fails_if_a_create_has_a_ttl_mode_but_not_the_CreateTtl_opcode(OpCode code) =>
         Assert.Equal(ErrorCode.MarshallingError, _client.Multi(
             new MultiOperation(code, "/m", [], Acl.Open, CreateMode.PersistentWithTtl)).Error);
 

@@ -65,7 +65,7 @@ public sealed class TransactionCodecTests
     }
 
     [Fact]
-    public void Create_without_the_parents_cversion_is_read_as_minus_one()
+    public void Create_transaction_without_a_parent_cversion_is_decoded_with_minus_one_in_that_field()
     {
         byte[] bytes = Bytes(new Transaction(new TransactionHeader(1, 2, new Zxid(3), 4), Make("create"), null));
         var create = Assert.IsType<CreateTransaction>(TransactionCodec.Read(bytes.AsSpan(0, bytes.Length - sizeof(int))).Record);
@@ -81,7 +81,7 @@ public sealed class TransactionCodecTests
     }
 
     [Fact]
-    public void CloseSession_without_paths_can_have_a_digest()
+    public void CloseSession_transaction_without_a_path_list_can_still_carry_a_digest()
     {
         // An Apache server writes this with closeSessionTxn.enabled=false.
         const string Entry = "0100001143960000" + "00000000" + "0000000100000007" + "000001A1F7E11606" + "FFFFFFF5" + "00000002" + "1234567851C6D660";
@@ -90,7 +90,7 @@ public sealed class TransactionCodecTests
         Assert.Equal(0x1234567851C6D660ul, read.Digest);
         Assert.Equal(Entry, Convert.ToHexString(Bytes(read)));
 
-        // Such a server misreads the start of a path list as the digest. This list has one path of nine characters.
+        // Such a server misreads the first 12 bytes of a path list as a digest. Here they are the start of a list with one 9-byte path.
         string cut = Entry[..^24] + "00000001" + "00000009" + "2F652D30";
         read = TransactionCodec.Read(Convert.FromHexString(cut));
         Assert.Null(Assert.IsType<CloseSessionTransaction>(read.Record).Paths);

@@ -110,11 +110,11 @@ public sealed class WriteOperationTests
     }
 
     [Fact]
-    public void A_sync_echoes_any_path() =>
+    public void Sync_returns_the_requested_path_even_if_it_is_invalid() =>
         Assert.Equal("no path", _client.Call(OpCode.Sync, new SyncRequest("no path")).Read<SyncResponse>().Path);
 
     [Fact]
-    public void Reserved_znodes_accept_writes_according_to_their_ACLs()
+    public void System_znodes_under_zookeeper_accept_writes_only_as_their_ACLs_allow()
     {
         Assert.Equal(ErrorCode.Ok, _client.SetData("/zookeeper", [1]).Error);
         Assert.Equal("/zookeeper/quota/x", _client.CreateOrFail("/zookeeper/quota/x"));

@@ -7,8 +7,8 @@ using Coordination.Testing;
 namespace Coordination.Server.Tests.Releases;
 
 /// <summary>
-/// The text files that describe a released data directory. eng/release-data writes them with this class and the released build, so a
-/// change to a format here makes the existing files fail.
+/// Formats the text files that describe a release's data directory. The recorded files in tests/Releases use these formats, so do not
+/// change them.
 /// </summary>
 internal static class RecordedState
 {

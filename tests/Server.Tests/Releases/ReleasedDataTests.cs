@@ -18,12 +18,14 @@ public sealed partial class ReleasedDataTests
 
     public static TheoryData<string> ReleasesWithRepair => [.. ReleasedFiles.Since("0.1.1")];
 
-    /// <summary>The same kinds of znodes exist under both roots. The first is loaded from the snapshot, the second from the log.</summary>
+    /// <summary>
+    /// Both root znodes have the same kinds of children. One subtree is recovered from the snapshot, the other from the log.
+    /// </summary>
     public static MatrixTheoryData<string, string> Roots => new(ReleasedFiles.Versions, ["/in-snapshot", "/in-log"]);
 
     [Theory]
     [MemberData(nameof(Releases))]
-    public async Task Standalone_data_opens_with_an_identical_tree_and_accepts_writes(string release)
+    public async Task Standalone_data_from_an_earlier_release_opens_with_an_identical_tree_and_accepts_writes(string release)
     {
         using TempDirectory copy = ReleasedFiles.Copy(release, "standalone");
         await using EmbeddedServer server = await EmbeddedServer.StartAsync(new() { DataDirectory = copy.Path, Configure = Configure });
@@ -40,7 +42,7 @@ public sealed partial class ReleasedDataTests
 
     [Theory]
     [MemberData(nameof(Releases))]
-    public async Task A_stored_session_resumes_with_its_password_and_owns_its_ephemerals(string release)
+    public async Task Session_stored_by_an_earlier_release_resumes_with_its_password_and_owns_its_ephemerals(string release)
     {
         using TempDirectory copy = ReleasedFiles.Copy(release, "standalone");
         await using EmbeddedServer server = await EmbeddedServer.StartAsync(new() { DataDirectory = copy.Path, Configure = Configure });
@@ -51,7 +53,7 @@ public sealed partial class ReleasedDataTests
     /// <summary>The stat of a znode does not show whether it is a container or has a TTL, so the tree comparison cannot check it.</summary>
     [Theory]
     [MemberData(nameof(Roots))]
-    public async Task Stored_containers_ttls_quotas_and_acls_still_apply(string release, string root)
+    public async Task Containers_ttls_quotas_and_ACLs_stored_by_an_earlier_release_still_apply(string release, string root)
     {
         using TempDirectory copy = ReleasedFiles.Copy(release, "standalone");
         await using EmbeddedServer server = await EmbeddedServer.StartAsync(new()
@@ -80,7 +82,7 @@ public sealed partial class ReleasedDataTests
 
     [Theory]
     [MemberData(nameof(Releases))]
-    public async Task A_reconfigured_ensemble_starts_from_its_zoo_cfg_files(string release)
+    public async Task Ensemble_reconfigured_by_an_earlier_release_starts_from_its_zoo_cfg_files(string release)
     {
         LinuxOnly.Require();
         using TempDirectory copy = ReleasedFiles.Copy(release, "ensemble");
@@ -92,7 +94,7 @@ public sealed partial class ReleasedDataTests
 
     [Theory]
     [MemberData(nameof(Releases))]
-    public async Task A_reconfigured_ensemble_without_zoo_cfg_starts_with_its_stored_members(string release)
+    public async Task Ensemble_reconfigured_by_an_earlier_release_starts_from_its_stored_members_without_zoo_cfg(string release)
     {
         LinuxOnly.Require();
         using TempDirectory copy = ReleasedFiles.Copy(release, "embedded-ensemble");
@@ -115,7 +117,7 @@ public sealed partial class ReleasedDataTests
 
     [Theory]
     [MemberData(nameof(Releases))]
-    public async Task An_embedded_ensemble_opens_its_data_on_new_ports(string release)
+    public async Task Embedded_ensemble_opens_the_data_of_an_earlier_release_on_new_ports(string release)
     {
         LinuxOnly.Require();
         using TempDirectory copy = ReleasedFiles.Copy(release, "embedded-ensemble");
@@ -126,10 +128,10 @@ public sealed partial class ReleasedDataTests
         await AssertWritesContinueAsync(client, "/after-reconfiguration");
     }
 
-    /// <summary>A member replaces an unreadable record without an error, so starting the ensemble cannot check this.</summary>
+    /// <summary>A member silently replaces an unreadable commit record, so a successful start would not prove that it was read.</summary>
     [Theory]
     [MemberData(nameof(ReleasesWithRepair))]
-    public void A_commit_record_keeps_the_identity_the_committed_zxid_and_the_epochs(string release)
+    public void Commit_record_from_an_earlier_release_is_read_with_its_ensemble_id_zxid_and_epochs(string release)
     {
         using TempDirectory copy = ReleasedFiles.Copy(release, "repair");
         string[] tree = Expected(release, "repair.tree.txt");
@@ -152,7 +154,7 @@ public sealed partial class ReleasedDataTests
 
     [Theory]
     [MemberData(nameof(ReleasesWithRepair))]
-    public async Task Member_completes_a_recorded_pending_repair_and_keeps_its_earlier_quarantine(string release)
+    public async Task Member_completes_a_repair_that_an_earlier_release_began_and_keeps_the_quarantined_files(string release)
     {
         LinuxOnly.Require();
         using TempDirectory copy = ReleasedFiles.Copy(release, "repair");
@@ -188,7 +190,7 @@ public sealed partial class ReleasedDataTests
 
     private static string[] Expected(string release, string file) => File.ReadAllLines(ReleasedFiles.PathOf(release, "expected", file));
 
-    /// <summary>With a manual clock, members do not time each other out, so a stall cannot cause an election during a write.</summary>
+    /// <summary>A frozen clock prevents timeouts between members, so a stalled machine cannot cause an election during a write.</summary>
     private static FakeTimeProvider StoppedClock() => new(TimeProvider.System.GetUtcNow());
 
     private static Task<EmbeddedEnsemble> StartEnsembleAsync(TempDirectory copy, int voters, int observers)

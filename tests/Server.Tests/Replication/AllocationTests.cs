@@ -4,7 +4,6 @@ using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Replication;
 
-/// <summary>Managed allocations per request after warm-up.</summary>
 public sealed class AllocationTests
 {
     private const int Warm = 20_000;

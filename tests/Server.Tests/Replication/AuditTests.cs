@@ -33,7 +33,7 @@ public sealed class AuditTests
     }
 
     [Fact]
-    public void Successful_and_failed_writes_are_logged_with_their_arguments()
+    public void Successful_and_failed_writes_are_audited_with_their_arguments()
     {
         TestClient client = _driver.Connect();
         client.CreateOrFail("/s", CreateMode.PersistentSequential);
@@ -58,7 +58,7 @@ public sealed class AuditTests
     }
 
     [Fact]
-    public void Multi_logs_one_line_per_write_or_a_single_line_if_it_fails()
+    public void Multi_is_audited_with_one_line_per_write_or_a_single_line_if_it_fails()
     {
         TestClient client = _driver.Connect();
         client.Multi(
@@ -76,7 +76,7 @@ public sealed class AuditTests
     }
 
     [Fact]
-    public void A_write_is_logged_when_it_commits_even_if_its_client_has_disconnected()
+    public void Write_is_audited_when_it_commits_even_if_its_client_has_disconnected()
     {
         TestClient client = _driver.Connect();
         _driver.AutoPersist = false;
@@ -92,7 +92,7 @@ public sealed class AuditTests
     }
 
     [Fact]
-    public void Write_rejected_for_a_full_disk_is_logged_as_a_failure()
+    public void Write_rejected_for_a_full_disk_is_audited_as_a_failure()
     {
         TestClient client = _driver.Connect();
         _driver.RunIteration(() => _driver.Replica.SetDiskReserve(isReached: true));
@@ -101,7 +101,7 @@ public sealed class AuditTests
     }
 
     [Fact]
-    public void Abandoned_write_is_logged_with_an_unknown_outcome()
+    public void Write_interrupted_by_a_restore_is_audited_with_an_unknown_outcome()
     {
         TestClient client = _driver.Connect();
         _driver.AutoPersist = false;
@@ -111,7 +111,7 @@ public sealed class AuditTests
     }
 
     [Fact]
-    public void Client_text_cannot_inject_a_field_a_user_or_a_line()
+    public void Client_supplied_strings_cannot_inject_a_field_a_user_or_a_line_into_the_audit_log()
     {
         TestClient client = _driver.Connect();
         client.AddDigest("eve,root\tresult=success\r\n:secret");
@@ -130,14 +130,14 @@ public sealed class AuditTests
     [InlineData("auth", "", "auth::r")]
     [InlineData("Digest", "bob:secret", "Digest:bob:x:r")]
     [InlineData("ip", "::1", "ip:::1:r")]
-    public void An_ACL_is_logged_without_passwords_and_hashes(string scheme, string id, string expected)
+    public void ACL_is_audited_without_passwords_and_hashes(string scheme, string id, string expected)
     {
         _driver.Connect().Call(OpCode.SetAcl, new SetAclRequest("/none", [new Acl(Permissions.Read, scheme, id), Acl.Open[0]], -1));
         Assert.Equal([$"setAcl znode=/none acl={expected},world:anyone:cdrwa result=failure"], Operations);
     }
 
     [Fact]
-    public void Long_digest_names_are_truncated_and_do_not_hide_verified_identities()
+    public void Audit_log_truncates_long_digest_user_names_but_keeps_the_ip_and_SASL_identities()
     {
         AuthId[] identities = [new("ip", "10.0.0.1"), new("digest", new string('a', 60_000) + ":hash"), new("sasl", "eve")];
         string user = AuditFormat.Format(new AuditRecord(AuditOperation.Delete, AuditResult.Success) { Identities = identities }, "zk")

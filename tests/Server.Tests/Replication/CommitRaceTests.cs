@@ -3,7 +3,7 @@ using Coordination.Server.Replication;
 
 namespace Coordination.Server.Tests.Replication;
 
-/// <summary>Tests races between planning a transaction and committing it while the disk is slow.</summary>
+/// <summary>Tests events that occur after a transaction is proposed but before a slow disk lets it commit.</summary>
 public sealed class CommitRaceTests
 {
     private readonly ReplicaDriver _driver = new();
@@ -77,14 +77,14 @@ public sealed class CommitRaceTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void Reaper_does_not_delete_a_znode_that_replaced_an_empty_container(bool container)
+    public void Container_cleanup_does_not_delete_a_znode_that_replaced_an_empty_container(bool container)
     {
         TestClient client = _driver.Connect(timeout: 40_000);
         client.Call(OpCode.CreateContainer, new CreateRequest("/parent", [], Acl.Open, CreateMode.Container));
         client.CreateOrFail("/parent/child");
         client.Delete("/parent/child");
 
-        // The reaper runs in the same iteration, before the client's writes are durable.
+        // The container cleanup runs in the same iteration as the client's writes, before they are durable.
         _driver.Now += 61_000;
         _driver.RunIteration(() =>
         {

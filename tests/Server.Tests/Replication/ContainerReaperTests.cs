@@ -69,7 +69,7 @@ public sealed class ContainerReaperTests
     }
 
     [Fact]
-    public void Many_expired_znodes_are_scanned_in_slices_while_clients_delete_some()
+    public void Expired_ttl_znodes_are_scanned_over_several_iterations_while_clients_delete_some_of_them()
     {
         const int ZnodeCount = 30_000;
         var tree = new DataTree();
@@ -130,13 +130,13 @@ public sealed class ContainerReaperTests
     [Theory]
     [InlineData(1)]
     [InlineData(4)]
-    public void Empty_containers_are_deleted_as_fast_as_they_appear_by_default(int levels)
+    public void Default_container_cleanup_keeps_up_with_a_high_rate_of_emptied_containers(int levels)
     {
         var driver = new ReplicaDriver(new ReplicaOptions { TickMilliseconds = 200_000 });
         DataTree tree = driver.Replica.State.Tree;
         int max = 0;
 
-        // 100,000 containers in one second, long before the first periodic check.
+        // Add 100,000 empty containers within one second, long before the first periodic cleanup.
         for (int round = 0; round < 100; round++)
         {
             for (int i = 0; i < 1000 / levels; i++)
@@ -149,7 +149,7 @@ public sealed class ContainerReaperTests
     }
 
     [Fact]
-    public void Many_non_empty_containers_do_not_cause_continuous_checks()
+    public void Many_non_empty_containers_do_not_make_the_container_cleanup_run_continuously()
     {
         var driver = new ReplicaDriver(new ReplicaOptions { TickMilliseconds = 200_000 });
         DataTree tree = driver.Replica.State.Tree;
@@ -182,7 +182,7 @@ public sealed class ContainerReaperTests
     }
 
     [Fact]
-    public void Frequent_checks_do_not_exceed_the_configured_deletion_rate()
+    public void Short_container_check_interval_does_not_raise_the_deletion_rate_above_its_limit()
     {
         var driver = new ReplicaDriver(
             new ReplicaOptions { TickMilliseconds = 200_000, ContainerMaxPerMinute = 60, ContainerCheckIntervalMilliseconds = 100 });
@@ -196,7 +196,7 @@ public sealed class ContainerReaperTests
         Assert.InRange(100 - tree.Indexes.Containers.Count, 9, 11);
     }
 
-    /// <summary>Ticks whenever the replica asks for it, as the runtime does.</summary>
+    /// <summary>Advances the clock, and calls Tick at each time that the replica requests.</summary>
     private static void RunFor(ReplicaDriver driver, long milliseconds)
     {
         long end = driver.Now + milliseconds;

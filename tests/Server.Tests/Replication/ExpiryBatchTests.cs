@@ -2,7 +2,6 @@ using Coordination.Protocol;
 
 namespace Coordination.Server.Tests.Replication;
 
-/// <summary>Sessions expire in batches, even if many are due at the same tick.</summary>
 public sealed class ExpiryBatchTests
 {
     private const int Sessions = 8;
@@ -10,9 +9,9 @@ public sealed class ExpiryBatchTests
 
     private readonly ReplicaDriver _driver = new();
 
-    /// <summary>As after a restart, all sessions expire at the same moment. Each owns the maximum size of ephemerals.</summary>
+    /// <summary>All sessions expire at the same tick, as after a restart. Each owns as many bytes of ephemeral paths as allowed.</summary>
     [Fact]
-    public void Sessions_that_expire_together_are_closed_in_batches_of_bounded_log_size()
+    public void Sessions_that_expire_together_are_closed_in_batches_that_limit_the_bytes_logged_at_once()
     {
         string name = new('n', 300_000);
         for (int i = 0; i < Sessions; i++)

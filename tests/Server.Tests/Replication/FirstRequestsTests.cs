@@ -24,7 +24,7 @@ public sealed class FirstRequestsTests
     }
 
     [Fact]
-    public void A_ping_is_answered_with_its_own_xid_and_the_last_zxid()
+    public void Ping_reply_carries_the_reserved_ping_xid_and_the_last_zxid()
     {
         TestClient client = _driver.Connect();
         client.Send(OpCode.Ping, default(EmptyRecord), xid: 77);

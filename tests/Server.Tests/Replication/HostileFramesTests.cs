@@ -57,7 +57,7 @@ public sealed class HostileFramesTests
     }
 
     [Fact]
-    public void Random_handshakes_never_throw()
+    public void Server_does_not_throw_on_handshakes_of_random_bytes()
     {
         Gen<byte[]> frame = Gen.Choose(0, 255).Select(value => (byte)value).ArrayOf();
         Prop.ForAll(frame.ToArbitrary(), bytes =>
@@ -103,7 +103,7 @@ public sealed class HostileFramesTests
     }
 
     [Fact]
-    public void DeleteContainer_from_a_client_is_refused_without_a_zxid_and_the_connection_stays_open()
+    public void DeleteContainer_from_a_client_is_refused_without_consuming_a_zxid_or_closing_the_connection()
     {
         TestClient client = _driver.Connect();
         client.CreateOrFail("/x");
@@ -128,7 +128,7 @@ public sealed class HostileFramesTests
     }
 
     [Fact]
-    public void Without_SASL_a_token_gets_an_immediate_empty_reply_and_a_null_token_closes_the_connection()
+    public void Server_without_SASL_answers_a_SASL_token_with_an_empty_reply_and_disconnects_on_a_null_token()
     {
         TestClient client = _driver.Connect();
         _driver.AutoPersist = false;
@@ -154,7 +154,7 @@ public sealed class HostileFramesTests
 
     [Theory]
     [MemberData(nameof(Codes))]
-    public void Truncated_request_is_refused_without_a_zxid_and_the_connection_stays_open(OpCode code)
+    public void Truncated_request_is_refused_without_consuming_a_zxid_or_closing_the_connection(OpCode code)
     {
         TestClient client = _driver.Connect();
         Zxid last = _driver.Replica.LastProcessed;

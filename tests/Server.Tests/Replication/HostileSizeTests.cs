@@ -15,7 +15,7 @@ public sealed class HostileSizeTests
     private readonly ReplicaDriver _driver = new();
 
     [Fact]
-    public void Many_reads_of_one_large_znode_in_one_request_are_refused()
+    public void Multi_read_is_refused_if_its_response_would_be_too_large()
     {
         TestClient client = _driver.Connect();
         client.CreateOrFail("/large", data: new byte[900_000]);
@@ -58,7 +58,7 @@ public sealed class HostileSizeTests
     }
 
     [Fact]
-    public void Excessive_replies_queued_after_a_write_close_only_their_connection()
+    public void Client_is_disconnected_if_the_replies_to_reads_queued_after_its_write_exceed_the_output_limit()
     {
         var driver = new ReplicaDriver(_driver.Options with { MaxQueuedOutputBytes = 4 * Megabyte });
         TestClient other = driver.Connect();
@@ -97,7 +97,7 @@ public sealed class HostileSizeTests
     }
 
     [Fact]
-    public void Session_close_fits_in_one_log_entry_even_if_its_ephemerals_exceed_the_current_limit()
+    public void CloseSession_fits_in_one_log_entry_even_if_the_session_exceeds_the_default_ephemeral_limit()
     {
         var lenient = new ReplicaDriver(_driver.Options with { MaxEphemeralBytes = long.MaxValue });
         TestClient client = lenient.Connect();
@@ -114,7 +114,7 @@ public sealed class HostileSizeTests
     }
 
     [Fact]
-    public void Expansion_of_an_auth_ACL_is_bounded()
+    public void ACL_with_the_auth_scheme_is_refused_if_it_would_expand_beyond_the_size_limit()
     {
         TestClient client = _driver.Connect();
         for (int i = 0; i < 50; i++)
@@ -152,7 +152,7 @@ public sealed class HostileSizeTests
         long before = GC.GetAllocatedBytesForCurrentThread();
         client.SendFrame(frame);
 
-        // The bound includes the driver's own copy and the response.
+        // The allowance includes the test driver's copy of the request and the response.
         Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 16L * Size);
     }
 

@@ -5,8 +5,7 @@ using Coordination.Server.Replication;
 namespace Coordination.Server.Tests.Replication;
 
 /// <summary>
-/// No request may produce a transaction that is too long to read. A follower would leave its leader, and an Apache server would fail to
-/// start.
+/// No request may produce an oversized transaction, which would disconnect followers and keep an Apache server from starting.
 /// </summary>
 public sealed class LongTransactionTests
 {
@@ -20,7 +19,7 @@ public sealed class LongTransactionTests
     [InlineData(OpCode.Create)]
     [InlineData(OpCode.SetAcl)]
     [InlineData(OpCode.Multi)]
-    public void Identity_with_invalid_UTF8_counts_at_its_encoded_length(OpCode code)
+    public void ACL_id_with_invalid_UTF8_is_refused_if_it_exceeds_the_size_limit_once_reencoded(OpCode code)
     {
         TestClient client = _driver.Connect();
         client.CreateOrFail("/there");
@@ -41,7 +40,7 @@ public sealed class LongTransactionTests
     }
 
     [Fact]
-    public void Multi_of_forty_creates_with_a_long_identity_is_refused_as_a_whole()
+    public void Multi_is_refused_as_a_whole_if_expanding_its_auth_ACLs_exceeds_the_transaction_size_limit()
     {
         TestClient client = LongNamed(60_000);
         IReadOnlyList<MultiResult> results = client.MultiResults([.. Enumerable.Range(0, 40).Select(static i => Create($"/n{i}", Own))]);
@@ -57,7 +56,7 @@ public sealed class LongTransactionTests
     }
 
     [Fact]
-    public void Data_and_ACL_count_together_toward_the_transaction_limit()
+    public void Data_and_ACL_count_together_toward_the_transaction_size_limit()
     {
         TestClient client = LongNamed(60_000);
         Acl[] list = [.. Enumerable.Range(1, 23).Select(static bits => new Acl((Permissions)bits, "auth", ""))];
@@ -71,7 +70,7 @@ public sealed class LongTransactionTests
     }
 
     [Fact]
-    public void Multi_of_twenty_thousand_small_creates_fits_unless_each_has_a_long_identity()
+    public void Multi_of_many_small_creates_is_refused_only_if_long_ACL_ids_make_its_transaction_too_large()
     {
         TestClient client = LongNamed(1000);
         Assert.Contains(
@@ -84,7 +83,7 @@ public sealed class LongTransactionTests
     }
 
     [Fact]
-    public void Full_size_multi_of_checks_fits_in_one_transaction()
+    public void Multi_of_check_operations_with_the_maximum_request_size_fits_in_one_transaction()
     {
         TestClient client = _driver.Connect();
         MultiRequest checks = new([.. Enumerable.Repeat(new MultiOperation(OpCode.Check, "/", Version: -1), 58_000)]);
@@ -110,7 +109,7 @@ public sealed class LongTransactionTests
     }
 
     [Fact]
-    public void Create_is_refused_only_if_its_size_is_close_to_the_transaction_limit()
+    public void Create_is_accepted_until_its_transaction_is_within_a_few_bytes_of_the_size_limit()
     {
         const int Longest = 4096;
         ReplicaDriver driver = new(_driver.Options with { MaxBufferBytes = Longest });

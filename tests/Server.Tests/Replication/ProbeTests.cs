@@ -3,7 +3,7 @@ using Coordination.Protocol;
 namespace Coordination.Server.Tests.Replication;
 
 /// <summary>
-/// A probe is a multi of checks with which a lock holder confirms its session with a quorum. It is accepted even while the disk is full.
+/// A quorum probe is a multi with only checks. A lock holder sends one to confirm its session, so it must work on a full disk.
 /// </summary>
 public sealed class ProbeTests
 {
@@ -32,7 +32,7 @@ public sealed class ProbeTests
     [Theory]
     [InlineData(4_000)]
     [InlineData(40_000)]
-    public void Five_quorum_probes_per_session_timeout_are_always_accepted(int timeout)
+    public void Server_with_a_full_disk_always_accepts_five_quorum_probes_per_session_timeout(int timeout)
     {
         TestClient client = _driver.Connect(timeout: timeout);
         _driver.Replica.SetDiskReserve(true);

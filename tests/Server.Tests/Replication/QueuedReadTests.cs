@@ -3,7 +3,7 @@ using Coordination.Server.Replication;
 
 namespace Coordination.Server.Tests.Replication;
 
-/// <summary>Reads queued after a write are answered within a budget per iteration, and later requests wait for them.</summary>
+/// <summary>Each loop iteration answers only a limited number of the reads that were queued after a write.</summary>
 public sealed class QueuedReadTests : IResponseBudget
 {
     private readonly ReplicaDriver _driver = new();
@@ -23,7 +23,7 @@ public sealed class QueuedReadTests : IResponseBudget
     bool IResponseBudget.TryTake(ClientLink link, int length) => _share-- > 0;
 
     [Fact]
-    public void Queued_reads_are_answered_in_order_over_several_iterations_without_seeing_later_writes()
+    public void Reads_queued_between_two_writes_are_answered_in_order_and_do_not_see_the_later_write()
     {
         List<int> sent = [_client.Send(OpCode.SetData, new SetDataRequest("/a", [1], -1))];
         for (int i = 0; i < 5; i++)
@@ -83,7 +83,7 @@ public sealed class QueuedReadTests : IResponseBudget
     }
 
     [Fact]
-    public void Counting_a_large_subtree_uses_up_the_budget_of_the_loop_iteration()
+    public void Computing_the_quota_usage_of_a_large_subtree_ends_the_current_loop_iteration()
     {
         _driver.AutoPersist = true;
         for (int i = 0; i < 11; i++)
@@ -105,7 +105,7 @@ public sealed class QueuedReadTests : IResponseBudget
         Assert.Equal(6, _client.Waiting);
     }
 
-    /// <summary>Runs iterations with this budget until all queued reads are answered, and returns the number of iterations.</summary>
+    /// <summary>Runs iterations with the given response budget until all queued reads are answered, and returns how many ran.</summary>
     private int RunIterations(int share)
     {
         int iterations = 0;

@@ -4,7 +4,6 @@ using Coordination.Server.Replication;
 
 namespace Coordination.Server.Tests.Replication;
 
-/// <summary>Long random histories on a lagging disk. The planned, applied and replayed trees must be identical.</summary>
 public sealed class RandomHistoryTests
 {
     private static readonly string[] Names = ["/a", "/b", "/a/x", "/a/y", "/a/x/1", "/b/x", "/b/x/1"];
@@ -16,7 +15,7 @@ public sealed class RandomHistoryTests
     [InlineData(4)]
     [InlineData(5)]
     [InlineData(6)]
-    public void Planned_applied_and_replayed_trees_agree(int seed)
+    public void Tree_built_by_random_operations_matches_the_logged_digest_and_a_replay_of_the_log(int seed)
     {
         var random = new Random(seed);
         var driver = new ReplicaDriver(new ReplicaOptions
@@ -141,7 +140,7 @@ public sealed class RandomHistoryTests
         Assert.Equal(state.Tree.Acls.Count, recovered.Tree.Acls.Count);
         Assert.Equal(state.Tree.ApproximateDataSize, recovered.Tree.ApproximateDataSize);
 
-        // The digest planned for the last successful transaction matches the applied tree.
+        // The digest in the last successful transaction must match the current tree.
         Assert.Equal(driver.Transactions.Last(static transaction => transaction.Digest is not null).Digest, state.Tree.Digest);
         foreach (long owner in state.Tree.Indexes.SessionsWithEphemerals())
             Assert.True(state.Sessions.TryGet(owner, out _), $"An ephemeral outlived session 0x{owner:x}.");

@@ -19,7 +19,7 @@ public sealed class RecoveryTests
     }
 
     [Fact]
-    public void Digests_planned_for_pipelined_writes_match_the_applied_tree()
+    public void Digests_precomputed_for_pipelined_writes_match_the_tree_after_those_writes_are_applied()
     {
         Gen<(int, int)> step = from kind in Gen.Choose(0, 11) from target in Gen.Choose(0, 7) select (kind, target);
         Prop.ForAll(step.ListOf(80).ToArbitrary(), PlannedIsApplied).Check(PropertyConfig.Of(TestScale.Of(50, 150, 150)));
@@ -65,7 +65,7 @@ public sealed class RecoveryTests
     }
 
     [Fact]
-    public void CloseSession_without_paths_deletes_the_sessions_ephemerals()
+    public void Replaying_a_CloseSession_without_a_path_list_deletes_the_sessions_ephemerals()
     {
         var driver = new ReplicaDriver();
         TestClient client = driver.Connect();
@@ -81,7 +81,7 @@ public sealed class RecoveryTests
     }
 
     [Fact]
-    public void A_reconfiguration_in_the_log_sets_the_configuration()
+    public void Replaying_a_reconfig_transaction_updates_the_config_znode()
     {
         var state = new RecoveredState();
         var record = new SetDataTransaction(OpCode.Reconfig, "/zookeeper/config", "server.1=x"u8.ToArray(), -1);

@@ -21,7 +21,7 @@ public sealed class SessionEndTests
     }
 
     [Fact]
-    public void A_restore_ends_all_sessions_and_continues_after_the_restored_zxid()
+    public void Restore_ends_all_sessions_and_new_zxids_continue_from_the_restored_zxid()
     {
         TestClient before = _driver.Connect();
         before.CreateOrFail("/old");

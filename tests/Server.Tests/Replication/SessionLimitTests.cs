@@ -5,13 +5,12 @@ using Coordination.Server.Watches;
 
 namespace Coordination.Server.Tests.Replication;
 
-/// <summary>Limits on the resources that a session can hold in the server.</summary>
 public sealed class SessionLimitTests
 {
     private const int Bound = 100;
 
     [Fact]
-    public void Watch_over_the_session_limit_is_refused_without_affecting_other_sessions()
+    public void Watch_over_the_per_session_limit_is_refused_without_affecting_other_sessions()
     {
         var driver = new ReplicaDriver(new ReplicaOptions { SessionIdSeedMilliseconds = 1, Watches = new WatchLimits(Bound, 10 * Bound) });
         TestClient greedy = driver.Connect();
@@ -28,7 +27,7 @@ public sealed class SessionLimitTests
         Assert.Equal(ErrorCode.BadArguments, greedy.Error(OpCode.SetWatches, new SetWatches(0, ["/x"], [], [])));
         Assert.Equal(Bound, driver.Replica.Statistics.WatchCount);
 
-        // At the limit, a session can still repeat an existing watch, replace a removed one and read without a watch.
+        // At the watch limit, a session can still set an existing watch again, replace a removed one, and read without a watch.
         Assert.Equal(ErrorCode.NoNode, greedy.Exists("/w7", watch: true).Error);
         Assert.Equal(ErrorCode.Ok, greedy.Error(OpCode.RemoveWatches, new RemoveWatchesRequest("/w7", WatcherType.Any)));
         Assert.Equal(ErrorCode.Ok, greedy.GetData("/", watch: true).Error);
@@ -41,7 +40,7 @@ public sealed class SessionLimitTests
     [Theory]
     [InlineData(1000, 1)]
     [InlineData(Identities.MaxBytes, 0)]
-    public void Leader_does_not_cache_long_identities_of_forwarded_clients(int length, int kept)
+    public void Leader_does_not_cache_oversized_auth_info_of_forwarded_requests(int length, int kept)
     {
         using var identities = new FrameBuffer();
         var writer = new JuteWriter(identities);
@@ -69,7 +68,7 @@ public sealed class SessionLimitTests
     }
 
     [Fact]
-    public void Watch_on_a_long_path_counts_as_several_watches()
+    public void Watch_on_a_long_path_counts_as_several_watches_toward_the_watch_limit()
     {
         var driver = new ReplicaDriver(new ReplicaOptions { SessionIdSeedMilliseconds = 1, Watches = new WatchLimits(Bound, Bound) });
         TestClient client = driver.Connect();
@@ -105,7 +104,7 @@ public sealed class SessionLimitTests
     }
 
     [Fact]
-    public void Ephemeral_is_refused_if_the_sessions_close_transaction_would_exceed_one_frame()
+    public void Ephemeral_create_is_refused_if_it_would_make_the_CloseSession_transaction_exceed_one_frame()
     {
         var driver = new ReplicaDriver();
         TestClient client = driver.Connect();
@@ -122,7 +121,7 @@ public sealed class SessionLimitTests
         Assert.Equal(ErrorCode.Ok, client.Create("/persistent").Error);
         Assert.Equal(ErrorCode.Ok, other.Create($"/other{name}", mode: CreateMode.Ephemeral).Error);
 
-        // A delete returns its bytes to the budget, and a failed multi uses none.
+        // Deleting an ephemeral frees its share of the size limit, and a failed multi does not count toward the limit.
         Assert.Equal(ErrorCode.Ok, client.Delete($"/003{name}").Error);
         client.MultiResults(
             new MultiOperation(OpCode.Create, $"/multi{name}", [], Acl.Open, CreateMode.Ephemeral), new MultiOperation(OpCode.Check, "/none", Version: 1));
@@ -134,7 +133,7 @@ public sealed class SessionLimitTests
         Assert.InRange(driver.Log[^1].Length, created * 90_000, 1 << 20);
         Assert.Equal(1, driver.Replica.Statistics.EphemeralCount);
 
-        // Recovered ephemerals count too.
+        // Ephemerals recovered after a restart also count toward the limit.
         var restarted = new ReplicaDriver(driver.Options with { SessionIdSeedMilliseconds = 2_000_000 }, recovered);
         TestClient back = restarted.Accept();
         back.SendConnect(new ConnectRequest(0, 0, 10_000, client.SessionId, client.Handshake.Password, false));

@@ -65,7 +65,7 @@ public sealed class StatisticsTests
     }
 
     [Fact]
-    public void Link_exposes_its_session_id_and_timeout()
+    public void Client_link_exposes_its_session_id_and_timeout()
     {
         TestClient client = _driver.Accept("10.1.2.3");
         Assert.Equal((0L, 0), (client.Link.SessionId, client.Link.SessionTimeoutMilliseconds));
@@ -75,7 +75,7 @@ public sealed class StatisticsTests
     }
 
     [Fact]
-    public void Outbox_lists_each_dirty_link_once()
+    public void Outbox_lists_a_connection_once_even_if_it_has_several_pending_replies()
     {
         TestClient client = _driver.Connect();
         _driver.Replica.BeginIteration(new ReplicaTime(_driver.Now, _driver.Wall));

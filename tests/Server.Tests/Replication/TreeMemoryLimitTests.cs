@@ -12,7 +12,6 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace Coordination.Server.Tests.Replication;
 
-/// <summary>Writes that would grow the tree beyond its memory limit are rejected, and everything else continues.</summary>
 public sealed class TreeMemoryLimitTests
 {
     private const int Limit = 100_000;
@@ -23,7 +22,7 @@ public sealed class TreeMemoryLimitTests
     private long TreeBytes => _server.Replica.State.Tree.MemoryBytes;
 
     [Fact]
-    public void Every_kind_of_growth_is_rejected_at_the_limit()
+    public void Every_write_that_grows_the_tree_is_rejected_at_the_memory_limit()
     {
         TestClient client = Full();
         Acl[] acl = [new(Permissions.All, "ip", "127.0.0.1")];
@@ -36,7 +35,7 @@ public sealed class TreeMemoryLimitTests
     }
 
     [Fact]
-    public void Requests_that_do_not_grow_the_tree_succeed_at_the_limit()
+    public void Requests_that_do_not_grow_the_tree_succeed_at_the_memory_limit()
     {
         TestClient client = Full();
 
@@ -50,7 +49,7 @@ public sealed class TreeMemoryLimitTests
     }
 
     [Fact]
-    public void Multi_is_checked_against_the_limit_by_its_net_growth()
+    public void Only_the_net_growth_of_a_multi_counts_toward_the_memory_limit()
     {
         TestClient client = Full();
         IReadOnlyList<MultiResult> grown = client.MultiResults(
@@ -66,7 +65,7 @@ public sealed class TreeMemoryLimitTests
     }
 
     [Fact]
-    public void Uncommitted_writes_count_toward_the_limit_and_failed_writes_do_not()
+    public void Uncommitted_writes_count_toward_the_memory_limit_and_failed_writes_do_not()
     {
         TestClient client = _server.Connect();
         _server.AutoPersist = false;
@@ -103,7 +102,7 @@ public sealed class TreeMemoryLimitTests
     }
 
     [Fact]
-    public void A_server_starts_with_a_tree_above_its_limit_and_accepts_deletes()
+    public void Server_starts_with_a_tree_above_its_memory_limit_and_accepts_deletes()
     {
         Full();
         ReplicaDriver smaller = new(_server.Options with { MaxTreeBytes = Value }, _server.Recover());
@@ -115,7 +114,7 @@ public sealed class TreeMemoryLimitTests
     }
 
     [Fact]
-    public void Log_warns_before_the_limit_and_reports_rejections_and_recovery()
+    public void Server_logs_when_the_tree_nears_its_memory_limit_when_writes_are_rejected_and_when_they_resume()
     {
         using FakeLoggerProvider lines = new();
         using ILoggerFactory loggers = LoggerFactory.Create(logging => logging.AddProvider(lines));
@@ -141,7 +140,7 @@ public sealed class TreeMemoryLimitTests
     public void MemoryLimit_determines_the_size_limit_of_the_tree(long limit, long tree) =>
         Assert.Equal(tree, new CoordinationServerOptions { MemoryLimit = limit }.MemoryBudget.TreeBytes);
 
-    /// <summary>Fills the tree to the last byte.</summary>
+    /// <summary>Fills the tree exactly to its memory limit.</summary>
     private TestClient Full()
     {
         TestClient client = _server.Connect();

@@ -4,7 +4,9 @@ using Coordination.Server.Tree;
 
 namespace Coordination.Server.Tests.Replication;
 
-/// <summary>A full tree still accepts small ephemerals and containers. They use a reserve, of which each session gets a share.</summary>
+/// <summary>
+/// A tree at its memory limit still accepts small ephemerals and containers from a reserve, with a limited share per session.
+/// </summary>
 public sealed class TreeReserveTests
 {
     private const int Limit = 100_000;
@@ -49,7 +51,7 @@ public sealed class TreeReserveTests
     }
 
     [Fact]
-    public void Deleted_znodes_and_failed_multis_do_not_count_toward_a_sessions_share_of_the_reserve()
+    public void Deleted_znodes_and_failed_multis_do_not_use_up_a_sessions_share_of_the_memory_reserve()
     {
         TestClient other = _server.Connect();
         MultiOperation create = new(OpCode.Create, "/lock", new byte[1000], Acl.Open, CreateMode.Ephemeral);
@@ -66,7 +68,7 @@ public sealed class TreeReserveTests
     }
 
     [Fact]
-    public void All_sessions_together_stay_within_the_reserve()
+    public void All_sessions_together_cannot_exceed_the_memory_reserve()
     {
         for (int i = 0; i < 20; i++)
             TakeShare(_server.Connect(), $"/{i}-");
@@ -76,7 +78,7 @@ public sealed class TreeReserveTests
     [Theory]
     [InlineData(0)]
     [InlineData(int.MaxValue)]
-    public void Containers_that_never_get_a_child_cannot_exhaust_the_reserve_across_sessions(long maxNeverUsed)
+    public void Containers_that_never_get_a_child_are_deleted_to_free_the_memory_reserve(long maxNeverUsed)
     {
         ReplicaDriver server = new(_server.Options with { ContainerMaxNeverUsedMilliseconds = maxNeverUsed }, _server.Recover());
         for (int i = 0; i < 20; i++)
@@ -94,7 +96,7 @@ public sealed class TreeReserveTests
     }
 
     [Fact]
-    public void Never_used_container_is_kept_while_it_is_new_or_the_tree_is_within_its_limit()
+    public void Container_that_never_had_a_child_is_kept_if_it_is_new_or_the_tree_is_within_its_memory_limit()
     {
         int interval = _server.Options.ContainerCheckIntervalMilliseconds;
         _server.Advance(interval - 1);
@@ -108,7 +110,7 @@ public sealed class TreeReserveTests
     }
 
     [Fact]
-    public void Container_with_data_cannot_use_the_reserve_and_is_not_deleted_to_free_memory()
+    public void Container_with_data_cannot_use_the_memory_reserve_and_is_not_deleted_to_free_memory()
     {
         ReplicaDriver roomy = new();
         CreateRequest request = new("/kept", [1], Acl.Open, CreateMode.Container);

@@ -5,13 +5,12 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace Coordination.Server.Tests.Hosting;
 
-/// <summary>Memory is collected after many connections have closed, and only then.</summary>
-/// <remarks>A collection that another test causes would hide a broken trimmer, so these tests run alone.</remarks>
+/// <summary>These tests run alone, because a garbage collection caused by another test would hide a broken trimmer.</summary>
 [Collection(nameof(NonParallel))]
 public sealed class MemoryTrimmerTests
 {
     [Fact]
-    public async Task Memory_is_collected_after_many_connections_close()
+    public async Task Garbage_collection_runs_after_many_connections_close()
     {
         FakeTimeProvider time = new();
         long ended = 0;
@@ -33,7 +32,7 @@ public sealed class MemoryTrimmerTests
     }
 
     [Fact]
-    public void Few_closed_connections_do_not_trigger_a_collection()
+    public void Closing_only_a_few_connections_triggers_no_garbage_collection()
     {
         long ended = 0;
         MemoryTrimmer memory = new(() => ended, TimeProvider.System);
@@ -48,7 +47,7 @@ public sealed class MemoryTrimmerTests
         MemoryTrimmer memory = new(() => ended, TimeProvider.System);
         bool isDue = false;
 
-        // An unrelated full collection between the two checks resets the count, so retry with another batch of connections.
+        // A full collection by other code between the two checks resets the count of closed connections, so retry if that happens.
         for (int batch = 0; batch < 100 && !isDue; batch++)
         {
             GC.Collect();

@@ -3,14 +3,14 @@ using Coordination.Server.Runtime;
 namespace Coordination.Server.Tests.Hosting;
 
 /// <summary>
-/// A late tick means that the server was paused. It then gets a grace period to read its sockets before it expires sessions.
+/// A late tick means that the process was paused. The server then reads its sockets for a grace period before expiring sessions.
 /// </summary>
 public sealed class PauseGraceTests
 {
     private readonly PauseGrace _grace = new();
 
     [Fact]
-    public void Tick_runs_if_it_is_on_time_and_is_deferred_once_if_it_is_late()
+    public void Tick_runs_at_once_if_it_is_on_time_and_after_a_grace_period_if_a_process_pause_made_it_late()
     {
         Assert.Equal(1_000, _grace.Plan(1_000));
         Assert.False(_grace.MayTick(999, 1_000));
@@ -23,9 +23,9 @@ public sealed class PauseGraceTests
         Assert.True(_grace.MayTick(5_500, 2_000));
     }
 
-    /// <summary>All clients sent data during the first grace period, so no tick was due for a while.</summary>
+    /// <summary>All sessions were renewed during the first grace period, so no tick ran between the two pauses.</summary>
     [Fact]
-    public void Second_pause_gets_its_own_grace_period()
+    public void Second_process_pause_gets_its_own_grace_period()
     {
         _grace.Plan(1_000);
         Assert.False(_grace.MayTick(5_000, 1_000));
@@ -35,7 +35,7 @@ public sealed class PauseGraceTests
     }
 
     [Fact]
-    public void Pause_during_a_grace_period_starts_another_one()
+    public void Process_pause_during_a_grace_period_starts_a_new_grace_period()
     {
         _grace.Plan(1_000);
         Assert.False(_grace.MayTick(5_000, 1_000));
@@ -47,7 +47,7 @@ public sealed class PauseGraceTests
 
     /// <summary>The tick was late because the iteration waited for the disk, so the server was busy and not paused.</summary>
     [Fact]
-    public void Tick_that_becomes_due_during_an_iteration_is_not_late()
+    public void Tick_that_becomes_due_during_a_loop_iteration_is_not_mistaken_for_a_process_pause()
     {
         _grace.Plan(9_000);
         Assert.True(_grace.MayTick(8_000, 1_000));

@@ -4,7 +4,6 @@ using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Hosting;
 
-/// <summary>Tests what happens to clients when the machine pauses or the replica fails.</summary>
 public sealed class ReplicaLoopTests
 {
     [Fact]
@@ -14,7 +13,7 @@ public sealed class ReplicaLoopTests
         ScriptedConnection client = await server.ConnectAsync();
         long deadline = await server.Loop.CallAsync(static (replica, _) => replica.Links.Single().Session!.Bucket!.Deadline);
 
-        // Resume so soon after the deadline that the tick does not look late.
+        // Resume just after the session deadline, too soon for the server to detect that it was paused.
         server.Time.Advance(TimeSpan.FromMilliseconds(deadline + 100 - new MonotonicClock(server.Time).Milliseconds));
         client.Arrive(LoopDriver.Ping());
         server.Time.Advance(TimeSpan.FromSeconds(1));

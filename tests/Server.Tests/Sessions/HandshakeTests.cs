@@ -14,7 +14,7 @@ public sealed class HandshakeTests
     [InlineData(-5, 4000)]
     [InlineData(10_000, 10_000)]
     [InlineData(int.MaxValue, 40_000)]
-    public void The_timeout_is_negotiated_between_two_and_twenty_ticks(int asked, int expected)
+    public void Session_timeout_is_negotiated_between_two_and_twenty_ticks(int asked, int expected)
     {
         TestClient client = _driver.Connect(asked);
         Assert.Equal(expected, client.Handshake.TimeoutMilliseconds);
@@ -27,7 +27,7 @@ public sealed class HandshakeTests
     [InlineData(true, 37)]
     [InlineData(false, 37)]
     [InlineData(null, 36)]
-    public void Response_has_the_read_only_byte_only_if_the_request_had_it(bool? readOnly, int expected)
+    public void Connect_response_has_the_read_only_flag_only_if_the_connect_request_had_it(bool? readOnly, int expected)
     {
         TestClient client = _driver.Accept();
         client.SendConnect(new ConnectRequest(0, 0, 6000, 0, null, readOnly));
@@ -89,7 +89,7 @@ public sealed class HandshakeTests
 
     /// <summary>Until the pending writes are durable, the client has no handshake response and cannot send pings.</summary>
     [Fact]
-    public void Session_does_not_expire_while_its_resume_waits_for_the_disk()
+    public void Session_does_not_expire_while_the_request_to_resume_it_waits_for_the_disk()
     {
         TestClient first = _driver.Connect(4000);
         first.CreateOrFail("/e", CreateMode.Ephemeral);
@@ -124,7 +124,7 @@ public sealed class HandshakeTests
     }
 
     [Fact]
-    public void Wrong_password_does_not_close_the_old_connection_if_passwords_are_keyed()
+    public void Wrong_password_does_not_close_the_sessions_connection_if_an_ensemble_secret_is_set()
     {
         ReplicaDriver driver = new(new ReplicaOptions
         {
@@ -171,7 +171,7 @@ public sealed class HandshakeTests
     }
 
     [Fact]
-    public void Session_with_an_uncommitted_expiry_cannot_be_resumed()
+    public void Session_cannot_be_resumed_while_its_expiry_is_being_committed()
     {
         TestClient client = _driver.Connect();
         _driver.AutoPersist = false;

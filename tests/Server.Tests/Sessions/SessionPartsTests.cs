@@ -17,7 +17,7 @@ public sealed class SessionPartsTests
     }
 
     [Fact]
-    public void Session_zero_has_no_password() => Assert.False(SessionPassword.Matches(0, SessionPassword.For(0)));
+    public void No_password_is_accepted_for_session_id_zero() => Assert.False(SessionPassword.Matches(0, SessionPassword.For(0)));
 
     [Fact]
     public void Session_ids_combine_the_server_id_and_the_clock_and_then_increment()
@@ -31,18 +31,19 @@ public sealed class SessionPartsTests
     public void Session_id_uses_only_forty_bits_of_the_clock() => Assert.Equal(0x05FF_FFFF_FFFF_0000, new SessionIds(5, -1).Next());
 
     [Fact]
-    public void Session_ids_skip_the_container_owner_value() => Assert.Equal(long.MinValue + 1, new SessionIds(0x80, 0).Next());
+    public void Session_id_generator_skips_the_ephemeralOwner_value_that_marks_containers() =>
+        Assert.Equal(long.MinValue + 1, new SessionIds(0x80, 0).Next());
 
     [Theory]
     [InlineData(0, 4000, 6000)]
     [InlineData(1999, 4000, 6000)]
     [InlineData(2000, 4000, 8000)]
     [InlineData(2001, 4001, 8000)]
-    public void A_deadline_is_the_timeout_rounded_up_to_a_tick(long now, int timeout, long expected) =>
+    public void Session_deadline_is_rounded_up_to_the_next_tick(long now, int timeout, long expected) =>
         Assert.Equal(expected, new SessionExpiry(2000).DeadlineOf(now, timeout));
 
     [Fact]
-    public void Sessions_expire_in_deadline_order_and_then_in_touch_order()
+    public void Sessions_expire_in_deadline_order_and_ties_are_broken_by_their_last_activity()
     {
         var expiry = new SessionExpiry(1000);
         Session[] sessions = [new(1, 5000), new(2, 2000), new(3, 5000), new(4, 2000)];
@@ -66,7 +67,7 @@ public sealed class SessionPartsTests
     }
 
     [Fact]
-    public void Record_of_an_ended_session_expires_on_time_even_if_no_other_session_ends()
+    public void EndedSessions_forgets_a_session_on_time_even_if_no_other_session_ends()
     {
         var ended = new EndedSessions(1000);
         ended.Add(1, 0);
@@ -80,7 +81,7 @@ public sealed class SessionPartsTests
     }
 
     [Fact]
-    public void Touch_can_extend_or_shorten_the_deadline()
+    public void Touching_a_session_can_extend_or_shorten_its_deadline()
     {
         var expiry = new SessionExpiry(1000);
         var session = new Session(1, 5000);

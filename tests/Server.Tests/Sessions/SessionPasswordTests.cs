@@ -6,7 +6,6 @@ using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Sessions;
 
-/// <summary>Session passwords derived from a secret, and how they coexist with Apache's passwords.</summary>
 public sealed class SessionPasswordTests
 {
     private const long Since = 0x100000000000010;
@@ -14,7 +13,7 @@ public sealed class SessionPasswordTests
     private static readonly byte[] Secret = [.. "a secret of an ensemble"u8];
 
     [Fact]
-    public void Keyed_password_depends_on_the_secret_and_the_session_id()
+    public void Session_password_depends_on_the_ensemble_secret_and_the_session_id()
     {
         SessionPasswords keyed = new(Secret, Since);
         byte[] password = keyed.For(Since);
@@ -29,7 +28,7 @@ public sealed class SessionPasswordTests
     }
 
     [Fact]
-    public void Session_older_than_the_secret_accepts_the_Apache_or_the_keyed_password()
+    public void Session_older_than_the_secret_accepts_both_the_Apache_password_and_the_secret_based_one()
     {
         SessionPasswords keyed = new(Secret, Since);
         Assert.True(keyed.Matches(Since - 1, SessionPassword.For(Since - 1)));
@@ -68,7 +67,7 @@ public sealed class SessionPasswordTests
     }
 
     [Fact]
-    public void New_session_does_not_predate_the_secret_after_the_clock_is_set_back()
+    public void New_session_rejects_the_Apache_password_even_if_the_clock_was_set_back_after_adding_the_secret()
     {
         ReplicaDriver driver = new(new ReplicaOptions
         {
@@ -95,7 +94,7 @@ public sealed class SessionPasswordTests
     }
 
     [Fact]
-    public void A_member_that_rejects_Apaches_password_reports_expiry_only_after_the_session_has_ended()
+    public void Member_that_requires_the_secret_does_not_report_a_live_session_with_an_Apache_password_as_expired()
     {
         ScriptedEnsemble cluster = new(options: static options => options with
         {

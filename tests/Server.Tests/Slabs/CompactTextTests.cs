@@ -12,7 +12,7 @@ public sealed class CompactTextTests
     ];
 
     [Fact]
-    public void String_equals_only_its_own_UTF8_encoding()
+    public void CompactText_matches_a_string_only_with_the_UTF8_bytes_of_that_same_string()
     {
         foreach (string left in Texts)
         {

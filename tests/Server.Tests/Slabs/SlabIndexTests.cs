@@ -13,7 +13,7 @@ public sealed class SlabIndexTests
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
-    public void Index_matches_a_dictionary_under_random_changes(int seed)
+    public void Slab_index_matches_a_dictionary_under_random_changes(int seed)
     {
         var random = new Random(seed);
         var model = new Dictionary<int, int>();
@@ -78,7 +78,7 @@ public sealed class SlabIndexTests
     }
 
     [Fact]
-    public void Reused_slot_is_zeroed()
+    public void Reused_slab_slot_is_zeroed()
     {
         int first = Add(7);
         Add(8);
@@ -89,7 +89,7 @@ public sealed class SlabIndexTests
     }
 
     [Fact]
-    public void Buckets_stay_short_as_the_index_grows()
+    public void Hash_buckets_stay_short_as_the_slab_index_grows()
     {
         int longest = 0;
         for (int key = 0; key < 100_000; key++)

@@ -6,10 +6,9 @@ using Coordination.Testing;
 namespace Coordination.Server.Tests.Storage;
 
 /// <summary>
-/// Cuts the power at each disk operation of a server's run. All outcomes are tried if few writes were in flight, and a random sample
-/// otherwise. Recovery must keep everything acknowledged, invent nothing and need no manual repair. One rare exception is allowed: the
-/// start is refused if a lost sector and a changed byte explain a bad checksum equally well, because a wrong guess would drop acknowledged
-/// data.
+/// Cuts the power at each disk operation of a workload. Every combination of surviving writes is tried, or a random sample if there are too
+/// many. Recovery must keep all acknowledged entries, add none, and need no manual repair. It may refuse to start only if a bad checksum
+/// could be either a torn write or corruption, because a wrong guess would drop acknowledged data.
 /// </summary>
 public sealed class CrashTests
 {
@@ -94,7 +93,7 @@ public sealed class CrashTests
         return disk.Operations;
     }
 
-    /// <returns>The number of outcomes, or <c>most + 1</c> if there are more.</returns>
+    /// <summary>Returns the number of possible disk states after a crash, or <c>max + 1</c> if there are more.</summary>
     private static int CountOutcomes(SimulatedDisk crashed, int max)
     {
         EveryOutcome outcome = new();

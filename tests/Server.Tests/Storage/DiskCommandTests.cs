@@ -6,8 +6,8 @@ using Coordination.Testing;
 namespace Coordination.Server.Tests.Storage;
 
 /// <summary>
-/// Checks a member's disk commands against a model, with random leader changes and crashes. Confirmed work must survive, only requested
-/// work may appear, in order, and no command may be left half done.
+/// Checks a member's disk commands against a model under random leader changes and crashes. Completed commands must survive, and the others
+/// must take effect in order and atomically, or not at all.
 /// </summary>
 public sealed class DiskCommandTests
 {
@@ -23,7 +23,7 @@ public sealed class DiskCommandTests
     };
 
     [Fact]
-    public void Entries_of_several_iterations_share_one_fsync_and_commands_keep_their_order()
+    public void Queued_log_batches_share_one_fsync_and_disk_commands_run_in_order()
     {
         SimulatedDisk disk = new();
         using StorageEngine engine = Open(disk);
@@ -105,7 +105,8 @@ public sealed class DiskCommandTests
     }
 
     /// <summary>
-    /// The model: a history of zxids whose prefix is in the last installed snapshot. Each new leader truncates, replaces or extends it.
+    /// Models a member's history as a list of zxids that starts with the last installed snapshot. Each new leader truncates, replaces or
+    /// extends the list.
     /// </summary>
     private sealed class Member(int seed, HashSet<DiskCompletionKind> seen)
     {
@@ -171,7 +172,7 @@ public sealed class DiskCommandTests
             }
         }
 
-        // Never snapshots a state older than the oldest snapshot. The logs for that state may be purged, and no real server would do this.
+        // Like a real server, never writes a snapshot older than the oldest existing one, because its logs may be purged.
         private void WriteSnapshot(StorageEngine engine, List<Zxid> history)
         {
             int oldest = history.FindIndex(zxid => zxid >= Oldest());
@@ -224,7 +225,7 @@ public sealed class DiskCommandTests
                 work.Add(batch, []);
         }
 
-        // Truncates at a zxid that does not exist, or at a zxid that is not older than the oldest snapshot.
+        // Picks as the truncation target either a nonexistent zxid or one at or after the oldest snapshot.
         private void Truncate(DiskWork work, List<Zxid> history)
         {
             if (_random.Next(3) == 0)

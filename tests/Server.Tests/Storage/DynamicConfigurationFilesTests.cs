@@ -39,7 +39,7 @@ public sealed class DynamicConfigurationFilesTests
     }
 
     [Fact]
-    public void Version_is_in_the_file_name_once_committed_and_in_the_content_while_proposed()
+    public void Configuration_version_is_in_the_file_name_once_committed_and_in_the_file_content_while_proposed()
     {
         SimulatedDisk disk = Disk();
         DynamicConfigurationFiles files = new(disk, Static);
@@ -86,7 +86,7 @@ public sealed class DynamicConfigurationFilesTests
     }
 
     [Fact]
-    public void Crash_at_any_point_leaves_the_old_configuration_with_its_proposal_or_the_new_configuration()
+    public void Crash_during_a_reconfiguration_leaves_the_old_or_the_new_member_list_and_loses_no_proposal()
     {
         SimulatedDisk whole = Disk();
         Run(whole);

@@ -87,7 +87,7 @@ internal static class Entries
         return body.WrittenSpan.ToArray();
     }
 
-    /// <summary>Completes the snapshot of an empty database.</summary>
+    /// <summary>Writes a snapshot of an empty database at the given zxid.</summary>
     public static void WriteSnapshot(StorageEngine engine, long zxid)
     {
         using SnapshotFileWriter writer = engine.BeginSnapshot(new Zxid(zxid));

@@ -12,7 +12,7 @@ public sealed class EpochFilesTests
     private static readonly double[] SurvivalRates = [0, 1, 0.5, 0.9, 0.1];
 
     [Fact]
-    public void Missing_files_are_created_with_the_epoch_of_the_log()
+    public void Missing_epoch_files_are_created_with_the_epoch_of_the_last_log_entry()
     {
         SimulatedDisk disk = new();
         var epochs = EpochFiles.Open(disk, Directory, Zxid.Create(3, 7));
@@ -22,7 +22,7 @@ public sealed class EpochFilesTests
     }
 
     [Fact]
-    public void Saved_epochs_are_read_back_and_only_the_first_line_counts()
+    public void Epoch_files_round_trip_and_text_after_their_first_line_is_ignored()
     {
         SimulatedDisk disk = new();
         EpochFiles.Open(disk, Directory, Zxid.Zero).Save(5, 4);
@@ -51,7 +51,7 @@ public sealed class EpochFilesTests
     [InlineData(null)]
     [InlineData("4")]
     [InlineData("torn")]
-    public void Log_beyond_the_current_epoch_is_refused_unless_its_epoch_was_saved_as_pending(string? announced)
+    public void Log_with_a_later_epoch_than_currentEpoch_is_refused_unless_that_epoch_was_saved_as_pending(string? announced)
     {
         SimulatedDisk disk = Disk(accepted: 6, current: 4);
         if (announced is not null)
@@ -65,7 +65,7 @@ public sealed class EpochFilesTests
     }
 
     [Fact]
-    public void Epochs_cannot_decrease_or_be_used_before_they_are_accepted()
+    public void Saving_epochs_throws_if_one_decreases_or_the_current_epoch_exceeds_the_accepted_one()
     {
         var epochs = EpochFiles.Open(Disk(accepted: 6, current: 4), Directory, Zxid.Zero);
         Assert.Throws<InvalidOperationException>(() => epochs.Save(5, 4));
@@ -98,9 +98,9 @@ public sealed class EpochFilesTests
         }
     }
 
-    /// <summary>The format has no checksum, but a flipped bit must never produce epochs that are out of order.</summary>
+    /// <summary>Epoch files have no checksum, so some flipped bits cannot be detected.</summary>
     [Fact]
-    public void Flipped_bit_in_an_epoch_file_is_either_detected_or_leaves_the_epochs_in_order()
+    public void Flipped_bit_in_an_epoch_file_is_either_detected_or_leaves_the_epochs_consistent_with_the_log()
     {
         var last = Zxid.Create(12, 3);
         int refused = 0;
@@ -160,7 +160,7 @@ public sealed class EpochFilesTests
     private static string Text(SimulatedDisk disk, string name) => Encoding.UTF8.GetString(disk.Get(Path.Combine(Directory, name)));
 
     /// <summary>
-    /// Follows the leaders of several epochs. Some leaders are lost after their entries are logged but before their epoch is saved.
+    /// Simulates a follower over several epochs. Some epochs end after their entries are logged but before currentEpoch is saved.
     /// </summary>
     private sealed class Workload(SimulatedDisk disk)
     {

@@ -33,7 +33,7 @@ internal sealed record Outcome(Zxid Snapshot, IReadOnlyList<(Zxid Zxid, byte[] E
         && Entries.Zip(whole.Entries).All(pair => pair.First.Zxid == pair.Second.Zxid && pair.First.Entry.AsSpan().SequenceEqual(pair.Second.Entry));
 }
 
-/// <summary>The directories recorded from Apache, on a simulated disk.</summary>
+/// <summary>Loads data directories recorded from Apache onto a simulated disk.</summary>
 internal static class Golden
 {
     public const string Directory = "/golden";

@@ -9,7 +9,7 @@ using Coordination.Server.Tree;
 
 namespace Coordination.Server.Tests.Storage;
 
-/// <summary>A directory and the state after each of its transactions, as the reference for recovery from damaged copies.</summary>
+/// <summary>Holds a data directory and the expected state after each of its transactions, to check recovery from damaged copies.</summary>
 internal sealed class GoldenStates
 {
     private const string Root = "/golden";
@@ -44,7 +44,9 @@ internal sealed class GoldenStates
 
     public long Last { get; }
 
-    /// <summary>Opens a directory, rebuilds the tree and returns its last zxid. Fails the test if that state never existed.</summary>
+    /// <summary>
+    /// Recovers a directory and returns its last zxid. Fails the test if the tree differs from the expected one at that zxid.
+    /// </summary>
     /// <exception cref="StorageException">The directory was refused.</exception>
     public (long Last, IReadOnlyList<string> Notes) Open(MutantDisk disk)
     {
@@ -58,7 +60,7 @@ internal sealed class GoldenStates
         if (_rebuilt.TryGetValue(read, out long known))
             return (known, engine.Recovery.Notes);
 
-        // Use read-ahead as a start with a large database does. The other tests have too little data to enable it.
+        // Force read-ahead, which a server enables only for databases larger than those in the tests.
         RecoveredState state = StateRebuild.Run(engine.Recovery, loadAhead: true, replayAhead: true, out _);
         long last = state.LastZxid.Value;
         Assert.True(_states.TryGetValue(last, out UInt128 expected) && expected == Fingerprint(state), $"the state at 0x{last:x} never existed");

@@ -6,8 +6,8 @@ using Coordination.Testing;
 namespace Coordination.Server.Tests.Storage;
 
 /// <summary>
-/// Directories recorded from Apache, intact and damaged. Any damage must result in the recorded state, a prefix that lacks only an
-/// unacknowledged tail, or an error that names the file.
+/// Recovers intact and damaged copies of directories recorded from Apache. Recovery must lose at most an unacknowledged tail, or fail with
+/// an error that names the file.
 /// </summary>
 public sealed class GoldenTests
 {
@@ -16,7 +16,7 @@ public sealed class GoldenTests
     [Theory]
     [InlineData("plain", 0, 0xf)]
     [InlineData("restarted", 0x25, 0x3b)]
-    public void Apache_directory_is_recovered(string name, long snapshot, long last)
+    public void Data_directory_written_by_Apache_is_recovered(string name, long snapshot, long last)
     {
         Outcome outcome = Outcome.Of(Golden.Load(name));
         Assert.Null(outcome.Error);
@@ -26,7 +26,7 @@ public sealed class GoldenTests
     }
 
     [Fact]
-    public void Any_prefix_of_the_last_log_yields_its_complete_records()
+    public void Last_log_truncated_at_any_length_recovers_all_of_its_complete_records()
     {
         SimulatedDisk golden = Golden.Load("plain");
         byte[] log = golden.Get(Golden.File(Log));
@@ -90,9 +90,9 @@ public sealed class GoldenTests
         }
     }
 
-    /// <summary>Apache's reader treats such a record as unfinished, and ignores it and all later records.</summary>
+    /// <summary>Apache treats a record with a wrong end marker as incomplete, and ignores it and all later records.</summary>
     [Fact]
-    public void Changed_end_marker_is_repaired_without_losing_a_record()
+    public void Corrupt_end_of_record_marker_is_repaired_without_losing_a_record()
     {
         SimulatedDisk golden = Golden.Load("plain");
         byte[] log = golden.Get(Golden.File(Log));
@@ -115,7 +115,7 @@ public sealed class GoldenTests
     [InlineData("log.10", 9)]
     [InlineData("log.10", 0)]
     [InlineData("log.26", 5)]
-    public void Following_the_repair_advice_keeps_all_records_before_the_damage(string name, int record)
+    public void Truncating_a_damaged_log_as_the_error_advises_keeps_all_records_before_the_damage(string name, int record)
     {
         SimulatedDisk disk = Golden.Load("restarted");
         disk.Delete(Golden.File("snapshot.25"));
@@ -173,14 +173,14 @@ public sealed class GoldenTests
             disk.Put(Golden.File("snapshot.25"), snapshot[..length]);
             Outcome outcome = Outcome.Of(disk);
 
-            // A file that ends after its first checksum is a valid snapshot without a digest, also for Apache.
+            // As in Apache, a file that ends after its first checksum is a valid snapshot without a digest.
             bool isWhole = length == snapshot.Length - digestAndSeal;
             Assert.True(isWhole ? outcome.Snapshot.Value == 0x25 : outcome.IsWithoutLast(0, older), $"cut at {length}");
         }
     }
 
     [Fact]
-    public void Older_snapshot_is_not_used_if_the_log_does_not_reach_the_damaged_snapshot()
+    public void Start_is_refused_if_the_newest_snapshot_is_damaged_and_the_logs_end_before_its_zxid()
     {
         SimulatedDisk disk = Golden.Load("restarted");
         disk.Put(Golden.File("snapshot.25"), []);

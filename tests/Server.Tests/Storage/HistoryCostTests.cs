@@ -43,7 +43,7 @@ public sealed class HistoryCostTests
     }
 
     [Fact]
-    public void History_is_found_in_a_log_that_was_truncated_and_continued()
+    public void LocateHistory_finds_entries_in_a_log_that_was_truncated_and_then_appended_to()
     {
         using StorageEngine engine = OpenWithLog();
         Assert.NotNull(engine.Truncate(new Zxid(70)));

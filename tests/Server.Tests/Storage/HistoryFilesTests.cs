@@ -15,7 +15,7 @@ public sealed class HistoryFilesTests
     };
 
     [Fact]
-    public void The_history_of_an_epoch_is_found_over_several_files_and_read_in_slices()
+    public void History_that_spans_several_log_files_is_located_and_read_in_batches()
     {
         using StorageEngine engine = Reopened(Logged(Epoch(1, 60), rollEvery: 7));
         for (int after = 0; after < 60; after++)
@@ -29,11 +29,11 @@ public sealed class HistoryFilesTests
     }
 
     [Fact]
-    public void Unknown_zxid_is_located_at_the_preceding_entry()
+    public void LocateHistory_returns_the_preceding_entry_for_an_unknown_zxid()
     {
         using StorageEngine engine = Reopened(Logged([.. Epoch(2, 9), .. Epoch(5, 9)], rollEvery: 4));
 
-        // The only epoch boundary that the engine trusts is the one at which this process began to write.
+        // The engine trusts that no entries are missing between two epochs only if this process wrote the later epoch's first entry.
         engine.AppendAndFlush(Batch(Epoch(7, 5)));
         var last = Zxid.Create(7, 5);
         Assert.Equal(Zxid.Create(5, 9), engine.LocateHistory(Zxid.Create(5, 40), last));
@@ -46,7 +46,7 @@ public sealed class HistoryFilesTests
     /// An Apache server leaves a gap in its logs when it receives a snapshot, and zxids cannot reveal a gap between epochs.
     /// </summary>
     [Fact]
-    public void History_before_the_startup_snapshot_is_not_trusted_across_an_epoch_boundary()
+    public void LocateHistory_does_not_cross_an_epoch_boundary_that_is_older_than_the_startup_snapshot()
     {
         SimulatedDisk disk = Logged([.. Epoch(1, 20), .. Epoch(2, 20)], rollEvery: 8, snapshotAt: Zxid.Create(2, 10));
         using StorageEngine engine = StorageEngine.Open(disk, Options);
@@ -61,7 +61,7 @@ public sealed class HistoryFilesTests
     }
 
     [Fact]
-    public void History_is_not_offered_if_it_exceeds_a_fraction_of_the_snapshot_size()
+    public void LocateHistory_returns_null_if_the_entries_to_send_exceed_a_fraction_of_the_snapshot_size()
     {
         SimulatedDisk disk = Logged([], rollEvery: 100);
         using StorageEngine engine = StorageEngine.Open(disk, Options);
@@ -83,7 +83,7 @@ public sealed class HistoryFilesTests
     }
 
     [Fact]
-    public void Reader_continues_while_the_log_is_appended_rolled_and_purged()
+    public void History_reader_keeps_working_while_the_log_is_appended_to_rolled_and_purged()
     {
         using StorageEngine engine = StorageEngine.Open(Logged([], rollEvery: 100), Options);
         engine.AppendAndFlush(Entries.Batch(1, 20));
@@ -135,7 +135,7 @@ public sealed class HistoryFilesTests
     }
 
     [Fact]
-    public void Logs_of_the_slowest_reader_are_purged_when_pinned_logs_exceed_their_budget()
+    public void Logs_held_by_the_slowest_history_reader_are_purged_when_MaxPinnedLogBytes_is_exceeded()
     {
         long file = new LogLengths().OfOne();
         using StorageEngine engine = StorageEngine.Open(Logged([], rollEvery: 100), Options with { MaxPinnedLogBytes = 3 * file });
@@ -150,7 +150,7 @@ public sealed class HistoryFilesTests
                 middle = engine.OpenHistory(new Zxid(105), new Zxid(120));
         }
 
-        // The third-newest snapshot (160) needs the log from 141. The budget allows three earlier logs, from 81 on.
+        // The oldest retained snapshot (zxid 160) needs the log from zxid 141. MaxPinnedLogBytes allows three more, from zxid 81.
         engine.Purge();
         Assert.Throws<HistoryPurgedException>(() => last.Read(new LogBatch(), 100));
         Assert.True(middle!.Read(new LogBatch(), 100));
@@ -180,7 +180,8 @@ public sealed class HistoryFilesTests
     [InlineData(500, 199, 6)]
     [InlineData(5000, 1000, 0)]
     [InlineData(5000, 0, 7)]
-    public void Logs_for_lagging_members_are_kept_if_they_cost_less_than_a_snapshot_and_fit_on_disk(long cheap, long space, int kept)
+    public void Logs_for_lagging_members_are_kept_if_they_are_cheaper_to_send_than_a_snapshot_and_fit_on_disk(
+        long cheap, long space, int kept)
     {
         (Zxid First, long Length)[] logs = [.. Enumerable.Range(0, 10).Select(static i => (new Zxid((10 * i) + 1), 100L))];
         Assert.Equal(kept, Retention.KeepForLagging(logs, firstKept: 7, cheap, space));
@@ -248,7 +249,7 @@ public sealed class HistoryFilesTests
     }
 
     [Fact]
-    public void History_is_not_offered_across_a_damaged_log()
+    public void LocateHistory_returns_null_if_the_range_includes_a_damaged_log()
     {
         SimulatedDisk disk = Logged(Epoch(1, 30), rollEvery: 10);
         using StorageEngine engine = StorageEngine.Open(disk, Options);

@@ -5,7 +5,6 @@ using Snappier;
 
 namespace Coordination.Server.Tests.Storage;
 
-/// <summary>Snappy snapshots, logs without a snapshot, and two paths to one directory.</summary>
 public sealed class InheritedFilesTests
 {
     [Fact]
@@ -16,7 +15,7 @@ public sealed class InheritedFilesTests
         disk.Delete(Golden.File("snapshot.25"));
         Assert.Equal((0x25L, 0x3bL), Start(whole));
 
-        // Bytes 8 to 15 are version numbers that the reader does not depend on. A changed copy offset can leave the content intact.
+        // Some changes are harmless: the reader ignores the version in bytes 8 to 15, and another Snappy offset can yield the same data.
         for (int i = 0; i < whole.Length; i += i < 30 ? 1 : 37)
         {
             Assert.Equal((0xfL, 0x3bL), Start(whole[..i]));

@@ -27,7 +27,7 @@ public sealed class MemberCrashTests
     [InlineData(2, 12)]
     [InlineData(1, 0)]
     [InlineData(5, 30)]
-    public void Crash_during_truncation_leaves_a_prefix_of_the_history_that_includes_the_target(int kept, int cut)
+    public void Crash_during_truncation_loses_no_entry_up_to_the_target_zxid_and_leaves_no_gap(int kept, int cut)
     {
         SimulatedDisk whole = Member(kept);
         long old = Last(whole);
@@ -101,7 +101,7 @@ public sealed class MemberCrashTests
     }
 
     [Fact]
-    public void Member_start_removes_the_files_before_a_gap_in_the_history()
+    public void Starting_member_deletes_the_log_and_snapshot_files_that_precede_a_gap_in_its_history()
     {
         // These are the files that Apache leaves: logs up to zxid 33, the leader's snapshot at 77, and a log after that.
         SimulatedDisk disk = Member(5);
@@ -150,7 +150,7 @@ public sealed class MemberCrashTests
     }
 
     [Fact]
-    public void Member_start_removes_no_file_if_the_history_has_no_gap()
+    public void Starting_member_deletes_no_file_if_its_history_has_no_gap()
     {
         SimulatedDisk disk = Member(5);
         string[] before = Names(disk);

@@ -14,7 +14,7 @@ public sealed class PurgeTests : IDisposable
     public void Dispose() => _directory.Dispose();
 
     [Fact]
-    public void Purge_of_many_files_keeps_few_open_at_a_time()
+    public void Purge_keeps_only_a_few_files_open_at_a_time()
     {
         LinuxOnly.Require();
         using StorageEngine engine = OpenWithOldSnapshots();
@@ -49,7 +49,7 @@ public sealed class PurgeTests : IDisposable
         Assert.Equal(AtOnce, gone.Count);
     }
 
-    /// <summary>A full disk may block writes, so the purge cannot wait for a new log to start before it deletes the obsolete log.</summary>
+    /// <summary>On a full disk no new log may ever start, so the purge must delete the last obsolete log without waiting for one.</summary>
     [Fact]
     public void PurgeToNewest_keeps_only_the_files_needed_for_recovery_and_is_crash_safe()
     {
@@ -90,7 +90,7 @@ public sealed class PurgeTests : IDisposable
         disk.Put(newest, bytes);
         Assert.Equal(["snapshot.0", "log.1"], engine.PurgeToNewest().Select(Path.GetFileName));
 
-        // A repeated purge must not reread the snapshots. A new snapshot could still free the log that follows the intact snapshot.
+        // A second purge must not read the snapshots again. BytesNeeded includes the log after the intact snapshot.
         Assert.Empty(engine.PurgeToNewest(shouldAbandon: static () => throw new InvalidOperationException("A snapshot is read again.")));
         Assert.InRange(engine.BytesNeeded() - engine.SnapshotBytes(), 10 * Entries.Session(11).Length, engine.LogBytes());
     }
@@ -125,7 +125,7 @@ public sealed class PurgeTests : IDisposable
         Assert.Equal((new Zxid(20), new Zxid(zxid)), (engine.Recovery.Snapshot!.Value.Last, engine.Last));
     }
 
-    /// <summary>The old snapshots are large enough to be released in pieces, so a test can observe the pauses.</summary>
+    /// <summary>The old snapshots are large enough to be deleted in steps, so a test can observe the pauses between the steps.</summary>
     private StorageEngine OpenWithOldSnapshots()
     {
         StorageEngine engine = StorageEngine.Open(PhysicalDisk.Instance, new StorageOptions { DataDirectory = _directory.Path, PreAllocSizeKiB = 64 });

@@ -8,7 +8,7 @@ namespace Coordination.Server.Tests.Storage;
 /// <summary>Edits a snapshot and recomputes its checksums, as if the server that wrote it had a defect.</summary>
 internal static class SealedSnapshot
 {
-    /// <summary>The two checksums and the digest between them.</summary>
+    /// <summary>The length of the two checksums and the digest between them.</summary>
     public const int TrailerLength = (2 * SnapshotFileReader.SealLength) + 20;
 
     /// <summary>Replaces the only occurrence of a text with another one of the same length.</summary>
@@ -24,7 +24,6 @@ internal static class SealedSnapshot
         File.WriteAllBytes(path, bytes);
     }
 
-    /// <summary>Recomputes both checksums.</summary>
     public static void Reseal(byte[] snapshot)
     {
         foreach (int offset in (int[])[snapshot.Length - TrailerLength, snapshot.Length - SnapshotFileReader.SealLength])

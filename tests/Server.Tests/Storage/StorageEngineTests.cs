@@ -14,7 +14,7 @@ public sealed class StorageEngineTests : IDisposable
     public void Dispose() => _directory.Dispose();
 
     [Fact]
-    public void A_new_directory_has_no_snapshot_and_refuses_transactions_until_it_has_one()
+    public void New_data_directory_refuses_transactions_until_its_first_snapshot_is_written()
     {
         using StorageEngine engine = Open();
         Assert.Null(engine.Recovery.Snapshot);
@@ -78,7 +78,7 @@ public sealed class StorageEngineTests : IDisposable
     }
 
     [Fact]
-    public void Second_engine_on_a_directory_fails_with_the_pid_of_the_first()
+    public void Second_storage_engine_on_a_directory_fails_with_an_error_that_gives_the_pid_of_the_first()
     {
         using StorageEngine engine = Open();
         DataDirectoryLockedException error = Assert.Throws<DataDirectoryLockedException>(() => Open());
@@ -116,7 +116,7 @@ public sealed class StorageEngineTests : IDisposable
     }
 
     [Fact]
-    public void Graceful_close_removes_the_padding_from_the_log()
+    public void Graceful_close_removes_the_preallocated_padding_from_the_log()
     {
         StorageEngine engine = Open();
         Entries.WriteSnapshot(engine, 0);

@@ -37,7 +37,7 @@ public sealed class StorageUnitTests
     [InlineData("log.1g", -1)]
     [InlineData("tmp-log.5", -1)]
     [InlineData("snapshot.5", -1)]
-    public void Only_exact_file_names_are_parsed_as_logs(string name, long expected) =>
+    public void Only_file_names_in_the_exact_log_format_are_parsed_as_logs(string name, long expected) =>
         Assert.Equal(expected, DataFileName.TryParseLog(name, out Zxid first) ? first.Value : -1);
 
     [Theory]
@@ -81,7 +81,7 @@ public sealed class StorageUnitTests
     }
 
     [Fact]
-    public void Separate_directories_with_mixed_up_files_are_refused()
+    public void Start_is_refused_if_logs_are_in_the_snapshot_directory_or_snapshots_in_the_log_directory()
     {
         SimulatedDisk disk = Golden.Load("plain");
         StorageOptions options = new() { DataDirectory = Golden.Directory, DataLogDirectory = "/logs" };

@@ -5,7 +5,6 @@ using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Storage;
 
-/// <summary>The log starts writing a large batch to the disk before the fsync.</summary>
 public sealed class WritebackTests : IDisposable
 {
     private readonly TempDirectory _directory = new();
@@ -16,7 +15,7 @@ public sealed class WritebackTests : IDisposable
     [Theory]
     [InlineData(true, 3)]
     [InlineData(false, 0)]
-    public void Large_batch_is_written_back_in_parts_only_with_forceSync_and_is_recovered(bool forceSync, int expected)
+    public void Writeback_of_a_large_log_batch_starts_before_the_fsync_only_if_forceSync_is_on(bool forceSync, int expected)
     {
         int writebacks = 0;
         _disk.Calling = (call, _) => writebacks += call is "sync_file_range" ? 1 : 0;
@@ -34,7 +33,7 @@ public sealed class WritebackTests : IDisposable
     }
 
     [Fact]
-    public void Failed_writeback_stops_further_appends_and_loses_nothing_acknowledged()
+    public void Failed_log_writeback_stops_further_appends_and_loses_no_acknowledged_entry()
     {
         using (StorageEngine engine = Open())
         {

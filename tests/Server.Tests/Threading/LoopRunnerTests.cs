@@ -5,13 +5,12 @@ using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Hosting;
 
-/// <summary>Races in which a loop iteration or a timer could be lost between two threads.</summary>
 public sealed class LoopRunnerTests
 {
     [Theory]
     [InlineData(0)]
     [InlineData(1000)]
-    public async Task Wake_during_the_end_of_an_iteration_runs_another_iteration(int spin)
+    public async Task Wake_that_arrives_as_a_loop_iteration_ends_triggers_another_iteration(int spin)
     {
         LinuxOnly.Require();
         MonotonicClock clock = new(TimeProvider.System);
@@ -25,7 +24,7 @@ public sealed class LoopRunnerTests
 
         bool RunIteration()
         {
-            // The iteration releases the loop, and another thread posts an input before the runner sees the release.
+            // Another thread calls Wake after the iteration has finished its work, but before it has returned to the runner.
             if (++iterations == 1)
             {
                 Thread poster = new(() => runner.Wake(brief: false));
@@ -42,7 +41,7 @@ public sealed class LoopRunnerTests
     }
 
     [Fact]
-    public async Task Thread_replaced_during_an_iteration_runs_no_further_iteration()
+    public async Task Loop_thread_that_is_replaced_during_an_iteration_exits_after_that_iteration()
     {
         LinuxOnly.Require();
         MonotonicClock clock = new(TimeProvider.System);

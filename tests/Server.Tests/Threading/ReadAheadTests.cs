@@ -8,7 +8,6 @@ using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Hosting;
 
-/// <summary>A second thread reads ahead of the thread that rebuilds the state, without changing the result.</summary>
 public sealed class ReadAheadTests
 {
     private sealed class Part
@@ -17,7 +16,7 @@ public sealed class ReadAheadTests
     }
 
     [Fact]
-    public void Buffers_are_delivered_in_order_and_reused()
+    public void Read_ahead_delivers_its_buffers_in_order_and_reuses_them()
     {
         int created = 0;
         using ReadAhead<Part> ahead = new(() => new Part { Number = ++created }, reader =>
@@ -38,7 +37,7 @@ public sealed class ReadAheadTests
     }
 
     [Fact]
-    public void Reader_exception_is_thrown_after_the_completed_buffers_are_delivered()
+    public void Read_ahead_rethrows_a_reader_exception_after_delivering_the_buffers_that_were_already_filled()
     {
         using ReadAhead<Part> ahead = new(() => new Part(), reader =>
         {
@@ -50,7 +49,7 @@ public sealed class ReadAheadTests
     }
 
     [Fact]
-    public void Dispose_cancels_a_blocked_reader()
+    public void Disposing_the_read_ahead_cancels_its_blocked_reader()
     {
         bool cancelled = false;
         ReadAhead<Part> ahead = new(() => new Part(), reader =>
@@ -76,7 +75,7 @@ public sealed class ReadAheadTests
     [InlineData(true, false)]
     [InlineData(false, true)]
     [InlineData(true, true)]
-    public void State_is_the_same_with_and_without_read_ahead(bool loadAhead, bool replayAhead)
+    public void Recovered_state_is_the_same_with_and_without_read_ahead(bool loadAhead, bool replayAhead)
     {
         using TempDirectory directory = new();
         StorageOptions options = new() { DataDirectory = directory.Path, PreAllocSizeKiB = 64 };
@@ -96,7 +95,7 @@ public sealed class ReadAheadTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void Undecodable_entry_is_refused_with_its_zxid(bool ahead)
+    public void Undecodable_log_entry_fails_recovery_with_an_error_that_gives_its_zxid(bool ahead)
     {
         using TempDirectory directory = new();
         StorageOptions options = new() { DataDirectory = directory.Path, PreAllocSizeKiB = 64 };

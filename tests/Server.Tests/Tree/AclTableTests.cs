@@ -36,7 +36,7 @@ public sealed class AclTableTests
         Assert.NotEqual(_table.Acquire(Bob), _table.Acquire([Bob[1], Bob[0]]));
 
     [Fact]
-    public void New_ids_continue_above_those_of_a_snapshot()
+    public void New_ACL_ids_are_higher_than_all_ids_loaded_from_a_snapshot()
     {
         _table.Restore(7, Bob);
         _table.AcquireId(7);
@@ -46,7 +46,7 @@ public sealed class AclTableTests
     }
 
     [Fact]
-    public void Id_without_an_ACL_grants_no_permissions()
+    public void Unknown_ACL_id_grants_no_permissions()
     {
         _table.AcquireId(5);
         Assert.All(_table.Get(5), entry => Assert.Equal(Permissions.None, entry.Permissions));

@@ -6,7 +6,7 @@ namespace Coordination.Server.Tests.Tree;
 
 public sealed class ContentBlocksTests
 {
-    // The memory allowed beyond twice the live bytes, for blocks that are not full yet.
+    // Partly filled blocks may use this much memory in addition to twice the live bytes.
     private const int Slack = 3 * (64 << 10);
 
     private readonly Slab<ZnodeRecord> _znodes = new();
@@ -20,7 +20,7 @@ public sealed class ContentBlocksTests
     [InlineData(2, 5_000)]
     [InlineData(3, 30_000)]
     [InlineData(4, 100_000)]
-    public void Names_and_data_match_a_model_under_random_changes(int seed, int largest)
+    public void Stored_znode_names_and_data_match_a_model_under_random_changes(int seed, int largest)
     {
         var random = new Random(seed);
         var slots = new List<int>();
@@ -49,7 +49,7 @@ public sealed class ContentBlocksTests
     }
 
     [Fact]
-    public void Referenced_data_is_unchanged_by_later_replacements()
+    public void Buffer_returned_for_a_znodes_data_is_unchanged_by_later_updates_of_that_znode()
     {
         int kept = Add("kept", [1, 2, 3]);
         ZnodeData before = _blocks.DataOf(_znodes[kept].Content);
@@ -71,7 +71,7 @@ public sealed class ContentBlocksTests
     }
 
     [Fact]
-    public void Few_remaining_znodes_do_not_pin_the_memory_of_deleted_ones()
+    public void Memory_of_deleted_znodes_is_released_even_if_a_few_scattered_znodes_remain()
     {
         var slots = new List<int>();
         for (int i = 0; i < 100_000; i++)

@@ -28,7 +28,7 @@ public sealed class DataTreeTests
     }
 
     [Fact]
-    public void Creates_and_deletes_both_raise_the_cversion_on_the_wire()
+    public void Creates_and_deletes_both_raise_the_cversion_that_clients_see()
     {
         Make("/p", 1);
         Make("/p/a", 2, parentCversion: 1);
@@ -74,7 +74,7 @@ public sealed class DataTreeTests
     [InlineData(0x100000000000001L, true, false)]
     [InlineData(long.MinValue, false, false)]
     [InlineData(unchecked((long)0xFF00000000000064UL), false, true)]
-    public void Owner_field_determines_the_kind_of_znode(long owner, bool session, bool timeToLive)
+    public void EphemeralOwner_field_distinguishes_ephemeral_container_and_ttl_znodes(long owner, bool session, bool timeToLive)
     {
         Assert.Equal(session, ZnodeOwner.IsSession(owner));
         Assert.Equal(timeToLive, ZnodeOwner.IsTimeToLive(owner));
@@ -125,7 +125,7 @@ public sealed class DataTreeTests
     }
 
     [Fact]
-    public void Parent_cversion_of_minus_one_increments_the_cversion()
+    public void Create_transaction_with_a_parent_cversion_of_minus_one_increments_the_parents_cversion()
     {
         Make("/p", 1);
         Make("/p/a", 2, parentCversion: -1);

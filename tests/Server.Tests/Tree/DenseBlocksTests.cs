@@ -3,7 +3,6 @@ using Coordination.Server.Tree;
 
 namespace Coordination.Server.Tests.Tree;
 
-/// <summary>A tree that is large relative to the heap uses little more memory than its live bytes.</summary>
 public sealed class DenseBlocksTests
 {
     private const int Count = 300;
@@ -12,7 +11,7 @@ public sealed class DenseBlocksTests
     [InlineData(2_000, 2_000)]
     [InlineData(22_000, 22_000)]
     [InlineData(1, 12_000)]
-    public void Overwrites_keep_all_values_and_memory_overhead_stays_within_one_third(int smallest, int largest)
+    public void Overwriting_znode_data_at_random_corrupts_nothing_and_adds_at_most_one_third_of_memory_overhead(int smallest, int largest)
     {
         Slab<ZnodeRecord> znodes = new();
         ContentBlocks blocks = new(znodes, denseFrom: 200_000);

@@ -6,7 +6,6 @@ using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Tree;
 
-/// <summary>Compares the tree and its snapshots with <see cref="TreeModel"/> over random histories.</summary>
 public sealed class TreeModelTests
 {
     private const long Session = 0x100000000000001;
@@ -91,7 +90,7 @@ public sealed class TreeModelTests
     }
 
     [Fact]
-    public void A_loaded_tree_lists_children_in_the_same_order()
+    public void Tree_loaded_from_a_snapshot_lists_children_in_the_original_order()
     {
         var random = new Random(41);
         for (int i = 0; i < 500; i++)

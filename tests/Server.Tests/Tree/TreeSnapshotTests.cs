@@ -39,7 +39,7 @@ public sealed class TreeSnapshotTests
     }
 
     [Fact]
-    public void Snapshot_slices_are_limited_in_size()
+    public void Snapshot_is_serialized_in_chunks_of_limited_size()
     {
         var tree = new DataTree();
         for (int i = 1; i <= 200; i++)

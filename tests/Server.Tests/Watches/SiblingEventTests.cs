@@ -22,7 +22,7 @@ public sealed class SiblingEventTests
     }
 
     [Fact]
-    public void Waiter_that_opted_in_receives_the_parents_children_with_the_delete_event()
+    public void Lock_waiter_that_opted_in_receives_the_sibling_list_with_the_NodeDeleted_event()
     {
         Assert.Equal(ErrorCode.NoNode, _waiter.Exists(OptInPath).Error);
 
@@ -34,7 +34,7 @@ public sealed class SiblingEventTests
     }
 
     [Fact]
-    public void Clients_that_did_not_opt_in_get_the_standard_event()
+    public void Client_that_did_not_opt_in_receives_NodeDeleted_without_the_sibling_list()
     {
         _holder.Exists(OptInPath);
 
@@ -49,7 +49,7 @@ public sealed class SiblingEventTests
     [InlineData("waiter's znode is gone")]
     [InlineData("parent is not readable")]
     [InlineData("long name")]
-    public void Event_omits_the_siblings_if_they_cannot_be_listed_safely(string reason)
+    public void NodeDeleted_event_omits_the_sibling_list_if_it_could_be_stale_oversized_or_unauthorized(string reason)
     {
         _waiter.Exists(OptInPath);
 
@@ -71,7 +71,7 @@ public sealed class SiblingEventTests
     [Theory]
     [InlineData(SiblingListing.MaxChildren, true)]
     [InlineData(SiblingListing.MaxChildren + 1, false)]
-    public void Event_lists_the_siblings_only_if_the_parent_has_few_children(int remaining, bool isListed)
+    public void NodeDeleted_event_lists_the_siblings_only_if_the_parent_has_few_children(int remaining, bool isListed)
     {
         _waiter.Exists(OptInPath);
         for (int i = 1; i < remaining; i++)

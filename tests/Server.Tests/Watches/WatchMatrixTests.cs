@@ -17,8 +17,7 @@ public sealed class WatchMatrixTests
         _other.CreateOrFail("/w");
     }
 
-    // Columns: watch modes, changes, expected events. An event is its path after C (created), D (deleted), M (data changed) or K (children
-    // changed).
+    // Columns: watch modes, changes, expected events. Each event is C (created), D (deleted), M (modified) or K (children) plus a path.
     public static TheoryData<string, string, string> Matrix => new()
     {
         { "exists", "create", "C/w/p" },

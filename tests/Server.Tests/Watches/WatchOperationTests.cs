@@ -47,7 +47,7 @@ public sealed class WatchOperationTests
 
     [Theory]
     [MemberData(nameof(WatchSets))]
-    public void Watches_are_checked_and_removed_by_their_type(string held, WatcherType type, bool found)
+    public void CheckWatches_and_RemoveWatches_match_only_watches_of_the_given_type(string held, WatcherType type, bool found)
     {
         _other.GetData("/", watch: true);
         _other.AddWatch("/", AddWatchMode.Persistent);
@@ -70,7 +70,7 @@ public sealed class WatchOperationTests
     }
 
     [Fact]
-    public void Removing_one_mode_leaves_the_others()
+    public void Removing_one_watch_mode_from_a_path_keeps_the_other_modes()
     {
         Hold("data");
         Hold("persistent");
@@ -179,7 +179,7 @@ public sealed class WatchOperationTests
     }
 
     [Fact]
-    public void Data_watches_are_counted_separately_from_the_total()
+    public void Watch_table_counts_data_watches_separately_from_the_total()
     {
         Hold("data");
         Hold("children");

@@ -4,7 +4,6 @@ using Coordination.Server.Watches;
 
 namespace Coordination.Server.Tests.Watches;
 
-/// <summary>Compares the watch table with a naive model under random watches, changes and disconnects.</summary>
 public sealed class WatchTableModelTests
 {
     private static readonly string[] Paths = ["/", "/a", "/a/b", "/a/b/c", "/a/c", "/b", "/ä", "/ä/b"];
@@ -19,7 +18,7 @@ public sealed class WatchTableModelTests
     [InlineData(12)]
     [InlineData(13)]
     [InlineData(14)]
-    public void Every_watcher_receives_the_events_that_the_model_predicts(int seed)
+    public void Every_watcher_receives_the_same_events_as_in_a_reference_model(int seed)
     {
         var random = new Random(seed);
         for (int step = 0; step < 4_000; step++)

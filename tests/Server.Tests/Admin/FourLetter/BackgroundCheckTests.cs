@@ -7,8 +7,7 @@ using Coordination.Testing;
 namespace Coordination.Server.Tests.Hosting;
 
 /// <summary>
-/// Disk and system checks block no loop iteration and need no thread-pool thread. These tests run alone because one exhausts the thread
-/// pool.
+/// Disk checks neither block the event loop nor use the thread pool. These tests run alone because one exhausts the pool.
 /// </summary>
 [Collection(nameof(NonParallel))]
 public sealed class BackgroundCheckTests : IDisposable
@@ -54,7 +53,7 @@ public sealed class BackgroundCheckTests : IDisposable
     }
 
     [Fact]
-    public async Task Commands_that_arrive_during_a_disk_check_are_all_answered_by_the_next_check()
+    public async Task Mntr_commands_that_arrive_during_a_disk_usage_scan_share_a_single_further_scan()
     {
         const int Requesters = 100;
         CancellationToken cancellation = TestContext.Current.CancellationToken;
@@ -114,7 +113,7 @@ public sealed class BackgroundCheckTests : IDisposable
         ThreadPool.GetMinThreads(out int min, out _);
         Thread observer = new(() =>
         {
-            // Blocks the whole thread pool until this thread has seen the log line or has timed out.
+            // Keep the thread pool exhausted until this thread sees the expected log line or times out.
             ThreadPool.SetMaxThreads(min, completions);
             int blocked = 0;
             for (int i = 0; i < min; i++)

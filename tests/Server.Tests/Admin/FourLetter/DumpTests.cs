@@ -6,7 +6,6 @@ using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Hosting.Traffic;
 
-/// <summary>Four-letter commands that list every session, on a server with many sessions.</summary>
 public sealed class DumpTests
 {
     private const int Slice = 32 << 10;
@@ -16,7 +15,7 @@ public sealed class DumpTests
     [Theory]
     [InlineData("dump", 2)]
     [InlineData("cons", 1)]
-    public void Thousands_of_sessions_are_listed_in_slices_while_other_clients_are_served(string word, int linesPerSession)
+    public void Session_listing_is_sent_over_several_loop_iterations_so_that_other_clients_are_served(string word, int linesPerSession)
     {
         using TrafficDriver server = new(new TrafficLimits());
         ScriptedConnection[] clients = [.. Enumerable.Range(0, Sessions).Select(_ => server.Connect())];
@@ -25,7 +24,7 @@ public sealed class DumpTests
         using FrameBuffer ping = new();
         RawClient.WriteFrame(ping, WellKnownXid.Ping, OpCode.Ping, default(EmptyRecord));
 
-        // The response must complete within the timeout for connections without a session.
+        // The server closes connections without a session after SessionlessTimeout, so the response must be complete by then.
         long start = Stopwatch.GetTimestamp();
         requester.Arrive(Encoding.ASCII.GetBytes(word));
         int iterations = 0;
@@ -48,20 +47,17 @@ public sealed class DumpTests
             Assert.Contains($":{client.RemoteAddress.Port}", response, StringComparison.Ordinal);
     }
 
-    /// <summary>
-    /// A listing grows with the number of connections. Without sharing, each client that does not read would hold its own copy until it
-    /// times out.
-    /// </summary>
+    /// <summary>A listing has a line per connection, so a separate copy for each slow client would need quadratic memory.</summary>
     [Theory]
     [InlineData("cons")]
     [InlineData("stat")]
     [InlineData("dump")]
-    public void Listings_buffered_for_slow_clients_are_shared_instead_of_copied_per_client(string word)
+    public void Slow_clients_share_buffered_connection_listings_instead_of_getting_one_copy_each(string word)
     {
         const int Requesters = 50;
         using TrafficDriver server = new(new TrafficLimits());
 
-        // Open enough connections that no response fits into one slice.
+        // Open so many connections that each response takes several loop iterations.
         for (int i = 0; i < 2_000; i++)
             server.Dial();
         List<ScriptedConnection> newcomers = [];
@@ -77,7 +73,7 @@ public sealed class DumpTests
             requesters.Add(requester);
         }
 
-        // Each listing contains the connections that existed when it was created, so the connection count identifies the listing.
+        // A connection was opened before each request, so responses that list equally many connections share one listing.
         HashSet<int> lists = [];
         foreach (ScriptedConnection requester in requesters)
         {

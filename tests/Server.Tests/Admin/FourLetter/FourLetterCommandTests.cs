@@ -16,7 +16,7 @@ public sealed partial class FourLetterCommandTests : IDisposable
     [Theory]
     [InlineData(TransportKind.Streams)]
     [InlineData(TransportKind.Polling)]
-    internal async Task Commands_respond_in_Apache_format(TransportKind transport)
+    internal async Task Four_letter_commands_respond_in_Apache_format(TransportKind transport)
     {
         await using TestServer server = await TestServer.StartAsync(TestServer.Options(_directory.Path, transport));
         using RawClient client = await server.ConnectAsync(20_000);

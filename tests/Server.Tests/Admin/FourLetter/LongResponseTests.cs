@@ -41,7 +41,7 @@ public sealed class LongResponseTests : IDisposable
     }
 
     [Fact]
-    public async Task Listing_survives_the_removal_of_watches_between_two_slices()
+    public async Task Four_letter_command_still_responds_if_a_client_with_watches_disconnects_during_the_response()
     {
         CoordinationServerOptions options = TestServer.Options(_directory.Path);
         options.FourLetterWords = new HashSet<string> { "*" };
@@ -60,7 +60,7 @@ public sealed class LongResponseTests : IDisposable
     }
 
     [Fact]
-    public async Task Stmk_waits_for_a_mask_that_arrives_in_two_parts()
+    public async Task Stmk_waits_for_the_rest_of_a_trace_mask_that_arrives_in_two_parts()
     {
         CoordinationServerOptions options = TestServer.Options(_directory.Path);
         options.FourLetterWords = new HashSet<string> { "stmk", "gtmk" };

@@ -25,7 +25,7 @@ public sealed class AdminBackupTests : IDisposable
         Assert.Equal(($"0x{zxid:x}", $"{snapshot.Body.Length}"), (snapshot.Headers["last_zxid"], snapshot.Headers["snapshot_size"]));
         Assert.Equal($"{zxid:x}", (await source.Host.GetAsync("/commands/lsnp")).Json.GetProperty("zxid").GetString());
 
-        // The failed attempt does not use up the rate limit.
+        // A failed restore does not count toward the rate limit.
         HttpReply half = await target.Host.PostAsync("/commands/restore", Super, snapshot.Body[..(snapshot.Body.Length / 2)]);
         HttpReply whole = await target.Host.PostAsync("/commands/restore", Super, snapshot.Body);
         Assert.Equal((HttpStatusCode.BadRequest, HttpStatusCode.OK), (half.Status, whole.Status));
@@ -34,7 +34,7 @@ public sealed class AdminBackupTests : IDisposable
     }
 
     [Fact]
-    public async Task A_command_is_rate_limited_and_can_be_disabled()
+    public async Task Repeated_snapshot_command_returns_429_and_a_disabled_restore_command_returns_503()
     {
         CoordinationServerOptions options = Options("server");
         options.Admin.AllowRestore = false;

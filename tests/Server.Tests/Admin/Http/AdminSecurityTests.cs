@@ -76,7 +76,8 @@ public sealed class AdminSecurityTests : IDisposable
     [Theory]
     [InlineData(true, HttpStatusCode.OK)]
     [InlineData(false, HttpStatusCode.Forbidden)]
-    public async Task Only_the_configured_admin_users_are_authorized_regardless_of_the_ACL(bool namesSuper, HttpStatusCode super)
+    public async Task Configured_admin_users_replace_the_root_ACL_as_the_source_of_admin_authorization(
+        bool namesSuper, HttpStatusCode super)
     {
         CoordinationServerOptions options = Options();
         options.Security.SkipAccessLists = true;
@@ -127,7 +128,7 @@ public sealed class AdminSecurityTests : IDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Client_certificate_must_be_trusted_and_provides_an_identity(bool isNamed)
+    public async Task Admin_server_rejects_untrusted_client_certificates_and_authorizes_trusted_ones_by_subject(bool isNamed)
     {
         using TestAuthority authority = new();
         using TestAuthority other = new();

@@ -29,7 +29,7 @@ public sealed class AdminServerTests : IDisposable
     [InlineData(Provider + "prometheus.PrometheusMetricsProvider", false, true)]
     [InlineData("metricsProvider.httpPort=7070", false, true)]
     [InlineData(Provider + "impl.DefaultMetricsProvider metricsProvider.httpPort=7070", false, false)]
-    public void HTTP_port_opens_only_if_configured(string settings, bool admin, bool prometheus)
+    public void Admin_HTTP_port_opens_only_if_configured(string settings, bool admin, bool prometheus)
     {
         CoordinationServerOptions options = Read(settings.Split(' ')).Options;
         Assert.Equal((admin, prometheus), (options.Admin.IsOn, options.Prometheus.IsOn));
@@ -45,7 +45,7 @@ public sealed class AdminServerTests : IDisposable
             StringComparison.Ordinal);
 
     [Fact]
-    public void Default_address_is_all_interfaces_with_zoo_cfg_and_loopback_when_hosted()
+    public void HTTP_ports_default_to_all_interfaces_with_zoo_cfg_and_to_loopback_with_options_set_in_code()
     {
         (CoordinationServerOptions file, CoordinationServerOptions hosted) = (Read([]).Options, new());
         Assert.Equal((WildcardAddress.Address, WildcardAddress.Address), (file.Admin.ListenAddress, file.Prometheus.ListenAddress));
@@ -60,7 +60,7 @@ public sealed class AdminServerTests : IDisposable
     }
 
     [Fact]
-    public async Task A_port_in_use_stops_the_start_and_names_its_setting()
+    public async Task Metrics_port_that_is_in_use_prevents_the_start_with_an_error_that_names_the_setting()
     {
         using TcpListener taken = new(IPAddress.Loopback, 0);
         taken.Start();
@@ -70,7 +70,7 @@ public sealed class AdminServerTests : IDisposable
         IOException error = await Assert.ThrowsAsync<IOException>(() => TestServer.StartAsync(options));
         Assert.Contains("metricsProvider.httpPort", error.Message, StringComparison.Ordinal);
 
-        // Apache starts if the port is set without the provider's class name.
+        // Like Apache, the server ignores the metrics port if metricsProvider.className is not set.
         options.Prometheus.Enabled = null;
         await using TestServer next = await TestServer.StartAsync(options);
         await next.AssertServesNewClientAsync();
@@ -96,7 +96,7 @@ public sealed class AdminServerTests : IDisposable
     }
 
     [Fact]
-    public async Task Replies_have_Apaches_JSON_layout_for_any_characters_in_a_path()
+    public async Task JSON_responses_match_Apache_even_if_a_znode_path_has_special_characters()
     {
         await using TestServer server = await TestServer.StartAsync(HttpProbe.Options(_directory.Path));
         using RawClient client = await server.ConnectAsync();
@@ -110,7 +110,7 @@ public sealed class AdminServerTests : IDisposable
     }
 
     [Fact]
-    public async Task Large_reply_written_in_many_slices_is_complete()
+    public async Task Large_HTTP_response_arrives_complete_although_it_is_written_in_many_chunks()
     {
         await using TestServer server = await TestServer.StartAsync(HttpProbe.Options(_directory.Path));
         using RawClient client = await server.ConnectAsync();
@@ -127,7 +127,7 @@ public sealed class AdminServerTests : IDisposable
     [InlineData("/zk/", "/zk")]
     [InlineData("zk", "/zk")]
     [InlineData("/", "")]
-    public async Task Commands_are_served_under_the_configured_path(string configured, string prefix)
+    public async Task Admin_commands_are_served_under_the_configured_URL_path(string configured, string prefix)
     {
         CoordinationServerOptions options = HttpProbe.Options(_directory.Path);
         options.Admin.CommandPath = configured;
@@ -164,7 +164,7 @@ public sealed class AdminServerTests : IDisposable
     }
 
     [Fact]
-    public async Task No_reply_contains_a_secret_of_the_configuration()
+    public async Task No_admin_response_contains_a_configured_secret()
     {
         const string Secret = "c2VjcmV0LWNhbmFyeQ";
         string[] secrets =

@@ -12,7 +12,6 @@ internal static class HttpProbe
 {
     private static readonly HttpClient Client = new(new SocketsHttpHandler { UseProxy = false }) { Timeout = Hang.Limit };
 
-    /// <summary>Options with both HTTP ports on free loopback ports.</summary>
     public static CoordinationServerOptions Options(string directory)
     {
         CoordinationServerOptions options = TestServer.Options(directory);
@@ -28,7 +27,7 @@ internal static class HttpProbe
 
     public static Task<HttpReply> ScrapeAsync(this ServerHost server) => SendAsync(HttpMethod.Get, $"http://{server.Http!.MetricsEndpoint}/metrics");
 
-    /// <summary>The samples of one scrape, by name and labels.</summary>
+    /// <summary>Fetches the Prometheus metrics, keyed by name and labels.</summary>
     public static async Task<Dictionary<string, double>> SamplesAsync(this ServerHost server) =>
         (await server.ScrapeAsync()).Text.Split('\n', StringSplitOptions.RemoveEmptyEntries).Where(static line => line[0] != '#').ToDictionary(
             static line => line[..line.LastIndexOf(' ')],

@@ -14,7 +14,7 @@ public sealed class PrometheusTests : IDisposable
     public void Dispose() => _directory.Dispose();
 
     [Fact]
-    public async Task Scrape_has_Apaches_metric_types_and_the_same_values_as_mntr()
+    public async Task Prometheus_endpoint_reports_the_same_metric_types_as_Apache_and_the_same_values_as_mntr()
     {
         await using TestServer server = await TestServer.StartAsync(HttpProbe.Options(_directory.Path));
         using RawClient client = await server.ConnectAsync();
@@ -71,7 +71,7 @@ public sealed class PrometheusTests : IDisposable
     }
 
     [Fact]
-    public async Task Reads_are_counted_per_namespace_even_after_a_reset()
+    public async Task Reads_are_still_counted_per_top_level_znode_after_srst_resets_the_statistics()
     {
         await using TestServer server = await TestServer.StartAsync(HttpProbe.Options(_directory.Path));
         using RawClient client = await server.ConnectAsync();
@@ -103,7 +103,7 @@ public sealed class PrometheusTests : IDisposable
     }
 
     [Fact]
-    public void Recent_percentiles_forget_values_that_are_two_windows_old()
+    public void Recent_percentiles_exclude_samples_that_are_two_time_windows_old()
     {
         Distribution values = new();
         values.Add(50);

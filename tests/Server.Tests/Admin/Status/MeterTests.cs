@@ -19,7 +19,7 @@ public sealed partial class MeterTests : IDisposable
     public void Dispose() => _directory.Dispose();
 
     [Fact]
-    public void The_meter_keeps_its_released_name() => Assert.Equal("Coordination.Server", ServerMetrics.MeterName);
+    public void Meter_name_is_unchanged_from_earlier_releases() => Assert.Equal("Coordination.Server", ServerMetrics.MeterName);
 
     [Fact]
     public async Task Instruments_match_the_documentation_and_record_client_activity()
@@ -73,7 +73,7 @@ public sealed partial class MeterTests : IDisposable
             _sums.Clear();
         }
 
-        // Each collection reads fresh values, even right after the previous collection.
+        // The instruments must report current values even if they were read just before.
         await client.CallAsync(OpCode.Exists, new ExistsRequest("/a", Watch: true));
         listener.RecordObservableInstruments();
         lock (_gate)
@@ -86,9 +86,7 @@ public sealed partial class MeterTests : IDisposable
             _sums[instrument.Name] = _sums.GetValueOrDefault(instrument.Name) + value;
     }
 
-    /// <summary>
-    /// The instrument names in the table. A name that starts with a dot replaces the last segment of the first name in its row.
-    /// </summary>
+    /// <summary>Reads the instrument names from metrics.md, where ".b" after "x.a" in the same table row stands for "x.b".</summary>
     private static IEnumerable<string> Documented()
     {
         DirectoryInfo? directory = new(AppContext.BaseDirectory);

@@ -28,7 +28,7 @@ internal sealed class CoreScript : IPeerEvents
 
     public long Now { get; set; } = 10_000;
 
-    /// <summary>Whether the disk waits for <see cref="Release"/>.</summary>
+    /// <summary>Whether disk operations stay pending until <see cref="Release"/> is called.</summary>
     public bool HoldsDisk { get; set; }
 
     /// <summary>The events reported to the replica, as text.</summary>
@@ -52,7 +52,6 @@ internal sealed class CoreScript : IPeerEvents
 
     public bool IsConnecting => Network.Exists(static command => command.Kind != NetworkCommandKind.Notify);
 
-    /// <summary>The entry with this zxid, in hexadecimal.</summary>
     public static string Data(Zxid zxid) => Convert.ToHexString(new Entry(zxid, 0).ToBytes());
 
     public static string Packet(string type, Zxid zxid) => $"{type} {zxid} {Data(zxid)}";
@@ -95,7 +94,7 @@ internal sealed class CoreScript : IPeerEvents
         }
     }
 
-    /// <summary>Completes the held truncation as failed.</summary>
+    /// <summary>Reports the pending truncation as failed.</summary>
     public void FailTruncation()
     {
         Assert.Equal(1, _held.RemoveAll(static command => command.Kind == DiskCommandKind.Truncate));
@@ -115,11 +114,9 @@ internal sealed class CoreScript : IPeerEvents
     public void Vote(long from, long leader, Zxid zxid = default, int epoch = 0) => RunIteration(core => core.Receive(
         from, new ElectionNotification(PeerState.Looking, leader, zxid, core.Election.Round, epoch, ElectionNotification.CurrentVersion, "version=0")));
 
-    /// <summary>Connects a Coordination or Apache learner to this server.</summary>
     public ScriptLink AcceptLearner(bool isCoordination, long sid, int accepted, bool isObserver = false, bool isForObservers = false) =>
         AcceptLearner(isCoordination ? LearnerInfo.OwnVersion : LearnerInfo.ApacheVersion, sid, accepted, isObserver, isForObservers);
 
-    /// <summary>Connects a learner with the given protocol version to this server.</summary>
     public ScriptLink AcceptLearner(int version, long sid, int accepted, bool isObserver = false, bool isForObservers = false)
     {
         ScriptLink link = new(this, new PeerLink(++_links, isIncoming: true, isForObservers));
@@ -129,7 +126,6 @@ internal sealed class CoreScript : IPeerEvents
         return link;
     }
 
-    /// <summary>Completes this server's connection to its leader.</summary>
     public ScriptLink ConnectToLeader()
     {
         ScriptLink link = new(this, new PeerLink(++_links, isIncoming: false));

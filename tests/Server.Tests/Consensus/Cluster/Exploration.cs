@@ -3,13 +3,13 @@ using System.Runtime.InteropServices;
 namespace Coordination.Server.Tests.Consensus.Cluster;
 
 /// <summary>
-/// Explores the states of a simulation breadth first. A simulation cannot be copied, so each state is replayed from the start.
+/// Explores a simulation's states breadth first. It cannot be copied, so each state is reached by replaying from the start.
 /// </summary>
 /// <param name="begin">Creates the initial state, which must be the same every time.</param>
 /// <param name="detours">How many times a path may deviate from the default order of deliveries and disk operations.</param>
 internal sealed class Exploration(Func<ExploredCore> begin, int detours)
 {
-    // The number of detours that were left when each state was reached. A state is expanded again if it is reached with more left.
+    // Maps a state's hash to the detours that remained when it was reached. Reaching it with more detours explores it again.
     private readonly Dictionary<ulong, int> _seen = [];
     private readonly List<(int Parent, int Choice, int Detours)> _steps = [(-1, -1, detours)];
     private readonly SortedSet<string> _probes = new(StringComparer.Ordinal);
@@ -17,7 +17,6 @@ internal sealed class Exploration(Func<ExploredCore> begin, int detours)
 
     public int States => _seen.Count;
 
-    /// <summary>The length of the longest explored path.</summary>
     public int Depth { get; private set; }
 
     /// <summary>Whether every reachable state was explored.</summary>

@@ -35,8 +35,8 @@ internal sealed class ExploredCore
     public SimulatedEnsemble Cluster { get; }
 
     /// <summary>
-    /// How many of the <see cref="Choices"/> are deliveries and disk operations. The first of these is the default, and choosing another
-    /// uses up one detour. All other choices are free.
+    /// The number of <see cref="Choices"/> that are packet deliveries or disk operations. Picking any of them except the first costs one
+    /// detour. Other choices cost none.
     /// </summary>
     public int Ordinary { get; private set; }
 
@@ -78,7 +78,6 @@ internal sealed class ExploredCore
         }
     }
 
-    /// <summary>Makes the servers of a group accept a leader.</summary>
     public void Elect(long leader, ReadOnlySpan<long> group)
     {
         _elections++;
@@ -116,7 +115,7 @@ internal sealed class ExploredCore
     {
         foreach (long[] group in Groups)
         {
-            // An election needs a quorum of looking servers. The previous leader may be unaware of the election.
+            // An election needs a quorum in the LOOKING state. The previous leader may be unaware of it.
             if (!Array.TrueForAll(group, sid => Cluster[sid].Core is { Status.State: PeerState.Looking }))
                 continue;
             foreach (long leader in group)
@@ -124,7 +123,7 @@ internal sealed class ExploredCore
         }
     }
 
-    /// <summary>Adds the steps in which a looking server joins an existing leader.</summary>
+    /// <summary>Adds a choice for each LOOKING server to join an existing leader.</summary>
     private void AddFollowers(List<Action> choices)
     {
         foreach (SimulatedPeer leader in Cluster.Peers)

@@ -19,7 +19,7 @@ internal sealed class FaultyEnsemble
 
     public SimulatedEnsemble Cluster { get; }
 
-    /// <summary>The servers whose quorum port is blocked, and whether it refuses connections or drops them silently.</summary>
+    /// <summary>Maps each server with a blocked quorum port to true if the port refuses connections, or false if it drops them.</summary>
     public Dictionary<long, bool> BlockedPorts { get; } = [];
 
     /// <summary>How long each disk operation takes, in milliseconds, by server.</summary>
@@ -84,8 +84,7 @@ internal sealed class FaultyEnsemble
         Assert.Fail($"Not within {milliseconds} ms: {what}.\n{string.Join('\n', logs)}");
     }
 
-    /// <summary>Runs until a condition holds or the time has passed.</summary>
-    /// <returns>Whether the condition holds.</returns>
+    /// <summary>Runs until the condition holds (returns true) or the time has passed (returns false).</summary>
     public bool Run(long milliseconds, Func<bool> condition)
     {
         long end = Cluster.Now + milliseconds;
@@ -100,7 +99,6 @@ internal sealed class FaultyEnsemble
         return true;
     }
 
-    /// <summary>The number of trace events of one kind that a server has logged.</summary>
     public int Count(long sid, PeerTraceKind kind) => this[sid].Trace.Count(line => line.Contains($" {kind} ", StringComparison.Ordinal));
 
     private void Step()
@@ -114,7 +112,7 @@ internal sealed class FaultyEnsemble
                 peer.RunIteration(core => core.LeaderUnreachable(to));
         }
 
-        // A choice whose delegate target is a server is a disk operation.
+        // Disk operations are the choices whose delegate target is a SimulatedPeer.
         List<Action> choices = Cluster.Choices().FindAll(choice => choice.Target is not SimulatedPeer peer || IsDiskDone(peer.Sid));
         if (choices.Count == 0)
         {

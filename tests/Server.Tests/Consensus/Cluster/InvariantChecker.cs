@@ -14,7 +14,7 @@ internal sealed class InvariantChecker(SimulatedEnsemble cluster)
     private readonly Dictionary<long, int> _promised = [];
     private readonly Dictionary<long, (int Accepted, int Current)> _epochs = [];
 
-    /// <summary>The last entry that any server is known to have served.</summary>
+    /// <summary>The zxid of the newest entry that any server has exposed to clients.</summary>
     public Zxid LastCommitted => _committed.Count == 0 ? Zxid.Zero : _committed[^1].Zxid;
 
     public int CommittedCount => _committed.Count;
@@ -67,7 +67,6 @@ internal sealed class InvariantChecker(SimulatedEnsemble cluster)
     public void SyncConfirmed(SimulatedPeer leader, Zxid committedBefore) =>
         Assert.True(leader.Core!.LastCommitted >= committedBefore, $"{leader}: a sync did not see {committedBefore}");
 
-    /// <summary>Checks a packet that a server is sending.</summary>
     public void Sent(SimulatedPeer peer, Wire wire, in QuorumPacketView packet)
     {
         LinkState state = wire.CheckState;
@@ -139,7 +138,7 @@ internal sealed class InvariantChecker(SimulatedEnsemble cluster)
             Assert.Equal(state.Epoch, zxid.Epoch);
             Assert.Equal(state.Epoch, peer.Disk.CurrentEpoch);
 
-            // The acknowledgement covers the history up to NEWLEADER, even if later entries have been sent.
+            // The NEWLEADER acknowledgement covers only the entries before NEWLEADER, even if the leader has sent more since.
             Assert.True(state.History == Zxid.Zero || peer.Disk.Contains(state.History), $"{peer} acknowledges a history up to {state.History}");
             state.IsHistoryAcknowledged = true;
             return;

@@ -4,8 +4,7 @@ using Coordination.Server.Consensus;
 namespace Coordination.Server.Tests.Consensus.Cluster;
 
 /// <summary>
-/// A simulated disk: the durable state and a queue of pending operations, which complete in order. A crash loses the queue, but some
-/// entries at its head may have been written.
+/// A simulated disk whose queued operations complete in order. A crash drops the queue, but may first write its oldest entries.
 /// </summary>
 internal sealed class PeerDisk
 {
@@ -24,7 +23,6 @@ internal sealed class PeerDisk
     /// <summary>The active configuration, or null while it is the initial one.</summary>
     public QuorumConfiguration? Committed { get; private set; }
 
-    /// <summary>The proposed configuration, if any.</summary>
     public QuorumConfiguration? Proposed { get; private set; }
 
     public Zxid Last => Log.Count > 0 ? Log[^1].Zxid : Zxid.Zero;
@@ -54,9 +52,7 @@ internal sealed class PeerDisk
         return -1;
     }
 
-    /// <summary>Queues the log entries and disk commands of one iteration.</summary>
-    /// <param name="outbox">The output of the iteration.</param>
-    /// <param name="snapshot">The snapshot that was received, for <see cref="DiskCommandKind.InstallSnapshot"/>.</param>
+    /// <summary>Queues one iteration's log entries and disk commands. An install command uses <paramref name="snapshot"/>.</summary>
     public void Submit(ZabOutbox outbox, List<Entry>? snapshot)
     {
         int taken = 0;
@@ -79,8 +75,8 @@ internal sealed class PeerDisk
     }
 
     /// <summary>Completes the oldest pending operation.</summary>
-    /// <param name="treeCount">How many entries are in the tree.</param>
-    /// <param name="onCompleted">Receives the completion input for the core, and the history if it must replace the tree.</param>
+    /// <param name="treeCount">How many entries the tree has applied.</param>
+    /// <param name="onCompleted">Receives an action that notifies the core, and the entries to rebuild the tree from, if needed.</param>
     public void Complete(int treeCount, Action<Action<ZabPeer>, List<Entry>?> onCompleted)
     {
         Work work = _queue.Dequeue();
@@ -144,7 +140,7 @@ internal sealed class PeerDisk
         _queue.Clear();
     }
 
-    /// <summary>Simulates a power loss after <paramref name="done"/> more operations have completed without being reported.</summary>
+    /// <summary>Completes <paramref name="done"/> more operations without notifying the core, and then simulates a power loss.</summary>
     public void Crash(int done)
     {
         for (; done > 0; done--)

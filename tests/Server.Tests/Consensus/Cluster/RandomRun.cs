@@ -34,7 +34,7 @@ internal sealed class RandomRun
             ProtocolVersion = (apache >> (int)options.Sid & 1) == 1 ? LearnerInfo.ApacheVersion : LearnerInfo.OwnVersion,
         });
 
-        // Each run has its own kinds and rates of faults.
+        // The seed also determines which kinds of faults occur and how often.
         _steps = 1500;
         _crashRate = _random.Next(3) == 0 ? 0 : _random.Next(30);
         _cutRate = _random.Next(3) == 0 ? 0 : _random.Next(20);
@@ -66,7 +66,7 @@ internal sealed class RandomRun
         Cluster.Settle();
         int before = Cluster.Check.CommittedCount;
         long number = ++_lastNumber;
-        Cluster.Until(() => Cluster.Leader is { Core.MayPropose: true }, "a leader that takes proposals");
+        Cluster.Until(() => Cluster.Leader is { Core.MayPropose: true }, "a leader accepts proposals");
         Cluster.Leader!.Propose(number);
         Cluster.Settle();
         Assert.True(Cluster.Check.CommittedCount > before, "no progress after everything was healed");

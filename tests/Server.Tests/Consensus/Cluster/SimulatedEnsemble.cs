@@ -39,7 +39,7 @@ internal sealed class SimulatedEnsemble
 
     public InvariantChecker Check { get; }
 
-    /// <summary>Monotonic milliseconds, shared by all servers.</summary>
+    /// <summary>The monotonic clock in milliseconds, shared by all servers.</summary>
     public long Now { get; set; } = 1000;
 
     public IReadOnlyCollection<SimulatedPeer> Peers => _peers.Values;
@@ -148,7 +148,7 @@ internal sealed class SimulatedEnsemble
         return choices;
     }
 
-    /// <summary>Runs one random event, or advances the clock if none is possible.</summary>
+    /// <summary>Runs one random event, or advances the clock if no event is pending.</summary>
     public void Step()
     {
         List<Action> choices = Choices();

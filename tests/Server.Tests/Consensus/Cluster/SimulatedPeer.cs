@@ -3,7 +3,7 @@ using Coordination.Server.Consensus;
 
 namespace Coordination.Server.Tests.Consensus.Cluster;
 
-/// <summary>One server of a <see cref="SimulatedEnsemble"/>. Its disk survives a crash, and its core does not.</summary>
+/// <summary>One server of a <see cref="SimulatedEnsemble"/>. A crash discards its consensus state but keeps its disk.</summary>
 internal sealed class SimulatedPeer(SimulatedEnsemble cluster, long sid) : IPeerEvents
 {
     private readonly Queue<Zxid> _syncs = new();
@@ -13,7 +13,7 @@ internal sealed class SimulatedPeer(SimulatedEnsemble cluster, long sid) : IPeer
 
     public PeerDisk Disk { get; } = new();
 
-    /// <summary>The core; null while the server is down.</summary>
+    /// <summary>Null while the server is down.</summary>
     public ZabPeer? Core { get; private set; }
 
     /// <summary>The entries applied to the tree.</summary>
@@ -22,7 +22,7 @@ internal sealed class SimulatedPeer(SimulatedEnsemble cluster, long sid) : IPeer
     /// <summary>Whether the server serves clients, which requires a tree with only committed entries.</summary>
     public bool IsServing { get; private set; }
 
-    /// <summary>The pending transfers, each with its link and the action that completes it.</summary>
+    /// <summary>The pending snapshot and log transfers, each with its link and the action that completes it.</summary>
     public List<(PeerLink Link, Action Do)> Transfers { get; } = [];
 
     /// <summary>The ID of the leader that this server is connecting to, or -1.</summary>
@@ -77,7 +77,7 @@ internal sealed class SimulatedPeer(SimulatedEnsemble cluster, long sid) : IPeer
         IsServing = false;
     }
 
-    /// <summary>Runs one loop iteration and carries out its output, as the real host does.</summary>
+    /// <summary>Runs one loop iteration and then performs the network and disk commands that it produced.</summary>
     public void RunIteration(Action<ZabPeer> inputs)
     {
         ZabPeer core = Core!;
@@ -122,7 +122,7 @@ internal sealed class SimulatedPeer(SimulatedEnsemble cluster, long sid) : IPeer
         Proposed++;
     });
 
-    /// <summary>Requests a sync for a local client, if this server leads.</summary>
+    /// <summary>Simulates a client's sync request, if this server is the leader.</summary>
     public void Sync() => RunIteration(core =>
     {
         if (!IsLeader)
@@ -131,7 +131,6 @@ internal sealed class SimulatedPeer(SimulatedEnsemble cluster, long sid) : IPeer
         core.ConfirmSync(null);
     });
 
-    /// <summary>Delivers a snapshot from the leader.</summary>
     public void ReceiveSnapshot(Wire wire, List<Entry> image)
     {
         Snapshot = image;
@@ -215,7 +214,7 @@ internal sealed class SimulatedPeer(SimulatedEnsemble cluster, long sid) : IPeer
         if (outbox.Disk.Exists(static command => command.Kind == DiskCommandKind.InstallSnapshot))
             Snapshot = null;
 
-        // Buffered packets must be sent before a transfer starts on the same link.
+        // Buffered packets must be sent before a snapshot or log transfer starts on the same link.
         foreach (PeerLink link in outbox.Dirty)
             Flush(link);
         foreach (TransferCommand command in outbox.Transfers)
@@ -277,7 +276,7 @@ internal sealed class SimulatedPeer(SimulatedEnsemble cluster, long sid) : IPeer
     {
         int index = Disk.Log.FindLastIndex(entry => entry.Zxid <= zxid);
 
-        // The requested entry may be the last one in the snapshot. Earlier entries are not in the log files.
+        // The log files can continue from the snapshot's last entry, but not from an earlier one.
         return index < 0 || index + 1 < Disk.Fence ? null : Disk.Log[index].Zxid;
     }
 

@@ -109,7 +109,7 @@ internal sealed class StateHash
         }
     }
 
-    /// <summary>Adds a history without its entry numbers, which grow without bound and do not affect behavior.</summary>
+    /// <summary>Hashes a history without its internal entry indexes, which grow without bound and do not affect behavior.</summary>
     private void Add(History history)
     {
         foreach (Zxid mark in (ReadOnlySpan<Zxid>)[history.Base, history.Last, history.Persisted, history.Committed, history.Agreed, history.Delivered])

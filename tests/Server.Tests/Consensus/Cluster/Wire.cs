@@ -3,14 +3,14 @@ using Coordination.Server.Consensus;
 
 namespace Coordination.Server.Tests.Consensus.Cluster;
 
-/// <summary>One direction of a connection, with its packets in flight.</summary>
+/// <summary>One direction of a simulated connection.</summary>
 internal sealed class Pipe(SimulatedPeer from, SimulatedPeer to)
 {
     public SimulatedPeer From { get; } = from;
 
     public SimulatedPeer To { get; } = to;
 
-    /// <summary>Packets as bytes, and snapshots as lists of entries.</summary>
+    /// <summary>Each item is a packet (a byte array) or a snapshot (a list of entries).</summary>
     public Queue<object> InFlight { get; } = new();
 }
 
@@ -25,7 +25,6 @@ internal sealed class Wire
         Down = new Pipe(leader, learner);
     }
 
-    /// <summary>What the invariant checker has recorded about this connection.</summary>
     public InvariantChecker.LinkState CheckState { get; } = new();
 
     public PeerLink AtLearner { get; }
@@ -38,7 +37,6 @@ internal sealed class Wire
     /// <summary>Leader to learner.</summary>
     public Pipe Down { get; }
 
-    /// <summary>Whether the learner knows that the connection is closed.</summary>
     public bool LearnerSawClose { get; set; }
 
     public bool LeaderSawClose { get; set; }

@@ -3,7 +3,6 @@ using Coordination.Server.Consensus.Election;
 
 namespace Coordination.Server.Tests.Consensus.Election;
 
-/// <summary>One server of an <see cref="ElectionSimulation"/>: its election, its durable state and its role.</summary>
 internal sealed class ElectingPeer(long id, Electorate electorate)
 {
     public long Id => id;
@@ -12,7 +11,7 @@ internal sealed class ElectingPeer(long id, Electorate electorate)
 
     public LeaderElection Election { get; set; } = new(new ElectionOptions { MyId = id }, electorate);
 
-    /// <summary>The ID of this server's leader, which may be its own.</summary>
+    /// <summary>The ID of the server that this server follows, or its own ID if it leads.</summary>
     public long? Leader { get; set; }
 
     public bool IsEstablished { get; private set; }

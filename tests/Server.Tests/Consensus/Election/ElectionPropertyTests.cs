@@ -46,9 +46,7 @@ public sealed class ElectionPropertyTests
         }
     }
 
-    /// <summary>
-    /// The simulation also checks at every step that no epoch has two leaders and that each leader is the best candidate of a quorum.
-    /// </summary>
+    /// <summary>Each step also checks that no epoch has two leaders, and that every leader had the best vote in some quorum.</summary>
     [Theory]
     [InlineData(3)]
     [InlineData(5)]
@@ -78,12 +76,12 @@ public sealed class ElectionPropertyTests
             changes += simulation.Leaders.Count;
         }
 
-        // Guards against a run in which the faults caused too few elections to test anything.
+        // The test proves nothing unless the faults caused many elections.
         Assert.True(elections > 10 * Seeds && changes > 2 * Seeds, $"{elections} elections, {changes} leaders");
     }
 
     [Fact]
-    public void The_same_seed_gives_the_same_history()
+    public void Election_simulation_is_reproducible_from_its_seed()
     {
         for (int seed = 0; seed < 20; seed++)
             Assert.Equal(Trace(), Trace());

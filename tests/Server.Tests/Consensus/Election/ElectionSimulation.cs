@@ -39,7 +39,6 @@ internal sealed class ElectionSimulation
 
     public int MaxLatency { get; set; } = 20;
 
-    /// <summary>The established leader of each epoch.</summary>
     public SortedList<int, long> Leaders { get; } = [];
 
     /// <summary>The servers that elected each leader, by round and leader.</summary>
@@ -203,7 +202,7 @@ internal sealed class ElectionSimulation
         }
     }
 
-    /// <summary>Connects two servers. Each resends its last notification.</summary>
+    /// <summary>Connects two servers, and makes each resend its last notification.</summary>
     private void Connect(long one, long other)
     {
         if (!Peers[one].IsUp || !Peers[other].IsUp)
@@ -248,7 +247,7 @@ internal sealed class ElectionSimulation
     private bool CanReach(long one, long other) => !_cut.Contains((one, other)) && !_cut.Contains((other, one));
 
     /// <summary>
-    /// Establishes a leader that reaches a quorum, and restarts the election on a server that has lost its quorum or its leader.
+    /// Establishes a leader that can reach a quorum. Restarts the election if the server has lost its quorum or its leader.
     /// </summary>
     private void CheckRole(ElectingPeer peer)
     {

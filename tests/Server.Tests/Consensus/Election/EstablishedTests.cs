@@ -17,7 +17,7 @@ public sealed class EstablishedTests
     }
 
     [Fact]
-    public void Joining_servers_own_vote_does_not_count_toward_confirming_an_established_leader()
+    public void Looking_server_does_not_count_itself_toward_the_quorum_that_confirms_an_existing_leader()
     {
         LeaderElection election = StartedElection(1);
         election.Receive(2, NotificationOf(PeerState.Leading, Vote(2, epoch: 4, round: 9)), 0);
@@ -40,7 +40,7 @@ public sealed class EstablishedTests
     }
 
     [Fact]
-    public void Server_does_not_join_a_leader_that_is_looking_again()
+    public void Server_does_not_join_a_former_leader_that_has_returned_to_LOOKING()
     {
         LeaderElection election = StartedElection(1);
         election.Receive(2, NotificationOf(PeerState.Leading, Vote(2, epoch: 4, round: 9)), 0);
@@ -61,13 +61,13 @@ public sealed class EstablishedTests
         election.Receive(3, NotificationOf(PeerState.Following, Vote(2, epoch: 4, round: 9)), 0);
         Assert.Null(election.Outcome);
 
-        // The oldest notification format has no epoch, so it matches any.
+        // The oldest notification format has no epoch field, so such a vote matches any epoch.
         election.Receive(3, NotificationOf(PeerState.Following, Vote(2, epoch: 4, round: 9), version: 0), 0);
         Assert.Equal(2, election.Outcome!.Vote.Leader);
     }
 
     [Fact]
-    public void Looking_and_established_votes_count_together_in_the_current_round()
+    public void LEADING_notification_completes_a_quorum_with_LOOKING_votes_from_the_same_round()
     {
         LeaderElection election = StartedElection(1);
         election.Receive(3, NotificationOf(PeerState.Looking, Vote(3)), 0);
@@ -76,7 +76,7 @@ public sealed class EstablishedTests
     }
 
     [Fact]
-    public void Server_joins_the_leader_of_its_own_round_while_the_epoch_changes()
+    public void Server_joins_the_leader_of_the_current_round_even_if_its_followers_still_report_the_old_epoch()
     {
         LeaderElection election = StartedElection(1, Majority(5));
         election.Receive(3, NotificationOf(PeerState.Following, Vote(5, epoch: 1)), 0);
@@ -111,7 +111,7 @@ public sealed class EstablishedTests
     }
 
     [Fact]
-    public void Joining_a_leader_never_lowers_the_round()
+    public void Joining_an_existing_leader_never_lowers_the_local_election_round()
     {
         LeaderElection election = StartedElection(1);
         election.Receive(3, NotificationOf(PeerState.Looking, Vote(3, round: 12)), 0);
@@ -153,7 +153,7 @@ public sealed class EstablishedTests
     }
 
     [Fact]
-    public void Observer_accepts_a_leader_that_looking_voters_agree_on()
+    public void Observer_accepts_a_leader_once_a_quorum_of_LOOKING_voters_has_voted_for_it()
     {
         LeaderElection election = NewElection(4, Majority(3, observers: 1));
         election.Begin(new Candidacy(election.Electorate, IsObserver: true, Zxid.Zero, 0), 0);
@@ -164,7 +164,7 @@ public sealed class EstablishedTests
     }
 
     [Fact]
-    public void Non_member_votes_for_no_candidate_but_reports_its_history_and_follows_the_leader()
+    public void Server_outside_the_member_list_sends_its_last_zxid_without_a_candidate_and_follows_the_leader()
     {
         LeaderElection election = StartedElection(9, counter: 5);
         Assert.Equal(Vote(long.MinValue, counter: 5), election.Current);
@@ -212,7 +212,8 @@ public sealed class EstablishedTests
     [InlineData(true, 2, false, "version=2")]
     [InlineData(true, 2, true, "")]
     [InlineData(false, 2, true, "version=2")]
-    public void Only_a_newer_configuration_is_adopted_and_only_while_looking(bool adopts, long version, bool looks, string text)
+    public void Election_adopts_a_received_configuration_only_if_it_is_newer_and_the_server_is_LOOKING(
+        bool adopts, long version, bool looks, string text)
     {
         LeaderElection election = StartedElection(1, Majority(3, version: 1), adopts: adopts);
         if (!looks)

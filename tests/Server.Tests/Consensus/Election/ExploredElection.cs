@@ -27,9 +27,7 @@ internal sealed class ExploredElection
     private long _now;
 
     /// <param name="initial">The initial vote of each server.</param>
-    /// <param name="agreed">
-    /// The last committed zxid. A server with that entry knows it to be committed, but forgets this when it restarts.
-    /// </param>
+    /// <param name="agreed">The last committed zxid. A server that has this entry knows that it is committed, until it restarts.</param>
     public ExploredElection(Vote[] initial, Zxid agreed)
     {
         _initial = initial;
@@ -88,8 +86,8 @@ internal sealed class ExploredElection
     }
 
     /// <summary>
-    /// Whether all servers agree on a leader after repeatedly delivering every message, firing every timeout and restarting the elections
-    /// of servers whose leader has no quorum.
+    /// Returns whether all servers eventually agree on a leader. Each pass delivers every message, fires every timeout, and restarts the
+    /// election on servers whose leader has no quorum.
     /// </summary>
     public bool EventuallySettles()
     {

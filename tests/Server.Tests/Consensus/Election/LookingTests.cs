@@ -33,7 +33,7 @@ public sealed class LookingTests
     }
 
     [Fact]
-    public void Notification_without_a_candidate_still_advances_the_round()
+    public void Notification_without_a_candidate_still_advances_the_election_round()
     {
         LeaderElection election = StartedElection(2, counter: 5);
         election.Receive(3, NotificationOf(PeerState.Looking, Vote(Coordination.Server.Consensus.Election.Vote.NoCandidate, counter: 1, round: 4)), 0);
@@ -62,13 +62,12 @@ public sealed class LookingTests
     }
 
     [Fact]
-    public void Server_that_joins_a_later_round_compares_the_received_vote_with_its_initial_vote()
+    public void Entering_a_later_election_round_discards_the_vote_adopted_in_the_earlier_round()
     {
         LeaderElection election = StartedElection(2, counter: 5);
         election.Receive(3, NotificationOf(PeerState.Looking, Vote(3, counter: 9)), 0);
         Assert.Equal(3, election.Current.Leader);
 
-        // A later round discards the vote adopted in the earlier round, even if the new vote is worse.
         election.Receive(1, NotificationOf(PeerState.Looking, Vote(1, counter: 4, round: 6)), 0);
         Assert.Equal(6, election.Round);
         Assert.Equal(Vote(2, counter: 5, round: 6), election.Current);
@@ -133,7 +132,7 @@ public sealed class LookingTests
     }
 
     [Fact]
-    public void Better_vote_during_the_final_wait_replaces_the_vote_that_had_a_quorum()
+    public void Better_vote_received_during_finalizeWait_replaces_the_vote_that_had_a_quorum()
     {
         LeaderElection election = StartedElection(2);
         election.Receive(1, NotificationOf(PeerState.Looking, Vote(2)), 50);
@@ -149,7 +148,7 @@ public sealed class LookingTests
     }
 
     [Fact]
-    public void Election_ends_when_the_final_wait_expires_without_a_better_vote()
+    public void Election_ends_when_finalizeWait_expires_without_a_better_vote()
     {
         LeaderElection election = StartedElection(2);
         election.Receive(1, NotificationOf(PeerState.Looking, Vote(2)), 50);
@@ -161,7 +160,7 @@ public sealed class LookingTests
     }
 
     [Fact]
-    public void Final_wait_ends_early_when_all_servers_have_voted()
+    public void Election_skips_the_rest_of_finalizeWait_once_all_servers_have_voted()
     {
         LeaderElection election = StartedElection(1);
         election.Receive(3, NotificationOf(PeerState.Looking, Vote(3)), 1);

@@ -10,7 +10,7 @@ public sealed class NotificationReplyTests
     [InlineData(PeerState.Following)]
     [InlineData(PeerState.Leading)]
     [InlineData(PeerState.Observing)]
-    public void Looking_voter_is_told_the_leader_and_the_round_that_elected_it(PeerState state)
+    public void LOOKING_voter_receives_a_reply_with_the_leader_and_the_round_in_which_it_was_elected(PeerState state)
     {
         LeaderElection election = Settled(state);
         election.Receive(3, NotificationOf(PeerState.Looking, Vote(3, round: 40)), 0);
@@ -24,7 +24,7 @@ public sealed class NotificationReplyTests
     [InlineData(PeerState.Following)]
     [InlineData(PeerState.Leading)]
     [InlineData(PeerState.Observing)]
-    public void Non_voter_is_told_the_leader_and_the_current_round(PeerState state)
+    public void Non_voter_receives_a_reply_with_the_leader_and_the_current_election_round(PeerState state)
     {
         LeaderElection election = Settled(state);
         election.Receive(9, NotificationOf(PeerState.Looking, Vote(long.MinValue)), 0);
@@ -48,7 +48,7 @@ public sealed class NotificationReplyTests
     [InlineData(PeerState.Following)]
     [InlineData(PeerState.Leading)]
     [InlineData(PeerState.Observing)]
-    public void Notification_from_a_server_that_is_not_looking_gets_no_reply(PeerState sender)
+    public void Notification_from_a_server_that_is_not_in_the_LOOKING_state_gets_no_reply(PeerState sender)
     {
         foreach (LeaderElection election in new[] { Settled(PeerState.Leading), StartedElection(1) })
         {
@@ -68,7 +68,7 @@ public sealed class NotificationReplyTests
     }
 
     [Fact]
-    public void Establish_updates_only_the_epoch_and_only_after_a_leader_is_elected()
+    public void Establish_changes_only_the_epoch_of_the_vote_and_is_ignored_before_a_leader_is_elected()
     {
         LeaderElection election = StartedElection(1);
         election.Establish(9);
@@ -98,9 +98,7 @@ public sealed class NotificationReplyTests
         Assert.Equal(7, Assert.Single(election.Outbox).Notification.Round);
     }
 
-    /// <summary>
-    /// Creates the finished election of server 1 of 3 in epoch 4. It elected server 2 in round 7, and its own round is 8.
-    /// </summary>
+    /// <summary>Creates a finished election on server 1 of 3: server 2 won round 7 for epoch 4, and the local round is now 8.</summary>
     private static LeaderElection Settled(PeerState state)
     {
         LeaderElection election = StartedElection(1);

@@ -29,7 +29,7 @@ public sealed class VoteTests
     [InlineData(PeerState.Looking, PeerState.Looking)]
     [InlineData(PeerState.Looking, PeerState.Following)]
     [InlineData(PeerState.Leading, PeerState.Looking)]
-    public void Votes_must_match_in_every_field_if_either_server_is_looking(PeerState one, PeerState other)
+    public void Two_votes_agree_only_if_all_fields_match_when_either_sender_is_LOOKING(PeerState one, PeerState other)
     {
         Vote vote = Ballots.Vote(3, epoch: 2, counter: 5, round: 4);
         Assert.True(Supports(vote, vote));
@@ -42,7 +42,7 @@ public sealed class VoteTests
     }
 
     [Fact]
-    public void Votes_of_established_servers_must_match_in_leader_and_epoch()
+    public void Votes_of_FOLLOWING_and_LEADING_servers_agree_if_their_leader_and_epoch_match()
     {
         Vote vote = Ballots.Vote(3, epoch: 2, counter: 5, round: 4);
         Assert.True(Supports(vote with { Zxid = Zxid.Zero, Round = 9 }));
@@ -57,7 +57,8 @@ public sealed class VoteTests
     [InlineData(2, 0, true)]
     [InlineData(0, 0, false)]
     [InlineData(1, 2, false)]
-    public void Established_votes_match_by_leader_alone_if_one_uses_the_oldest_format(int version, int otherVersion, bool supports)
+    public void Epoch_is_ignored_when_comparing_FOLLOWING_and_LEADING_votes_if_one_uses_the_oldest_format(
+        int version, int otherVersion, bool supports)
     {
         var vote = new CastVote(Ballots.Vote(3, epoch: 2), PeerState.Following, version);
         Assert.Equal(supports, vote.Supports(new CastVote(Ballots.Vote(3, epoch: 1), PeerState.Leading, otherVersion)));
@@ -79,7 +80,7 @@ public sealed class VoteTests
     }
 
     [Fact]
-    public void Election_needs_both_quorums_during_a_reconfiguration()
+    public void Election_during_a_reconfiguration_needs_a_quorum_of_both_the_old_and_the_new_members()
     {
         var voters = new Electorate(Ballots.Configuration([1, 2, 3], version: 1), Ballots.Configuration([3, 4, 5], version: 2));
         Assert.Equal([1, 2, 3, 4, 5], voters.Voters);

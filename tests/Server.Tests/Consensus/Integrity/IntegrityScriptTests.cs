@@ -27,7 +27,7 @@ public sealed class IntegrityScriptTests
 
     [Theory]
     [MemberData(nameof(Views))]
-    public void Tree_belongs_to_another_ensemble_only_if_it_lacks_the_expected_ensemble_identity(string? text, bool isForeign)
+    public void Ensemble_identity_comparison_detects_whether_a_tree_belongs_to_another_ensemble(string? text, bool isForeign)
     {
         IdentityView own = new(IsKnown: true, LocalIdentity, Z(2, 1), Z(2, 500), IsCommitted: true);
         Assert.Equal((isForeign, isForeign), (own.Contradicts(IdentityView.Parse(text)), IdentityView.Parse(text).Contradicts(own)));
@@ -48,7 +48,8 @@ public sealed class IntegrityScriptTests
     [Theory]
     [InlineData(9, true)]
     [InlineData(1, false)]
-    public void Leader_steps_down_for_a_higher_accepted_epoch_but_not_for_a_later_history(int currentEpoch, bool keepsLeading)
+    public void Leader_steps_down_for_a_voters_higher_accepted_epoch_unless_that_voters_history_is_newer(
+        int currentEpoch, bool keepsLeading)
     {
         (CoreScript script, ScriptLink[] links) = Leader(followers: 2);
         script.RunIteration(core => core.Lost(links[1].Link));
@@ -61,7 +62,8 @@ public sealed class IntegrityScriptTests
     [InlineData(1, 500u, 1000u, true)]
     [InlineData(1, 500u, 500u, false)]
     [InlineData(0, 0u, 1000u, true)]
-    public void Restarted_member_refuses_a_leader_whose_history_skips_its_commits(int epoch, uint leaderEnd, uint committed, bool staysOut)
+    public void Restarted_member_refuses_a_leader_that_lacks_transactions_the_member_has_committed(
+        int epoch, uint leaderEnd, uint committed, bool staysOut)
     {
         CoreScript script = Member(Z(epoch, 1000), Z(epoch, committed));
         ScriptLink link = Follow(script);
@@ -74,7 +76,7 @@ public sealed class IntegrityScriptTests
     [Theory]
     [InlineData(1000, false)]
     [InlineData(2000, true)]
-    public void Member_refuses_a_leader_whose_history_reuses_an_epoch_number(long time, bool staysOut)
+    public void Member_refuses_a_leader_that_has_different_transactions_under_the_same_epoch_number(long time, bool staysOut)
     {
         CoreScript script = Member(Z(2, 5), Z(2, 5));
         script.Core.Guard.Delivered(Z(1, 100), Z(2, 1), time: 1000);
@@ -85,7 +87,7 @@ public sealed class IntegrityScriptTests
     }
 
     [Fact]
-    public void History_without_a_commit_record_is_replaced_by_a_snapshot_instead_of_truncated()
+    public void Member_without_a_commit_record_requests_a_snapshot_instead_of_truncating_its_log()
     {
         CoreScript script = Member(Z(1, 1000), Zxid.Zero);
         ScriptLink link = Follow(script);
@@ -124,7 +126,7 @@ public sealed class IntegrityScriptTests
     [Theory]
     [InlineData(1, true)]
     [InlineData(0, false)]
-    public void History_without_a_commit_record_is_quarantined_if_the_leader_lacks_its_tail(int slots, bool joins)
+    public void Member_without_a_commit_record_quarantines_its_data_if_the_leader_lacks_its_last_transactions(int slots, bool joins)
     {
         CoreScript script = Member(Z(1, 1000), Zxid.Zero, slots);
         ScriptLink link = Follow(script);
@@ -157,7 +159,7 @@ public sealed class IntegrityScriptTests
     }
 
     [Fact]
-    public void Follower_that_copied_the_leaders_tree_cannot_outvote_another_followers_digest()
+    public void Digest_of_a_follower_that_copied_the_leaders_tree_does_not_count_toward_a_digest_quorum()
     {
         (CoreScript script, ScriptLink[] links) = Leader(followers: 2, digest: 7);
         links[0].Receive($"{IntegrityPackets.Digest} 0x0 {8:X16}");
@@ -166,13 +168,16 @@ public sealed class IntegrityScriptTests
         Assert.Contains(script.Notes, static note => note.Kind == PeerTraceKind.DigestsDisagree);
     }
 
-    /// <summary>The sender is a damaged voter, a leader that has lost its followers, an observer, or an empty voter.</summary>
+    /// <summary>
+    /// The other member is a damaged voter, a leader without followers, an observer or (as a control) a voter without data.
+    /// </summary>
     [Theory]
     [InlineData(1, PeerState.Looking, -1, 4, false)]
     [InlineData(1, PeerState.Leading, 0, 1, false)]
     [InlineData(4, PeerState.Looking, ElectionNotification.NoVote, ElectionNotification.NoVote, false)]
     [InlineData(1, PeerState.Looking, -1, 0, true)]
-    public void Empty_members_elect_no_leader_while_another_member_has_history(long sid, PeerState state, long zxid, long epoch, bool leads)
+    public void Members_without_data_elect_no_leader_while_another_member_has_data(
+        long sid, PeerState state, long zxid, long epoch, bool leads)
     {
         CoreScript script = new(sid: 3, voters: 3, observers: 1, options: Extended);
         script.Vote(from: 2, leader: 3);
@@ -186,7 +191,7 @@ public sealed class IntegrityScriptTests
     }
 
     [Fact]
-    public void Empty_members_wait_one_election_timeout_for_a_silent_voter()
+    public void Members_without_data_wait_one_election_timeout_for_a_silent_voter_before_electing_a_leader()
     {
         CoreScript script = new(sid: 3, voters: 3, options: static options => Extended(options) with { ElectionTimeout = 2000 });
         script.Vote(from: 2, leader: 3);
@@ -196,12 +201,13 @@ public sealed class IntegrityScriptTests
         Assert.Equal(PeerState.Leading, script.Core.Status.State);
     }
 
-    /// <summary>The server found the damage either after it opened the log, or earlier and without a recorded commit.</summary>
+    /// <summary>The server's data is evident either from its commit record or only from its damaged files.</summary>
     [Theory]
     [InlineData(1000u, false, false)]
     [InlineData(0u, true, false)]
     [InlineData(0u, false, true)]
-    public void Empty_members_elect_no_leader_while_a_damaged_standalone_server_has_data(uint committed, bool hasFiles, bool leads)
+    public void Members_without_data_elect_no_leader_while_a_former_standalone_server_holds_damaged_data(
+        uint committed, bool hasFiles, bool leads)
     {
         CoreScript damaged = new(sid: 1, voters: 3, options: Extended, starts: start => start with
         {
@@ -219,7 +225,7 @@ public sealed class IntegrityScriptTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void Member_ignores_a_leader_of_another_ensemble_without_recording_a_refusal(bool inElection)
+    public void Member_ignores_a_leader_of_another_ensemble_without_setting_the_RefusedLeader_flag(bool inElection)
     {
         CoreScript script = Member(Z(1, 500), Z(1, 500));
         IdentityView foreign = new(true, ForeignIdentity, Z(1, 1), Z(2, 7), IsCommitted: true);
@@ -232,7 +238,7 @@ public sealed class IntegrityScriptTests
     }
 
     [Fact]
-    public void Member_clears_its_refusal_of_a_former_leader_when_it_accepts_a_later_one()
+    public void Member_clears_the_RefusedLeader_flag_when_it_accepts_a_later_leader()
     {
         CoreScript script = Member(Z(2, 5), Z(2, 5));
         Describe(Follow(script), new LeaderHistory(1, Z(1, 100), default, EpochGaps.None));

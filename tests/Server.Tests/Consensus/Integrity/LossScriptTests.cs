@@ -22,7 +22,7 @@ public sealed class LossScriptTests
         script.Vote(from: 2, leader: 2, Z(1, 3), epoch: 1);
         ScriptLink next = script.ConnectToLeader();
 
-        // The leader's tree lags its commits, so it sends the truncation, then the committed entries, then the outstanding ones.
+        // The leader has not applied all its commits yet, so it sends TRUNC, then the committed entries, then the uncommitted ones.
         next.Receive(
             "LeaderInfo 0x100000000 00010000", "Truncate 0x100000001", CoreScript.Packet("Proposal", Z(1, 2)), "Commit 0x100000002",
             CoreScript.Packet("Proposal", Z(1, 3)), "NewLeader 0x100000000", "UpToDate -1");
@@ -50,11 +50,9 @@ public sealed class LossScriptTests
         Assert.Equal((PeerState.Following, 2L), (script.Core.Election.State, script.Core.Election.Current.Leader));
     }
 
-    /// <summary>
-    /// An observer has no vote to compare with, so every lagging candidate would look like a winner that must be refused.
-    /// </summary>
+    /// <summary>An observer has no vote of its own, so every lagging candidate would beat it and be reported as refused.</summary>
     [Fact]
-    public void Observer_does_not_refuse_a_lagging_candidate()
+    public void Observer_accepts_a_candidate_even_if_it_lacks_entries_that_the_observer_knows_are_committed()
     {
         var election = new LeaderElection(new ElectionOptions { MyId = 4 }, new Electorate(Ballots.Majority(3)));
         election.Begin(new Candidacy(election.Electorate, IsObserver: true, Z(1, 3), CurrentEpoch: 1, Agreed: Z(1, 2)), 0);
@@ -107,7 +105,7 @@ public sealed class LossScriptTests
         Assert.Equal((TransferKind.DiscardSnapshot, next.Link), (script.Transfers[^1].Kind, script.Transfers[^1].Link));
     }
 
-    /// <summary>Joins server 2, which the other two servers have elected although its history ends at the first entry.</summary>
+    /// <summary>Connects to server 2, which the other two servers have elected although it has only the first log entry.</summary>
     private static ScriptLink JoinEstablished(CoreScript script, int epoch)
     {
         foreach ((long sid, PeerState state) in new[] { (2L, PeerState.Leading), (3L, PeerState.Following) })

@@ -13,7 +13,7 @@ public sealed class StoredMembersTests
     private static readonly int[] Sizes = [1, 3, 5, 7];
 
     [Fact]
-    public void Empty_members_form_an_ensemble_only_when_all_of_them_are_running()
+    public void Members_without_data_form_an_ensemble_only_when_all_of_them_are_running()
     {
         SimulatedEnsemble cluster = NewCluster();
         Start(cluster[1], listed: 3);
@@ -25,7 +25,7 @@ public sealed class StoredMembersTests
     }
 
     [Fact]
-    public void Empty_member_does_not_form_a_quorum_with_a_member_that_has_history()
+    public void Member_without_data_does_not_form_a_quorum_with_a_member_that_has_data()
     {
         SimulatedEnsemble cluster = NewCluster();
         cluster[1].Start();
@@ -44,7 +44,7 @@ public sealed class StoredMembersTests
     }
 
     [Fact]
-    public void Empty_members_ignore_each_other_while_their_member_lists_differ()
+    public void Members_without_data_elect_no_leader_while_their_member_lists_differ()
     {
         SimulatedEnsemble cluster = NewCluster();
         Start(cluster[1], listed: 5);
@@ -76,7 +76,7 @@ public sealed class StoredMembersTests
             int listed = 3;
             for (int round = 1; round <= 60; round++)
             {
-                // Server 1 needs a stored member list to distinguish a first start from a configuration that lists only itself.
+                // Vary the list only after server 1 has stored one. Before that, a list with only server 1 looks like a first start.
                 if (cluster[1].Disk.Committed is not null && cluster.Check.CommittedCount > 0 && cluster.Random.Next(4) == 0)
                     listed = Sizes[cluster.Random.Next(Sizes.Length)];
                 Disturb(cluster, listed);

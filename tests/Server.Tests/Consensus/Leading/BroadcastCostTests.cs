@@ -4,13 +4,12 @@ using Coordination.Server.Tests.Consensus.Cluster;
 
 namespace Coordination.Server.Tests.Consensus;
 
-/// <summary>The consensus layer copies the bytes of a write but allocates nothing for it.</summary>
 public sealed class BroadcastCostTests
 {
     private const int Batch = 100;
 
     [Fact]
-    public void Proposing_acknowledging_and_committing_allocate_nothing()
+    public void Leader_allocates_no_memory_to_propose_and_commit_a_write()
     {
         var leader = new CoreScript(sid: 3, voters: 3, options: static options => options with { MaxHistoryBytes = 64 * 1024 });
         leader.Vote(from: 1, leader: 3);

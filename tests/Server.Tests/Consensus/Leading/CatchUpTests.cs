@@ -4,7 +4,6 @@ using Coordination.Server.Tests.Consensus.Cluster;
 
 namespace Coordination.Server.Tests.Consensus;
 
-/// <summary>A learner that needs the log files can catch up even if every write evicts an entry from the history in memory.</summary>
 public sealed class CatchUpTests
 {
     [Theory]
@@ -12,7 +11,8 @@ public sealed class CatchUpTests
     [InlineData(true, false, true)]
     [InlineData(true, true, false)]
     [InlineData(false, false, false)]
-    public void Learner_catches_up_if_it_is_faster_than_the_writers(bool isCoordination, bool isObserver, bool needsSnapshot)
+    public void Learner_catches_up_if_it_receives_entries_faster_than_clients_write_them(
+        bool isCoordination, bool isObserver, bool needsSnapshot)
     {
         CoreScript leader = new(sid: 3, voters: 3, observers: 1, options: static options => options with { MaxHistoryBytes = 400 });
         leader.Vote(from: 1, leader: 3);

@@ -21,7 +21,7 @@ public sealed class CommitOrderTests
 
         void Explore()
         {
-            // A match index sorts its values in place, so each interleaving gets its own instance.
+            // MatchIndex reorders its internal array, so each interleaving needs a new instance.
             var matches = new MatchIndex(quorum);
             for (int i = 0; i < voters; i++)
                 matches.Set(i + 1, acknowledged[i]);
@@ -57,7 +57,7 @@ public sealed class CommitOrderTests
     }
 
     [Fact]
-    public void Joint_match_index_needs_both_quorums_during_a_reconfiguration()
+    public void Joint_match_index_advances_only_with_a_quorum_of_both_the_old_and_the_new_members()
     {
         var membership = new Membership(new SimulatedEnsemble(3).Configuration);
         var matches = new JointMatchIndex(membership);
@@ -78,7 +78,7 @@ public sealed class CommitOrderTests
     }
 
     [Fact]
-    public void Syncs_complete_in_order_and_wait_for_a_quorum_ping_and_for_earlier_commits()
+    public void Sync_requests_complete_in_order_after_a_quorum_answers_a_ping_and_earlier_writes_commit()
     {
         var syncs = new QuorumSyncs();
         syncs.Add(null, new Zxid(5));

@@ -31,7 +31,7 @@ public sealed class EpochAgreementTests
     }
 
     [Fact]
-    public void Non_voters_raise_the_epoch_but_do_not_count_toward_the_quorum()
+    public void Accepted_epochs_of_non_voters_raise_the_new_epoch_but_do_not_count_toward_the_quorum()
     {
         EpochAgreement agreement = Agreement(voters: 3, observers: 1);
         Assert.False(agreement.Observe(4, 20));
@@ -41,7 +41,7 @@ public sealed class EpochAgreementTests
     }
 
     [Fact]
-    public void Learner_that_arrives_after_the_decision_does_not_change_the_epoch()
+    public void Learner_that_connects_after_the_new_epoch_is_chosen_does_not_change_it()
     {
         EpochAgreement agreement = Agreement();
         Assert.True(agreement.Observe(2, 3));
@@ -50,7 +50,7 @@ public sealed class EpochAgreementTests
     }
 
     [Fact]
-    public void Repeated_report_from_one_server_counts_once()
+    public void Server_that_reports_its_accepted_epoch_twice_counts_once_toward_the_quorum()
     {
         EpochAgreement agreement = Agreement(voters: 5);
         Assert.False(agreement.Observe(2, 3));
@@ -64,7 +64,8 @@ public sealed class EpochAgreementTests
     [InlineData(3, 8, PromiseVerdict.Ahead)]
     [InlineData(4, 1, PromiseVerdict.Ahead)]
     [InlineData(-1, 900, PromiseVerdict.NotCounted)]
-    internal void Promise_counts_only_if_it_is_new_and_the_follower_is_not_ahead(int current, uint counter, PromiseVerdict expected)
+    internal void ACKEPOCH_counts_only_if_the_follower_newly_accepted_the_epoch_and_is_not_ahead(
+        int current, uint counter, PromiseVerdict expected)
     {
         EpochAgreement agreement = Agreement();
         agreement.Observe(2, 3);

@@ -5,8 +5,8 @@ using Coordination.Server.Tests.Consensus.Cluster;
 namespace Coordination.Server.Tests.Consensus;
 
 /// <summary>
-/// A member with a nearly full disk rejoins when it seems to be needed for the quorum. The leader synchronizes it only if it is needed, and
-/// otherwise suspends it again with a <c>SuspendLearner</c> packet.
+/// A member with a nearly full disk reconnects if it suspects that the quorum needs it. If the quorum does not, the leader suspends it
+/// again with a <c>SuspendLearner</c> packet instead of synchronizing it.
 /// </summary>
 public sealed class FullDiskScriptTests
 {
@@ -29,7 +29,7 @@ public sealed class FullDiskScriptTests
     }
 
     [Fact]
-    public void Follower_suspended_before_synchronization_remembers_its_leader()
+    public void Follower_suspended_for_a_full_disk_before_it_synchronizes_remembers_its_leader()
     {
         var script = new CoreScript(sid: 1, voters: 3);
         script.RunIteration(static core => core.SetDiskFull(true));
@@ -83,7 +83,7 @@ public sealed class FullDiskScriptTests
     }
 
     [Fact]
-    public void New_leader_synchronizes_a_follower_with_a_full_disk_if_the_others_take_too_long()
+    public void New_leader_synchronizes_a_follower_with_a_full_disk_if_no_quorum_forms_without_it_in_time()
     {
         var script = new CoreScript(sid: 3, voters: 3, last: Zxid.Create(1, 1), accepted: 1, current: 1);
         for (long sid = 1; sid < 3; sid++)
@@ -99,7 +99,7 @@ public sealed class FullDiskScriptTests
     }
 
     [Fact]
-    public void Leader_uses_a_followers_disk_reserve_only_briefly_while_a_healthy_follower_is_down()
+    public void Leader_soon_refuses_writes_if_its_quorum_depends_on_a_follower_with_a_full_disk()
     {
         (CoreScript script, ScriptLink[] links) = StartLeader(voters: 3, static options => options with { MaxBytesOfReserve = 100 });
         script.RunIteration(core => core.Lost(links[1].Link));
@@ -128,7 +128,7 @@ public sealed class FullDiskScriptTests
     }
 
     [Fact]
-    public void Disk_reserve_allowance_is_reset_by_freeing_space_but_not_by_a_reconnect()
+    public void Write_allowance_of_a_follower_with_a_full_disk_resets_when_it_frees_space_but_not_on_reconnect()
     {
         (CoreScript script, ScriptLink[] links) = StartLeader(voters: 3, static options => options with { MaxBytesOfReserve = 100 });
         script.RunIteration(core => core.Lost(links[1].Link));
@@ -142,7 +142,7 @@ public sealed class FullDiskScriptTests
 
         Assert.True(script.Core.RefusesWrites);
 
-        // The follower with free space returns briefly, while the one with the full disk disconnects and then reconnects.
+        // The healthy follower rejoins briefly. Meanwhile, the follower with the full disk disconnects, and then it reconnects.
         ScriptLink other = ReconnectVoter(script, sid: 2, Zxid.Create(1, 3));
         Assert.False(script.Core.RefusesWrites);
         script.RunIteration(core => core.Lost(full.Link));

@@ -5,8 +5,8 @@ using Coordination.Server.Tests.Consensus.Cluster;
 namespace Coordination.Server.Tests.Consensus;
 
 /// <summary>
-/// Leadership is transferred only to a follower that has acknowledged a probe entry, and writes continue until then. The voter with the
-/// highest ID leads.
+/// The leader proposes an empty probe entry, and keeps accepting writes until the successor acknowledges it. In these tests, the voter with
+/// the highest ID leads.
 /// </summary>
 public sealed class LeadershipTransferScriptTests
 {
@@ -15,7 +15,7 @@ public sealed class LeadershipTransferScriptTests
     private static readonly Zxid First = Zxid.Create(1, 1);
 
     [Fact]
-    public void Transfer_skips_a_silent_follower()
+    public void Leadership_transfer_skips_an_unresponsive_follower()
     {
         (CoreScript script, ScriptLink[] followers) = StartLeader();
         Assert.True(script.Core.HasSuccessor);
@@ -28,7 +28,7 @@ public sealed class LeadershipTransferScriptTests
     }
 
     [Fact]
-    public void Transfer_to_a_silent_follower_delays_no_write_and_fails_with_a_reason()
+    public void Leadership_transfer_to_an_unresponsive_follower_fails_with_a_reason_and_delays_no_write()
     {
         (CoreScript script, ScriptLink[] followers) = StartLeader();
         script.RunIteration(static core => Assert.True(core.TransferLeadershipTo(1)));
@@ -46,7 +46,7 @@ public sealed class LeadershipTransferScriptTests
     }
 
     [Fact]
-    public void Writes_wait_at_most_one_tick_if_the_successors_disk_hangs_after_the_probe()
+    public void Leadership_transfer_blocks_writes_for_at_most_one_tick_if_the_successors_disk_hangs()
     {
         (CoreScript script, ScriptLink[] followers) = StartLeader();
         script.RunIteration(static core => core.TransferLeadershipTo(1));
@@ -63,7 +63,7 @@ public sealed class LeadershipTransferScriptTests
     }
 
     [Fact]
-    public void Transfer_allows_more_catch_up_time_to_a_successor_that_acknowledged_the_probe_slowly()
+    public void Leadership_transfer_gives_a_slow_successor_more_time_to_catch_up()
     {
         (CoreScript script, ScriptLink[] followers) = StartLeader();
         script.RunIteration(static core => core.TransferLeadershipTo(1));
@@ -78,7 +78,7 @@ public sealed class LeadershipTransferScriptTests
     }
 
     [Fact]
-    public void Transfer_without_a_target_picks_the_follower_that_catches_up_first()
+    public void Leadership_transfer_without_a_target_picks_the_follower_that_catches_up_first()
     {
         (CoreScript script, ScriptLink[] followers) = StartLeader();
         script.RunIteration(static core => core.TransferLeadershipTo(null));
@@ -89,7 +89,7 @@ public sealed class LeadershipTransferScriptTests
     }
 
     [Fact]
-    public void Acknowledging_a_proposal_from_before_the_transfer_does_not_qualify_the_successor()
+    public void Leadership_transfer_waits_until_the_successor_acknowledges_a_proposal_sent_after_it_began()
     {
         (CoreScript script, ScriptLink[] followers) = StartLeader();
         script.Propose();
@@ -102,7 +102,7 @@ public sealed class LeadershipTransferScriptTests
     }
 
     [Fact]
-    public void Transfer_completes_when_all_entries_are_committed_and_the_successor_has_them()
+    public void Leadership_transfer_completes_when_all_entries_are_committed_and_the_successor_has_them()
     {
         (CoreScript script, ScriptLink[] followers) = StartLeader(voters: 5);
         script.RunIteration(static core => core.TransferLeadershipTo(2));
@@ -134,7 +134,7 @@ public sealed class LeadershipTransferScriptTests
     }
 
     [Fact]
-    public void Transfer_skips_a_follower_with_a_full_disk_if_others_have_free_space()
+    public void Leadership_transfer_skips_a_follower_with_a_full_disk_if_others_have_free_space()
     {
         (CoreScript script, ScriptLink[] followers) = StartLeader(voters: 5);
         followers[0].Receive(DiskFull);
@@ -147,7 +147,7 @@ public sealed class LeadershipTransferScriptTests
     }
 
     [Fact]
-    public void Leader_with_a_full_disk_keeps_accepting_writes_and_transfers_to_a_responsive_follower()
+    public void Leader_with_a_full_disk_accepts_writes_until_it_has_transferred_leadership_to_a_follower()
     {
         (CoreScript script, ScriptLink[] followers) = StartLeader();
         script.RunIteration(static core => core.SetDiskFull(true));

@@ -42,7 +42,7 @@ public sealed class SyncPlanTests
     [InlineData("5.0", false, "Snapshot!")]
     [InlineData("5.1", true, "Snapshot")]
     [InlineData("5.1", false, "Snapshot!")]
-    public void Sync_plan_is_chosen_from_the_history_in_memory(string learner, bool isCoordination, string expected) =>
+    public void Leader_chooses_DIFF_TRUNC_or_SNAP_from_its_in_memory_history(string learner, bool isCoordination, string expected) =>
         Assert.Equal(expected, Plan(learner, isCoordination, asked: false));
 
     [Theory]
@@ -54,7 +54,8 @@ public sealed class SyncPlanTests
     [InlineData("2.3", false, "Diff 2.3")]
     [InlineData("1.2", false, "Snapshot")] // older than the log files
     [InlineData("1.1", true, "Snapshot")]
-    public void Sync_plan_is_chosen_from_the_log_files_if_the_history_in_memory_is_too_short(string learner, bool isCoordination, string expected) =>
+    public void Leader_chooses_DIFF_TRUNC_or_SNAP_from_its_log_files_if_its_in_memory_history_is_too_short(
+        string learner, bool isCoordination, string expected) =>
         Assert.Equal(expected, Plan(learner, isCoordination, asked: true));
 
     [Fact]
@@ -67,7 +68,7 @@ public sealed class SyncPlanTests
     [Fact]
     public void Learner_gets_a_snapshot_if_truncation_would_remove_a_whole_epoch()
     {
-        // The leader's only state for epoch 1 is a snapshot of its start.
+        // Epoch 1 has no entries: the leader has only a snapshot at zxid 1.0.
         var bounds = new HistoryBounds(Z("1.0"), Z("1.0"), Z("1.0"));
         Assert.Equal(SyncMethod.Snapshot, SyncPlan.Make(Z("1.3"), isCoordination: true, bounds, Z("1.0")).Method);
     }

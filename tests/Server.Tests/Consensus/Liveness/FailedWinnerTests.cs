@@ -4,9 +4,7 @@ using Coordination.Server.Tests.Consensus.Cluster;
 
 namespace Coordination.Server.Tests.Consensus;
 
-/// <summary>
-/// An election winner that cannot lead lets another member win, unless it is the only member with a committed transaction.
-/// </summary>
+/// <summary>An election winner that cannot lead yields to another member, unless no other member has all committed transactions.</summary>
 public sealed class FailedWinnerTests
 {
     public static TheoryData<int> Seeds => [1, 2, 3, 4, 5];
@@ -50,7 +48,7 @@ public sealed class FailedWinnerTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void Ensemble_waits_for_an_unreachable_member_if_no_other_running_member_has_the_last_commit(bool refuses)
+    public void No_leader_is_elected_while_the_only_running_member_with_the_last_commit_is_unreachable(bool refuses)
     {
         FaultyEnsemble cluster = new FaultyEnsemble(3).StartLedByFirst();
         cluster.Cluster.Crash(cluster[3]);
@@ -131,7 +129,7 @@ public sealed class FailedWinnerTests
     }
 
     [Fact]
-    public void Withdrawn_candidate_votes_for_itself_again_after_it_receives_even_a_rejected_vote()
+    public void Server_that_withdrew_its_candidacy_votes_for_itself_again_after_receiving_any_vote()
     {
         CoreScript script = new(sid: 2, voters: 3, options: FaultyEnsemble.Defaults);
         script.Core.Votes.IgnoreVotesFor(new(Leader: 1, Zxid: default, PeerEpoch: 0, Round: 0));
@@ -144,7 +142,7 @@ public sealed class FailedWinnerTests
     [Theory]
     [InlineData(3, true)]
     [InlineData(1, false)]
-    public void Member_follows_a_leader_that_no_quorum_confirms_only_if_their_voter_lists_match(int itsVoters, bool follows)
+    public void Member_follows_a_leader_without_confirmation_by_a_quorum_only_if_both_have_the_same_voter_list(int itsVoters, bool follows)
     {
         CoreScript script = new(sid: 2, voters: 3, options: FaultyEnsemble.Defaults);
         string members = new SimulatedEnsemble(itsVoters).Configuration.ToString();

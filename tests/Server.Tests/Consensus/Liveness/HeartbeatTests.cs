@@ -4,7 +4,7 @@ using Coordination.Server.Tests.Consensus.Cluster;
 
 namespace Coordination.Server.Tests.Consensus;
 
-/// <summary>The heartbeat detects a silent member quickly, and never mistakes a slow member or an older release for a dead one.</summary>
+/// <summary>Heartbeats detect a dead member quickly, without mistaking a slow member or one without heartbeats for dead.</summary>
 public sealed class HeartbeatTests
 {
     public static TheoryData<int> Seeds => [1, 2, 3, 4, 5];
@@ -34,7 +34,7 @@ public sealed class HeartbeatTests
     }
 
     [Fact]
-    public void Follower_applies_the_heartbeat_timeout_of_a_leader_that_announces_it_after_the_election()
+    public void Follower_applies_a_heartbeat_timeout_that_its_leader_announces_only_after_the_election()
     {
         CoreScript script = new(sid: 2, voters: 3, options: FaultyEnsemble.Defaults);
         script.Vote(from: 1, leader: 3);
@@ -70,7 +70,7 @@ public sealed class HeartbeatTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void Only_syncLimit_applies_if_one_side_has_no_heartbeat(bool leaderHasOne)
+    public void Heartbeat_timeout_does_not_apply_if_either_the_leader_or_the_follower_has_disabled_it(bool leaderHasOne)
     {
         FaultyEnsemble cluster = new FaultyEnsemble(3, options: o => (o.Sid == 1) == leaderHasOne ? o : o with { HeartbeatTimeout = 0 }).StartLedByFirst();
         cluster.Vanish(1);
@@ -78,7 +78,7 @@ public sealed class HeartbeatTests
     }
 
     [Fact]
-    public void Longer_of_two_heartbeat_timeouts_applies()
+    public void Longer_heartbeat_timeout_applies_if_the_leader_and_the_follower_configure_different_ones()
     {
         FaultyEnsemble cluster = new FaultyEnsemble(3, options: static o => o.Sid == 1 ? o with { HeartbeatTimeout = 12_000 } : o).StartLedByFirst();
         Assert.False(cluster.Run(10_000, () => !cluster[2].IsServing));
@@ -88,7 +88,7 @@ public sealed class HeartbeatTests
     }
 
     [Fact]
-    public void Election_notifications_keep_a_busy_member_connected_only_until_syncLimit()
+    public void Election_notifications_alone_keep_a_silent_quorum_link_open_only_until_syncLimit()
     {
         FaultyEnsemble cluster = new FaultyEnsemble(2, options: static o => o with { Tick = 2000, SyncLimit = 5 }).StartLedByFirst();
         cluster.Vanish(1);
@@ -131,7 +131,7 @@ public sealed class HeartbeatTests
     }
 
     [Fact]
-    public void A_heartbeat_that_was_sent_before_a_sync_does_not_confirm_it()
+    public void Reply_to_a_heartbeat_sent_before_a_sync_request_does_not_complete_that_request()
     {
         FaultyEnsemble cluster = new FaultyEnsemble(2).StartLedByFirst();
         Wire wire = Assert.Single(cluster.Cluster.Wires);
@@ -144,7 +144,7 @@ public sealed class HeartbeatTests
     }
 
     [Fact]
-    public void Follower_keeps_its_leader_only_while_bytes_keep_arriving()
+    public void Follower_stays_connected_to_its_leader_while_a_partial_packet_keeps_arriving()
     {
         CoreScript script = new(sid: 2, voters: 3, options: FaultyEnsemble.Defaults);
         script.Vote(from: 1, leader: 3);
@@ -161,7 +161,7 @@ public sealed class HeartbeatTests
             script.RunIteration(core => core.BytesArrived(leader.Link));
         }
 
-        // The follower signals liveness on the election port, because a ping reply would also confirm a sync.
+        // The follower sends its heartbeats on the election port, because the leader would count a ping reply toward a pending sync.
         Assert.Empty(leader.TakeSent());
         Assert.Equal(10, script.Network.Count(static command => command is { Kind: NetworkCommandKind.Notify, Sid: 3 }));
         script.Advance(1499);

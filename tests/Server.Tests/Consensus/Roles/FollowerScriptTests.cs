@@ -5,7 +5,7 @@ using Coordination.Server.Tests.Consensus.Cluster;
 
 namespace Coordination.Server.Tests.Consensus;
 
-/// <summary>The packets that a learner sends and the order of its disk writes. The sequences were recorded from Apache servers.</summary>
+/// <summary>Tests a learner's packets and the order of its disk writes against sequences recorded from Apache servers.</summary>
 public sealed class FollowerScriptTests
 {
     private static readonly string FirstPromise = "AckEpoch 0x0 00000000";
@@ -63,7 +63,7 @@ public sealed class FollowerScriptTests
     }
 
     [Fact]
-    public void Follower_persists_an_epoch_promise_before_sending_it_and_promises_only_once()
+    public void Follower_persists_a_new_epoch_before_sending_ACKEPOCH_and_accepts_each_epoch_only_once()
     {
         (CoreScript script, ScriptLink link) = ConnectedFollower(Z(1, 29), accepted: 1, current: 1);
         link.TakeSent();
@@ -181,7 +181,7 @@ public sealed class FollowerScriptTests
     [Theory]
     [InlineData(65, "")]
     [InlineData(3, "server.4=d:1:2:observer\ngroup.1=1:2:3:4\nweight.4=2")]
-    public void Follower_accepts_a_configuration_that_only_Apache_would_propose(int voters, string others)
+    public void Follower_accepts_a_configuration_from_an_Apache_leader_that_it_would_not_propose_itself(int voters, string others)
     {
         (CoreScript script, ScriptLink link) = Serving(static options => options with { ReconfigEnabled = true });
         script.Configurations[Z(1, 1)] = $"{Voters(voters)}\n{others}";
@@ -191,9 +191,7 @@ public sealed class FollowerScriptTests
         Assert.Equal(voters, script.Core.Membership.CommittedQuorum.Voters.Length);
     }
 
-    /// <summary>
-    /// The rule applies under any leader, including Apache. Without it, the original quorum would decide the second reconfiguration.
-    /// </summary>
+    /// <summary>Otherwise the follower would require the original members' quorum for the second reconfiguration.</summary>
     [Fact]
     public void Second_reconfiguration_during_synchronization_implies_that_the_first_is_committed()
     {
@@ -208,8 +206,7 @@ public sealed class FollowerScriptTests
     }
 
     /// <summary>
-    /// The follower must discard the reconfiguration immediately. If the link broke before UPTODATE and this server became the leader, it
-    /// would treat the change as part of its own log.
+    /// If the follower kept it until UPTODATE, lost the link and then became the leader, it would treat the change as logged.
     /// </summary>
     [Theory]
     [InlineData(false, false)]
@@ -253,7 +250,7 @@ public sealed class FollowerScriptTests
     }
 
     [Fact]
-    public void Configuration_with_too_many_voters_closes_the_link_each_time_and_is_not_logged()
+    public void Follower_disconnects_without_logging_a_proposed_configuration_that_has_too_many_voters()
     {
         (CoreScript script, ScriptLink link) = Serving(static options => options with { ReconfigEnabled = true });
         script.Configurations[Z(1, 1)] = Voters(300);
@@ -263,7 +260,7 @@ public sealed class FollowerScriptTests
         Assert.Null(script.Core.Membership.Proposed);
         Assert.Equal("Looking begins", script.Reported[^1]);
 
-        // The follower waits one tick, because it would find the same leader again immediately.
+        // The follower waits one tick before voting, because an immediate election would return the same leader.
         script.Advance(script.Core.Options.Tick - 1);
         Assert.Empty(script.Network);
         script.Advance(1);
@@ -292,7 +289,7 @@ public sealed class FollowerScriptTests
     }
 
     [Fact]
-    public void Logged_entry_of_a_later_epoch_raises_the_current_epoch_before_the_first_vote()
+    public void Server_raises_its_current_epoch_to_that_of_its_last_log_entry_before_it_votes()
     {
         var script = new CoreScript(sid: 1, last: Z(4, 2), accepted: 3, current: 3);
         Assert.Equal((4, 4), (script.Core.Epochs.Accepted, script.Core.Epochs.Current));
@@ -301,7 +298,7 @@ public sealed class FollowerScriptTests
     }
 
     [Fact]
-    public void Truncation_completes_before_later_entries_are_logged()
+    public void Follower_finishes_truncating_its_log_before_it_appends_later_entries()
     {
         (CoreScript script, ScriptLink link) = ConnectedFollower(Z(1, 5), accepted: 1, current: 1);
         link.Receive("LeaderInfo 0x200000000 00010000");
@@ -350,7 +347,7 @@ public sealed class FollowerScriptTests
     }
 
     [Fact]
-    public void Failed_truncation_no_longer_forces_a_snapshot_once_the_server_starts_its_own_epoch()
+    public void Server_stops_requesting_a_snapshot_after_a_failed_truncation_once_it_has_been_elected_leader()
     {
         (CoreScript script, ScriptLink link) = ConnectedFollower(Z(1, 5), accepted: 1, current: 1);
         link.Receive("LeaderInfo 0x200000000 00010000");
@@ -374,7 +371,7 @@ public sealed class FollowerScriptTests
     [InlineData("Snapshot 0x100000007", false)]
     [InlineData("Diff 0x100000007", true)]
     [InlineData("Truncate 0x100000007", true)]
-    public void Untrusted_server_reports_no_history_until_it_has_installed_a_snapshot(string plan, bool isRefused)
+    public void Server_with_untrusted_data_reports_no_last_zxid_until_it_has_installed_a_snapshot(string plan, bool isRefused)
     {
         CoreScript script = new(sid: 1, voters: 3, starts: static start => start with { IsTrusted = false });
         Assert.All(script.Network, static command => Assert.Equal(-1, command.Notification.Zxid.Value));
@@ -425,10 +422,10 @@ public sealed class FollowerScriptTests
     }
 
     /// <summary>
-    /// An Apache leader queues committed and outstanding proposals before it writes the snapshot, which can then contain some of both.
+    /// An Apache leader queues the proposals to send before it writes the snapshot, so the snapshot may already contain them.
     /// </summary>
     [Fact]
-    public void Follower_accepts_commits_contained_in_the_snapshot_after_a_newer_proposal()
+    public void Follower_tolerates_proposals_and_commits_that_its_received_snapshot_already_contains()
     {
         (CoreScript script, ScriptLink link) = ConnectedFollower(Z(1, 5), accepted: 1, current: 1);
         link.Receive("LeaderInfo 0x300000000 00010000", "Snapshot 0x20000000a");
@@ -443,7 +440,7 @@ public sealed class FollowerScriptTests
     }
 
     [Fact]
-    public void Snapshot_is_discarded_if_the_link_is_lost()
+    public void Follower_discards_a_received_snapshot_if_its_link_to_the_leader_is_lost()
     {
         (CoreScript script, ScriptLink link) = ConnectedFollower(Z(1, 5), accepted: 1, current: 1);
         link.Receive("LeaderInfo 0x300000000 00010000", "Snapshot 0x200000007");

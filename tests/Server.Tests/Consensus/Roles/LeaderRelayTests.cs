@@ -4,7 +4,6 @@ using Coordination.Server.Tests.Consensus.Cluster;
 
 namespace Coordination.Server.Tests.Consensus;
 
-/// <summary>How a leader handles syncs, forwarded requests and timeouts, and when it steps down.</summary>
 public sealed class LeaderRelayTests
 {
     // Session 7, request 1, setData.
@@ -29,7 +28,7 @@ public sealed class LeaderRelayTests
     }
 
     [Fact]
-    public void Local_sync_is_confirmed_when_a_quorum_answers_a_later_ping()
+    public void Sync_request_on_the_leader_completes_when_a_quorum_answers_a_ping_sent_after_it()
     {
         (CoreScript script, ScriptLink[] followers) = Established(followers: 4);
         script.RunIteration(static core => core.ConfirmSync(null));
@@ -42,7 +41,7 @@ public sealed class LeaderRelayTests
     }
 
     [Fact]
-    public void Reply_to_an_earlier_ping_does_not_confirm_a_sync()
+    public void Reply_to_a_ping_sent_before_a_sync_request_does_not_complete_that_request()
     {
         (CoreScript script, ScriptLink[] followers) = Established();
         script.Advance(500);
@@ -55,7 +54,7 @@ public sealed class LeaderRelayTests
     }
 
     [Fact]
-    public void Learner_sync_is_answered_after_the_commits_that_precede_it()
+    public void Leader_answers_a_learners_sync_request_after_sending_the_commits_that_precede_it()
     {
         (CoreScript script, ScriptLink[] followers) = Established();
         Zxid zxid = script.Propose();
@@ -93,9 +92,9 @@ public sealed class LeaderRelayTests
             script.Reported.FindAll(static reported => reported.StartsWith("request", StringComparison.Ordinal)));
     }
 
-    /// <summary>A queued request may create the session, so an early revalidation would report the session as missing.</summary>
+    /// <summary>One of the queued requests may create the session, which an earlier revalidation would report as expired.</summary>
     [Fact]
-    public void Revalidation_does_not_overtake_queued_requests_of_an_Apache_follower()
+    public void Session_revalidation_does_not_overtake_queued_requests_of_an_Apache_follower()
     {
         (CoreScript script, ScriptLink[] followers) = Established(isCoordination: false);
         script.RunIteration(core => core.ConfirmSync(followers[0].Link));
@@ -119,7 +118,7 @@ public sealed class LeaderRelayTests
     }
 
     [Fact]
-    public void Link_is_closed_when_requests_queued_behind_a_sync_exceed_the_byte_limit()
+    public void Leader_disconnects_a_follower_whose_requests_queued_after_a_sync_exceed_the_byte_limit()
     {
         (CoreScript script, ScriptLink[] followers) = Established(isCoordination: false, options: static options => options with { MaxHeldBytes = 160 });
         script.RunIteration(core => core.ConfirmSync(followers[0].Link));
@@ -146,9 +145,7 @@ public sealed class LeaderRelayTests
         Assert.Equal(["Revalidate -1 000000000000000901"], followers[0].TakeSent());
     }
 
-    /// <summary>
-    /// With responses out of order, Apache would drop the second response for session 7, wait for it forever and drop all later ones.
-    /// </summary>
+    /// <summary>Apache discards a response that arrives out of order, waits for it forever, and discards all later responses too.</summary>
     [Fact]
     public void Apache_observer_master_receives_revalidation_responses_in_request_order()
     {
@@ -224,7 +221,7 @@ public sealed class LeaderRelayTests
     }
 
     [Fact]
-    public void Learner_that_connects_during_an_election_is_dropped_unless_the_server_wins_in_time()
+    public void Learner_that_connects_during_an_election_is_dropped_unless_the_local_server_soon_becomes_leader()
     {
         var script = new CoreScript(sid: 2);
         ScriptLink early = script.AcceptLearner(isCoordination: true, sid: 1, accepted: 0);
@@ -283,7 +280,7 @@ public sealed class LeaderRelayTests
     }
 
     [Fact]
-    public void Leader_starts_a_new_epoch_at_the_zxid_counter_limit()
+    public void Leader_starts_a_new_epoch_when_the_zxid_counter_reaches_its_limit()
     {
         (CoreScript script, ScriptLink[] followers) = Established(options: static options => options with { CounterLimit = 3 });
         Zxid last = default;
@@ -301,7 +298,7 @@ public sealed class LeaderRelayTests
     }
 
     [Fact]
-    public void Reconfiguration_is_committed_and_activated_only_with_both_quorums()
+    public void Reconfiguration_commits_only_with_a_quorum_of_both_the_old_and_the_new_members()
     {
         (CoreScript script, ScriptLink[] followers) = Established(options: static options => options with { ReconfigEnabled = true });
         ScriptLink joiner = script.AcceptLearner(isCoordination: true, sid: 4, accepted: 0);

@@ -4,7 +4,7 @@ using Coordination.Server.Tests.Consensus.Cluster;
 
 namespace Coordination.Server.Tests.Consensus;
 
-/// <summary>The packets that a leader sends. The sequences were recorded from Apache servers.</summary>
+/// <summary>Tests a leader's packets against sequences recorded from Apache servers.</summary>
 public sealed class LeaderScriptTests
 {
     private static Zxid Z(int epoch, uint counter) => Zxid.Create(epoch, counter);
@@ -66,7 +66,7 @@ public sealed class LeaderScriptTests
 
     /// <summary>The followers may finish their elections before the leader does.</summary>
     [Fact]
-    public void All_other_voters_can_connect_before_the_leader_finishes_its_election()
+    public void Leader_keeps_the_connections_of_all_voters_that_connect_before_its_election_ends()
     {
         var script = new CoreScript(sid: Quorum.MaxVoters, voters: Quorum.MaxVoters);
         ScriptLink[] early = [.. Enumerable.Range(1, Quorum.MaxVoters - 1).Select(sid => script.AcceptLearner(isCoordination: true, sid, accepted: 0))];
@@ -80,7 +80,7 @@ public sealed class LeaderScriptTests
     [Theory]
     [InlineData(100)]
     [InlineData(1000)]
-    public void New_leader_starts_an_election_if_the_voter_that_it_needs_has_restarted(int tick)
+    public void New_leader_returns_to_LOOKING_if_the_only_voter_that_could_complete_its_quorum_restarts(int tick)
     {
         var script = new CoreScript(sid: 2, voters: 3, options: options => options with { Tick = tick });
         script.RunIteration(static core => core.SetReachable(3, isReachable: false));
@@ -118,9 +118,11 @@ public sealed class LeaderScriptTests
         Assert.Equal((true, Zxid.Zero), (script.Core.MayPropose, script.Core.History.Last));
     }
 
-    /// <summary>The quorum needs both voters, so the leader could never commit again if it lost its own acknowledgement.</summary>
+    /// <summary>
+    /// With two voters, the leader could never commit again if the impostor's disconnect cleared the leader's own acknowledgements.
+    /// </summary>
     [Fact]
-    public void Learner_with_the_leaders_id_is_rejected_and_the_leader_keeps_its_vote()
+    public void Learner_that_claims_the_leaders_id_is_rejected_and_the_leader_still_counts_toward_the_quorum()
     {
         (CoreScript script, ScriptLink follower) = Established();
         ScriptLink outsider = script.AcceptLearner(isCoordination: false, sid: 2, accepted: 1);
@@ -132,7 +134,7 @@ public sealed class LeaderScriptTests
     }
 
     [Fact]
-    public void Reconnecting_follower_receives_missed_entries_without_a_second_promise()
+    public void Follower_that_reconnects_in_the_same_epoch_receives_the_entries_that_it_missed()
     {
         (CoreScript script, ScriptLink follower) = Established();
         for (uint i = 1; i <= 3; i++)
@@ -190,7 +192,7 @@ public sealed class LeaderScriptTests
     }
 
     [Fact]
-    public void Apache_follower_with_a_stale_tail_gets_a_snapshot_after_a_no_op_entry_is_committed()
+    public void Apache_follower_with_diverged_entries_gets_a_snapshot_after_the_leader_commits_a_no_op()
     {
         var script = new CoreScript(sid: 3, voters: 3, last: Z(3, 40), accepted: 4, current: 4);
         script.Vote(from: 1, leader: 3, Z(3, 40), epoch: 4);
@@ -213,7 +215,7 @@ public sealed class LeaderScriptTests
     }
 
     [Fact]
-    public void Unestablished_leader_sends_a_snapshot_and_a_no_op_entry_to_an_Apache_follower_with_a_stale_tail()
+    public void New_leader_without_a_quorum_sends_a_snapshot_and_a_no_op_to_a_diverged_Apache_follower()
     {
         var script = new CoreScript(sid: 2, last: Z(3, 40), accepted: 4, current: 4);
         script.Vote(from: 1, leader: 2, Z(3, 40), epoch: 4);
@@ -278,7 +280,7 @@ public sealed class LeaderScriptTests
     }
 
     /// <summary>
-    /// All followers start serving at the same moment, even a hung one, so the leader must compare their last activity instead.
+    /// All followers, even a hung one, start serving at the same moment, so the start time cannot identify a healthy successor.
     /// </summary>
     [Fact]
     public void Removed_leader_transfers_leadership_to_the_most_recently_active_follower()
@@ -347,7 +349,7 @@ public sealed class LeaderScriptTests
                 outsiders[1].TakeSent();
             follower.Receive($"Ack {script.Propose()}");
 
-            // Learners get one tick to read their backlog.
+            // The leader gives learners one tick to read their queued packets before it disconnects any.
             if (Waiting() > 2000)
             {
                 Assert.DoesNotContain(outsiders, static link => link.IsClosed);
@@ -357,7 +359,7 @@ public sealed class LeaderScriptTests
             Assert.InRange(Waiting(), 0, 2000);
         }
 
-        // Voters are exempt from the limit. A new learner is not synchronized while others have a backlog.
+        // The backlog limit does not apply to voters. A new learner's synchronization waits until the others have read their backlog.
         Assert.Equal((false, false, false), (outsiders[0].IsClosed, outsiders[1].IsClosed, follower.IsClosed));
         outsiders[0].TakeSent();
         outsiders[1].TakeSent();

@@ -4,7 +4,6 @@ using Coordination.Server.Tests.Consensus.Cluster;
 
 namespace Coordination.Server.Tests.Consensus;
 
-/// <summary>The packets that an observer master sends to its observers, and those that it relays between them and the leader.</summary>
 public sealed class ObserverMasterScriptTests
 {
     // Session 7, request 1, sync of "/".
@@ -69,14 +68,14 @@ public sealed class ObserverMasterScriptTests
         leader.Receive("Commit 0x100000003");
         Assert.Equal([CoreScript.Packet("Inform", Z(1, 3))], observer.TakeSent());
 
-        // The follower sends its leader only acknowledgements: nothing about the observer.
+        // The follower sends only acknowledgements to its leader, and no packet about the observer.
         Assert.DoesNotContain(leader.TakeSent(), static packet => !packet.StartsWith("Ack", StringComparison.Ordinal));
     }
 
     [Theory]
     [InlineData(0, 0u)]
     [InlineData(1, 5u)]
-    public void Observer_with_an_Apache_snapshot_of_an_empty_epoch_synchronizes_without_waiting_for_a_write(int epoch, uint counter)
+    public void Observer_whose_last_zxid_is_the_start_of_the_current_epoch_synchronizes_before_the_first_write(int epoch, uint counter)
     {
         (CoreScript script, ScriptLink leader) = Following(Z(epoch, counter));
         ScriptLink observer = AcceptLearner(script, accepted: epoch + 1);
@@ -126,7 +125,7 @@ public sealed class ObserverMasterScriptTests
     }
 
     [Fact]
-    public void Sync_and_revalidation_responses_reach_their_requester_after_earlier_commits()
+    public void Observer_master_relays_sync_and_revalidation_responses_after_the_commits_that_precede_them()
     {
         (CoreScript script, ScriptLink leader) = Following();
         ScriptLink observer = Served(script);
@@ -152,10 +151,8 @@ public sealed class ObserverMasterScriptTests
     }
 
     /// <summary>
-    /// The zxid lets the leader recognize late requests from a client's previous server. An Apache leader does not read the field.
+    /// The leader uses the zxid to detect late requests from a client's previous server. An Apache leader ignores the field.
     /// </summary>
-    /// <param name="version">The protocol version that the leader announces.</param>
-    /// <param name="reported">The zxid expected in the forwarded requests.</param>
     [Theory]
     [InlineData("00010001", "0x100000005")]
     [InlineData("00010000", "-1")]
@@ -174,7 +171,7 @@ public sealed class ObserverMasterScriptTests
 
     /// <summary>A Coordination leader confirms a live session immediately, but asks a quorum before it reports an expired one.</summary>
     [Fact]
-    public void Revalidation_responses_reach_their_requester_in_any_order()
+    public void Observer_master_routes_revalidation_responses_correctly_even_if_they_arrive_out_of_order()
     {
         (CoreScript script, ScriptLink leader) = Following();
         ScriptLink observer = Served(script);
@@ -267,7 +264,7 @@ public sealed class ObserverMasterScriptTests
             Commit(leader, Z(1, i));
             if (Waiting() > 2000)
             {
-                // Observers get one tick to read their backlog.
+                // The observer master gives observers one tick to read their queued packets before it disconnects any.
                 Assert.DoesNotContain(observers, static observer => observer.IsClosed);
                 script.Advance(1000);
                 leader.Receive("Ping 0x100000000");
@@ -315,7 +312,7 @@ public sealed class ObserverMasterScriptTests
     }
 
     [Fact]
-    public void Observers_are_disconnected_when_the_leader_changes_and_notified_of_a_graceful_transfer()
+    public void Observer_master_disconnects_observers_on_a_leader_change_and_announces_a_graceful_transfer()
     {
         (CoreScript script, ScriptLink leader) = Following();
         ScriptLink observer = Served(script);
@@ -346,7 +343,7 @@ public sealed class ObserverMasterScriptTests
         Assert.Null(tried[3]);
         Assert.NotNull(tried[4]);
 
-        // The leader is the fallback only after consecutive failures, not on every fourth attempt.
+        // The observer falls back to the leader only after consecutive failures, so a success resets the failure count.
         choice.Succeed();
         for (int i = 0; i < 8; i++)
         {
@@ -355,7 +352,7 @@ public sealed class ObserverMasterScriptTests
             choice.Succeed();
         }
 
-        // Losing a master after it has served is not a failure. Unreachable servers are skipped.
+        // Losing a master that worked does not count as a failed attempt. The observer skips unreachable servers.
         long? served = choice.Next(configuration, leader: 2, All);
         choice.RotateMaster();
         Assert.NotEqual(served, choice.Next(configuration, leader: 2, All));

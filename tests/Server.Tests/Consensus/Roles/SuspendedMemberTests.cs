@@ -4,9 +4,7 @@ using Coordination.Server.Tests.Consensus.Cluster;
 
 namespace Coordination.Server.Tests.Consensus;
 
-/// <summary>
-/// Tests which events wake a member that is suspended for a nearly full disk. The member is server 1, and server 2 leads.
-/// </summary>
+/// <summary>Server 1 is suspended for a nearly full disk, and server 2 is its leader.</summary>
 public sealed class SuspendedMemberTests
 {
     private readonly CoreScript _script = new(sid: 1, voters: 3, options: static options => options with { ReconfigEnabled = true });
@@ -24,7 +22,7 @@ public sealed class SuspendedMemberTests
     }
 
     [Fact]
-    public void Suspended_member_reports_the_leader_and_wakes_only_if_a_voter_keeps_looking()
+    public void Member_suspended_for_a_full_disk_resumes_only_if_another_voter_stays_in_LOOKING()
     {
         SendLookingVote(3, round: 2);
         SendLookingVote(3, round: 2);
@@ -32,7 +30,7 @@ public sealed class SuspendedMemberTests
         Assert.All(_script.Network, static command => Assert.Equal((3L, PeerState.Following, 2L), (command.Sid, command.Notification.State, command.Notification.Leader)));
         Assert.NotEmpty(_script.Network);
 
-        // If the voter loses its link again much later, that counts as a separate election.
+        // A LOOKING notification a minute later belongs to a separate election, so the member stays suspended.
         _script.Now += 60_000;
         SendLookingVote(3, round: 3);
         Assert.True(_script.Core.Status.IsSuspendedForDisk);
@@ -42,14 +40,14 @@ public sealed class SuspendedMemberTests
     }
 
     [Fact]
-    public void Suspended_member_wakes_when_its_leader_is_looking()
+    public void Member_suspended_for_a_full_disk_resumes_when_its_leader_enters_LOOKING()
     {
         SendLookingVote(2, round: 2);
         Assert.False(_script.Core.Status.IsSuspendedForDisk);
     }
 
     [Fact]
-    public void Suspended_member_wakes_when_its_leader_is_unreachable()
+    public void Member_suspended_for_a_full_disk_resumes_when_its_leader_becomes_unreachable()
     {
         _script.RunIteration(static core => core.SetReachable(3, false));
         Assert.True(_script.Core.Status.IsSuspendedForDisk);
@@ -58,7 +56,7 @@ public sealed class SuspendedMemberTests
     }
 
     [Fact]
-    public void Suspended_member_wakes_when_an_unknown_voter_sends_a_newer_configuration()
+    public void Member_suspended_for_a_full_disk_resumes_when_a_new_voter_sends_a_newer_configuration()
     {
         SendLookingVote(4, round: 2);
         Assert.True(_script.Core.Status.IsSuspendedForDisk);

@@ -18,7 +18,7 @@ internal sealed class ElectingServer : IElectionEvents, IAsyncDisposable
     private Task _loop = Task.CompletedTask;
     private TaskCompletionSource<ElectionOutcome> _outcome = NewOutcome();
 
-    /// <summary>Only the loop accesses this field, so the previous election's outcome cannot complete the next election's task.</summary>
+    /// <summary>Only the loop thread uses this field, so a late result of one election cannot complete the task of the next.</summary>
     private TaskCompletionSource<ElectionOutcome>? _running;
 
     public ElectingServer(long id, ElectionTransportOptions? options = null)

@@ -23,7 +23,7 @@ public sealed class ElectionLinksTests
     }
 
     [Fact]
-    public void Message_to_the_servers_own_id_is_dropped()
+    public void Election_message_addressed_to_the_local_server_is_dropped()
     {
         _links.Send(5, Message(1));
         Assert.Empty(Take());
@@ -60,7 +60,7 @@ public sealed class ElectionLinksTests
     }
 
     [Fact]
-    public void Server_with_a_lower_id_is_called_back_at_the_address_in_its_greeting()
+    public void Incoming_connection_from_a_lower_id_is_closed_and_redialed_at_the_address_in_its_greeting()
     {
         _links.Accepted(77, From(2, new HostPort("0.0.0.0", 3888), PeerAddress));
         ElectionLinkAction[] actions = Take();
@@ -70,7 +70,7 @@ public sealed class ElectionLinksTests
     }
 
     [Fact]
-    public void Repeated_callback_request_from_a_lower_id_replaces_the_connection()
+    public void Incoming_connection_from_a_lower_id_causes_the_existing_connection_to_be_closed_and_redialed()
     {
         Connect(2, 77);
         _links.Accepted(78, From(2));
@@ -80,7 +80,7 @@ public sealed class ElectionLinksTests
     }
 
     [Fact]
-    public void New_connection_from_a_higher_id_replaces_its_old_one()
+    public void New_connection_from_a_server_with_a_higher_id_replaces_the_previous_connection()
     {
         _links.Accepted(77, From(8));
         Take();
@@ -110,14 +110,14 @@ public sealed class ElectionLinksTests
     }
 
     [Fact]
-    public void Connection_with_this_servers_own_id_is_closed()
+    public void Incoming_connection_that_claims_the_local_server_id_is_closed()
     {
         _links.Accepted(77, From(5));
         Assert.Equal([Do(Close, 5, 77)], Take());
     }
 
     [Fact]
-    public void Server_is_unreachable_after_a_failed_connect_and_reachable_when_it_connects()
+    public void Peer_is_marked_unreachable_after_a_failed_connect_and_reachable_when_it_connects_to_this_server()
     {
         _links.Send(2, Message(1));
         Take();
@@ -141,7 +141,7 @@ public sealed class ElectionLinksTests
     }
 
     [Fact]
-    public void Address_announced_during_a_connect_attempt_is_used_for_the_next_attempt()
+    public void Address_that_a_peer_announces_during_a_connect_attempt_is_used_for_the_next_attempt()
     {
         _links.Send(2, Message(1));
         Take();
@@ -158,7 +158,7 @@ public sealed class ElectionLinksTests
     [Theory]
     [InlineData(2)]
     [InlineData(8)]
-    public void Unreachable_server_is_retried_without_a_new_message(long server)
+    public void Connecting_to_an_unreachable_server_is_retried_even_if_no_new_message_is_queued(long server)
     {
         _links.Send(server, Message(1));
         _links.OpenFailed(server);
@@ -194,7 +194,7 @@ public sealed class ElectionLinksTests
     }
 
     [Fact]
-    public void Lost_connection_is_reopened_immediately_by_the_higher_id_and_after_a_delay_by_the_lower()
+    public void Lost_connection_is_redialed_at_once_to_a_lower_server_id_and_after_a_delay_to_a_higher_one()
     {
         Connect(2, 77);
         _links.Lost(2, 77);
@@ -233,7 +233,7 @@ public sealed class ElectionLinksTests
     }
 
     [Fact]
-    public void Non_members_are_accepted_up_to_a_limit()
+    public void Election_connections_from_non_members_are_accepted_up_to_a_limit()
     {
         for (int i = 0; i < ElectionLinks.MaxUnknownPeers; i++)
         {
@@ -252,7 +252,7 @@ public sealed class ElectionLinksTests
     }
 
     [Fact]
-    public void Non_members_that_cannot_be_called_back_do_not_count_toward_the_limit()
+    public void Non_member_that_cannot_be_dialed_back_does_not_count_toward_the_limit_on_non_member_connections()
     {
         for (int i = 0; i < 1000; i++)
         {

@@ -139,7 +139,7 @@ public sealed class ElectionTransportTests
     }
 
     [Fact]
-    public async Task Message_too_short_for_a_notification_is_skipped()
+    public async Task Election_message_that_is_too_short_to_be_a_notification_is_skipped()
     {
         await using var server = new ElectingServer(1);
         await server.ListenAsync();
@@ -182,9 +182,9 @@ public sealed class ElectionTransportTests
         await listening.WaitAsync(Hang.Limit);
     }
 
-    /// <summary>A member list may first give a server the wildcard address, and later its real address with the same port.</summary>
+    /// <summary>A reconfiguration may replace a server's wildcard address with its real address and keep the port.</summary>
     [Fact]
-    public async Task Listening_on_a_specific_address_succeeds_after_binding_the_wildcard()
+    public async Task Election_port_can_be_rebound_from_the_wildcard_address_to_a_specific_address()
     {
         await using var server = new ElectingServer(1, new ElectionTransportOptions { MyId = 1, BindAttempts = 1 });
         foreach (IPAddress every in new[] { IPAddress.Any, WildcardAddress.Address })
@@ -202,7 +202,7 @@ public sealed class ElectionTransportTests
     }
 
     /// <summary>
-    /// After a partition that drops packets, both ends would wait for the next TCP retransmission, which can be two minutes away.
+    /// Without this timeout, a connection could stall for up to two minutes after a partition heals, until TCP retransmits.
     /// </summary>
     [Fact]
     public void Socket_has_a_TCP_user_timeout_equal_to_the_handshake_timeout()

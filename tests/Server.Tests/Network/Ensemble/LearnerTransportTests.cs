@@ -52,7 +52,7 @@ public sealed class LearnerTransportTests : IAsyncDisposable
             Assert.Equal(expected, await _events.NextAsync());
         }
 
-        // Closing a connection frees its slot.
+        // Closing one connection makes room for another under the connection limit.
         ClientConnection first = _events.Connections.First();
         if (_thread is null)
             first.Abort();
@@ -67,9 +67,9 @@ public sealed class LearnerTransportTests : IAsyncDisposable
             Hang.Limit, static () => "The port stays full.", Cancellation);
     }
 
-    /// <summary>A member list may first give a server the wildcard address, and later its real address with the same port.</summary>
+    /// <summary>A reconfiguration may replace a server's wildcard address with its real address and keep the port.</summary>
     [Fact]
-    public void Listening_on_a_specific_address_succeeds_after_binding_the_wildcard()
+    public void Quorum_port_can_be_rebound_from_the_wildcard_address_to_a_specific_address()
     {
         LearnerTransport transport = Create(TransportKind.Streams, new());
         foreach (IPAddress every in new[] { IPAddress.Any, WildcardAddress.Address })
@@ -95,7 +95,7 @@ public sealed class LearnerTransportTests : IAsyncDisposable
     }
 
     /// <summary>
-    /// A newly elected Apache leader opens its port 200 ms after a Coordination server knows the result. Followers retry for 400 ms.
+    /// A new Apache leader may open its port 200 ms after a Coordination follower has elected it. Followers retry for 400 ms.
     /// </summary>
     [Fact]
     public async Task Learner_retries_a_leader_that_is_not_listening_yet_for_as_long_as_Apache_does()
@@ -123,7 +123,7 @@ public sealed class LearnerTransportTests : IAsyncDisposable
         IPEndPoint port = transport.Start(AnyPort, isForObservers);
         using Socket socket = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
 
-        // The reset is reported once: by the connect if that completes late, and otherwise by the receive.
+        // Depending on timing, either the connect or the receive throws for the TCP reset.
         SocketException error = await Assert.ThrowsAsync<SocketException>(async () =>
         {
             await socket.ConnectAsync(port, Cancellation);
@@ -136,7 +136,7 @@ public sealed class LearnerTransportTests : IAsyncDisposable
     [Theory]
     [InlineData(1, "leader")]
     [InlineData(2, ": wrong certificate")]
-    public async Task Failed_handshake_with_the_leader_counts_as_one_attempt(int failures, string outcome)
+    public async Task Failed_security_handshake_with_the_leader_counts_as_one_connect_attempt(int failures, string outcome)
     {
         ScriptedSecurity security = new((server, _) => server == 7 && failures-- > 0 ? throw new IOException("wrong certificate") : Task.CompletedTask);
         LearnerTransport transport = Create(

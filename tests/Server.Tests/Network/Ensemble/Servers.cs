@@ -3,7 +3,6 @@ using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Network.Ensemble;
 
-/// <summary>Several <see cref="ElectingServer"/>s that know each other.</summary>
 internal sealed class Servers : IAsyncDisposable
 {
     private readonly Dictionary<long, int> _ports = [];

@@ -12,9 +12,11 @@ public sealed class EpollTests : IDisposable
 
     public void Dispose() => _directory.Dispose();
 
-    /// <summary>The kernel reuses a closed descriptor for the next file. Another test may take it first, so this test retries.</summary>
+    /// <summary>
+    /// The test needs its file to reuse the closed descriptor. It retries because a parallel test may get that descriptor first.
+    /// </summary>
     [Fact]
-    public void Wake_after_dispose_does_not_write_to_a_file_that_reuses_the_descriptor()
+    public void Waking_a_disposed_poller_does_not_write_to_a_file_that_reuses_its_descriptor()
     {
         LinuxOnly.Require();
         for (int attempt = 0; attempt < Attempts; attempt++)

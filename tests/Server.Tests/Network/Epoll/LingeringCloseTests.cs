@@ -6,7 +6,6 @@ using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Network;
 
-/// <summary>Lingering close of connections whose peer is still sending.</summary>
 public sealed class LingeringCloseTests : IDisposable
 {
     private readonly PollingThread _thread = new(new MonotonicClock(TimeProvider.System));
@@ -32,7 +31,7 @@ public sealed class LingeringCloseTests : IDisposable
     }
 
     [Fact]
-    public async Task Last_response_and_end_of_stream_arrive_despite_unread_requests()
+    public async Task Client_receives_the_last_response_and_end_of_stream_even_if_the_server_left_requests_unread()
     {
         _client.Send(new byte[3000]);
         Part();
@@ -58,7 +57,7 @@ public sealed class LingeringCloseTests : IDisposable
         Assert.Equal(0, _client.Receive(response));
     }
 
-    /// <summary>Connection limits count descriptors, and a lingering connection still has one.</summary>
+    /// <summary>The connection limit protects file descriptors, and a lingering connection still holds one.</summary>
     [Fact]
     public async Task Connection_slot_is_released_only_when_its_descriptor_is_closed()
     {

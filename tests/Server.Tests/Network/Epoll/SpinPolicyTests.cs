@@ -9,7 +9,7 @@ public sealed class SpinPolicyTests
     private readonly SpinPolicy _policy = new(SpinTime);
 
     [Fact]
-    public void New_policy_does_not_spin() => Assert.False(_policy.ShouldSpin);
+    public void New_spin_policy_does_not_spin() => Assert.False(_policy.ShouldSpin);
 
     [Theory]
     [InlineData(1, true)]
@@ -53,7 +53,7 @@ public sealed class SpinPolicyTests
     }
 
     [Fact]
-    public void Spinning_resumes_after_a_bounded_number_of_short_waits_following_a_long_idle_period()
+    public void Spinning_resumes_after_a_few_short_waits_even_if_the_thread_was_idle_for_a_long_time()
     {
         for (int i = 0; i < 100_000; i++)
             _policy.RecordSleep(1_000_000);

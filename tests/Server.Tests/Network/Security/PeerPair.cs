@@ -10,7 +10,9 @@ using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Security;
 
-/// <summary>The handshakes of a learner (server 1) and a leader (server 2) over loopback. The hosts in the member list do not resolve.</summary>
+/// <summary>
+/// Runs the security handshake between a learner (server 1) and a leader (server 2) over loopback, with unresolvable host names.
+/// </summary>
 internal sealed class PeerPair : IDisposable
 {
     public PeerPair()
@@ -31,7 +33,6 @@ internal sealed class PeerPair : IDisposable
     /// <summary>The id in the learner's first packet.</summary>
     public long ClaimedId { get; set; } = 1;
 
-    /// <summary>The message of the learner's failed handshake, if any.</summary>
     public string LearnerError { get; private set; } = "";
 
     public static X509Certificate2 Issue(TestAuthority authority, string name, string? use = null, int until = 10) => authority.Issue(

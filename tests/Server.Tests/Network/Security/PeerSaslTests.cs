@@ -27,14 +27,15 @@ public sealed class PeerSaslTests : IDisposable
     [InlineData(3, 3, true)]
     [InlineData(1, 3, false)]
     [InlineData(0, 3, false)]
-    public async Task Members_connect_if_their_SASL_rollout_stages_differ_by_at_most_one(int learnerRound, int leaderRound, bool connects)
+    public async Task Members_connect_if_they_are_at_most_one_step_apart_in_the_rolling_upgrade_to_SASL(
+        int learnerRound, int leaderRound, bool connects)
     {
         (Learner.Enabled, Learner.RequireOutgoing, Learner.RequireIncoming) = (learnerRound >= 1, learnerRound >= 2, learnerRound >= 3);
         (Leader.Enabled, Leader.RequireOutgoing, Leader.RequireIncoming) = (leaderRound >= 1, leaderRound >= 2, leaderRound >= 3);
         Assert.Equal(connects, await _pair.ConnectsAsync());
     }
 
-    /// <summary>Apache 3.8.0 admits an unknown user with the password of the last login (ZOOKEEPER-4839).</summary>
+    /// <summary>Apache 3.8.0 accepts an unknown user that sends the password of the previous successful login (ZOOKEEPER-4839).</summary>
     [Theory]
     [InlineData("peer", "canary-2", true)]
     [InlineData("peer", "canary-2", false)]
@@ -52,7 +53,7 @@ public sealed class PeerSaslTests : IDisposable
     }
 
     [Fact]
-    public async Task Each_member_can_have_its_own_user()
+    public async Task Each_member_can_authenticate_with_its_own_SASL_user()
     {
         (Learner.UserName, Learner.Password) = ("zoë \"1\"", "пароль");
         Leader.Users[Learner.UserName] = Learner.Password;
@@ -64,7 +65,7 @@ public sealed class PeerSaslTests : IDisposable
     [InlineData(Magic + "0000000100000003600102", "does not use DIGEST-MD5")]
     [InlineData(Magic + "0000000000000000" + Magic + "0000000100000000", "its password is wrong")]
     [InlineData("5F000000000000000000000000000000", "did not send a SASL packet")]
-    public async Task Malformed_exchange_is_rejected_at_once(string hex, string explanation)
+    public async Task Malformed_SASL_message_from_a_peer_is_rejected_immediately(string hex, string explanation)
     {
         using CancellationTokenSource limit = new(Hang.Limit);
         (Socket outgoing, Socket incoming) = await PeerPair.ConnectSocketsAsync();

@@ -24,7 +24,7 @@ public sealed class PeerTlsTests : IDisposable
     [Theory]
     [InlineData(SslProtocols.Tls12)]
     [InlineData(SslProtocols.Tls12 | SslProtocols.Tls13)]
-    public async Task Members_connect_without_any_DNS_lookup(SslProtocols protocols)
+    public async Task Members_connect_over_TLS_without_any_DNS_lookup(SslProtocols protocols)
     {
         Learner.Protocols = protocols;
         Assert.True(await _pair.WithSasl().ConnectsAsync(), _pair.Log.ToString());
@@ -40,7 +40,8 @@ public sealed class PeerTlsTests : IDisposable
     [InlineData(1, 3, false)]
     [InlineData(0, 3, false)]
     [InlineData(2, 0, false)]
-    public async Task Members_connect_if_their_TLS_rollout_stages_differ_by_at_most_one(int learnerRound, int leaderRound, bool connects)
+    public async Task Members_connect_if_they_are_at_most_one_step_apart_in_the_rolling_upgrade_to_TLS(
+        int learnerRound, int leaderRound, bool connects)
     {
         (Learner.Enabled, Learner.PortUnification) = (learnerRound >= 2, learnerRound is 1 or 2);
         (Leader.Enabled, Leader.PortUnification) = (leaderRound >= 2, leaderRound is 1 or 2);
@@ -88,7 +89,7 @@ public sealed class PeerTlsTests : IDisposable
     }
 
     [Fact]
-    public async Task Member_added_by_reconfiguration_is_admitted()
+    public async Task Certificate_of_a_new_member_is_accepted_once_a_reconfiguration_adds_that_member()
     {
         Learner.Certificate = PeerPair.Issue(_pair.Authority, "zk4.test.invalid");
         PeerSecurity leader = _pair.Create(_pair.Leader);
@@ -201,7 +202,7 @@ public sealed class PeerTlsTests : IDisposable
     }
 
     [Fact]
-    public async Task Reload_notices_a_Kubernetes_secret_swap()
+    public async Task Quorum_TLS_reloads_its_certificates_after_Kubernetes_swaps_the_secret_volume()
     {
         LinuxOnly.Require();
         using SecretVolume volume = new();
@@ -228,7 +229,7 @@ public sealed class PeerTlsTests : IDisposable
     }
 
     [Fact]
-    public async Task Client_port_notices_a_Kubernetes_secret_swap()
+    public async Task Client_port_reloads_its_certificates_after_Kubernetes_swaps_the_secret_volume()
     {
         LinuxOnly.Require();
         using SecretVolume volume = new();

@@ -21,7 +21,7 @@ public sealed class SecureElectionTests : IDisposable
     [InlineData(true, true)]
     [InlineData(true, false)]
     [InlineData(false, true)]
-    public async Task Members_elect_a_leader(bool usesTls, bool usesSasl)
+    public async Task Members_elect_a_leader_over_secured_connections(bool usesTls, bool usesSasl)
     {
         foreach (CoordinationServerOptions options in new[] { _pair.Learner, _pair.Leader })
         {

@@ -34,7 +34,7 @@ public sealed class StreamTransportTests : IAsyncDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_reset_ends_the_connection_and_later_output_is_dropped(bool wrapsStream)
+    public async Task TCP_reset_ends_the_connection_and_later_output_is_dropped(bool wrapsStream)
     {
         ClientConnection connection = await ConnectAsync(wrapsStream);
         _peer.Close(0);
@@ -46,9 +46,9 @@ public sealed class StreamTransportTests : IAsyncDisposable
         Assert.Equal(0, connection.Unsent);
     }
 
-    /// <summary>The event loop ends a read this way when it resumes a connection that a limit had paused.</summary>
+    /// <summary>The event loop calls EndRead when it resumes a connection that it had paused for backpressure.</summary>
     [Fact]
-    public async Task Ending_a_pending_read_loses_no_data()
+    public async Task Calling_EndRead_while_a_read_is_pending_loses_no_data()
     {
         ClientConnection connection = await ConnectAsync();
         Assert.False(connection.Read());
@@ -80,7 +80,7 @@ public sealed class StreamTransportTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task The_last_reply_arrives_although_requests_were_not_read()
+    public async Task Client_receives_the_last_reply_even_if_the_server_closes_with_unread_requests()
     {
         ClientConnection connection = await ConnectAsync();
         await _peer.SendAsync(new byte[3000], Cancellation);

@@ -29,7 +29,7 @@ public sealed class CertificateFileTests : IDisposable
     }
 
     [Fact]
-    public void Password_can_be_read_from_a_separate_file()
+    public void Key_store_password_can_be_read_from_a_separate_file()
     {
         string file = _directory.Combine("a.p12");
         File.WriteAllBytes(file, _authority.Issue("CN=a").Export(X509ContentType.Pkcs12, "secret"));
@@ -40,7 +40,7 @@ public sealed class CertificateFileTests : IDisposable
     }
 
     [Fact]
-    public void Changed_key_store_password_changes_the_fingerprint()
+    public void Changing_the_password_file_changes_the_fingerprint_that_triggers_a_certificate_reload()
     {
         CertificateStoreFile file = new() { Location = _directory.Combine("a.p12"), PasswordPath = _directory.Combine("password") };
         File.WriteAllText(file.Location, "store");
@@ -87,7 +87,7 @@ public sealed class CertificateFileTests : IDisposable
     [InlineData("0.9.2342.19200300.100.1.1", "u", "UID=u")]
     [InlineData("2.5.4.5", "7", "2.5.4.5=#0c0137")]
     [InlineData("1.2.840.113549.1.9.1", "a@b", "1.2.840.113549.1.9.1=#0c03614062")]
-    public void Subject_is_formatted_as_in_Java(string type, string value, string expected) =>
+    public void Certificate_subject_is_formatted_as_in_Java(string type, string value, string expected) =>
         Assert.Equal(expected, DistinguishedName.ToRfc2253(Encode((type, value))));
 
     [Fact]

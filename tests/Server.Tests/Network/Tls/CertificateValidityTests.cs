@@ -54,7 +54,7 @@ public sealed class CertificateValidityTests : IDisposable
     }
 
     [Fact]
-    public async Task Certificate_that_was_installed_early_is_used_once_it_is_valid()
+    public async Task Certificate_that_is_not_yet_valid_is_loaded_once_its_validity_period_begins()
     {
         Write("CN=valid", -1, 10);
         await using TlsCertificates certificates = Watch();
@@ -77,7 +77,7 @@ public sealed class CertificateValidityTests : IDisposable
     }
 
     [Fact]
-    public async Task Time_to_expiry_is_exported()
+    public async Task Time_until_the_certificate_expires_is_exported_as_a_metric()
     {
         await using TlsFixture fixture = await TlsFixture.StartAsync();
         ServerStatus status = await fixture.Server.Host.Status.GetAsync();

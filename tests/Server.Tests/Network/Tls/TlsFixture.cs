@@ -9,7 +9,6 @@ using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Security;
 
-/// <summary>A TLS server with its certificate authority, and helpers that connect clients to it.</summary>
 internal sealed class TlsFixture : IAsyncDisposable
 {
     private readonly TempDirectory _directory = new();

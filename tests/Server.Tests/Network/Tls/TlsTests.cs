@@ -13,7 +13,7 @@ public sealed class TlsTests
     [Theory]
     [InlineData(SslProtocols.Tls12)]
     [InlineData(SslProtocols.Tls13)]
-    internal async Task A_clients_certificate_is_its_identity(SslProtocols version)
+    internal async Task Client_certificate_provides_an_x509_identity(SslProtocols version)
     {
         await using TlsFixture fixture = await TlsFixture.StartAsync();
         using X509Certificate2 bob = fixture.Authority.Issue("CN=bob, O=\"Example, Inc.\"", use: TestAuthority.ClientUse);
@@ -149,7 +149,7 @@ public sealed class TlsTests
     }
 
     [Fact]
-    public async Task TLS_may_be_the_only_port()
+    public async Task Server_can_run_with_only_a_TLS_port()
     {
         await using TlsFixture fixture = await TlsFixture.StartAsync((options, _) =>
         {

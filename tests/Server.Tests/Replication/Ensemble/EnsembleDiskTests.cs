@@ -4,8 +4,7 @@ using Coordination.Server.Replication;
 namespace Coordination.Server.Tests.Replication.Ensemble;
 
 /// <summary>
-/// Members with a nearly full disk suspend themselves while the others form a quorum. If the others cannot, writes are refused and sessions
-/// continue.
+/// A member with a nearly full disk is suspended if the others form a quorum. Otherwise writes fail but sessions continue.
 /// </summary>
 public sealed class EnsembleDiskTests
 {
@@ -20,7 +19,7 @@ public sealed class EnsembleDiskTests
         TestClient its = full.Connect();
         TestClient other = cluster.Leader.Connect();
         Fill(full);
-        cluster.Until(() => full.Replica!.Status.IsSuspendedForDisk, "it rests");
+        cluster.Until(() => full.Replica!.Status.IsSuspendedForDisk, "the member is suspended");
         Assert.Equal(CloseReason.NotServing, its.Closed);
         Zxid end = full.Replica!.Ensemble!.History.Last;
         for (int i = 0; i < 20; i++)
@@ -56,7 +55,7 @@ public sealed class EnsembleDiskTests
 
     [Theory]
     [MemberData(nameof(Seeds))]
-    public void Writes_are_refused_but_sessions_work_if_no_quorum_has_free_space(int seed)
+    public void Ensemble_refuses_writes_but_still_opens_sessions_if_no_quorum_has_free_disk_space(int seed)
     {
         ScriptedEnsemble cluster = new(seed);
         Dictionary<ScriptedMember, TestClient> clients = cluster.Members.ToDictionary(static member => member, static member => member.Connect());
@@ -68,7 +67,7 @@ public sealed class EnsembleDiskTests
             member.RunIteration(static replica => replica.SetDiskReserve(true));
         cluster.Pass(3_000);
 
-        // One of the two members may have been suspended before the other's disk filled up, and the quorum does not need it.
+        // A member may still be suspended, because its disk filled up first and the quorum does not need it.
         ScriptedMember[] serving = [.. cluster.Members.Where(static member => member.Replica!.IsServing)];
         Assert.True(serving.Length >= 2);
         Zxid end = cluster.Leader.Replica!.Ensemble!.History.Last;
@@ -81,7 +80,7 @@ public sealed class EnsembleDiskTests
             Assert.Equal(ErrorCode.Ok, client.Exists("/a").Error);
             Assert.Equal(end, cluster.Leader.Replica!.Ensemble!.History.Last);
 
-            // A lock holder's request to confirm its session must still reach a quorum.
+            // A quorum probe, which a lock holder sends to confirm its session, must still be committed.
             Assert.Equal(ErrorCode.BadVersion, Assert.Single(client.MultiResults(new MultiOperation(OpCode.Check, "/", Version: -2))).Error);
             Assert.NotEqual(end, cluster.Leader.Replica!.Ensemble!.History.Last);
             TestClient passing = member.Connect();
@@ -89,25 +88,27 @@ public sealed class EnsembleDiskTests
         }
 
         Empty(full[0]);
-        cluster.Until(() => cluster.Members.Count(static member => member.Replica is { IsServing: true, RefusesWrites: false }) >= 2, "writes are taken");
+        cluster.Until(
+            () => cluster.Members.Count(static member => member.Replica is { IsServing: true, RefusesWrites: false }) >= 2,
+            "writes are accepted");
         cluster.Pass(1_000);
         Assert.Equal("/b", roomy.Connect().CreateOrFail("/b"));
     }
 
     [Theory]
     [MemberData(nameof(Seeds))]
-    public void Suspended_member_rejoins_when_the_quorum_needs_it(int seed)
+    public void Member_suspended_for_a_full_disk_rejoins_when_the_quorum_needs_it(int seed)
     {
         ScriptedEnsemble cluster = new(seed);
         cluster.Leader.Connect().CreateOrFail("/a");
         ScriptedMember full = cluster.Followers[seed % 2];
         Fill(full);
-        cluster.Until(() => full.Replica!.Status.IsSuspendedForDisk, "it rests");
+        cluster.Until(() => full.Replica!.Status.IsSuspendedForDisk, "the member is suspended");
         ScriptedMember dead = seed % 3 == 0 ? cluster.Leader : cluster.Followers[0];
         cluster.Crash(dead);
-        cluster.Until(() => full.Replica!.IsServing, "it is back");
+        cluster.Until(() => full.Replica!.IsServing, "the member serves again");
 
-        // The crashed member may only be restarting, so writes use the reserve for a limited time.
+        // The crashed member may come back soon, so the full member accepts writes into its disk reserve for a limited time.
         cluster.Pass(1_000);
         Assert.Equal("/during", full.Connect().CreateOrFail("/during"));
         cluster.Pass(2_000);
@@ -115,7 +116,7 @@ public sealed class EnsembleDiskTests
         Assert.Equal(ErrorCode.Ok, full.Connect().Exists("/a").Error);
 
         dead.Start();
-        cluster.Until(() => full.Replica!.Status.IsSuspendedForDisk, "it rests again");
+        cluster.Until(() => full.Replica!.Status.IsSuspendedForDisk, "the member is suspended again");
         cluster.Pass(1_000);
         Assert.Equal("/b", dead.Connect().CreateOrFail("/b"));
     }
@@ -123,19 +124,19 @@ public sealed class EnsembleDiskTests
     /// <summary>The leader's election port is briefly unreachable, and the suspended member assumes that the leader has failed.</summary>
     [Theory]
     [MemberData(nameof(Seeds))]
-    public void Suspended_member_that_wakes_needlessly_receives_no_entries(int seed)
+    public void Member_with_a_full_disk_that_reconnects_is_suspended_again_without_receiving_entries(int seed)
     {
         ScriptedEnsemble cluster = new(seed, historyBytes: seed % 2 == 0 ? 4000 : 1 << 20);
         ScriptedMember full = cluster.Followers[seed % 2];
         TestClient other = cluster.Leader.Connect();
         Fill(full);
-        cluster.Until(() => full.Replica!.Status.IsSuspendedForDisk, "it rests");
+        cluster.Until(() => full.Replica!.Status.IsSuspendedForDisk, "the member is suspended");
         Zxid end = full.Replica!.Ensemble!.History.Last;
         for (int i = 0; i < 50; i++)
             other.CreateOrFail($"/n{i}");
         full.RunIteration(replica => replica.Ensemble!.SetReachable(cluster.Leader.Sid, false));
         Assert.False(full.Replica!.Status.IsSuspendedForDisk);
-        cluster.Until(() => full.Replica!.Status.IsSuspendedForDisk, "it rests again");
+        cluster.Until(() => full.Replica!.Status.IsSuspendedForDisk, "the member is suspended again");
         Assert.Equal(end, full.Replica!.Ensemble!.History.Last);
         Assert.Equal("/after", other.CreateOrFail("/after"));
         Empty(full);
@@ -146,19 +147,19 @@ public sealed class EnsembleDiskTests
     /// <summary>With one of three members suspended, the leader has only one follower.</summary>
     [Theory]
     [MemberData(nameof(Seeds))]
-    public void Briefly_lost_link_causes_no_election_while_a_member_is_suspended(int seed)
+    public void Brief_link_loss_causes_no_election_while_another_member_is_suspended_for_a_full_disk(int seed)
     {
         ScriptedEnsemble cluster = new(seed);
         ScriptedMember full = cluster.Followers[seed % 2];
         Fill(full);
-        cluster.Until(() => full.Replica!.Status.IsSuspendedForDisk, "it rests");
+        cluster.Until(() => full.Replica!.Status.IsSuspendedForDisk, "the member is suspended");
         ScriptedMember leader = cluster.Leader;
         ScriptedMember other = cluster.Followers.Single();
         int epoch = leader.Replica!.Status.Epoch;
         cluster.Cut(leader, other);
         cluster.Heal();
         cluster.Until(() => !other.Replica!.IsServing, "the link is lost");
-        cluster.Until(() => other.Replica!.IsServing, "it follows again");
+        cluster.Until(() => other.Replica!.IsServing, "the member follows again");
         cluster.Pass(2_000);
         Assert.Equal((true, true, epoch), (leader.IsLeading, full.Replica!.Status.IsSuspendedForDisk, leader.Replica!.Status.Epoch));
     }

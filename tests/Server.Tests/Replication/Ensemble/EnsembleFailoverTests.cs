@@ -5,7 +5,6 @@ using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Replication.Ensemble;
 
-/// <summary>Clients during a change of leader, and servers that rejoin with uncommitted entries.</summary>
 public sealed class EnsembleFailoverTests
 {
     public static TheoryData<int> Seeds => [.. Enumerable.Range(1, TestScale.Of(8, 20, 20))];
@@ -95,7 +94,7 @@ public sealed class EnsembleFailoverTests
     }
 
     [Fact]
-    public void Leader_without_a_quorum_acknowledges_nothing_and_disconnects_its_clients_in_time()
+    public void Leader_without_a_quorum_acknowledges_nothing_and_disconnects_its_clients_after_syncLimit()
     {
         ScriptedEnsemble cluster = new();
         ScriptedMember alone = cluster.Leader;
@@ -107,11 +106,11 @@ public sealed class EnsembleFailoverTests
         long cutAt = cluster.Now;
         writing.Send(OpCode.SetData, new SetDataRequest("/a", [1], -1));
         syncing.Send(OpCode.Sync, new SyncRequest("/a"));
-        cluster.Until(() => writing.Closed != CloseReason.None, "the leader has given up");
+        cluster.Until(() => writing.Closed != CloseReason.None, "the leader has stepped down");
         Assert.Equal(CloseReason.OutcomeUnknown, writing.Closed);
         Assert.Equal(CloseReason.OutcomeUnknown, syncing.Closed);
         Assert.Equal(CloseReason.None, idle.Closed);
-        cluster.Until(() => idle.Closed != CloseReason.None, "the idle client is sent away");
+        cluster.Until(() => idle.Closed != CloseReason.None, "the idle client is disconnected");
         Assert.Equal(CloseReason.NotServing, idle.Closed);
         Assert.Equal(0, writing.Waiting + syncing.Waiting + idle.Waiting);
         Assert.InRange(cluster.Now - cutAt, 0, cluster.SyncMilliseconds + 400);
@@ -154,14 +153,14 @@ public sealed class EnsembleFailoverTests
         cluster.Drain();
         Assert.Contains(leader.Trace, static line => line.Contains("queued during a leadership transfer", StringComparison.Ordinal));
         successor.IsDiskHeld = false;
-        cluster.Until(() => !leader.IsLeading, "leadership is handed over");
+        cluster.Until(() => !leader.IsLeading, "leadership is transferred");
         cluster.Settle();
         Assert.Equal(CloseReason.OutcomeUnknown, client.Closed);
         Assert.Equal("/b", cluster.Followers[0].Connect().CreateOrFail("/b"));
     }
 
     [Fact]
-    public void Handshake_waits_for_a_new_leader()
+    public void Client_handshake_during_an_election_waits_for_the_new_leader()
     {
         ScriptedEnsemble cluster = new();
         ScriptedMember follower = cluster.Followers[0];
@@ -186,7 +185,9 @@ public sealed class EnsembleFailoverTests
         cluster.Isolate(deposed);
         lost.Send(OpCode.Create, new CreateRequest("/lost", [], Acl.Open, CreateMode.Persistent));
         ScriptedMember[] others = [.. cluster.Members.Where(member => member != deposed)];
-        cluster.Until(() => others.Count(static member => member.IsLeading) == 1 && !deposed.IsLeading && !deposed.IsDiskBusy, "another leads");
+        cluster.Until(
+            () => others.Count(static member => member.IsLeading) == 1 && !deposed.IsLeading && !deposed.IsDiskBusy,
+            "another member leads");
         Assert.Contains(deposed.Log, entry => entry.Zxid > others[0].Log[^1].Zxid || entry.Zxid.Epoch < others[0].Replica!.Status.Epoch);
 
         // After the restart, the old leader's tree contains the lost write. It must not serve until that write is truncated.
@@ -212,7 +213,7 @@ public sealed class EnsembleFailoverTests
         watching.Call(OpCode.Sync, new SyncRequest("/"));
         long seen = watching.GetData("/a", watch: true).Zxid;
         cluster.Isolate(away);
-        cluster.Until(() => !away.Replica!.IsServing, "it has noticed");
+        cluster.Until(() => !away.Replica!.IsServing, "the member has noticed");
         for (int i = 0; i < 5; i++)
             Assert.Equal(ErrorCode.Ok, writing.SetData("/a", new byte[2000]).Error);
         cluster.Heal();
@@ -240,7 +241,7 @@ public sealed class EnsembleFailoverTests
         TestClient slow = next.Connect();
         cluster.Settle();
 
-        // A read that waits for its output budget blocks the write after it.
+        // With no response budget, the read stays unanswered and keeps the leader from applying the next write.
         next.Replica!.ResponseBudget = new NoShare();
         slow.Send(OpCode.Create, new CreateRequest("/a", [], Acl.Open, CreateMode.Persistent));
         slow.Send(OpCode.Exists, new ExistsRequest("/a", false));

@@ -41,15 +41,16 @@ public sealed class EnsembleIdentityTests
     }
 
     /// <summary>
-    /// Release 0.1.1 and the clients read an identity only from version 1 of the znode. A later version therefore never looks like a
-    /// foreign or restored ensemble to them.
+    /// Release 0.1.1 and the clients read the identity only if the znode's data version is 1. They therefore never mistake the rewritten
+    /// identity for that of another ensemble.
     /// </summary>
     [Theory]
     [InlineData(Old, $"ensemble={Old}", "x")]
     [InlineData(Old, $"ensemble={Old}", "x", "")]
     [InlineData(Old, $"ensemble={Old}", $"ensemble={Other}")]
     [InlineData(Old, $"ensemble={Old}", $"ensemble={Other} zxid=500000001")]
-    public void Leader_restores_an_ensemble_identity_that_a_client_overwrote(string expected, params string[] values)
+    public void Leader_restores_the_ensemble_identity_in_the_zookeeper_znode_if_a_client_overwrote_it(
+        string expected, params string[] values)
     {
         ScriptedEnsemble cluster = Start(values);
         AssertIdentity(cluster, expected, values.Length + 1);
@@ -82,7 +83,7 @@ public sealed class EnsembleIdentityTests
         }
     }
 
-    /// <summary>Starts members whose logs set the znode to these values.</summary>
+    /// <summary>Starts an ensemble whose logs contain one setData on <c>/zookeeper</c> for each value.</summary>
     private static ScriptedEnsemble Start(params string[] values)
     {
         ScriptedEnsemble cluster = new(options: static options => options with { NewEnsembleId = Guid.Parse(New) }, starts: false);

@@ -4,14 +4,13 @@ using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Replication.Ensemble;
 
-/// <summary>During a graceful leadership transfer, no client is disconnected and every request is executed once, in order.</summary>
 public sealed class EnsembleLeadershipTransferTests
 {
     public static TheoryData<int> Seeds => [.. Enumerable.Range(1, TestScale.Of(10, 30, 30))];
 
     [Theory]
     [MemberData(nameof(Seeds))]
-    public void Requests_in_flight_are_executed_once_and_no_client_is_disconnected(int seed)
+    public void Leadership_transfer_executes_requests_in_flight_once_and_disconnects_no_client(int seed)
     {
         ScriptedEnsemble cluster = new(seed, voters: 3, observers: 1, historyBytes: 1 << 20);
         Busy busy = new(cluster, new Random(seed));
@@ -23,7 +22,7 @@ public sealed class EnsembleLeadershipTransferTests
             ScriptedMember[] followers = cluster.Followers;
             cluster.Leader.RunIteration(replica => Assert.True(replica.Ensemble!.TransferLeadershipTo(followers[seed % followers.Length].Sid)));
             busy.Go(30);
-            cluster.Until(() => cluster.Members.Any(static member => member.IsLeading), "somebody leads");
+            cluster.Until(() => cluster.Members.Any(static member => member.IsLeading), "a member leads");
             cluster.Until(() => followers[seed % followers.Length].IsLeading, "the successor leads");
         }
 
@@ -44,7 +43,7 @@ public sealed class EnsembleLeadershipTransferTests
         TestClient administrator = cluster[seed % 4 + 1].Connect();
         administrator.Send(OpCode.Reconfig, EnsembleReconfigurationTests.Leave(old.Sid));
         busy.Go(200);
-        cluster.Until(() => cluster.Members.Any(member => member.IsLeading && member != old), "another one leads");
+        cluster.Until(() => cluster.Members.Any(member => member.IsLeading && member != old), "another member leads");
         Assert.Equal(ErrorCode.Ok, administrator.Next().Error);
         busy.Finish();
     }
@@ -59,7 +58,7 @@ public sealed class EnsembleLeadershipTransferTests
         ScriptedMember successor = cluster.Followers[seed % 4];
         busy.Leave(successor);
         cluster.Leader.RunIteration(replica => replica.Ensemble!.TransferLeadershipTo(successor.Sid));
-        cluster.Until(() => !cluster.Members.Any(member => member != successor && member.IsLeading), "leadership is given up");
+        cluster.Until(() => !cluster.Members.Any(member => member != successor && member.IsLeading), "the leader steps down");
         cluster.Crash(successor);
         busy.Finish();
     }
@@ -68,7 +67,7 @@ public sealed class EnsembleLeadershipTransferTests
     /// The client reconnects to the successor. The leader has not answered the revalidation, because its proposals are not on its disk yet.
     /// </summary>
     [Fact]
-    public void Session_resumed_during_a_transfer_does_not_wait_for_another_sessions_write()
+    public void Session_resumed_during_a_leadership_transfer_does_not_wait_for_another_sessions_write()
     {
         ScriptedEnsemble cluster = new();
         ScriptedMember leader = cluster.Leader;
@@ -89,9 +88,9 @@ public sealed class EnsembleLeadershipTransferTests
         Assert.Equal("/b", back.CreateOrFail("/b"));
     }
 
-    /// <summary>The leader was about to revalidate the session itself, and must now ask its successor.</summary>
+    /// <summary>The old leader had not finished revalidating the session, so it must forward the revalidation to its successor.</summary>
     [Fact]
-    public void Session_resumed_on_a_transferring_leader_is_accepted_after_the_transfer()
+    public void Session_resumed_on_the_old_leader_during_a_leadership_transfer_is_accepted_after_the_transfer()
     {
         ScriptedEnsemble cluster = new();
         ScriptedMember leader = cluster.Leader;
@@ -114,7 +113,7 @@ public sealed class EnsembleLeadershipTransferTests
 
     /// <summary>An Apache server hangs permanently if the commit of its write overtakes the response to its earlier sync.</summary>
     [Fact]
-    public void Requests_of_an_Apache_follower_are_answered_in_order_after_a_failed_transfer()
+    public void Requests_of_an_Apache_follower_are_answered_in_order_after_a_failed_leadership_transfer()
     {
         ScriptedEnsemble cluster = new(protocolVersion: LearnerInfo.ApacheVersion);
         ScriptedMember leader = cluster.Leader;

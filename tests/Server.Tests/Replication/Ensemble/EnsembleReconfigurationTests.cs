@@ -39,14 +39,14 @@ public sealed class EnsembleReconfigurationTests
         cluster.Crash(cluster.Followers.First(static member => member.Sid != 4));
         Assert.Equal("/a", client.Closed == CloseReason.None ? client.CreateOrFail("/a") : cluster.Followers[0].Connect().CreateOrFail("/a"));
         cluster.Crash(cluster.Followers.First(static member => member.Sid != 4));
-        cluster.Until(() => !cluster.Members.Any(static member => member.IsLeading), "two of four lead nobody");
+        cluster.Until(() => !cluster.Members.Any(static member => member.IsLeading), "two of four voters cannot lead");
     }
 
     /// <summary>
     /// This exception only closes the link to the leader. An invariant failure would stop the server now and at every later start.
     /// </summary>
     [Fact]
-    public void Entry_with_an_invalid_member_list_throws_a_configuration_exception()
+    public void Log_entry_with_an_invalid_member_list_causes_a_QuorumConfigurationException()
     {
         byte[] text = Encoding.UTF8.GetBytes("server.1=a:1:2\nserver.2=b:1:2:observer\ngroup.1=1:2");
         using var entry = new FrameBuffer();
@@ -67,7 +67,7 @@ public sealed class EnsembleReconfigurationTests
         TestClient[] clients = [.. cluster.Members.Select(static member => member.Connect())];
         Reply reply = clients[0].Call(OpCode.Reconfig, Leave(old.Sid));
         Assert.Equal(ErrorCode.Ok, reply.Error);
-        cluster.Until(() => cluster.Members.Any(member => member.IsLeading && member != old), "another one leads");
+        cluster.Until(() => cluster.Members.Any(member => member.IsLeading && member != old), "another member leads");
         foreach (TestClient client in clients)
             Assert.Equal($"/w{client.SessionId:x}", client.CreateOrFail($"/w{client.SessionId:x}"));
         cluster.Settle();
@@ -79,7 +79,7 @@ public sealed class EnsembleReconfigurationTests
         old.Start();
         cluster.Settle();
         cluster.Crash(cluster.Followers.Single(member => member != old));
-        cluster.Until(() => !cluster.Members.Any(static member => member.IsLeading), "one of two leads nobody");
+        cluster.Until(() => !cluster.Members.Any(static member => member.IsLeading), "one of two voters cannot lead");
     }
 
     [Theory]
@@ -119,13 +119,12 @@ public sealed class EnsembleReconfigurationTests
     }
 
     /// <summary>
-    /// An escape sequence is literal text in the request, but becomes a colon when the logged configuration is parsed. No member could then
-    /// read that configuration.
+    /// The request treats <c>\u003a</c> as literal text, but reading the logged list turns it into a colon and makes it invalid.
     /// </summary>
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void Member_list_that_could_not_be_parsed_after_logging_is_refused(bool throughFollower)
+    public void Reconfig_is_refused_if_its_member_list_could_not_be_parsed_back_from_the_log(bool throughFollower)
     {
         ScriptedEnsemble cluster = new(spares: 1);
         TestClient client = (throughFollower ? cluster.Followers[0] : cluster.Leader).Connect();
@@ -133,7 +132,7 @@ public sealed class EnsembleReconfigurationTests
         Assert.Equal(ErrorCode.Ok, client.Call(OpCode.Reconfig, Join(4)).Error);
     }
 
-    /// <summary>Each request can add to the list, but the list must stay within the size that a member can read.</summary>
+    /// <summary>Incremental reconfigurations could otherwise grow the member list beyond the size that a member can read.</summary>
     [Fact]
     public void Member_list_larger_than_the_buffer_limit_is_refused()
     {
@@ -174,7 +173,7 @@ public sealed class EnsembleReconfigurationTests
     }
 
     [Fact]
-    public void Watch_on_the_configuration_fires_once_on_a_follower()
+    public void Watch_on_the_config_znode_of_a_follower_fires_once_after_a_reconfiguration()
     {
         ScriptedEnsemble cluster = new(spares: 1);
         TestClient watcher = cluster.Followers[0].Connect();
@@ -198,7 +197,7 @@ public sealed class EnsembleReconfigurationTests
             cluster.Step();
         if (client.Waiting == 0)
             cluster.Crash(leader);
-        cluster.Until(() => cluster.Members.Any(static member => member.IsLeading), "somebody leads");
+        cluster.Until(() => cluster.Members.Any(static member => member.IsLeading), "a member leads");
         foreach (ScriptedMember member in cluster.Members.Where(static member => member.Replica is null))
             member.Start();
         cluster.Settle();

@@ -104,7 +104,7 @@ public sealed class EnsembleServiceTests
     }
 
     [Fact]
-    public void Identities_are_forwarded_with_each_request()
+    public void Follower_forwards_the_clients_auth_info_with_each_request()
     {
         ScriptedEnsemble cluster = new();
         ScriptedMember follower = cluster.Followers[0];

@@ -5,7 +5,6 @@ using Coordination.Server.Tree;
 
 namespace Coordination.Server.Tests.Replication.Ensemble;
 
-/// <summary>Sessions in an ensemble move between members, are kept alive through any member, and end at the same zxid everywhere.</summary>
 public sealed class EnsembleSessionTests
 {
     private const int Timeout = 1000;
@@ -50,15 +49,15 @@ public sealed class EnsembleSessionTests
         Assert.Equal(1, again.Stat("/a").Version);
     }
 
-    /// <summary>The old server has kept the connection open, and the next leader does not know which server owns each session.</summary>
-    /// <param name="isGraceful">Whether leadership is transferred. Otherwise the leader crashes.</param>
-    /// <param name="hasWritten">Whether the client has written since it moved.</param>
+    /// <summary>
+    /// The session's previous server keeps the old connection open, and a new leader does not know which server owns a session.
+    /// </summary>
     [Theory]
     [InlineData(true, true)]
     [InlineData(true, false)]
     [InlineData(false, true)]
     [InlineData(false, false)]
-    public void Next_leader_rejects_a_late_write_on_the_old_connection_of_a_moved_session(bool isGraceful, bool hasWritten)
+    public void After_a_leader_change_a_write_on_the_old_connection_of_a_moved_session_is_rejected(bool isGraceful, bool hasWritten)
     {
         ScriptedEnsemble cluster = new(historyBytes: 1 << 20);
         ScriptedMember leader = cluster.Leader;
@@ -74,7 +73,7 @@ public sealed class EnsembleSessionTests
             leader.RunIteration(replica => replica.Ensemble!.TransferLeadershipTo(followers[1].Sid));
         else
             cluster.Crash(leader);
-        cluster.Until(() => followers.Any(static member => member.IsLeading), "another one leads");
+        cluster.Until(() => followers.Any(static member => member.IsLeading), "another member leads");
         cluster.Settle();
 
         old.Send(OpCode.SetData, new SetDataRequest("/a", [1], -1));
@@ -86,7 +85,7 @@ public sealed class EnsembleSessionTests
     }
 
     [Fact]
-    public void Late_write_from_a_moved_session_is_rejected_on_the_former_leader()
+    public void Former_leader_rejects_a_write_on_the_old_connection_of_a_moved_session()
     {
         ScriptedEnsemble cluster = new(historyBytes: 1 << 20);
         ScriptedMember former = cluster.Leader;
@@ -108,7 +107,7 @@ public sealed class EnsembleSessionTests
     /// The session's creation is durable on a quorum but not yet on the leader, which must not report the session as missing.
     /// </summary>
     [Fact]
-    public void Leader_with_a_slow_disk_accepts_a_session_that_the_followers_have_committed()
+    public void Leader_with_a_slow_disk_resumes_a_session_that_only_the_followers_have_persisted_so_far()
     {
         ScriptedEnsemble cluster = new();
         ScriptedMember leader = cluster.Leader;
@@ -126,7 +125,7 @@ public sealed class EnsembleSessionTests
 
     /// <summary>The client moves to another server before the session's creation is durable on the leader.</summary>
     [Fact]
-    public void Session_move_takes_effect_before_the_session_is_durable_on_the_leader()
+    public void Old_connection_of_a_moved_session_is_rejected_even_before_the_leader_has_persisted_the_session()
     {
         ScriptedEnsemble cluster = new();
         ScriptedMember leader = cluster.Leader;
@@ -169,8 +168,9 @@ public sealed class EnsembleSessionTests
         cluster.Settle();
     }
 
-    /// <summary>No other member could lead, so stepping down would disconnect clients for nothing.</summary>
-    /// <param name="voters">The number of voters. With three, one is down.</param>
+    /// <summary>
+    /// No other member could become the leader, so stepping down would only disconnect clients. With three voters, one is down.
+    /// </summary>
     [Theory]
     [InlineData(2)]
     [InlineData(3)]
@@ -248,15 +248,15 @@ public sealed class EnsembleSessionTests
         cluster.Pass(3 * 50);
         Assert.False(leader.Replica!.Ensemble!.MayPropose);
 
-        cluster.Until(() => leader.Replica!.Ensemble!.MayPropose, "the hand-over has come to nothing");
+        cluster.Until(() => leader.Replica!.Ensemble!.MayPropose, "the transfer has failed");
         Assert.Equal(0, leader.Replica!.Statistics.SessionsExpired);
         Assert.Equal(ErrorCode.Ok, client.Next().Error);
         Assert.Equal("/b", client.CreateOrFail("/b"));
     }
 
-    /// <summary>The old server reports the session to the leader once more, with the shorter timeout that it negotiated.</summary>
+    /// <summary>The session's previous server sends the leader one more session update, which still has the shorter timeout.</summary>
     [Fact]
-    public void Session_that_moves_with_a_longer_timeout_keeps_that_timeout()
+    public void Session_that_is_resumed_on_another_server_with_a_longer_timeout_keeps_that_timeout()
     {
         ScriptedEnsemble cluster = new();
         TestClient old = cluster.Followers[0].Connect(timeout: Timeout);
@@ -269,14 +269,13 @@ public sealed class EnsembleSessionTests
     }
 
     /// <summary>
-    /// The old server has unread bytes from the client, so it keeps the session alive during the transfer. The next leader does not know
-    /// the session's timeout yet, and could adopt the first value that any server reports.
+    /// The previous server still has unread bytes from the client, so it reports the session as active. The new leader does not know the
+    /// session's timeout yet, and must not simply adopt the first one reported.
     /// </summary>
-    /// <param name="isPartitioned">Whether the old server is partitioned, and so never learns that the client has moved.</param>
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void Next_leader_ignores_the_shorter_timeout_that_the_old_server_of_a_session_reports(bool isPartitioned)
+    public void New_leader_ignores_the_outdated_session_timeout_that_the_sessions_previous_server_reports(bool isPartitioned)
     {
         ScriptedEnsemble cluster = new(syncLimit: 100, historyBytes: 1 << 20);
         ScriptedMember leader = cluster.Leader;
@@ -287,7 +286,7 @@ public sealed class EnsembleSessionTests
         if (isPartitioned)
         {
             cluster.Isolate(left);
-            cluster.Until(() => !left.Replica!.IsServing, "the server that it leaves is cut off");
+            cluster.Until(() => !left.Replica!.IsServing, "the previous server stops serving");
         }
 
         TestClient moved = next.Reattach(old);
@@ -300,7 +299,7 @@ public sealed class EnsembleSessionTests
             cluster.Heal();
         }
 
-        cluster.Until(() => left.Replica is { IsServing: false, Status.State: PeerState.Following }, "the server that it has left finds the leader");
+        cluster.Until(() => left.Replica is { IsServing: false, Status.State: PeerState.Following }, "the old server finds the leader");
         Assert.Equal(CloseReason.None, old.Closed);
         left.RunIteration(replica => replica.KeepAlive(old.Link));
         cluster.Until(() => next.IsLeading, "the successor leads");
@@ -381,7 +380,7 @@ public sealed class EnsembleSessionTests
     }
 
     [Fact]
-    public void Client_that_has_seen_the_start_zxid_of_the_epoch_is_accepted()
+    public void Client_whose_last_seen_zxid_is_the_start_of_the_current_epoch_is_accepted()
     {
         ScriptedEnsemble cluster = new();
         int epoch = cluster.Leader.Replica!.Status.Epoch;

@@ -87,7 +87,7 @@ public sealed class LocalSessionTests
         Assert.Equal(ErrorCode.EphemeralOnLocalSession, client.Create("/e", mode: CreateMode.Ephemeral).Error);
         Assert.Equal(ErrorCode.EphemeralOnLocalSession, client.Create2("/e", mode: CreateMode.EphemeralSequential).Error);
 
-        // An Apache leader cannot tell a learner's local session from an expired one. For a multi, the client gets the leader's error.
+        // As in Apache, the leader treats a learner's local session as expired. For a multi, the client receives that error unchanged.
         IReadOnlyList<MultiResult> results = client.MultiResults(Create("/p", CreateMode.Persistent), Create("/e", CreateMode.Ephemeral));
         Assert.Equal(
             [ErrorCode.Ok, atLeader ? ErrorCode.EphemeralOnLocalSession : ErrorCode.SessionExpired], results.Select(static result => result.Error));
@@ -188,7 +188,7 @@ public sealed class LocalSessionTests
         client.CreateOrFail("/a");
         cluster.Settle();
         cluster.Crash(cluster.Leader);
-        cluster.Until(() => cluster.Members.Any(static m => m.IsLeading) && follower.Replica!.IsServing, "another one leads");
+        cluster.Until(() => cluster.Members.Any(static m => m.IsLeading) && follower.Replica!.IsServing, "another member leads");
         Assert.Equal(CloseReason.None, client.Closed);
         Assert.Equal("/b", client.CreateOrFail("/b"));
         Assert.Equal("/e", client.CreateOrFail("/e", CreateMode.Ephemeral));
@@ -206,7 +206,7 @@ public sealed class LocalSessionTests
         cluster.Crash(leader);
         client.Send(OpCode.Create, new CreateRequest("/e", [], Acl.Open, CreateMode.Ephemeral));
         cluster.Heal();
-        cluster.Until(() => cluster.Members.Any(static m => m.IsLeading) && follower.Replica!.IsServing, "another one leads");
+        cluster.Until(() => cluster.Members.Any(static m => m.IsLeading) && follower.Replica!.IsServing, "another member leads");
         Assert.Equal(CloseReason.OutcomeUnknown, client.Closed);
         Assert.Single(follower.Replica!.LocalSessions);
 

@@ -41,12 +41,10 @@ public sealed class LostDiskTests
         Assert.Equal("/b", lost.Connect().CreateOrFail("/b"));
     }
 
-    /// <summary>
-    /// The test follows the manual's procedure. The new voters must not form a quorum without the server that has the data.
-    /// </summary>
+    /// <summary>Follows the manual's procedure for growing a standalone server into an ensemble.</summary>
     [Theory]
     [MemberData(nameof(Seeds))]
-    public void Ensemble_grown_from_a_standalone_server_elects_no_leader_without_that_server(int seed)
+    public void Voters_added_to_a_standalone_server_cannot_elect_a_leader_without_its_data(int seed)
     {
         ScriptedEnsemble cluster = new(seed, starts: false);
         ScriptedMember[] order = [.. cluster.Members];

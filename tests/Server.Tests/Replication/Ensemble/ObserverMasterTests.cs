@@ -49,7 +49,7 @@ public sealed class ObserverMasterTests
         Assert.Equal("/after", client.CreateOrFail("/after"));
         Assert.Equal(CloseReason.None, client.Closed);
 
-        // Switch again, to a follower that the leader does not consider the session's owner.
+        // Make the observer switch to a follower that the leader does not consider the session's owner.
         master.Start();
         cluster.Settle();
         cluster.Cut(observer, MasterOf(cluster, observer));
@@ -64,7 +64,7 @@ public sealed class ObserverMasterTests
         (ScriptedEnsemble cluster, _, _) = Begin(observers: 4);
         for (int i = 0; i < 4; i++)
         {
-            // Every observer must have noticed that the previous leader is reachable again.
+            // Wait until every observer has noticed that the previous leader is reachable again.
             cluster.Drain();
             ScriptedMember leader = cluster.Leader;
             cluster.Crash(leader);
@@ -92,7 +92,7 @@ public sealed class ObserverMasterTests
     }
 
     [Fact]
-    public void Session_on_an_observer_stays_alive_even_if_the_master_has_not_applied_its_creation()
+    public void Session_on_an_observer_stays_alive_even_if_the_observer_master_has_not_yet_applied_its_creation()
     {
         ScriptedEnsemble cluster = new(observers: 1, observerMasters: true, syncLimit: 20);
         ScriptedMember master = MasterOf(cluster, cluster[4]);
@@ -159,7 +159,9 @@ public sealed class ObserverMasterTests
         Assert.Equal(CloseReason.None, moved.Closed);
     }
 
-    /// <summary>The write could still reach the leader after later requests that the session sends through the next master.</summary>
+    /// <summary>
+    /// Otherwise the write could reach the leader after later requests that the session sends through the new observer master.
+    /// </summary>
     [Fact]
     public void Local_session_with_a_write_in_flight_expires_when_the_observer_loses_its_master()
     {
@@ -177,9 +179,11 @@ public sealed class ObserverMasterTests
         Assert.Equal("/a", idle.CreateOrFail("/a"));
     }
 
-    /// <summary>The upgrade may have reached the leader, so only a leader can tell whether the session still exists.</summary>
+    /// <summary>
+    /// The request to make the session global may have reached the leader, so only a leader knows whether the session exists.
+    /// </summary>
     [Fact]
-    public void Read_only_observer_does_not_report_expiry_for_a_session_with_an_upgrade_in_flight()
+    public void Read_only_observer_does_not_report_a_local_session_as_expired_while_it_is_being_made_global()
     {
         ScriptedEnsemble cluster = new(
             observers: 1,
@@ -191,7 +195,7 @@ public sealed class ObserverMasterTests
         Assert.True(seen > 0);
         client.Send(OpCode.Create, new CreateRequest("/e", [], Acl.Open, CreateMode.Ephemeral));
         cluster.Isolate(observer);
-        cluster.Until(() => observer.Replica!.IsReadOnly, "it is read-only");
+        cluster.Until(() => observer.Replica!.IsReadOnly, "the member is read-only");
         Assert.Equal(CloseReason.SessionExpired, client.Closed);
         TestClient back = observer.Accept();
         back.SendConnect(new ConnectRequest(0, seen, 10_000, client.SessionId, client.Handshake.Password, true));
@@ -199,13 +203,12 @@ public sealed class ObserverMasterTests
     }
 
     /// <summary>
-    /// The client of an Apache server had too many identities to forward. That server expects a transaction for the request under any
-    /// leader.
+    /// Auth info that is too large is dropped from a forwarded request. The forwarding Apache server still waits for a transaction.
     /// </summary>
     [Theory]
     [InlineData(LearnerInfo.OwnVersion, ErrorCode.AuthFailed)]
     [InlineData(LearnerInfo.ApacheVersion, ErrorCode.BadArguments)]
-    public void Request_forwarded_without_its_identities_fails_under_any_leader(int version, ErrorCode expected)
+    public void Request_forwarded_without_auth_info_fails_with_both_the_Apache_and_the_native_protocol(int version, ErrorCode expected)
     {
         ScriptedEnsemble cluster = new(observers: 1, observerMasters: true, protocolVersion: version);
         TestClient client = cluster[4].Connect();

@@ -7,7 +7,7 @@ namespace Coordination.Server.Tests.Replication.Ensemble;
 public sealed class ReadOnlyModeTests
 {
     [Fact]
-    public void A_member_without_a_leader_serves_reads_and_refuses_everything_else()
+    public void Read_only_member_without_a_leader_serves_reads_and_refuses_writes()
     {
         ScriptedEnsemble cluster = NewEnsemble();
         cluster.Leader.Connect().CreateOrFail("/a", data: [7]);
@@ -36,7 +36,7 @@ public sealed class ReadOnlyModeTests
     }
 
     [Fact]
-    public void Only_clients_that_allow_read_only_mode_are_accepted()
+    public void Read_only_member_accepts_only_clients_that_allow_read_only_mode()
     {
         ScriptedEnsemble cluster = NewEnsemble();
         ScriptedMember alone = Isolated(cluster);
@@ -53,7 +53,7 @@ public sealed class ReadOnlyModeTests
     }
 
     [Fact]
-    public void Connection_is_closed_without_a_response_if_local_sessions_are_disabled()
+    public void Read_only_member_closes_new_connections_without_a_response_if_local_sessions_are_disabled()
     {
         ScriptedEnsemble cluster = NewEnsemble(local: false);
         ScriptedMember alone = Isolated(cluster);
@@ -63,7 +63,7 @@ public sealed class ReadOnlyModeTests
     }
 
     [Fact]
-    public void Global_session_is_not_resumed_and_not_reported_as_expired_while_it_may_exist()
+    public void Read_only_member_neither_resumes_nor_expires_a_global_session_that_may_still_exist()
     {
         ScriptedEnsemble cluster = NewEnsemble();
         TestClient global = cluster.Leader.Connect();
@@ -81,8 +81,7 @@ public sealed class ReadOnlyModeTests
             Assert.Equal((CloseReason.NotServing, 0), (refused.Closed, refused.Waiting));
         }
 
-        // The server reports an expiry for a wrong password. It also does so for an unknown session if it has applied the client's last
-        // zxid.
+        // The member reports expiry for a wrong password, and for an unknown session once it has applied the client's last seen zxid.
         ConnectRequest[] hopeless =
         [
             new(0, 0, 10_000, unheard.SessionId, new byte[16], true),
@@ -99,7 +98,7 @@ public sealed class ReadOnlyModeTests
     }
 
     [Fact]
-    public void Local_session_with_an_upgrade_in_flight_is_not_reported_as_expired()
+    public void Read_only_member_does_not_report_a_local_session_as_expired_while_it_is_being_made_global()
     {
         ScriptedEnsemble cluster = NewEnsemble();
         ScriptedMember alone = cluster.Followers[0];
@@ -108,7 +107,7 @@ public sealed class ReadOnlyModeTests
         Assert.True(seen > 0);
         cluster.Isolate(alone);
         client.Send(OpCode.Create, new CreateRequest("/e", [], Acl.Open, CreateMode.Ephemeral));
-        cluster.Until(() => alone.Replica!.IsReadOnly, "it is read-only");
+        cluster.Until(() => alone.Replica!.IsReadOnly, "the member is read-only");
         TestClient early = alone.Accept();
         early.SendConnect(new ConnectRequest(0, seen, 10_000, client.SessionId, client.Handshake.Password, true));
         Assert.Equal((CloseReason.NotServing, 0), (early.Closed, early.Waiting));
@@ -149,7 +148,7 @@ public sealed class ReadOnlyModeTests
         cluster.Pass(700);
         Assert.Equal(0, client.Waiting);
         Assert.False(alone.Replica!.IsReadOnly || alone.Replica.ServesClients);
-        cluster.Until(() => alone.Replica.IsReadOnly, "it is read-only");
+        cluster.Until(() => alone.Replica.IsReadOnly, "the member is read-only");
         Assert.InRange(cluster.Now - since, 2000, 2100);
         TestClient late = ReadOnly(alone);
         Assert.True(late.Handshake.ReadOnly);
@@ -162,13 +161,13 @@ public sealed class ReadOnlyModeTests
         ScriptedEnsemble cluster = NewEnsemble();
         ScriptedMember full = cluster.Followers[0];
         full.RunIteration(static replica => replica.SetDiskReserve(true));
-        cluster.Until(() => full.Replica!.Status.IsSuspendedForDisk, "it rests");
+        cluster.Until(() => full.Replica!.Status.IsSuspendedForDisk, "the member is suspended");
         cluster.Pass(5_000);
         Assert.Equal((true, false), (full.Replica!.Status.IsSuspendedForDisk, full.Replica.IsReadOnly));
     }
 
     [Fact]
-    public void Election_ends_read_only_mode_and_closes_its_connections_and_sessions()
+    public void Member_leaves_read_only_mode_and_closes_its_read_only_sessions_when_it_finds_a_leader()
     {
         ScriptedEnsemble cluster = NewEnsemble();
         ScriptedMember alone = Isolated(cluster);
@@ -199,7 +198,7 @@ public sealed class ReadOnlyModeTests
         TestClient held = alone.Connect();
         Assert.Equal("/a", held.CreateOrFail("/a"));
         cluster.Isolate(alone);
-        cluster.Until(() => alone.Replica!.IsReadOnly, "it is read-only");
+        cluster.Until(() => alone.Replica!.IsReadOnly, "the member is read-only");
         int ping = held.Send(OpCode.Exists, new ExistsRequest("/a", false));
         TestClient reader = ReadOnly(alone);
         cluster.Pass(300);
@@ -222,7 +221,7 @@ public sealed class ReadOnlyModeTests
         foreach (ScriptedMember member in all)
             cluster.Crash(member);
         all[1].Start();
-        cluster.Until(() => all[1].Replica!.IsReadOnly, "it is read-only");
+        cluster.Until(() => all[1].Replica!.IsReadOnly, "the member is read-only");
         TestClient client = ReadOnly(all[1]);
         Assert.Equal(ErrorCode.Ok, client.Exists("/a").Error);
         Zxid at = all[1].Replica!.LastProcessed;
@@ -246,7 +245,7 @@ public sealed class ReadOnlyModeTests
         Assert.Equal("/a", client.CreateOrFail("/a"));
 
         cluster.Isolate(leader);
-        cluster.Until(() => cluster.Members.Any(m => m != leader && m.IsLeading), "another one leads");
+        cluster.Until(() => cluster.Members.Any(m => m != leader && m.IsLeading), "another member leads");
         cluster.Heal();
         cluster.Settle();
         Assert.True(leader.Replica.ServesClients);
@@ -265,7 +264,7 @@ public sealed class ReadOnlyModeTests
     {
         ScriptedMember alone = cluster.Followers[0];
         cluster.Isolate(alone);
-        cluster.Until(() => alone.Replica!.IsReadOnly, "it is read-only");
+        cluster.Until(() => alone.Replica!.IsReadOnly, "the member is read-only");
         return alone;
     }
 

@@ -4,19 +4,14 @@ using Coordination.Server.Replication;
 
 namespace Coordination.Server.Tests.Replication.Ensemble;
 
-/// <summary>
-/// Clients that time out while resuming a session and retry on the same server, as they must with a single server address.
-/// </summary>
+/// <summary>Tests clients that time out while resuming a session and retry on the same server.</summary>
 public sealed class ResumeRetryTests
 {
-    /// <summary>
-    /// If each attempt needed its own commit, the client could never reconnect while the disks are slower than its timeout.
-    /// </summary>
-    /// <param name="toLeader">Whether the client connects to the leader instead of a follower.</param>
+    /// <summary>If each attempt needed its own commit, a client could never reconnect while commits take longer than its timeout.</summary>
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void Repeated_resume_attempts_wait_only_for_the_commit_of_the_first(bool toLeader)
+    public void Retried_session_resume_completes_as_soon_as_the_first_attempt_commits(bool toLeader)
     {
         ScriptedEnsemble cluster = new();
         ScriptedMember leader = cluster.Leader;
@@ -48,7 +43,7 @@ public sealed class ResumeRetryTests
 
     /// <summary>The response to the first attempt is in flight when the client retries, and the second attempt is applied last.</summary>
     [Fact]
-    public void Second_resume_on_the_same_server_does_not_disconnect_the_client()
+    public void Retrying_a_session_resume_on_the_same_server_does_not_disconnect_the_client()
     {
         ScriptedEnsemble cluster = new();
         ScriptedMember leader = cluster.Leader;
@@ -58,7 +53,7 @@ public sealed class ResumeRetryTests
         cluster.Settle();
         Zxid before = leader.Replica!.LastProcessed;
         BeginResume(old, home);
-        cluster.Until(() => leader.Replica.LastProcessed > before, "the first answer is on its way");
+        cluster.Until(() => leader.Replica.LastProcessed > before, "the first response is in flight");
         leader.IsDiskHeld = other.IsDiskHeld = true;
         TestClient back = BeginResume(old, home);
         cluster.Drain();
@@ -68,7 +63,7 @@ public sealed class ResumeRetryTests
     }
 
     [Fact]
-    public void Resume_on_another_server_between_two_attempts_does_not_disconnect_the_client()
+    public void Session_resume_succeeds_even_if_the_client_tried_another_server_between_two_attempts()
     {
         ScriptedEnsemble cluster = new();
         ScriptedMember leader = cluster.Leader;
@@ -97,7 +92,7 @@ public sealed class ResumeRetryTests
     /// The server has the leader's response for the first connection, but its disk is too slow to complete that handshake.
     /// </summary>
     [Fact]
-    public void Latest_of_two_resume_attempts_gets_the_session_across_an_epoch_change()
+    public void Later_of_two_resume_attempts_gets_the_session_even_if_the_epoch_changes_meanwhile()
     {
         ScriptedEnsemble cluster = new();
         ScriptedMember leader = cluster.Leader;
@@ -111,7 +106,7 @@ public sealed class ResumeRetryTests
 
         // The same leader starts a new epoch without having received the second revalidation.
         leader.RunIteration(replica => Assert.True(replica.Ensemble!.TransferLeadershipTo(leader.Sid)));
-        cluster.Until(() => !home.Replica!.IsServing, "its server has heard of it");
+        cluster.Until(() => !home.Replica!.IsServing, "the follower stops serving");
         home.IsDiskHeld = false;
         Assert.Equal(old.SessionId, back.ReadConnectResponse().SessionId);
         Assert.Equal(CloseReason.SessionMovedHere, given.Closed);

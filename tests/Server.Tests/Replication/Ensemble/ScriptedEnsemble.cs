@@ -8,8 +8,8 @@ using Coordination.Simulation.Ensemble;
 namespace Coordination.Server.Tests.Replication.Ensemble;
 
 /// <summary>
-/// Drives the simulator from a test. The test is the only client and causes every fault, and the simulator checks its consensus and storage
-/// invariants after each step. Links and disks take microseconds, so <see cref="Drain"/> advances the clock very little.
+/// Runs the simulator with faults and clients that only the test controls. Consensus and storage invariants are checked after each step.
+/// Links and disks take microseconds, so <see cref="Drain"/> barely advances the clock.
 /// </summary>
 internal sealed class ScriptedEnsemble
 {
@@ -81,7 +81,7 @@ internal sealed class ScriptedEnsemble
         Settle();
     }
 
-    /// <summary>Simulated milliseconds.</summary>
+    /// <summary>The simulated time in milliseconds.</summary>
     public long Now => _cluster.Now / 1000;
 
     public long SyncMilliseconds => (long)Tick * _cluster.Plan.SyncLimit;
@@ -129,9 +129,10 @@ internal sealed class ScriptedEnsemble
         member.DisconnectClients();
     }
 
-    /// <summary>Stalls a leadership transfer with proposals paused: the successor acknowledges the probe, and then its disk hangs.</summary>
-    /// <param name="successor">The successor.</param>
-    /// <param name="client">A client of the leader, which sends the write that the successor cannot acknowledge.</param>
+    /// <summary>
+    /// Starts a leadership transfer that stalls with writes paused. The successor acknowledges the probe entry, and then its disk hangs on
+    /// a write from <paramref name="client"/>, which must be connected to the leader.
+    /// </summary>
     public void StallTransfer(ScriptedMember successor, TestClient client)
     {
         ZabPeer leader = Leader.Replica!.Ensemble!;

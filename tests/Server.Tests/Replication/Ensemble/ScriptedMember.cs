@@ -44,10 +44,9 @@ internal sealed class ScriptedMember : IClientHost
     /// <summary>The packets received from other members.</summary>
     public List<(QuorumPacketType Type, Zxid Zxid)> Received { get; } = [];
 
-    /// <summary>The messages that consensus has logged.</summary>
+    /// <summary>The log messages of the consensus layer.</summary>
     public List<string> Trace { get; } = [];
 
-    /// <summary>The events that the replica has logged.</summary>
     public List<TraceEvent> TraceEvents { get; } = [];
 
     public override string ToString() => Server.ToString();

@@ -6,10 +6,7 @@ using Coordination.Simulation;
 
 namespace Coordination.Server.Tests.Replication.Ensemble;
 
-/// <summary>
-/// Transactions whose digest does not match the resulting tree. A Coordination leader never writes one, but an Apache leader sometimes
-/// does.
-/// </summary>
+/// <summary>A Coordination leader never logs a transaction with a wrong tree digest, but an Apache leader sometimes does.</summary>
 public sealed class WrongDigestTests
 {
     [Fact]

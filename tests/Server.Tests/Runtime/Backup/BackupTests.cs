@@ -10,7 +10,6 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace Coordination.Server.Tests.Hosting;
 
-/// <summary>The snapshot and restore commands of a standalone server, on a manual clock.</summary>
 public sealed class BackupTests : IDisposable
 {
     // The maximum session timeout of TestServer.
@@ -92,7 +91,7 @@ public sealed class BackupTests : IDisposable
     }
 
     [Fact]
-    public async Task Restore_waits_out_a_session_timeout_from_the_backup_that_exceeds_the_local_maximum()
+    public async Task Restore_blocks_new_sessions_for_the_longest_timeout_in_the_backup_even_above_the_local_maximum()
     {
         await using TestServer source = await StartAsync(_other);
         using RawClient holder = await source.ConnectAsync(60_000);
@@ -125,7 +124,7 @@ public sealed class BackupTests : IDisposable
     }
 
     [Fact]
-    public async Task A_truncated_or_damaged_file_is_refused_and_nothing_changes()
+    public async Task Restore_refuses_a_truncated_or_damaged_backup_file_and_changes_nothing()
     {
         await using TestServer server = await StartAsync();
         (_, byte[] file) = await server.Host.SnapshotAsync();
@@ -148,7 +147,7 @@ public sealed class BackupTests : IDisposable
     }
 
     [Fact]
-    public async Task A_snapshot_that_exceeds_the_memory_limit_is_refused()
+    public async Task Restore_refuses_a_snapshot_that_exceeds_the_memory_limit()
     {
         await using TestServer source = await StartAsync(_other);
         using RawClient client = await source.ConnectAsync();
@@ -172,7 +171,7 @@ public sealed class BackupTests : IDisposable
     }
 
     [Fact]
-    public async Task Full_disk_fails_snapshot_and_restore_and_the_server_keeps_its_data()
+    public async Task Snapshot_and_restore_fail_on_a_full_disk_and_the_server_keeps_its_data()
     {
         LinuxOnly.Require();
         FailingDisk disk = new();
@@ -228,7 +227,7 @@ public sealed class BackupTests : IDisposable
     }
 
     [Fact]
-    public async Task Restored_directory_of_a_former_member_opens_as_a_member_in_the_new_epoch()
+    public async Task Data_directory_of_a_former_member_can_be_opened_as_a_member_again_after_a_restore()
     {
         Zxid restored;
         await using (TestServer server = await StartAsync())
@@ -291,7 +290,7 @@ public sealed class BackupTests : IDisposable
         return TestServer.StartAsync(options, disk, _time);
     }
 
-    /// <summary>A clock whose date can be wrong while its timestamps stay monotonic.</summary>
+    /// <summary>A clock whose wall time can jump while its timestamps stay monotonic.</summary>
     private sealed class SteppedTime() : FakeTimeProvider(new DateTimeOffset(2026, 1, 1, 0, 0, 0, TimeSpan.Zero))
     {
         public TimeSpan WallClockError { get; set; }

@@ -12,7 +12,7 @@ public sealed class HistoryRetentionTests
     private readonly List<TimeSpan> _shortened = [];
 
     [Fact]
-    public void Whole_retention_period_is_restorable_from_few_snapshots_and_older_files_are_purged()
+    public void Purging_deletes_old_files_but_keeps_every_point_in_the_retention_period_restorable()
     {
         using TestHistory history = Create();
         for (int i = 0; i < 80; i++)

@@ -32,7 +32,7 @@ public sealed class RestoreCrashTests
     });
 
     [Fact]
-    public void Online_standalone_restore_is_atomic_on_a_crash() => CrashEverywhere(null, static (disk, options, tree) =>
+    public void Live_restore_of_a_standalone_server_is_atomic_on_a_crash() => CrashEverywhere(null, static (disk, options, tree) =>
     {
         using StorageEngine engine = StorageEngine.Open(disk, options);
         new RestoreInstaller(engine, disk, options).Install(new LoadedTree(tree, []), new Zxid(RestoredCount), 5000, Now);

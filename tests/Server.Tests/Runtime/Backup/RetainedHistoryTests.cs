@@ -47,7 +47,7 @@ public sealed class RetainedHistoryTests
     }
 
     [Fact]
-    public void Restore_point_between_two_epochs_is_refused_as_a_zxid_but_accepted_as_a_time()
+    public void Restore_point_in_the_gap_between_two_epochs_can_be_selected_by_time_but_not_by_zxid()
     {
         using TestHistory history = new TestHistory().Write(3).Write(3, newEpoch: true);
 
@@ -69,7 +69,7 @@ public sealed class RetainedHistoryTests
     }
 
     [Fact]
-    public void A_compressed_snapshot_is_read()
+    public void Restore_reads_a_gzipped_snapshot()
     {
         using TestHistory history = new TestHistory().Write(5).Snapshot().Write(2);
         using MemoryStream compressed = new();
@@ -115,7 +115,7 @@ public sealed class RetainedHistoryTests
     [Theory]
     [InlineData(false, "lacks the transactions between 0x5 and 0xb")]
     [InlineData(true, "does not match the digest")]
-    public void Missing_log_is_detected(bool beforeNewEpoch, string message)
+    public void Restore_is_refused_if_a_required_log_file_is_missing(bool beforeNewEpoch, string message)
     {
         using TestHistory history = new TestHistory().Write(5);
         history.Engine.Roll();
@@ -126,7 +126,7 @@ public sealed class RetainedHistoryTests
     }
 
     [Fact]
-    public void Every_truncation_and_every_changed_byte_of_a_backup_is_refused()
+    public void Backup_file_is_refused_if_it_is_truncated_at_any_length_or_any_byte_is_changed()
     {
         using TestHistory history = new TestHistory().Write(2).Snapshot();
         byte[] file = history.Disk.Get(history.SnapshotPath(2));

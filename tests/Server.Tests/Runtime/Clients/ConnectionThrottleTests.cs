@@ -22,7 +22,7 @@ public sealed class ConnectionThrottleTests : IDisposable
     }
 
     [Fact]
-    public void New_sessions_cost_more_tokens_than_resumed_ones_when_weighted()
+    public void Weighted_connection_throttle_charges_more_tokens_for_new_sessions_than_for_resumed_ones()
     {
         ConnectionThrottle throttle = new(new() { Tokens = 5, Weighted = true }, () => 0.5, now: 0);
         Assert.True(throttle.Admits(isNew: true, now: 0));
@@ -32,7 +32,7 @@ public sealed class ConnectionThrottleTests : IDisposable
     }
 
     [Fact]
-    public void Drop_probability_rises_while_the_bucket_is_empty_and_falls_when_it_refills()
+    public void Connection_drop_probability_rises_while_the_token_bucket_is_empty_and_falls_when_it_refills()
     {
         ConnectionThrottleOptions options = new()
         {
@@ -48,7 +48,7 @@ public sealed class ConnectionThrottleTests : IDisposable
             Assert.False(throttle.Admits(isNew: true, now));
         Assert.Equal(0.6, throttle.DropProbability, precision: 6);
 
-        // The bucket is full again, but connections are dropped until the probability falls below the random value.
+        // The bucket is full again, but connections are dropped until the drop probability falls below the test's fixed random value.
         Assert.False(throttle.Admits(isNew: true, now: 2000));
         Assert.True(throttle.Admits(isNew: true, now: 2001));
         Assert.Equal(0.4, throttle.DropProbability, precision: 6);
@@ -71,7 +71,7 @@ public sealed class ConnectionThrottleTests : IDisposable
     }
 
     [Fact]
-    public async Task Request_over_the_large_request_budget_closes_its_connection()
+    public async Task Request_that_exceeds_LargeRequestMaxBytes_closes_its_connection()
     {
         CoordinationServerOptions options = TestServer.Options(_directory.Path);
         options.LargeRequestThreshold = 1000;

@@ -5,7 +5,6 @@ using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Hosting;
 
-/// <summary>A pipeline of slow requests delays other clients by only a few of those requests.</summary>
 public sealed class IterationBudgetTests : IDisposable
 {
     private const int Requests = 200;
@@ -15,7 +14,7 @@ public sealed class IterationBudgetTests : IDisposable
     public void Dispose() => _directory.Dispose();
 
     [Fact]
-    public async Task Connection_yields_when_its_requests_use_up_the_iteration_budget()
+    public async Task Pipelined_requests_are_spread_over_several_loop_iterations_if_they_exceed_the_time_budget()
     {
         LinuxOnly.Require();
         await using TestServer server = await TestServer.StartAsync(TestServer.Options(_directory.Path), time: new FastTime());
@@ -51,7 +50,7 @@ public sealed class IterationBudgetTests : IDisposable
     }
 
     [Fact]
-    public async Task Reads_queued_after_a_write_also_yield_at_the_iteration_budget()
+    public async Task Reads_queued_after_a_write_are_spread_over_several_iterations_if_they_exceed_the_time_budget()
     {
         LinuxOnly.Require();
         await using TestServer server = await TestServer.StartAsync(TestServer.Options(_directory.Path), time: new FastTime());

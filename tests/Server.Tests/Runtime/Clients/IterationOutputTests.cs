@@ -29,7 +29,7 @@ public sealed class IterationOutputTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void Output_per_iteration_is_bounded_and_every_request_is_answered(bool behindWrites)
+    public void Output_per_loop_iteration_is_bounded_and_every_request_is_answered(bool behindWrites)
     {
         using TrafficDriver server = new(Limits, Options);
         ScriptedConnection[] clients = [.. Enumerable.Range(0, Clients).Select(_ => server.Connect())];
@@ -50,8 +50,9 @@ public sealed class IterationOutputTests
         Assert.All(clients, static client => Assert.False(client.IsClosed));
     }
 
-    /// <summary>Clients that fill every iteration's output can delay another client by only one round.</summary>
-    /// <param name="budget">Each connection's budget per iteration: one request, or as many as fit.</param>
+    /// <summary>
+    /// Clients are served round robin. <paramref name="budget"/> lets each connection run one request per iteration, or many.
+    /// </summary>
     [Theory]
     [InlineData(1)]
     [InlineData(1 << 20)]
@@ -76,7 +77,7 @@ public sealed class IterationOutputTests
     }
 
     [Fact]
-    public void Watch_events_per_iteration_are_bounded()
+    public void Watch_event_output_per_loop_iteration_is_bounded()
     {
         const int Changes = 500;
         using TrafficDriver server = new(Limits, Options);
@@ -100,7 +101,7 @@ public sealed class IterationOutputTests
     }
 
     [Fact]
-    public void Transaction_that_exceeds_the_event_limit_disconnects_only_some_watchers()
+    public void Transaction_whose_watch_events_exceed_MaxEventBytes_disconnects_only_some_watchers()
     {
         const int Changes = 100;
         const int Event = 100;
@@ -130,7 +131,7 @@ public sealed class IterationOutputTests
 
     /// <summary>The client requests more response bytes than the server queues for one connection, and reads all of them.</summary>
     [Fact]
-    public void Reading_client_is_not_disconnected_for_large_reads_queued_after_its_writes()
+    public void Client_that_reads_its_replies_is_not_disconnected_for_large_reads_queued_after_its_writes()
     {
         const int Data = 9_000;
         const int Asked = 6;
@@ -154,9 +155,9 @@ public sealed class IterationOutputTests
         Assert.Equal(0, server.Replica.Statistics.Outstanding);
     }
 
-    /// <summary>Each response will be as large as the data that the client is still writing.</summary>
+    /// <summary>Each response will contain the large znode, which does not exist yet when the reads are queued.</summary>
     [Fact]
-    public void Responses_to_reads_of_an_uncommitted_write_are_buffered_up_to_a_limit()
+    public void Responses_to_reads_queued_after_an_uncommitted_write_are_buffered_only_up_to_a_limit()
     {
         const int Data = 900_000;
         TrafficLimits limits = new();

@@ -4,7 +4,6 @@ using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Hosting.Traffic;
 
-/// <summary>Large reads and writes are served in rotation, stay within their memory budget, and do not delay small requests.</summary>
 public sealed class LargeRequestTests
 {
     private const int Large = 600_000;
@@ -16,7 +15,7 @@ public sealed class LargeRequestTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void A_write_overtakes_large_reads_and_all_of_them_are_answered(bool afterWrites)
+    public void Write_is_answered_before_other_clients_large_reads_which_are_all_answered_later(bool afterWrites)
     {
         using TrafficDriver server = WithLargeZnode(new TrafficLimits());
         ScriptedConnection[] readers = Connect(server, 30);
@@ -34,7 +33,7 @@ public sealed class LargeRequestTests
     }
 
     [Fact]
-    public void Counting_descendants_is_queued_as_a_large_read()
+    public void GetAllChildrenNumber_on_a_large_subtree_is_throttled_like_a_large_read()
     {
         using TrafficDriver server = new(new TrafficLimits());
         ScriptedConnection[] readers = Connect(server, 40);
@@ -53,7 +52,7 @@ public sealed class LargeRequestTests
     }
 
     [Fact]
-    public void Readers_wait_for_memory_instead_of_being_disconnected()
+    public void Large_reads_wait_for_output_memory_instead_of_disconnecting_their_clients()
     {
         using TrafficDriver server = WithLargeZnode(new TrafficLimits { MaxTotalUnread = 8 * Large });
         ScriptedConnection[] readers = Connect(server, 30);
@@ -94,7 +93,7 @@ public sealed class LargeRequestTests
     }
 
     [Fact]
-    public void Writers_are_served_in_rotation_while_commits_are_slow_and_reads_continue()
+    public void Writers_take_turns_and_reads_are_still_served_while_commits_are_slow()
     {
         using TrafficDriver server = new(new TrafficLimits { MaxBytesInFlight = 1000 });
         ScriptedConnection[] writers = Connect(server, 3);
@@ -118,7 +117,7 @@ public sealed class LargeRequestTests
     }
 
     [Fact]
-    public void Partly_received_requests_are_admitted_in_order_within_their_budget()
+    public void Partly_received_large_requests_get_receive_memory_in_arrival_order_up_to_MaxReceivingBytes()
     {
         using TrafficDriver server = new(new TrafficLimits { MaxReceivingBytes = 2 * LargeWrite.Length });
         ScriptedConnection[] writers = Connect(server, 4);

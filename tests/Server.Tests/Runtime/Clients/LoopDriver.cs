@@ -14,7 +14,7 @@ using Microsoft.Extensions.Time.Testing;
 namespace Coordination.Server.Tests.Hosting.Traffic;
 
 /// <summary>
-/// A standalone server's loop with a real disk and no sockets. The test advances the clock, which the loop treats as the system clock.
+/// Runs a standalone server's loop with a real disk and no sockets, on a test clock that the loop takes for the system clock.
 /// </summary>
 internal sealed class LoopDriver : IDisposable
 {
@@ -82,7 +82,7 @@ internal sealed class LoopDriver : IDisposable
         _directory.Dispose();
     }
 
-    /// <summary>Keeps the loop on the test's thread even after a slow fsync, so that each input is handled when its post returns.</summary>
+    /// <summary>Runs the loop on the test's thread, even after a slow fsync, so that posting an input handles it synchronously.</summary>
     private sealed class SameThreadRunner(MonotonicClock clock) : ILoopRunner
     {
         private readonly PostingThreadRunner _inner = new(clock);

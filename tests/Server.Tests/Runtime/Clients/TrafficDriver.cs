@@ -52,13 +52,13 @@ internal sealed class TrafficDriver : IDisposable
 
     public ServerMetrics Metrics { get; }
 
-    /// <summary>Monotonic milliseconds.</summary>
+    /// <summary>The monotonic clock in milliseconds.</summary>
     public long Now { get; set; } = 1_000;
 
     /// <summary>Whether the log is persisted at the end of every iteration.</summary>
     public bool AutoPersist { get; set; } = true;
 
-    /// <summary>Whether sessions expire.</summary>
+    /// <summary>Whether iterations run the replica's timers, which expire sessions.</summary>
     public bool Ticks { get; set; }
 
     public IReadOnlyCollection<string> Log => _logger.Lines();
@@ -147,7 +147,7 @@ internal sealed class TrafficDriver : IDisposable
         ProcessOutput();
     }
 
-    /// <summary>Reports the log as durable, entirely or up to a zxid.</summary>
+    /// <summary>Tells the replica that its log is durable up to the given zxid, or to its end by default.</summary>
     public void Persist(Zxid? upTo = null)
     {
         if (upTo is null)

@@ -28,7 +28,7 @@ public sealed class UnreadOutputTests
         ScriptedConnection other = server.Connect();
         nonReader.Window = 0;
 
-        // Request ten times the limit in replies, one request at a time, as pings arrive.
+        // Send requests one at a time until their replies would total ten times the output limit.
         byte[] request = Frame(operation);
         for (int asked = 0; asked < 10 * Bound / 16 && !nonReader.IsCut; asked++)
         {
@@ -48,7 +48,7 @@ public sealed class UnreadOutputTests
     }
 
     [Fact]
-    public void Slow_reader_of_a_reply_ten_times_the_limit_is_not_disconnected()
+    public void Client_that_slowly_reads_a_reply_of_ten_times_the_output_limit_is_not_disconnected()
     {
         using TrafficDriver server = new(Limits);
         ScriptedConnection slow = server.Connect();
@@ -59,7 +59,7 @@ public sealed class UnreadOutputTests
         server.RunAll();
         Assert.InRange(server.Traffic.UnreadBytes, 10 * Bound, 11 * Bound);
 
-        // Read slightly more than the limit every 30 s. Each timeout period starts just after the previous one ends.
+        // Read slightly more than the output limit every 30 s, which is just enough to restart the timeout for unread output.
         for (int taken = 0; taken < 10; taken++)
         {
             Assert.True(slow.IsSending);
@@ -80,7 +80,7 @@ public sealed class UnreadOutputTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void Large_reads_queued_after_a_write_are_all_answered_to_a_client_that_reads(bool reads)
+    public void Client_with_large_reads_queued_after_a_write_is_disconnected_only_if_it_never_reads_the_replies(bool reads)
     {
         const int Reads = 100;
         using TrafficDriver server = new(Limits with { BytesPerIteration = 10 * TrafficLimits.RequestCost });
@@ -139,7 +139,7 @@ public sealed class UnreadOutputTests
     }
 
     /// <summary>
-    /// A socket reports progress only in buffer-sized steps. For a slow client, these can be further apart than its session timeout.
+    /// A socket reports sent data only in buffer-sized steps, which for a slow reader can be more than a session timeout apart.
     /// </summary>
     [Fact]
     public void Session_stays_alive_while_its_client_sends_pings_that_are_not_yet_processed()
@@ -218,7 +218,7 @@ public sealed class UnreadOutputTests
         modest.Window = 0;
         modest.Arrive(Frame(OpCode.Ping));
 
-        // Together the clients leave ten times the total limit unread, but none exceeds its own limit.
+        // The clients' unread output adds up to ten times the server-wide limit, but each client stays within the per-client limit.
         for (int i = 0; i < Clients; i++)
         {
             for (int sent = 0; sent < Bound / 20; sent++)
@@ -258,7 +258,7 @@ public sealed class UnreadOutputTests
     }
 
     [Fact]
-    public void Connection_is_limited_to_its_budget_per_iteration_so_that_others_are_served()
+    public void Requests_per_connection_and_loop_iteration_are_limited_so_that_other_clients_are_served()
     {
         TrafficLimits limits = new();
         int slice = limits.BytesPerIteration / TrafficLimits.RequestCost;

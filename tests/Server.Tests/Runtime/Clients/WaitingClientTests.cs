@@ -5,13 +5,12 @@ using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Hosting.Traffic;
 
-/// <summary>Clients that wait for a slow disk.</summary>
 public sealed class WaitingClientTests
 {
     private const int Large = 3000;
 
     [Fact]
-    public void Answered_large_write_releases_its_memory_budget_while_other_writes_are_in_flight()
+    public void Answered_large_write_stops_counting_toward_MaxLargeBytes_while_other_writes_are_in_flight()
     {
         using TrafficDriver server = new(new TrafficLimits { LargeRequest = Large / 2, MaxLargeBytes = 3 * Large });
         ScriptedConnection client = server.Connect();
@@ -40,7 +39,7 @@ public sealed class WaitingClientTests
     }
 
     [Fact]
-    public void Connection_waiting_for_its_session_is_exempt_from_the_sessionless_timeout()
+    public void Connection_is_not_timed_out_while_the_creation_of_its_session_waits_for_the_disk()
     {
         TrafficLimits limits = new() { SessionlessTimeout = TimeSpan.FromSeconds(10) };
         using TrafficDriver server = new(limits);
@@ -58,8 +57,8 @@ public sealed class WaitingClientTests
     }
 
     /// <summary>
-    /// While the log backlog is large, the server does not consume large requests or anything after them. Clients that send data keep their
-    /// sessions meanwhile, and silent clients lose theirs.
+    /// While the disk is backlogged, the server stops reading a connection at its next large request. Clients that keep sending must keep
+    /// their sessions, and silent clients must still expire.
     /// </summary>
     [Fact]
     public void Active_clients_keep_their_sessions_while_the_disk_is_backlogged()
@@ -100,7 +99,7 @@ public sealed class WaitingClientTests
         Assert.Equal(0, writer.Unconsumed + second.Unconsumed);
     }
 
-    /// <summary>A count can traverse the whole tree, and other clients' writes are not applied until it is answered.</summary>
+    /// <summary>Each such request can traverse the whole tree, and delays other clients' writes until it is answered.</summary>
     [Fact]
     public void At_most_one_GetAllChildrenNumber_request_is_queued_after_a_pending_write()
     {

@@ -36,7 +36,7 @@ public sealed class DeferredCommitTests
     }
 
     [Fact]
-    public async Task Deferred_commits_are_applied_after_a_few_milliseconds()
+    public async Task Idle_follower_applies_deferred_commits_after_a_few_milliseconds()
     {
         StoppableTime time = new();
         await using TestEnsemble ensemble = new(2) { Time = time, Tick = 20_000, Transport = TransportKind.Polling };
@@ -57,7 +57,7 @@ public sealed class DeferredCommitTests
     }
 
     [Fact]
-    public async Task Watches_writes_and_syncs_on_a_follower_are_not_deferred()
+    public async Task Follower_does_not_defer_commits_that_its_clients_watches_writes_or_syncs_depend_on()
     {
         StoppableTime time = new();
         await using TestEnsemble ensemble = new(2) { Time = time, Tick = 20_000, Transport = TransportKind.Polling };
@@ -67,7 +67,7 @@ public sealed class DeferredCommitTests
         await writer.CreateAsync("/first", [1]);
         await writer.CreateAsync("/second", [1]);
 
-        // The watch is set while the second COMMIT is still unread.
+        // Set the watch before the follower has read the second COMMIT.
         await watcher.CallAsync(OpCode.Exists, new ExistsRequest("/watched", true));
         await writer.CreateAsync("/third", [1]);
         await writer.CreateAsync("/watched", [1]);

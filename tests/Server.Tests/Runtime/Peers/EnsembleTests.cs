@@ -7,7 +7,6 @@ using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Hosting.Ensemble;
 
-/// <summary>Replication, catch-up and failover between members with real loops and sockets.</summary>
 public sealed class EnsembleTests
 {
     [Theory]
@@ -62,7 +61,7 @@ public sealed class EnsembleTests
         Assert.Equal(bySnapshot ? 1 : 0, follower.Store.Installed);
         Assert.Equal(!bySnapshot && memory < 1 << 20, leader.Store.HistoriesRead > 0);
 
-        // A restart must recover the installed state.
+        // The follower must recover the synchronized state after a restart.
         await follower.KillAsync();
         await follower.StartAsync();
         await ensemble.WaitForAgreementAsync();
@@ -94,7 +93,7 @@ public sealed class EnsembleTests
     }
 
     [Fact]
-    public async Task Links_reset_at_random_offsets_lose_no_acknowledged_write()
+    public async Task Resetting_quorum_connections_at_random_byte_offsets_loses_no_acknowledged_write()
     {
         Random random = new(7);
         bool isHealed = false;

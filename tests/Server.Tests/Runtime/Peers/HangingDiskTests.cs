@@ -5,15 +5,14 @@ using Coordination.Testing;
 namespace Coordination.Server.Tests.Hosting.Ensemble;
 
 /// <summary>
-/// One member's disk hangs during an fsync. The members fsync on their loop thread, as by default, so the hang first blocks the thread that
-/// reads all of that member's sockets.
+/// By default a member fsyncs on its loop thread, so a hanging fsync at first blocks the thread that reads all of its sockets.
 /// </summary>
 public sealed class HangingDiskTests
 {
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task Hanging_disk_blocks_only_writes_through_its_own_server(bool isLeaders)
+    public async Task Hanging_disk_blocks_only_the_writes_of_clients_connected_to_that_server(bool isLeaders)
     {
         using ManualResetEventSlim hangs = new();
         using ManualResetEventSlim responses = new();

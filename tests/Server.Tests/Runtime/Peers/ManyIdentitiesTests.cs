@@ -7,9 +7,7 @@ using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Hosting.Ensemble;
 
-/// <summary>
-/// A client of an Apache server can authenticate any number of identities, and all of them are forwarded with each request.
-/// </summary>
+/// <summary>An Apache server lets a client add any number of auth identities, and forwards all of them with each request.</summary>
 public sealed class ManyIdentitiesTests
 {
     private const long Greedy = 0x4D00_0000_0000_0001;
@@ -18,7 +16,7 @@ public sealed class ManyIdentitiesTests
     private static readonly AuthId[] TooMany = [.. Enumerable.Repeat(new AuthId("digest", new string('x', 1_000_000)), 3)];
 
     [Fact]
-    public async Task Write_with_too_many_identities_fails_without_closing_the_link()
+    public async Task Forwarded_write_with_oversized_auth_info_fails_without_closing_the_learners_connection()
     {
         await using TestEnsemble ensemble = new(2);
         await ensemble.StartAsync();
@@ -58,7 +56,7 @@ public sealed class ManyIdentitiesTests
     }
 
     [Fact]
-    public void Scanner_finds_the_end_of_the_identities_for_any_chunk_size()
+    public void IdentityScanner_finds_the_end_of_the_auth_info_for_any_chunk_size()
     {
         using FrameBuffer output = new();
         JuteWriter writer = new(output);
@@ -100,7 +98,7 @@ public sealed class ManyIdentitiesTests
     }
 
     /// <summary>
-    /// Collects the transactions of the two test sessions and returns the unparsed rest. Pings and other transactions are skipped.
+    /// Adds the two test sessions' transactions to <paramref name="found"/>, and returns the bytes that are not parsed yet.
     /// </summary>
     private static byte[] TakeTransactions(ReadOnlySpan<byte> received, List<Transaction> found)
     {

@@ -6,7 +6,6 @@ using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Hosting.Ensemble;
 
-/// <summary>A learner that synchronizes and then stops reading.</summary>
 public sealed class SlowLearnerTests
 {
     private const int ObserverId = 77;
@@ -25,7 +24,7 @@ public sealed class SlowLearnerTests
 
         using RawClient client = await leader.ConnectAsync();
 
-        // Each batch is below the backlog limit, which would otherwise also disconnect the follower when it stalls.
+        // Keep each batch below the backlog limit, so that a brief stall does not disconnect the healthy follower too.
         for (int batch = 0; batch < 30; batch++)
             await EnsembleTests.CreateManyAsync(client, $"large{batch}-", 50, size: 10_000);
         await Eventually.HoldsAsync(
@@ -42,7 +41,7 @@ public sealed class SlowLearnerTests
     [Fact]
     public async Task Observer_with_a_slow_snapshot_transfer_does_not_delay_a_voters_snapshot()
     {
-        // With this tick, the observer would time out on its own only after 80 s.
+        // The long tick keeps the observer from timing out for 80 s.
         await using TestEnsemble ensemble = new(3, static _ => new MemoryStore { PrefersSnapshots = true }) { MaxHistoryBytes = 100_000, Tick = 2_000 };
         await ensemble.StartAsync();
         TestMember leader = await ensemble.WaitUntilServingAsync();

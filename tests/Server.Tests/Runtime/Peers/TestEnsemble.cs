@@ -55,7 +55,7 @@ internal sealed class TestEnsemble : IAsyncDisposable
 
     public int QuorumPortOf(long sid) => _ports[sid];
 
-    /// <summary>Routes one member's connections to another through a different port, from its next start on.</summary>
+    /// <summary>Makes server <paramref name="viewer"/> connect to <paramref name="sid"/> through this port from its next start.</summary>
     public void Redirect(long viewer, long sid, int port) => _detours[(viewer, sid)] = port;
 
     public ZabOptions OptionsOf(long sid) => new()

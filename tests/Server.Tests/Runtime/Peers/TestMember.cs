@@ -18,7 +18,7 @@ using Microsoft.Extensions.Logging.Testing;
 
 namespace Coordination.Server.Tests.Hosting.Ensemble;
 
-/// <summary>One member: a real loop, real sockets, and a disk in memory.</summary>
+/// <summary>An ensemble member with a real event loop, real sockets and an in-memory disk.</summary>
 internal sealed class TestMember(TestEnsemble ensemble, long sid, MemoryStore store) : IAsyncDisposable
 {
     /// <summary>The session timeout in milliseconds. It is long because a raw client sends no pings.</summary>

@@ -21,7 +21,7 @@ public sealed class CommitDelayTests
     public CommitDelayTests() => _delay = new(new MonotonicClock(_time));
 
     [Fact]
-    public void Delayed_create_is_written_in_order_with_the_next_write()
+    public void Delayed_lock_create_is_logged_in_the_same_batch_as_the_next_write()
     {
         Assert.Empty(Write(entries: 1, joinsQueue: true));
         Assert.Empty(Write(entries: 0));
@@ -31,7 +31,7 @@ public sealed class CommitDelayTests
     }
 
     [Fact]
-    public void Writes_that_join_no_lock_queue_are_never_delayed()
+    public void Commit_is_delayed_only_for_a_single_create_that_joins_a_lock_queue()
     {
         Assert.Equal([1], Write(entries: 1));
         Assert.Equal([2, 3], Write(entries: 2, joinsQueue: true));
@@ -39,7 +39,7 @@ public sealed class CommitDelayTests
     }
 
     [Fact]
-    public void Stopping_the_server_flushes_a_delayed_create()
+    public void Stopping_the_server_flushes_a_delayed_lock_create()
     {
         Write(entries: 1, joinsQueue: true);
 
@@ -50,7 +50,7 @@ public sealed class CommitDelayTests
     [InlineData(0.2, 1, 10_000)]
     [InlineData(1.0, 1, 19)]
     [InlineData(CommitDelay.MaxDelay, 0, 19)]
-    public void Delay_backs_off_if_no_write_follows_soon(double milliseconds, int following, int delays)
+    public void Commit_delay_is_used_less_often_if_no_other_write_arrives_during_it(double milliseconds, int following, int delays)
     {
         int delayed = 0;
         for (int i = 0; i < 10_000; i++)
@@ -91,7 +91,7 @@ public sealed class CommitDelayTests
     }
 
     [Fact]
-    public async Task Delayed_creates_without_a_following_write_are_answered_and_survive_a_kill()
+    public async Task Delayed_lock_creates_are_answered_and_durable_even_if_no_other_write_follows()
     {
         await using EmbeddedServer server = await EmbeddedServer.StartAsync();
         using (RawClient client = await ConnectAsync(server))
@@ -114,7 +114,7 @@ public sealed class CommitDelayTests
     }
 
     [Fact]
-    public async Task Running_server_commits_a_delayed_create_with_the_next_write()
+    public async Task Running_server_commits_a_delayed_lock_create_together_with_the_next_write()
     {
         using TempDirectory directory = new();
         await using TestServer server = await TestServer.StartAsync(TestServer.Options(directory.Path), time: new StoppedTime());
@@ -129,7 +129,7 @@ public sealed class CommitDelayTests
     }
 
     [Fact]
-    public async Task Restore_during_a_delay_leaves_a_working_server()
+    public async Task Restore_during_a_commit_delay_does_not_fault_the_server()
     {
         using TempDirectory directory = new();
         await using TestServer server = await TestServer.StartAsync(TestServer.Options(directory.Path), time: new StoppedTime());
@@ -138,7 +138,7 @@ public sealed class CommitDelayTests
 
         await server.Host.RestoreAsync(backup);
 
-        // A restored server grants no session for a while, so stop the server to flush the delayed entries.
+        // A restored server refuses new sessions for a while, so no write can flush the delayed create. Stop the server instead.
         await server.Host.StopAsync(CancellationToken.None);
         Assert.False(server.Host.Faulted.IsCompleted);
     }
@@ -162,7 +162,7 @@ public sealed class CommitDelayTests
     private static Task<RawClient> ConnectAsync(EmbeddedServer server) =>
         RawClient.ConnectAsync(System.Net.IPEndPoint.Parse(server.ConnectionString), 60_000);
 
-    /// <summary>Passes new entries through the delay, and returns the zxids that are written.</summary>
+    /// <summary>Submits new entries to the <see cref="CommitDelay"/>, and returns the zxids that it lets through to the log.</summary>
     private long[] Write(int entries, bool joinsQueue = false, bool isStopping = false)
     {
         LogBatch batch = new();
@@ -181,7 +181,7 @@ public sealed class CommitDelayTests
         return [.. batch.Entries.Select(static entry => entry.Zxid.Value)];
     }
 
-    /// <summary>A frozen clock, so no delay expires. The server does not recognize it as a manual clock.</summary>
+    /// <summary>A frozen clock under which no commit delay expires. The server treats it as the system clock.</summary>
     private sealed class StoppedTime : TimeProvider
     {
         private readonly long _now = System.GetTimestamp();

@@ -133,7 +133,7 @@ public sealed class DiskFullTests : IDisposable
         options.PurgeOldFiles = false;
         await using (TestServer first = await TestServer.StartAsync(options))
         {
-            // The znode is ephemeral, because the renamed copies of the first snapshot would lack a persistent one.
+            // Use an ephemeral znode, because the test copies the first snapshot to later zxids, where a persistent znode would be missing.
             using RawClient client = await first.ConnectAsync();
             Assert.Equal(ErrorCode.Ok, (await client.CreateAsync("/a", [1], CreateMode.Ephemeral)).Header.Error);
         }
@@ -157,7 +157,7 @@ public sealed class DiskFullTests : IDisposable
             Assert.Equal(before, Snapshots().Length);
     }
 
-    /// <summary>The log may be on another disk, or the disk may be full only briefly.</summary>
+    /// <summary>Writes can continue because the log may be on another disk, or the disk may be full only briefly.</summary>
     [Theory]
     [InlineData("open")]
     [InlineData("pwrite")]

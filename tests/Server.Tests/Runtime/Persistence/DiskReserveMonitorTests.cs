@@ -7,7 +7,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Coordination.Server.Tests.Hosting;
 
-/// <summary>Low free space is detected in time even if the thread that checks the disk never runs.</summary>
+/// <summary>The monitor must detect low free space in time even if its background check never runs.</summary>
 public sealed class DiskReserveMonitorTests
 {
     private const long Mark = 16 << 20;
@@ -17,7 +17,7 @@ public sealed class DiskReserveMonitorTests
     private readonly List<Action> _asked = [];
 
     [Fact]
-    public void Disk_check_is_queued_at_half_of_the_headroom_and_runs_inline_when_no_headroom_is_left()
+    public void Free_space_check_is_queued_once_writes_use_half_the_headroom_and_runs_inline_once_they_use_all()
     {
         DiskReserveMonitor watch = Watch();
         watch.Wrote(1 << 20);
@@ -33,7 +33,7 @@ public sealed class DiskReserveMonitorTests
     }
 
     [Fact]
-    public void Disk_is_never_checked_without_a_reserve()
+    public void Free_space_is_never_checked_if_the_disk_reserve_is_disabled()
     {
         DiskReserveMonitor watch = Watch(mark: 0);
         watch.Wrote(long.MaxValue / 4);

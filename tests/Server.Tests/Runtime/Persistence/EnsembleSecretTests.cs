@@ -10,7 +10,7 @@ using Microsoft.Extensions.Logging.Testing;
 
 namespace Coordination.Server.Tests.Security;
 
-/// <summary>The secret from which session passwords are derived, across restarts.</summary>
+/// <summary>Tests the ensemble secret, from which session passwords are derived, across restarts.</summary>
 public sealed class EnsembleSecretTests : IDisposable
 {
     private readonly TempDirectory _directory = new();
@@ -48,7 +48,7 @@ public sealed class EnsembleSecretTests : IDisposable
     }
 
     [Fact]
-    public async Task Adding_a_secret_keeps_existing_session_passwords_and_applies_only_to_new_sessions()
+    public async Task Adding_an_ensemble_secret_changes_the_passwords_of_new_sessions_only()
     {
         string? secret = null;
         await using EmbeddedServer server = await StartAsync(options => options.Security.EnsembleSecretFile = secret);
@@ -61,7 +61,7 @@ public sealed class EnsembleSecretTests : IDisposable
         Assert.Equal(before.Session.SessionId, await AttachAsync(server, before.Session.SessionId, before.Session.Password!));
         Assert.Equal(0, await AttachAsync(server, after.Session.SessionId, SessionPassword.For(after.Session.SessionId)));
 
-        // This also holds after a restart with another secret: a keyed session never accepts the guessable Apache password.
+        // Even after the secret changes, a session created with a secret never accepts the guessable Apache password.
         secret = WriteSecret("two");
         await RestartAsync(server);
         Assert.Equal(before.Session.SessionId, await AttachAsync(server, before.Session.SessionId, before.Session.Password!));
@@ -70,7 +70,7 @@ public sealed class EnsembleSecretTests : IDisposable
     }
 
     [Fact]
-    public async Task Repairing_the_session_passwords_file_as_the_error_advises_keeps_sessions_protected()
+    public async Task Rewriting_a_damaged_session_passwords_file_as_advised_still_rejects_guessable_passwords()
     {
         await using EmbeddedServer server = await StartAsync(null);
         using RawClient client = await ConnectAsync(server);
@@ -90,7 +90,7 @@ public sealed class EnsembleSecretTests : IDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Recreated_session_passwords_file_causes_one_warning_if_it_exposes_a_session(bool isLive)
+    public async Task Deleting_the_session_passwords_file_causes_one_warning_if_a_live_session_becomes_guessable(bool isLive)
     {
         using FakeLoggerProvider logs = new();
         using LoggerFactory factory = new([logs]);

@@ -12,7 +12,7 @@ public sealed class ExpectedDataTests : IDisposable
     public void Dispose() => _directory.Dispose();
 
     [Fact]
-    public async Task Missing_directory_is_not_created_if_creation_is_disabled()
+    public async Task Missing_data_directory_is_not_created_if_automatic_creation_is_disabled()
     {
         CoordinationServerOptions options = TestServer.Options(_directory.Combine("data"));
         options.CreateDataDirectory = false;
@@ -22,7 +22,7 @@ public sealed class ExpectedDataTests : IDisposable
     }
 
     [Fact]
-    public async Task Empty_directory_is_initialized_only_with_an_initialize_file_which_is_then_deleted()
+    public async Task Empty_data_directory_is_initialized_only_if_it_has_an_initialize_file_which_is_then_deleted()
     {
         CoordinationServerOptions options = TestServer.Options(_directory.Path);
         options.CreateDatabase = false;
@@ -51,7 +51,7 @@ public sealed class ExpectedDataTests : IDisposable
     [Theory]
     [InlineData("data")]
     [InlineData("log")]
-    public async Task Initialize_file_is_accepted_in_either_directory_and_deleted_even_if_unneeded(string place)
+    public async Task The_initialize_file_is_accepted_in_the_data_or_log_directory_and_is_deleted_at_startup(string place)
     {
         CoordinationServerOptions options = TestServer.Options(_directory.Combine("data"));
         options.DataLogDirectory = _directory.Combine("log");
@@ -91,7 +91,7 @@ public sealed class ExpectedDataTests : IDisposable
         Assert.True(await server.Host.CallAsync(static (replica, _) => replica.Ensemble is null or { IsTrusted: true }));
         Assert.False(File.Exists(permission));
 
-        // A second process started by mistake must not consume the file.
+        // A second process that is started by mistake must not delete the initialize file.
         CoordinationServerOptions mistaken = isMember ? MemberOptions(_directory.Path) : TestServer.Options(_directory.Path);
         await File.WriteAllTextAsync(permission, "", TestContext.Current.CancellationToken);
         await Assert.ThrowsAsync<DataDirectoryLockedException>(() => TestServer.StartAsync(mistaken));
@@ -127,7 +127,7 @@ public sealed class ExpectedDataTests : IDisposable
             Assert.Contains(_directory.Combine("log/version-2"), rejection.Message, StringComparison.Ordinal);
         }
 
-        // Follow the advice in the message.
+        // Follow the advice in the error message.
         if (isMember)
             Directory.Delete(_directory.Combine("data/version-2"), recursive: true);
         else
@@ -143,7 +143,7 @@ public sealed class ExpectedDataTests : IDisposable
         CoordinationServerOptions options = MemberOptions(_directory.Path);
         options.CreateDatabase = false;
 
-        // The second start must not mistake the files of the first for data.
+        // The second start must not treat the files that the first start created as existing data.
         for (int start = 1; start <= 2; start++)
         {
             await using TestServer server = await TestServer.StartAsync(options);

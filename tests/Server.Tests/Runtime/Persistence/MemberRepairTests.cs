@@ -8,7 +8,6 @@ using Coordination.Server.Tests.Storage;
 
 namespace Coordination.Server.Tests.Hosting;
 
-/// <summary>How a member handles damaged files, on a disk that can lose power at any moment.</summary>
 public sealed class MemberRepairTests
 {
     private const string Log = "/data/version-2/log.300000001";
@@ -17,7 +16,7 @@ public sealed class MemberRepairTests
     private static StorageOptions Options => new() { DataDirectory = "/data", PreAllocSizeKiB = 0, RepairsDamage = true, Random = new Random(1) };
 
     [Fact]
-    public void Damaged_member_keeps_its_files_and_has_no_vote_even_after_its_log_is_truncated()
+    public void Member_with_a_damaged_log_keeps_its_files_and_cannot_vote_even_after_the_log_is_cut_by_hand()
     {
         SimulatedDisk disk = Damaged();
         byte[] damaged = disk.Get(Log);
@@ -39,7 +38,7 @@ public sealed class MemberRepairTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void Log_that_ends_before_the_recorded_commit_counts_as_damaged_unless_fsync_is_off(bool forceSync)
+    public void Log_that_ends_before_the_last_recorded_commit_counts_as_damaged_unless_fsync_is_off(bool forceSync)
     {
         SimulatedDisk disk = Healthy();
         disk.Delete(Log);
@@ -62,7 +61,7 @@ public sealed class MemberRepairTests
     }
 
     [Fact]
-    public void Interrupted_repair_keeps_the_old_files_and_restores_the_vote_only_with_the_leaders_data()
+    public void Crash_during_a_repair_keeps_the_damaged_files_and_the_member_votes_only_once_fully_repaired()
     {
         byte[] damaged = Damaged().Get(Log);
         bool isDone = false;
@@ -92,7 +91,7 @@ public sealed class MemberRepairTests
     }
 
     [Fact]
-    public void Operators_permission_to_accept_data_loss_applies_only_once()
+    public void Accepting_data_loss_salvages_a_damaged_log_and_deletes_the_marker_file()
     {
         SimulatedDisk disk = Damaged();
         byte[] damaged = disk.Get(Log);
@@ -109,7 +108,7 @@ public sealed class MemberRepairTests
     }
 
     [Fact]
-    public void Commit_record_keeps_the_newest_gaps_and_is_treated_as_empty_if_unreadable()
+    public void Commit_record_keeps_the_newest_epoch_gaps_and_is_treated_as_empty_if_unreadable()
     {
         SimulatedDisk disk = Healthy();
         CommitRecordFile file = new(disk, Options);

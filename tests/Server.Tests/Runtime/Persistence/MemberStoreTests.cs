@@ -84,7 +84,7 @@ public sealed class MemberStoreTests
     }
 
     [Fact]
-    public void Truncation_rebuilds_the_tree_only_if_required_and_successful()
+    public void TryTruncate_returns_a_rebuilt_tree_only_if_a_rebuild_is_requested_and_the_truncation_succeeds()
     {
         SimulatedDisk disk = Member(epoch: 3, count: 40);
         using var store = MemberStore.Open(disk, Options);

@@ -10,7 +10,6 @@ using Coordination.Server.Tree;
 
 namespace Coordination.Server.Tests.Hosting;
 
-/// <summary>Whether a member with readable files has a vote when it starts.</summary>
 public sealed class MemberVoteTests
 {
     private const string Permission = "/data/accept-data-loss";
@@ -23,7 +22,7 @@ public sealed class MemberVoteTests
         new() { DataDirectory = "/data", PreAllocSizeKiB = 0, RepairsDamage = true, Random = new Random(1) };
 
     [Fact]
-    public void Member_with_a_rejected_history_has_no_vote_after_a_power_loss_at_any_point()
+    public void Member_whose_history_the_operator_rejected_cannot_vote_after_a_power_loss_at_any_step()
     {
         bool isDone = false;
         for (int step = 1; !isDone; step++)
@@ -47,7 +46,7 @@ public sealed class MemberVoteTests
     /// Release 0.1.1 does not record that it refused a leader, so only the gaps in the commit record can reveal a forked history.
     /// </summary>
     [Fact]
-    public void Member_that_recorded_no_leader_refusal_keeps_its_vote_and_still_detects_forks()
+    public void Accepting_data_loss_keeps_the_history_of_a_member_that_recorded_no_leader_refusal()
     {
         SimulatedDisk disk = Member(HistoryTraits.None);
         disk.Put(Permission, []);
@@ -58,7 +57,7 @@ public sealed class MemberVoteTests
     }
 
     [Fact]
-    public void Undoing_the_rejection_of_a_history_restores_the_whole_commit_record()
+    public void Deleting_the_resync_file_restores_the_commit_record_of_a_history_that_the_operator_rejected()
     {
         SimulatedDisk disk = Member(HistoryTraits.RefusedLeader | HistoryTraits.KeptOut);
         disk.Put(Permission, []);
@@ -76,7 +75,7 @@ public sealed class MemberVoteTests
     }
 
     [Fact]
-    public void Commit_record_of_a_rejected_history_is_replaced_atomically_with_the_history()
+    public void Installing_the_leaders_snapshot_replaces_a_rejected_history_and_its_commit_record_atomically()
     {
         bool isDone = false;
         for (int step = 1; !isDone; step++)
@@ -116,7 +115,7 @@ public sealed class MemberVoteTests
     }
 
     [Fact]
-    public void Damaged_member_can_salvage_its_history_even_if_it_was_excluded_for_foreign_data()
+    public void Accepting_data_loss_salvages_a_damaged_member_even_if_it_was_excluded_for_foreign_data()
     {
         SimulatedDisk disk = Member(HistoryTraits.KeptOut);
         new ResyncFile(disk, Options).Write("damaged");
@@ -125,11 +124,11 @@ public sealed class MemberVoteTests
         Assert.Equal((true, Last), (start.IsTrusted, start.Last));
     }
 
-    /// <summary>Apache ZooKeeper and release 0.1.1 do not record that a digest has matched.</summary>
+    /// <summary>Apache ZooKeeper and release 0.1.1 never record that a digest was verified, so their data keeps its vote.</summary>
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void Member_whose_tree_fails_a_verified_digest_votes_only_after_data_loss_is_accepted(bool hadMatched)
+    public void Member_whose_tree_no_longer_matches_a_verified_digest_votes_only_after_data_loss_is_accepted(bool hadMatched)
     {
         SimulatedDisk disk = Member(HistoryTraits.None, hasWrongDigest: true, hadMatched ? Last : Zxid.Zero);
         Assert.Equal(!hadMatched, Start(disk).IsTrusted);

@@ -30,7 +30,8 @@ public sealed class RemovedDirectoryTests : IDisposable
     [InlineData(true, "data", Removal.Delete)]
     [InlineData(true, "data/version-2", Removal.ReplaceWithEmpty)]
     [InlineData(true, "log", Removal.ReplaceWithCopy)]
-    public async Task A_standalone_server_stops_without_acknowledging_the_next_write(bool isSplit, string removed, Removal removal)
+    public async Task Standalone_server_whose_directory_is_removed_stops_without_acknowledging_the_next_write(
+        bool isSplit, string removed, Removal removal)
     {
         LinuxOnly.Require();
         CoordinationServerOptions options = TestServer.Options(_home.Combine("data"));
@@ -62,7 +63,7 @@ public sealed class RemovedDirectoryTests : IDisposable
     }
 
     [Fact]
-    public void A_member_changes_nothing_in_a_directory_that_replaced_its_own()
+    public void Member_writes_nothing_after_its_data_directory_is_replaced_with_a_copy()
     {
         LinuxOnly.Require();
         using MemberStore store = OpenMember(PhysicalDisk.Instance);

@@ -7,9 +7,7 @@ using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Hosting;
 
-/// <summary>
-/// The zxid in a snapshot's file name is trusted only if the log agrees with it. Snapshots from before 3.6 have no digest to check.
-/// </summary>
+/// <summary>Snapshots from before ZooKeeper 3.6 have no digest, so only the log can confirm the zxid in their file name.</summary>
 public sealed class RenamedSnapshotTests : IDisposable
 {
     /// <summary>The length of the digest block and the checksum after it.</summary>
@@ -41,7 +39,7 @@ public sealed class RenamedSnapshotTests : IDisposable
     }
 
     [Fact]
-    public async Task Snapshot_without_a_digest_loads_under_its_original_name()
+    public async Task Snapshot_without_a_digest_loads_if_its_file_was_not_renamed()
     {
         await WriteAsync("");
         Rename(0);
@@ -54,7 +52,7 @@ public sealed class RenamedSnapshotTests : IDisposable
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task Snapshot_renamed_to_an_earlier_zxid_is_refused_if_the_log_does_not_reach_it(bool hasLog)
+    public async Task Snapshot_renamed_to_an_earlier_zxid_is_refused_if_the_log_ends_before_its_real_zxid(bool hasLog)
     {
         long last = await WriteAsync("");
         string versions = _directory.Combine("version-2");

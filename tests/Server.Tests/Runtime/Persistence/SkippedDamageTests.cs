@@ -44,7 +44,7 @@ public sealed class SkippedDamageTests
     [Theory]
     [InlineData(40)]
     [InlineData(30)]
-    public void Skipped_damage_is_reported_once_and_no_file_is_removed(int snapshot)
+    public void Log_damage_that_the_snapshot_covers_is_reported_once_and_no_file_is_removed(int snapshot)
     {
         SimulatedDisk disk = Member(snapshot);
         string log = Flip(disk, 25);
@@ -83,7 +83,7 @@ public sealed class SkippedDamageTests
     [InlineData("lost log", "\"without a vote\"")]
     [InlineData("needsResync", "\"without a vote\"")]
     [InlineData("currentEpoch", "refused")]
-    public async Task Verify_predicts_how_a_member_would_start(string fault, string expected)
+    public async Task Verify_predicts_whether_a_member_with_damaged_files_would_start_and_could_vote(string fault, string expected)
     {
         SimulatedDisk disk = Member(40);
         if (fault.EndsWith("damage", StringComparison.Ordinal))
@@ -147,7 +147,7 @@ public sealed class SkippedDamageTests
     }
 
     [Fact]
-    public void Power_failure_during_a_salvage_loses_no_file_and_results_in_the_same_history()
+    public void Power_loss_while_salvaging_a_damaged_log_loses_no_file_and_the_next_start_finishes_the_salvage()
     {
         SimulatedDisk damaged = ToSalvage();
         bool isDone = false;

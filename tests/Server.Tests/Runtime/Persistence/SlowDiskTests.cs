@@ -7,7 +7,6 @@ using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Hosting;
 
-/// <summary>A slow disk is logged with details that an operator can act on.</summary>
 public sealed class SlowDiskTests : IDisposable
 {
     private readonly TempDirectory _directory = new();
@@ -59,7 +58,7 @@ public sealed class SlowDiskTests : IDisposable
         Assert.True(isReported, string.Join('\n', server.Log));
     }
 
-    /// <summary>With in-place fsync, the thread that hangs is the one that serves all clients.</summary>
+    /// <summary>With SyncStrategy.InPlace, the hanging fsync blocks the thread that serves all clients.</summary>
     [Theory]
     [InlineData(TransportKind.Polling, false)]
     [InlineData(TransportKind.Polling, true)]

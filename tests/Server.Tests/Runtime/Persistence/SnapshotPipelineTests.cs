@@ -5,9 +5,11 @@ namespace Coordination.Server.Tests.Hosting;
 
 public sealed class SnapshotPipelineTests
 {
-    /// <summary>A leader may still truncate the history that a member recovered, even if a full disk suspends the member first.</summary>
+    /// <summary>
+    /// The next leader may truncate the recovered history, so it must not reach a snapshot, even while the member is suspended.
+    /// </summary>
     [Fact]
-    public void Snapshot_is_not_written_until_a_leader_confirms_the_tree()
+    public void Restarted_member_writes_no_snapshot_until_it_has_synchronized_with_a_leader()
     {
         ScriptedEnsemble cluster = new();
         ScriptedMember member = cluster.Followers[0];
@@ -18,11 +20,11 @@ public sealed class SnapshotPipelineTests
         RequireNone();
 
         member.RunIteration(static replica => replica.SetDiskReserve(true));
-        cluster.Until(() => member.Replica!.Status.IsSuspendedForDisk, "it rests");
+        cluster.Until(() => member.Replica!.Status.IsSuspendedForDisk, "the member is suspended");
         RequireNone();
 
         member.RunIteration(static replica => replica.SetDiskReserve(false));
-        cluster.Until(() => member.Replica!.Status.IsEstablished, "it follows");
+        cluster.Until(() => member.Replica!.Status.IsEstablished, "the member follows");
         snapshots.CheckStatus();
         Assert.Single(begun);
 

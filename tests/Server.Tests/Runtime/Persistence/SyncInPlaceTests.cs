@@ -9,10 +9,11 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Coordination.Server.Tests.Hosting;
 
-/// <summary>Which batches the loop thread fsyncs in place, and when the watchdog may replace it.</summary>
 public sealed class SyncInPlaceTests
 {
-    /// <summary>Before the fsync, the outboxes still hold the entries, so a replacement thread would write them twice.</summary>
+    /// <summary>
+    /// Until the fsync starts, the log entries are still in the outboxes, and a replacement thread would write them again.
+    /// </summary>
     [Fact]
     public void Watchdog_replaces_the_loop_thread_only_after_its_fsync_has_started()
     {
@@ -37,7 +38,7 @@ public sealed class SyncInPlaceTests
     [InlineData(33, 100, false)]
     [InlineData(1, 65_536, true)]
     [InlineData(1, 65_537, false)]
-    public void Only_a_batch_within_the_size_limits_is_synced_in_place(int entries, int length, bool expected)
+    public void Loop_thread_fsyncs_a_batch_itself_only_if_the_batch_is_within_the_size_limits(int entries, int length, bool expected)
     {
         using ManualResetEventSlim isReady = new(initialState: true);
         using ServerMetrics metrics = new(meters: null);

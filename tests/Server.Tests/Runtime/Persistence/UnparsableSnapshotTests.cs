@@ -26,7 +26,7 @@ public sealed class UnparsableSnapshotTests : IDisposable
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task A_standalone_server_starts_from_an_older_snapshot(bool isOrphan)
+    public async Task Standalone_server_starts_from_an_older_snapshot_if_the_newest_one_is_unparsable(bool isOrphan)
     {
         WriteHistory();
         Corrupt(20, isOrphan ? Orphan : NegativeLength);
@@ -39,7 +39,7 @@ public sealed class UnparsableSnapshotTests : IDisposable
     }
 
     [Fact]
-    public void A_member_starts_from_an_older_snapshot_and_keeps_the_log_after_it_in_memory()
+    public void Member_with_an_unparsable_snapshot_starts_from_an_older_one_and_keeps_later_entries_in_memory()
     {
         WriteHistory();
         Corrupt(20, Orphan);
@@ -55,7 +55,7 @@ public sealed class UnparsableSnapshotTests : IDisposable
     }
 
     [Fact]
-    public void Purging_keeps_the_snapshot_that_was_loaded_at_startup()
+    public void Purging_keeps_the_older_snapshot_that_replaced_an_unparsable_one_at_startup()
     {
         WriteHistory();
         Corrupt(20, Orphan);
@@ -72,7 +72,7 @@ public sealed class UnparsableSnapshotTests : IDisposable
     }
 
     [Fact]
-    public void New_snapshot_that_replaces_the_unparsable_one_is_used()
+    public void Snapshot_installed_at_the_zxid_of_an_unparsable_one_is_used_for_later_rebuilds()
     {
         WriteHistory();
         Corrupt(20, Orphan);
@@ -102,11 +102,13 @@ public sealed class UnparsableSnapshotTests : IDisposable
         Assert.Equal(before, Directory.GetFiles(Options.SnapshotFiles));
     }
 
-    /// <summary>An Apache follower leaves such files when it receives a snapshot. A gap between two epochs is invisible in the logs.</summary>
+    /// <summary>
+    /// An Apache follower's logs skip the transactions of a snapshot that it received. Zxids cannot reveal such a gap between epochs.
+    /// </summary>
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void The_start_is_refused_if_the_logs_skip_the_transaction_of_the_damaged_snapshot(bool isSealed)
+    public void Start_is_refused_if_a_damaged_snapshot_covers_transactions_that_are_in_no_log(bool isSealed)
     {
         long received = Zxid.Create(2, 5).Value;
         WriteHistory();
@@ -125,7 +127,7 @@ public sealed class UnparsableSnapshotTests : IDisposable
     }
 
     [Fact]
-    public async Task Verify_reports_the_damage_and_that_the_server_can_still_start()
+    public async Task Verify_reports_an_unparsable_snapshot_and_that_the_server_can_still_start()
     {
         WriteHistory();
         Corrupt(20, Orphan);
@@ -140,7 +142,7 @@ public sealed class UnparsableSnapshotTests : IDisposable
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void Server_starts_if_any_snapshot_byte_is_changed_and_the_checksums_are_recomputed(bool loadAhead)
+    public void Server_starts_after_any_snapshot_byte_is_changed_even_if_the_checksums_still_match(bool loadAhead)
     {
         WriteHistory();
         Dictionary<string, byte[]> files =

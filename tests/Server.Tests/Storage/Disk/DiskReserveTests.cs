@@ -13,7 +13,7 @@ public sealed class DiskReserveTests
     [InlineData(10 * Gibi, Gibi / 2)]
     [InlineData(100 * Gibi, Gibi)]
     [InlineData(20 * Mebi, Mebi)]
-    public void Default_reserve_is_five_percent_of_the_file_system_and_at_most_one_GiB(long total, long mark)
+    public void Default_disk_reserve_is_five_percent_of_the_file_system_and_at_most_one_GiB(long total, long mark)
     {
         _disk.Available = new DiskSpace(total, total);
         DiskReserve reserve = Reserve(bytes: null);
@@ -22,7 +22,7 @@ public sealed class DiskReserveTests
     }
 
     [Fact]
-    public void Writes_stop_below_the_reserve_and_resume_at_125_percent_of_it()
+    public void Writes_stop_below_the_disk_reserve_and_resume_at_125_percent_of_it()
     {
         DiskReserve reserve = Reserve(100 * Mebi);
         Assert.Equal((false, false), CheckAt(100 * Mebi));
@@ -40,7 +40,7 @@ public sealed class DiskReserveTests
     }
 
     [Fact]
-    public void Sessions_and_space_freeing_snapshots_may_use_three_quarters_of_the_disk_reserve()
+    public void New_sessions_and_snapshots_that_free_space_may_use_three_quarters_of_the_disk_reserve()
     {
         DiskReserve reserve = Reserve(100 * Mebi);
         foreach ((long free, bool isShort, bool sessions) in ((long, bool, bool)[])
@@ -59,7 +59,7 @@ public sealed class DiskReserveTests
     }
 
     [Fact]
-    public void Snapshot_uses_the_reserve_only_if_writes_are_already_refused()
+    public void Snapshot_uses_the_disk_reserve_only_if_writes_are_already_refused()
     {
         DiskReserve reserve = Reserve(100 * Mebi);
         _disk.Available = new DiskSpace(120 * Mebi, Gibi);
@@ -88,7 +88,8 @@ public sealed class DiskReserveTests
     [InlineData(110, 8, 7, false)]
     [InlineData(99, 70, 25, false)]
     [InlineData(99, 70, 26, true)]
-    public void Snapshot_is_worthwhile_only_if_it_frees_at_least_its_own_size_or_ends_the_shortage(long free, long length, long gain, bool isWorthIt)
+    public void Snapshot_on_a_full_disk_must_free_at_least_its_own_size_or_enough_to_resume_writes(
+        long free, long length, long gain, bool isWorthIt)
     {
         DiskReserve reserve = Reserve(100 * Mebi);
         _disk.Available = new DiskSpace(free * Mebi, Gibi);
@@ -97,7 +98,7 @@ public sealed class DiskReserveTests
     }
 
     [Fact]
-    public void Shortage_of_inodes_also_triggers_the_reserve()
+    public void Shortage_of_inodes_is_treated_like_a_shortage_of_disk_space()
     {
         DiskReserve reserve = Reserve(100 * Mebi);
         foreach ((long files, bool isReached, bool sessions) in ((long, bool, bool)[])
@@ -110,7 +111,7 @@ public sealed class DiskReserveTests
     }
 
     [Fact]
-    public void A_reserve_of_zero_never_stops_writes()
+    public void Disk_reserve_of_zero_never_stops_writes()
     {
         DiskReserve reserve = Reserve(0);
         _disk.Available = new DiskSpace(0, Gibi);

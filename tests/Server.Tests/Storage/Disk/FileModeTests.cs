@@ -39,7 +39,7 @@ public sealed class FileModeTests : IDisposable
     }
 
     [Fact]
-    public void Rewritten_epoch_file_keeps_its_mode()
+    public void Rewritten_epoch_file_keeps_its_Unix_permissions()
     {
         string file = Write("currentEpoch", "1", "660");
         EpochFiles.Open(PhysicalDisk.Instance, _directory.Path, Zxid.Create(1, 1)).Save(2, 2);
@@ -55,7 +55,7 @@ public sealed class FileModeTests : IDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void New_snapshots_and_logs_are_private(bool isPortable)
+    public void New_snapshots_and_logs_are_accessible_only_to_their_owner(bool isPortable)
     {
         StorageOptions options = new() { DataDirectory = _directory.Path, PreAllocSizeKiB = 0 };
         using StorageEngine engine = StorageEngine.Open(Disk(isPortable), options);
@@ -75,7 +75,8 @@ public sealed class FileModeTests : IDisposable
     [InlineData("660", false, "other users")]
     [InlineData("444", false, "other users")]
     [InlineData("440", true, "group")]
-    public async Task Secret_file_with_any_other_access_is_refused(string mode, bool hasOtherGroup, string cause)
+    public async Task Secret_file_is_refused_if_its_permissions_go_beyond_read_access_for_the_servers_group(
+        string mode, bool hasOtherGroup, string cause)
     {
         string file = Write("secret", "a secret that is long enough", mode);
         Assert.SkipWhen(hasOtherGroup && !UnixOwner.TrySet(file, -1, OtherUserId), "Only the superuser can choose any group.");

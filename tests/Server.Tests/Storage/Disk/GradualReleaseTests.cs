@@ -11,7 +11,7 @@ public sealed class GradualReleaseTests : IDisposable
     public void Dispose() => _directory.Dispose();
 
     [Fact]
-    public void Deleted_file_is_released_in_pieces_with_pauses_between_them()
+    public void Disk_space_of_a_deleted_file_is_released_in_steps_with_pauses_between_them()
     {
         LinuxOnly.Require();
         string path = Write("log.1", 9 << 20);
@@ -28,7 +28,7 @@ public sealed class GradualReleaseTests : IDisposable
     }
 
     [Fact]
-    public void IsOnlyHere_is_true_only_for_the_last_handle_of_a_deleted_file()
+    public void IsLastReference_is_true_only_for_the_last_handle_of_a_deleted_file()
     {
         LinuxOnly.Require();
         string path = Write("log.1", 10);

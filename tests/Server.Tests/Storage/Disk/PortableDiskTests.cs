@@ -37,7 +37,7 @@ public sealed class PortableDiskTests : IDisposable
     }
 
     [Fact]
-    public void Recovery_syncs_the_snapshot_where_a_read_only_handle_cannot_be_synced()
+    public void Recovery_fsyncs_the_snapshot_even_on_platforms_that_cannot_fsync_a_read_only_handle()
     {
         WindowsLikeCalls system = new();
         PhysicalDisk disk = new(system);
@@ -59,7 +59,8 @@ public sealed class PortableDiskTests : IDisposable
     [InlineData(true, true)]
     [InlineData(true, false)]
     [InlineData(false, true)]
-    public void Directory_lock_excludes_a_second_server_and_the_error_names_the_first(bool firstIsPortable, bool secondIsPortable)
+    public void Second_server_cannot_lock_the_directory_and_its_error_gives_the_pid_of_the_first(
+        bool firstIsPortable, bool secondIsPortable)
     {
         PhysicalDisk second = secondIsPortable ? _disk : PhysicalDisk.Instance;
         using (DataDirectoryLock.Take(firstIsPortable ? _disk : PhysicalDisk.Instance, _directory.Path))
@@ -72,7 +73,7 @@ public sealed class PortableDiskTests : IDisposable
     }
 
     [Fact]
-    public void A_lock_file_that_cannot_be_created_is_not_reported_as_locked()
+    public void Failure_to_create_the_lock_file_is_not_reported_as_a_directory_in_use()
     {
         Assert.Throws<DiskException>(() => DataDirectoryLock.Take(_disk, _directory.Combine("missing")));
 
@@ -166,7 +167,7 @@ public sealed class PortableDiskTests : IDisposable
     [InlineData(Architecture.Armv6, false)]
     [InlineData(Architecture.Ppc64le, false)]
     [InlineData(Architecture.S390x, false)]
-    public void Linux_is_called_directly_only_on_architectures_with_known_layouts(Architecture architecture, bool isDirect) =>
+    public void Native_Linux_calls_are_used_only_on_architectures_with_known_struct_layouts(Architecture architecture, bool isDirect) =>
         Assert.Equal(isDirect, NativeLinux.Supports(architecture));
 
     public void Dispose() => _directory.Dispose();

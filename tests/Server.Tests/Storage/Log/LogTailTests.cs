@@ -12,11 +12,13 @@ public sealed class LogTailTests
 
     private static readonly string Log = Golden.File("log.1");
 
-    /// <summary>A value can contain any bytes, including a valid record with a later zxid. That record was never acknowledged.</summary>
+    /// <summary>
+    /// Znode data can contain any bytes, even a valid log record with a later zxid. Recovery must not mistake it for a real record.
+    /// </summary>
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void Torn_write_is_truncated_even_if_its_value_contains_a_record(bool isInMulti)
+    public void Torn_write_is_truncated_even_if_its_znode_data_looks_like_a_log_record(bool isInMulti)
     {
         byte[] entry = WithRecordInside(Entries.Data(4, 1_000_000));
         SimulatedDisk disk = Write(3, isInMulti ? InMulti(entry) : entry);
@@ -47,9 +49,7 @@ public sealed class LogTailTests
         }
     }
 
-    /// <summary>
-    /// The log is padded with zeros. A length that reaches the padding makes the following records look like part of the damaged one.
-    /// </summary>
+    /// <summary>If a corrupt length extends into the zeros at the end of the log, later records look like part of one torn write.</summary>
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
@@ -63,7 +63,7 @@ public sealed class LogTailTests
         {
             for (int value = 0; value <= byte.MaxValue; value++)
             {
-                // With a second changed byte, the checksum can no longer identify the correct length.
+                // If a data byte is corrupt too, recovery cannot use the checksum to find the record's true length.
                 foreach (byte second in (byte[])[0, 0x10])
                 {
                     byte[] changed = log.ToArray();
@@ -81,10 +81,10 @@ public sealed class LogTailTests
     }
 
     /// <summary>
-    /// In a long value, some single-byte change almost always explains a bad checksum, so a torn write can look like corruption.
+    /// In a large record, almost any bad checksum could result from one changed byte, so a torn write can look like corruption.
     /// </summary>
     [Fact]
-    public void Torn_write_of_a_long_value_is_rarely_mistaken_for_corruption()
+    public void Torn_write_of_large_znode_data_is_rarely_mistaken_for_corruption()
     {
         int refused = 0;
         int cases = 0;

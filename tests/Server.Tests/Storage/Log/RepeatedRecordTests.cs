@@ -47,7 +47,7 @@ public sealed class RepeatedRecordTests : IDisposable
     [Theory]
     [InlineData(6)]
     [InlineData(9)]
-    public void Log_can_be_truncated_within_and_after_the_duplicates(int kept)
+    public void Log_with_duplicate_records_can_be_truncated_within_or_after_them(int kept)
     {
         Write([.. History[..8], .. History[3..]]);
         using StorageEngine engine = Open();
@@ -56,7 +56,7 @@ public sealed class RepeatedRecordTests : IDisposable
     }
 
     [Fact]
-    public void Truncation_is_refused_if_the_duplicates_span_two_files()
+    public void Truncation_is_refused_if_duplicate_records_span_two_log_files()
     {
         Write(History[..8]);
         Write(History[3..]);

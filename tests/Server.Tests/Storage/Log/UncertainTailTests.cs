@@ -4,8 +4,8 @@ using Coordination.Server.Storage;
 namespace Coordination.Server.Tests.Storage;
 
 /// <summary>
-/// An fsync fails, the process exits, and a new process starts on the same machine. It can read data that is not on disk yet, and
-/// everything that it recovers must survive a power loss.
+/// After a failed fsync, a restarted server can read data that is only in the page cache. Whatever it recovers must then survive a power
+/// loss.
 /// </summary>
 public sealed class UncertainTailTests
 {
@@ -39,7 +39,7 @@ public sealed class UncertainTailTests
     }
 
     [Fact]
-    public void Only_the_possibly_unsynced_tail_of_a_long_log_is_rewritten()
+    public void Recovery_rewrites_only_the_part_of_a_long_log_that_may_not_have_been_fsynced()
     {
         SimulatedDisk disk = new();
         using (StorageEngine engine = StorageEngine.Open(disk, Options))
@@ -63,7 +63,7 @@ public sealed class UncertainTailTests
     [InlineData("log.1")]
     [InlineData("log.6")]
     [InlineData("snapshot.0")]
-    public void Every_file_that_recovery_relies_on_survives_a_power_loss(string name)
+    public void Recovery_fsyncs_every_file_that_it_reads_so_that_a_power_loss_cannot_undo_it(string name)
     {
         SimulatedDisk disk = new();
         using (StorageEngine engine = StorageEngine.Open(disk, Options))
@@ -89,7 +89,7 @@ public sealed class UncertainTailTests
     }
 
     [Fact]
-    public void Read_only_older_logs_are_still_fsynced()
+    public void Recovery_fsyncs_older_logs_even_if_they_are_read_only()
     {
         SimulatedDisk disk = new();
         using (StorageEngine engine = StorageEngine.Open(disk, Options))
