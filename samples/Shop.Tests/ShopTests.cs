@@ -47,7 +47,7 @@ public sealed class ShopTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Valid_setting_reaches_the_other_instance_and_an_invalid_one_only_degrades_its_health()
+    public async Task Valid_setting_applies_on_the_other_instance_and_an_invalid_one_only_degrades_its_health()
     {
         using HttpClient first = _first.CreateClient();
         using HttpClient second = _second.CreateClient();
@@ -62,7 +62,7 @@ public sealed class ShopTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Second_instance_takes_over_the_announcements_when_the_leader_stops()
+    public async Task Second_instance_takes_over_announcing_VAT_changes_when_the_leader_stops()
     {
         using HttpClient first = _first.CreateClient();
         await _first.WaitForLogAsync("VAT is 19%");
@@ -94,7 +94,7 @@ public sealed class ShopTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Instance_without_a_connection_string_runs_its_own_server()
+    public async Task Instance_without_a_connection_string_runs_an_embedded_server()
     {
         await using var alone = new ShopInstance(connectionString: null);
         using HttpClient http = alone.CreateClient();

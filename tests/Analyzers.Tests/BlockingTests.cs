@@ -10,7 +10,7 @@ public sealed class BlockingTests
     [InlineData("client.DeleteAsync(\"/a\").AsTask().GetAwaiter().GetResult();")]
     [InlineData("client.DeleteAsync(\"/a\").ConfigureAwait(false).GetAwaiter().GetResult();")]
     [InlineData("var pending = mutex.InspectAsync().AsTask(); pending.Wait(); Console.WriteLine(pending.Result);")]
-    public async Task Blocking_on_a_task_of_the_library_is_reported(string body)
+    public async Task Blocking_on_a_task_returned_by_a_Coordination_API_is_reported(string body)
     {
         string[] reports = await Snippet.ReportsAsync(body);
 

@@ -20,7 +20,7 @@ public sealed class HoldTests
     [InlineData(
         "await using var write = await client.CreateReaderWriterLock(\"/a\").AcquireWriteLockAsync(); await write.DowngradeToReadLockAsync();",
         "write.DowngradeToReadLockAsync()")]
-    public async Task A_handle_that_is_never_disposed_is_reported(string body, string call) =>
+    public async Task A_lock_handle_that_is_never_disposed_is_reported(string body, string call) =>
         Assert.Equal([$"COORD001 {call}"], await Snippet.ReportsAsync(body));
 
     [Theory]
@@ -44,7 +44,8 @@ public sealed class HoldTests
     [InlineData("await using var own = client.CreateLeaderLatch(\"/a\"); var term = await own.WaitForLeadershipAsync(); await Other(term.FencingToken);")]
     [InlineData("var own = client.CreateLeaderLatch(\"/a\"); await own.WaitForLeadershipAsync(); await own.DisposeAsync();")]
     [InlineData("_latch = client.CreateLeaderLatch(\"/a\"); await _latch.WaitForLeadershipAsync();")]
-    public async Task A_handle_that_is_disposed_or_passed_on_is_not_reported(string body) => Assert.Empty(await Snippet.ReportsAsync(body));
+    public async Task A_lock_handle_that_is_disposed_or_passed_to_other_code_is_not_reported(string body) =>
+        Assert.Empty(await Snippet.ReportsAsync(body));
 
     [Theory]
     [InlineData("await using var hold = await mutex.AcquireAsync(); await Other();", "mutex.AcquireAsync()")]
@@ -56,7 +57,7 @@ public sealed class HoldTests
     [InlineData("await using var run = await job.TryBeginAsync(); await Other(); await run!.CompleteAsync();", "job.TryBeginAsync()")]
     [InlineData("var hold = await mutex.AcquireAsync(); await Other(); hold.Dispose();", "mutex.AcquireAsync()")]
     [InlineData("await using var own = client.CreateLeaderLatch(\"/a\"); var term = await own.WaitForLeadershipAsync(); await Other();", "own.WaitForLeadershipAsync()")]
-    public async Task Work_that_cannot_detect_a_lost_handle_is_reported(string body, string call) =>
+    public async Task Code_that_holds_a_lock_without_checking_for_its_loss_is_reported(string body, string call) =>
         Assert.Equal([$"COORD003 {call}"], await Snippet.ReportsAsync(body));
 
     [Theory]
@@ -70,7 +71,8 @@ public sealed class HoldTests
     [InlineData("if (await mutex.TryAcquireAsync() is { } hold) hold.Dispose(); else await Other();")]
     [InlineData("var hold = await mutex.AcquireAsync(); hold.Dispose(); await Other();")]
     [InlineData("await using var run = await job.TryBeginAsync(); if (run is not null) await run.CompleteAsync();")]
-    public async Task Work_that_can_detect_a_lost_handle_is_not_reported(string body) => Assert.Empty(await Snippet.ReportsAsync(body));
+    public async Task Code_that_holds_a_lock_and_can_detect_its_loss_is_not_reported(string body) =>
+        Assert.Empty(await Snippet.ReportsAsync(body));
 
     [Theory]
     [InlineData("CancellationTokenSource.CreateLinkedTokenSource(hold.HandleLostToken)")]

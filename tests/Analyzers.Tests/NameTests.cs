@@ -19,11 +19,11 @@ public sealed class NameTests
     [InlineData("locks.CreateCompositeLock(new[] { \"a\", NAME });", "\"/b\"")]
     [InlineData("await locks.RunAsync(NAME, ct => Other(ct));", "\"/migrations\"")]
     [InlineData("elections.CreateLeaderLatch(NAME);", "\"/leaders/index\"")]
-    public async Task A_name_with_an_extra_slash_is_reported(string call, string name) =>
+    public async Task A_lock_or_election_name_with_a_leading_trailing_or_double_slash_is_reported(string call, string name) =>
         Assert.Equal([$"COORD005 {name}"], await Snippet.ReportsAsync(Providers + call.Replace("NAME", name, StringComparison.Ordinal)));
 
     [Fact]
-    public async Task Paths_and_well_formed_names_are_not_reported() => Assert.Empty(await Snippet.ReportsAsync(Providers + """
+    public async Task Znode_paths_and_well_formed_lock_names_are_not_reported() => Assert.Empty(await Snippet.ReportsAsync(Providers + """
         locks.CreateLock("orders/7");
         locks.CreateLock($"{id}/orders/{id}/{id}");
         locks.CreateLock("orders/" + id);

@@ -18,7 +18,7 @@ public sealed class ApiTests
     /// <summary>Any change to the public API must also change a file in <c>PublicApi</c>, where a reviewer sees it.</summary>
     [Theory]
     [MemberData(nameof(Packages))]
-    public void The_public_api_is_the_approved_one(string package)
+    public void The_public_api_matches_the_approved_listing(string package)
     {
         string relative = $"tests/Architecture.Tests/PublicApi/Coordination.{package}.txt";
         string path = Path.Combine(Repository.Root, relative);
@@ -84,7 +84,7 @@ public sealed class ApiTests
 
     /// <summary>The compiler reports CS0433 if both the application and the server package export a global <c>Program</c> class.</summary>
     [Fact]
-    public void A_test_project_that_references_the_server_can_name_the_Program_class_of_its_application()
+    public void An_applications_Program_class_does_not_conflict_with_the_server_package()
     {
         MetadataReference application = Snippet.Emit(Snippet.Compile("Shop", "public partial class Program;"));
         CSharpCompilation tests = Snippet.Compile("Shop.Tests", """

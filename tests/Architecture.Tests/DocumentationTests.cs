@@ -25,7 +25,7 @@ public sealed partial class DocumentationTests
 
     /// <summary>Released packages and messages contain these links, so a page that moves leaves a forwarding page.</summary>
     [Fact]
-    public void Every_link_in_a_release_still_resolves() => Rule.HasNoViolations(
+    public void Every_documentation_link_shipped_in_a_release_still_resolves() => Rule.HasNoViolations(
         from target in Repository.Text("tests/Architecture.Tests/ReleasedLinks.txt").Split('\n', StringSplitOptions.RemoveEmptyEntries)
         let problem = Problem("README.md", target)
         where problem is not null

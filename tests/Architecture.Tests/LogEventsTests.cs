@@ -23,7 +23,7 @@ public sealed class LogEventsTests
     }
 
     [Fact]
-    public void Every_project_that_logs_has_a_section() =>
+    public void Every_project_that_logs_has_a_section_in_the_log_event_reference() =>
         Assert.Equal(Projects, Events("src").Select(static logged => logged.Project).Distinct().Order(StringComparer.Ordinal));
 
     [Fact]

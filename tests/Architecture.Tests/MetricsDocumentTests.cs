@@ -11,11 +11,11 @@ public sealed class MetricsDocumentTests
     private static readonly string[] Tables = ["Client instrument", "Recipe instrument", "Server instrument"];
 
     [Fact]
-    public void Every_instrument_is_documented() =>
+    public void Every_metric_is_documented() =>
         Rule.HasNoViolations(Created().Except(Documented(), StringComparer.Ordinal).Select(static name => $"{Document} lacks {name}"));
 
     [Fact]
-    public void Every_documented_instrument_exists() =>
+    public void Every_documented_metric_exists() =>
         Rule.HasNoViolations(Documented().Except(Created(), StringComparer.Ordinal).Select(static name => $"src does not create {name}"));
 
     private static IEnumerable<string> Documented() =>

@@ -8,7 +8,7 @@ public sealed partial class TierTests
     private static readonly string[] Folders = ["src", "tests", "samples", "bench", "eng"];
 
     [Fact]
-    public void Every_project_is_in_a_solution_that_the_gate_builds() => Rule.HasNoViolations(
+    public void Every_project_is_in_the_main_solution_or_in_the_slow_test_solution() => Rule.HasNoViolations(
         Repository.Files("*.csproj", Folders).Except(Projects("Recipes.sln")).Except(Projects("tests/Slow/Slow.sln")));
 
     /// <summary>The full suite finds its parts by the pattern <c>tests/Slow/*/*.Tests.csproj</c>.</summary>

@@ -11,7 +11,7 @@ public sealed partial class CreateOrSetTests(EmbeddedServerFixture server) : ICl
     private readonly ZnodePath _root = $"/{Guid.NewGuid():N}";
 
     [Fact]
-    public async Task Text_is_created_with_its_parents_and_then_replaced()
+    public async Task CreateOrSet_creates_a_text_znode_with_its_parents_and_later_overwrites_it()
     {
         await using CoordinationClient client = server.Connect();
 
@@ -25,7 +25,7 @@ public sealed partial class CreateOrSetTests(EmbeddedServerFixture server) : ICl
     }
 
     [Fact]
-    public async Task Json_is_created_and_then_replaced()
+    public async Task CreateOrSet_creates_a_JSON_znode_and_later_overwrites_it()
     {
         await using CoordinationClient client = server.Connect();
 
@@ -66,7 +66,7 @@ public sealed partial class CreateOrSetTests(EmbeddedServerFixture server) : ICl
     }
 
     [Fact]
-    public async Task Persistent_parents_outlive_their_children_and_containers_do_not()
+    public async Task Empty_persistent_parents_are_kept_but_empty_container_parents_are_deleted()
     {
         var clock = new ObservedTimeProvider();
         await using EmbeddedServer reaping = await EmbeddedServer.StartAsync(
@@ -86,7 +86,7 @@ public sealed partial class CreateOrSetTests(EmbeddedServerFixture server) : ICl
     }
 
     [Fact]
-    public async Task A_transaction_rejects_persistent_parents()
+    public async Task A_transaction_rejects_the_PersistentParents_option()
     {
         await using CoordinationClient client = server.Connect();
 

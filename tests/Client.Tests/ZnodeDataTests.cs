@@ -51,7 +51,7 @@ public sealed class ZnodeDataTests
     }
 
     [Fact]
-    public void A_value_that_its_constructor_rejects_is_invalid_data()
+    public void A_JSON_value_rejected_by_the_target_types_constructor_throws_InvalidDataException()
     {
         var znode = new Znode("/stock", """{"Amount":-1}"""u8.ToArray(), default);
 

@@ -16,7 +16,7 @@ public sealed class AccessTests
     private static readonly object NewZnode = new { path = "/new", text = "value" };
 
     [Fact]
-    public async Task By_default_only_direct_local_requests_are_answered()
+    public async Task By_default_the_dashboard_accepts_only_loopback_requests_that_bypass_proxies()
     {
         await using Site site = await Site.StartAsync();
 
@@ -40,7 +40,7 @@ public sealed class AccessTests
     [Theory]
     [InlineData("192.0.2.1")]
     [InlineData(null)]
-    public async Task A_remote_or_unknown_address_is_refused(string? address)
+    public async Task A_request_from_a_remote_or_unknown_IP_address_is_forbidden(string? address)
     {
         await using Site site = await Site.StartAsync(map: app =>
         {
@@ -57,7 +57,7 @@ public sealed class AccessTests
     }
 
     [Fact]
-    public async Task Forwarded_headers_are_checked_even_after_the_middleware_consumes_them()
+    public async Task Forwarded_headers_are_checked_even_after_UseForwardedHeaders_removes_them()
     {
         await using Site site = await Site.StartAsync(static _ => { }, static app =>
         {
@@ -77,7 +77,7 @@ public sealed class AccessTests
     }
 
     [Fact]
-    public async Task By_default_nothing_can_be_written()
+    public async Task By_default_the_dashboard_is_read_only()
     {
         await using Site site = await Site.StartAsync();
 
@@ -88,7 +88,7 @@ public sealed class AccessTests
     }
 
     [Fact]
-    public async Task Reading_and_writing_have_separate_policies_even_in_an_anonymous_group()
+    public async Task ReadPolicy_and_WritePolicy_are_enforced_even_in_a_route_group_with_AllowAnonymous()
     {
         await using Site site = await Site.StartAsync(
             map: static app => app.MapGroup("").AllowAnonymous().MapCoordinationDashboard(

@@ -25,7 +25,7 @@ public sealed class ConfigurationTests
     }
 
     [Fact]
-    public async Task Key_with_a_slash_is_added_listed_and_edited_as_that_key()
+    public async Task Key_that_contains_a_slash_can_be_added_listed_and_edited()
     {
         await using Site site = await Site.WritableAsync();
         await SaveAsync(site, new { path = "/config", key = "Routes:api/stock", text = "a" });
@@ -41,7 +41,7 @@ public sealed class ConfigurationTests
     }
 
     [Fact]
-    public async Task Rollback_applies_only_to_the_state_that_the_viewer_compared()
+    public async Task Rollback_is_rejected_if_the_configuration_changed_after_the_user_viewed_the_diff()
     {
         await using Site site = await Site.WritableAsync();
         await SaveAsync(site, new { path = "/config", key = "Vat", text = "19" });

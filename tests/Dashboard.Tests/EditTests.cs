@@ -8,7 +8,7 @@ namespace Coordination.Dashboard.Tests;
 public sealed class EditTests
 {
     [Fact]
-    public async Task A_write_applies_only_to_the_znode_that_the_viewer_saw()
+    public async Task Saving_or_deleting_fails_if_the_znode_changed_after_the_user_loaded_it()
     {
         await using Site site = await Site.WritableAsync();
         Znode changed = await site.CreateAsync("/changed", "old");
@@ -46,7 +46,7 @@ public sealed class EditTests
     }
 
     [Fact]
-    public async Task Invalid_values_are_refused_when_checking_and_when_saving()
+    public async Task Invalid_values_are_rejected_by_both_the_check_and_the_save_endpoint()
     {
         await using Site site = await Site.WritableAsync(static options =>
             options.Validate = static (path, text) => path.Name == "Vat" && text == "200" ? "VAT must be below 100." : null);

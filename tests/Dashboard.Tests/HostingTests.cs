@@ -18,7 +18,7 @@ public sealed class HostingTests
     [InlineData("/shop", "/my zk", "/shop/my%20zk")]
     [InlineData("/shop", "/", "/shop")]
     [InlineData("", "/", "")]
-    public async Task The_page_finds_its_files_under_any_prefix(string pathBase, string prefix, string address)
+    public async Task The_dashboard_page_loads_its_assets_under_any_route_prefix(string pathBase, string prefix, string address)
     {
         await using Site site = await Site.StartAsync(map: app =>
         {
@@ -38,7 +38,7 @@ public sealed class HostingTests
     }
 
     [Fact]
-    public async Task A_keyed_client_shows_its_own_chroot()
+    public async Task A_dashboard_with_a_ServiceKey_shows_only_the_chroot_of_that_keyed_client()
     {
         await using Site site = await Site.StartAsync(
             static options => options.ServiceKey = "billing",

@@ -12,7 +12,7 @@ public sealed class JobTests
         """;
 
     [Fact]
-    public async Task A_reader_sees_a_job_and_cannot_change_it()
+    public async Task A_read_only_user_can_view_a_job_but_cannot_change_it()
     {
         await using Site site = await Site.StartAsync();
         await site.CreateAsync($"{Job}/state", Record);
@@ -27,7 +27,7 @@ public sealed class JobTests
     }
 
     [Fact]
-    public async Task A_writer_controls_only_the_jobs_under_the_jobs_path()
+    public async Task A_user_with_write_access_can_control_only_the_jobs_under_the_jobs_path()
     {
         await using Site site = await Site.WritableAsync();
         await site.CreateAsync($"{Job}/state", Record);

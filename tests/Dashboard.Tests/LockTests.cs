@@ -35,7 +35,7 @@ public sealed class LockTests
     [InlineData(ContenderNaming.Curator)]
     [InlineData(ContenderNaming.Kazoo)]
     [InlineData(ContenderNaming.Medallion)]
-    public async Task A_holder_shows_its_application_and_receives_a_request_to_release(ContenderNaming naming)
+    public async Task The_dashboard_shows_the_lock_holders_application_and_can_ask_it_to_release(ContenderNaming naming)
     {
         await using Site site = await Site.StartAsync(
             static _ => { },
@@ -61,7 +61,7 @@ public sealed class LockTests
     }
 
     [Fact]
-    public async Task A_request_to_release_changes_only_the_holder_that_the_viewer_saw()
+    public async Task A_release_request_is_written_only_to_the_lock_holder_that_the_user_saw()
     {
         await using Site site = await Site.WritableAsync();
         Znode holder = await site.QueueAsync("/locks/a", "192.0.2.1");

@@ -8,7 +8,7 @@ namespace Coordination.Dashboard.Tests;
 public sealed class OverviewTests
 {
     [Fact]
-    public async Task The_overview_lists_the_problems_of_every_area()
+    public async Task The_overview_lists_problems_with_locks_services_jobs_and_configuration()
     {
         await using EmbeddedServer server = await EmbeddedServer.StartAsync(new() { TimeProvider = new FakeTimeProvider(DateTimeOffset.UtcNow.AddHours(-1)) });
         await using Site site = await Site.StartAsync(connectionString: server.ConnectionString);

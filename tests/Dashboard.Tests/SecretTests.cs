@@ -27,7 +27,7 @@ public sealed class SecretTests
     };
 
     [Fact]
-    public async Task Lists_show_only_values_that_cannot_be_secrets()
+    public async Task List_views_hide_every_value_that_might_be_a_secret()
     {
         await using Site site = await Site.StartAsync();
         var writer = new ConfigurationWriter(site.Client, "/config");
@@ -46,7 +46,7 @@ public sealed class SecretTests
     }
 
     [Fact]
-    public async Task The_error_of_a_job_appears_only_when_the_job_is_opened()
+    public async Task The_error_message_of_a_job_appears_only_in_its_detail_view()
     {
         await using Site site = await Site.StartAsync();
         await site.CreateAsync("/scheduled-jobs/report/state", """

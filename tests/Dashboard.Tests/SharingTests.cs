@@ -12,7 +12,7 @@ public sealed class SharingTests
     private static readonly BackgroundWork Work = new(NullLogger.Instance, TimeSpan.FromHours(1), CancellationToken.None);
 
     [Fact]
-    public async Task Viewers_share_one_read_and_do_not_block_while_it_is_slow()
+    public async Task Concurrent_dashboard_users_share_one_server_read_and_do_not_block_if_it_is_slow()
     {
         var slow = new TaskCompletionSource<JsonObject?>(TaskCreationOptions.RunContinuationsAsynchronously);
         int reads = 0;

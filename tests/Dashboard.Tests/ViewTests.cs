@@ -83,7 +83,7 @@ public sealed class ViewTests
     }
 
     [Fact]
-    public async Task The_service_search_limit_does_not_apply_under_the_services_path()
+    public async Task ServiceSearchLimit_applies_only_to_znodes_outside_the_services_path()
     {
         await using Site site = await Site.StartAsync(static options => options.ServiceSearchLimit = 20);
         IZnodeTransaction fill = site.Client.BeginTransaction().Create("/services").Create("/services/orders");
@@ -172,7 +172,7 @@ public sealed class ViewTests
     }
 
     [Fact]
-    public async Task A_list_that_would_exceed_the_reply_limit_is_not_read()
+    public async Task A_child_list_too_large_for_one_server_reply_is_not_requested()
     {
         await using Site site = await Site.StartAsync(
             services: static (services, _) => services.AddCoordination(static options => options.MaxReplySize = 4096));

@@ -10,7 +10,7 @@ namespace Coordination.Integrations.Tests;
 public sealed class FeatureManagementTests(ServerFixture fixture) : IClassFixture<ServerFixture>
 {
     [Fact]
-    public async Task Flags_and_filters_change_while_the_application_runs()
+    public async Task Feature_flags_and_their_filters_are_reloaded_while_the_application_runs()
     {
         const string flag = "/config/shop/FeatureManagement/NewCheckout";
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(null);

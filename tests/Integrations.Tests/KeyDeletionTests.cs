@@ -16,7 +16,7 @@ public sealed class KeyDeletionTests(ServerFixture fixture) : IClassFixture<Serv
     private readonly string _chroot = ServerFixture.NewChroot();
 
     [Fact]
-    public async Task Chosen_keys_are_deleted_with_their_revocations()
+    public async Task DeleteKeys_deletes_the_selected_keys_and_their_revocations()
     {
         await using ServiceProvider app = Start();
         XmlKeyManager manager = Manager(app);
@@ -32,7 +32,7 @@ public sealed class KeyDeletionTests(ServerFixture fixture) : IClassFixture<Serv
     }
 
     [Fact]
-    public async Task A_failed_deletion_is_logged_and_keeps_the_revocation()
+    public async Task A_failed_key_deletion_is_logged_and_keeps_the_keys_revocation()
     {
         await using ServiceProvider app = Start(configure: static services => services.AddFakeLogging());
         XmlKeyManager manager = Manager(app);
@@ -48,7 +48,7 @@ public sealed class KeyDeletionTests(ServerFixture fixture) : IClassFixture<Serv
     }
 
     [Fact]
-    public async Task Elements_are_deleted_in_the_key_managers_order_and_not_by_znode_name()
+    public async Task A_key_is_deleted_before_its_revocations_regardless_of_their_znode_names()
     {
         await using ServiceProvider app = Start();
         ICoordinationClient client = app.GetRequiredService<ICoordinationClient>();
@@ -64,7 +64,7 @@ public sealed class KeyDeletionTests(ServerFixture fixture) : IClassFixture<Serv
     }
 
     [Fact]
-    public async Task Two_instances_can_delete_the_same_key_and_a_key_created_meanwhile_stays()
+    public async Task Concurrent_DeleteKeys_calls_both_succeed_and_keep_a_key_created_meanwhile()
     {
         await using ServiceProvider first = Start();
         await using ServiceProvider second = Start();
@@ -99,7 +99,7 @@ public sealed class KeyDeletionTests(ServerFixture fixture) : IClassFixture<Serv
     }
 
     [Fact]
-    public async Task A_deletion_whose_reply_is_lost_succeeds()
+    public async Task A_key_deletion_succeeds_even_if_its_reply_is_lost()
     {
         await using EmbeddedLink link = fixture.Server.OpenLink();
         await using ServiceProvider app = Start(link.ConnectionString);

@@ -50,7 +50,7 @@ public sealed class KeySharingTests(ServerFixture fixture) : IClassFixture<Serve
     }
 
     [Fact]
-    public void A_key_that_is_created_later_is_found_with_its_revocation()
+    public void A_running_instance_finds_a_key_that_another_instance_later_created_and_revoked()
     {
         ServiceProvider running = Start();
         Ring(running);
@@ -63,7 +63,7 @@ public sealed class KeySharingTests(ServerFixture fixture) : IClassFixture<Serve
     }
 
     [Fact]
-    public async Task Looking_up_an_unknown_key_keeps_the_key_ring_if_it_is_unchanged_or_the_server_is_down()
+    public async Task An_unknown_key_id_does_not_discard_the_key_ring_if_no_key_changed_or_the_server_is_down()
     {
         await using FaultProxy proxy = FaultProxy.Start(fixture.Server.ConnectionString);
         ServiceProvider running = Start(proxy.ConnectionString);
@@ -86,7 +86,7 @@ public sealed class KeySharingTests(ServerFixture fixture) : IClassFixture<Serve
     }
 
     [Fact]
-    public void Distinct_elements_with_the_same_name_are_each_stored_once()
+    public void Different_XML_elements_with_the_same_friendly_name_are_each_stored_once()
     {
         IXmlRepository repository = Start().GetRequiredService<IOptions<KeyManagementOptions>>().Value.XmlRepository!;
 
@@ -97,7 +97,7 @@ public sealed class KeySharingTests(ServerFixture fixture) : IClassFixture<Serve
     }
 
     [Fact]
-    public void Importing_a_stored_key_in_another_form_leaves_the_keys_loadable()
+    public void Storing_an_existing_key_again_with_different_XML_does_not_break_key_loading()
     {
         ServiceProvider instance = Start();
         Guid key = Ring(instance).DefaultKeyId;

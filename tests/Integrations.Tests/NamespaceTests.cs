@@ -8,6 +8,6 @@ public sealed class NamespaceTests
     [Theory]
     [InlineData("Coordination.DistributedLock")]
     [InlineData("Coordination.Orleans")]
-    public void A_package_declares_no_namespace_with_its_own_name(string package) => Assert.DoesNotContain(
+    public void An_adapter_package_declares_no_namespace_named_after_the_package(string package) => Assert.DoesNotContain(
         Assembly.Load(package).GetTypes(), type => $"{type.Namespace}.".StartsWith($"{package}.", StringComparison.Ordinal));
 }

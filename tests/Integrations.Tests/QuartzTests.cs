@@ -11,7 +11,7 @@ namespace Coordination.Integrations.Tests;
 public sealed class QuartzTests(ServerFixture fixture) : IClassFixture<ServerFixture>
 {
     [Fact]
-    public async Task Jobs_fire_only_while_the_instance_leads()
+    public async Task Quartz_jobs_fire_only_while_the_instance_is_the_leader()
     {
         using IHost first = await StartAsync();
         Runs firstRuns = first.Services.GetRequiredService<Runs>();

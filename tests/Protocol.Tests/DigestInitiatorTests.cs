@@ -9,7 +9,7 @@ public sealed class DigestInitiatorTests
     private static readonly byte[] Challenge = [.. "realm=\"zk-quorum-sasl-md5\",nonce=\"bm9uY2U=\",charset=utf-8,algorithm=md5-sess"u8];
 
     [Fact]
-    public void Response_equals_the_one_captured_from_Apache() =>
+    public void DIGEST_MD5_response_matches_the_one_captured_from_Apache() =>
         Assert.Equal(
             "charset=utf-8,username=\"peer\",realm=\"zk-quorum-sasl-md5\",nonce=\"bm9uY2U=\",nc=00000001,"
             + $"cnonce=\"{ClientNonce}\",digest-uri=\"zookeeper-quorum/zk-quorum-sasl-md5\",maxbuf=65536,"
@@ -17,13 +17,13 @@ public sealed class DigestInitiatorTests
             Encoding.ASCII.GetString(Initiator("peer").Respond(Challenge)!));
 
     [Fact]
-    public void Proofs_equal_the_example_of_RFC_2831() =>
+    public void DIGEST_MD5_hashes_match_the_example_in_RFC_2831() =>
         Assert.Equal(
             new DigestProofs("d388dad90d4bbd760a152321f2143af7", "ea40f60335c427b5527b84dbabcdfffd"),
             DigestProofs.Compute("chris", "elwood.innosoft.com", "secret", "OA6MG9tEQGm2hh", "OA6MHXh6VqTrRk", "imap/elwood.innosoft.com", null));
 
     [Fact]
-    public void Verify_accepts_only_a_proof_computed_from_the_same_password()
+    public void Verify_accepts_only_a_server_proof_computed_from_the_same_password()
     {
         DigestInitiator initiator = Initiator("peer");
         Assert.False(initiator.Verify(ProofOf("peer-secret-42")));
@@ -51,7 +51,7 @@ public sealed class DigestInitiatorTests
     [InlineData("nonce=\"a\"")]
     [InlineData("nonce=\"a\",nonce=\"b\",algorithm=md5-sess")]
     [InlineData("nonce=\"a\",qop=\"auth-conf\",algorithm=md5-sess")]
-    public void Unusable_challenge_gets_no_response(string challenge) =>
+    public void Respond_returns_null_for_a_malformed_or_unsupported_challenge(string challenge) =>
         Assert.Null(Initiator("peer").Respond(Encoding.ASCII.GetBytes(challenge)));
 
     private static DigestInitiator Initiator(string user) => new(user, "peer-secret-42", DigestInitiator.QuorumUri, ClientNonce);

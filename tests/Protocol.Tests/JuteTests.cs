@@ -54,7 +54,7 @@ public sealed class JuteTests
     }
 
     [Fact]
-    public void A_vector_count_that_cannot_fit_is_refused_before_its_elements_are_read()
+    public void A_vector_count_too_large_for_the_input_is_rejected_before_any_element_is_read()
     {
         JuteFormatException exception = Assert.Throws<JuteFormatException>(() =>
         {
@@ -68,7 +68,7 @@ public sealed class JuteTests
     [InlineData("ffffffff", true)]
     [InlineData("fffffffe", false)]
     [InlineData("80000000", false)]
-    public void A_negative_vector_count_is_null_or_an_empty_vector(string hex, bool isNull)
+    public void A_vector_count_of_minus_one_is_read_as_null_and_other_negative_counts_as_empty(string hex, bool isNull)
     {
         var reader = new JuteReader(Convert.FromHexString(hex));
         string[]? strings = reader.ReadStrings();
@@ -83,7 +83,7 @@ public sealed class JuteTests
     [InlineData("01", true, false)]
     [InlineData("02", true, true)]
     [InlineData("ff", true, true)]
-    public void Any_nonzero_byte_is_true_and_a_value_above_one_is_flagged(string hex, bool value, bool odd)
+    public void Any_nonzero_byte_is_read_as_true_and_a_byte_above_one_sets_SawOddBoolean(string hex, bool value, bool odd)
     {
         var reader = new JuteReader(Convert.FromHexString(hex));
         Assert.Equal(value, reader.ReadBoolean());
@@ -91,7 +91,7 @@ public sealed class JuteTests
     }
 
     [Fact]
-    public void The_body_of_a_failed_multi_is_the_one_recorded_from_apache()
+    public void The_encoded_reply_to_a_failed_multi_matches_the_bytes_recorded_from_Apache()
     {
         const string hex = "ffffffff0000000000" + "00000000" + "ffffffff00ffffff99" + "ffffff99" + "ffffffff00fffffffe" + "fffffffe" + "ffffffff01ffffffff";
         MultiResponse response = Codec.Decode<MultiResponse>(Convert.FromHexString(hex));

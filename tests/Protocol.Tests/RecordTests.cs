@@ -10,7 +10,7 @@ public sealed class RecordTests
     public static TheoryData<string> Records => [.. RecordCases.ByName.Keys];
 
     [Fact]
-    public void Every_record_of_the_protocol_is_tested_here()
+    public void This_class_tests_every_record_type_of_the_protocol()
     {
         string[] records =
         [

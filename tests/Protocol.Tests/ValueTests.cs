@@ -7,7 +7,7 @@ namespace Coordination.Protocol.Tests;
 public sealed class ValueTests
 {
     [Fact]
-    public void A_zxid_is_an_epoch_and_an_unsigned_counter()
+    public void A_zxid_consists_of_an_epoch_and_an_unsigned_counter()
     {
         Zxid zxid = Zxid.Create(7, 0xffff_fffe);
         Assert.Equal((7, 0xffff_fffeu), (zxid.Epoch, zxid.Counter));
@@ -22,7 +22,7 @@ public sealed class ValueTests
     [Theory]
     [InlineData("u:p", "u:Jq7wMyA/w2Vd5WIDAKdu4OIIFEQ=")]
     [InlineData("super:test", "super:D/InIHSb7yEEbrWz8b9l71RjZJU=")]
-    public void A_digest_identity_is_user_and_hash_of_the_credentials(string credentials, string id) =>
+    public void A_digest_identity_consists_of_the_user_name_and_a_hash_of_the_credentials(string credentials, string id) =>
         Assert.Equal(id, DigestIdentity.Create(Encoding.UTF8.GetBytes(credentials)));
 
     [Fact]
@@ -69,7 +69,7 @@ public sealed class ValueTests
     }
 
     [Fact]
-    public void Misuse_of_a_frame_buffer_is_refused()
+    public void FrameBuffer_throws_on_out_of_range_arguments_and_on_use_after_disposal()
     {
         using var buffer = new FrameBuffer();
         Assert.Throws<ArgumentOutOfRangeException>(() => buffer.Truncate(1));

@@ -57,7 +57,7 @@ public sealed class ZnodePathTests
     }
 
     [Fact]
-    public void The_default_value_is_the_root()
+    public void The_default_ZnodePath_is_the_root()
     {
         Assert.Equal(ZnodePath.Root, default);
         Assert.Equal(ZnodePath.Root.GetHashCode(), default(ZnodePath).GetHashCode());
@@ -83,7 +83,7 @@ public sealed class ZnodePathTests
     }
 
     [Fact]
-    public void Child_appends_to_the_path_and_validates_the_result()
+    public void Appending_a_child_name_validates_the_resulting_path()
     {
         Assert.Equal("/a/b/c", new ZnodePath("/a").Child("/b/c").Value);
         Assert.Throws<ArgumentException>(() => new ZnodePath("/a").Child(""));

@@ -11,7 +11,7 @@ public sealed class BrokenConnectionTests
     private static readonly int Rounds = TestScale.Of(40, 200, 2000);
 
     [Fact]
-    public async Task A_counter_addition_is_applied_once_or_reported_as_unknown()
+    public async Task A_counter_addition_is_applied_once_or_its_outcome_is_reported_as_unknown()
     {
         await using EmbeddedServer server = await FrozenTime.StartServerAsync();
         await using FaultProxy proxy = FaultProxy.Start(server.ConnectionString);

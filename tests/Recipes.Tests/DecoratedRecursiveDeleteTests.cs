@@ -10,7 +10,7 @@ public sealed class DecoratedRecursiveDeleteTests
     [InlineData("", "/zookeeper/quota")]
     [InlineData("/zookeeper", "/quota")]
     [InlineData("/zookeeper/quota", "/shop")]
-    public async Task A_recursive_delete_through_a_decorator_rejects_the_servers_znodes(string chroot, string path)
+    public async Task A_recursive_delete_through_a_decorator_rejects_the_reserved_zookeeper_subtree(string chroot, string path)
     {
         await using EmbeddedServer server = await FrozenTime.StartServerAsync();
         await using CoordinationClient other = FrozenTime.CreateClient(server.ConnectionString);

@@ -14,7 +14,7 @@ public sealed class FakeableTests
 
     [Theory]
     [MemberData(nameof(Interfaces))]
-    public void An_interface_can_be_faked(Type type)
+    public void Each_interface_can_be_mocked_and_its_return_types_can_be_constructed(Type type)
     {
         object fake = Substitute.For([type], []);
 

@@ -8,7 +8,7 @@ public sealed class KeytabOptionTests
     [Theory]
     [InlineData("Keytab")]
     [InlineData("KeyTable")]
-    public void Keytab_binds_from_configuration_under_either_name(string name)
+    public void The_keytab_option_binds_from_configuration_as_Keytab_or_KeyTable(string name)
     {
         ServerSecurityOptions options = new();
 

@@ -32,7 +32,7 @@ public sealed class ReleasedDataTests : IAsyncDisposable
 
     [Theory]
     [MemberData(nameof(Releases))]
-    public async Task Counters_and_shared_values_continue_from_their_stored_values(string release)
+    public async Task Counters_and_shared_values_written_by_an_earlier_release_keep_their_values(string release)
     {
         CoordinationClient client = await OpenAsync(release);
         var numbers = (JsonTypeInfo<int[]>)JsonSerializerOptions.Default.GetTypeInfo(typeof(int[]));
@@ -49,7 +49,7 @@ public sealed class ReleasedDataTests : IAsyncDisposable
 
     [Theory]
     [MemberData(nameof(Releases))]
-    public async Task Queues_deliver_stored_items_in_order_and_before_new_ones(string release)
+    public async Task Queue_items_written_by_an_earlier_release_are_delivered_in_order_before_new_ones(string release)
     {
         CoordinationClient client = await OpenAsync(release);
         (QueueKind Kind, QueuePlace Last)[] queues =
@@ -81,7 +81,7 @@ public sealed class ReleasedDataTests : IAsyncDisposable
 
     [Theory]
     [MemberData(nameof(Releases))]
-    public async Task Locks_and_leadership_of_a_stored_session_exclude_other_clients_until_it_ends(string release)
+    public async Task Locks_and_leadership_held_in_an_earlier_releases_data_last_until_their_session_ends(string release)
     {
         CoordinationClient client = await OpenAsync(release);
         IDistributedLock orders = client.CreateLock("/locks/orders");
@@ -103,7 +103,7 @@ public sealed class ReleasedDataTests : IAsyncDisposable
 
     [Theory]
     [MemberData(nameof(Releases))]
-    public async Task Groups_barriers_and_job_leases_keep_their_stored_state(string release)
+    public async Task Groups_barriers_and_job_leases_written_by_an_earlier_release_keep_their_state(string release)
     {
         CoordinationClient client = await OpenAsync(release);
 
@@ -117,7 +117,7 @@ public sealed class ReleasedDataTests : IAsyncDisposable
 
     [Theory]
     [MemberData(nameof(Releases))]
-    public async Task A_stored_service_registration_is_discovered(string release)
+    public async Task A_service_registered_by_an_earlier_release_is_discovered(string release)
     {
         CoordinationClient client = await OpenAsync(release);
         ServiceInstance expected = new()
@@ -137,7 +137,7 @@ public sealed class ReleasedDataTests : IAsyncDisposable
 
     [Theory]
     [MemberData(nameof(Releases))]
-    public async Task Stored_data_protection_keys_decrypt_what_the_release_protected(string release)
+    public async Task Data_protection_keys_from_an_earlier_release_decrypt_a_cookie_from_that_release(string release)
     {
         await OpenAsync(release);
         ServiceCollection services = new();
@@ -151,7 +151,7 @@ public sealed class ReleasedDataTests : IAsyncDisposable
 
     [Theory]
     [MemberData(nameof(Releases))]
-    public async Task Configuration_loads_from_stored_znodes(string release)
+    public async Task Configuration_loads_from_znodes_written_by_an_earlier_release(string release)
     {
         await OpenAsync(release);
 
@@ -160,7 +160,7 @@ public sealed class ReleasedDataTests : IAsyncDisposable
 
     [Theory]
     [MemberData(nameof(Releases))]
-    public async Task Configuration_loads_from_a_released_fallback_file_when_the_znodes_are_missing(string release)
+    public async Task Configuration_loads_from_an_earlier_releases_fallback_file_if_the_znodes_are_missing(string release)
     {
         _directory = new TempDirectory();
         _server = await EmbeddedServer.StartAsync();

@@ -22,7 +22,7 @@ public sealed class CallerTests : IAsyncLifetime
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task HttpClient_tracks_the_instances_when_combined_with_the_service_defaults(bool defaultsFirst)
+    public async Task HttpClient_tracks_instance_changes_when_combined_with_Aspire_service_defaults(bool defaultsFirst)
     {
         Backend configured = await _fixture.StartBackendAsync("configured", "other");
         Backend a = await _fixture.StartBackendAsync("a");
@@ -71,7 +71,7 @@ public sealed class CallerTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Handler_and_provider_work_in_one_application()
+    public async Task The_discovery_HTTP_handler_and_the_endpoint_provider_work_in_the_same_application()
     {
         await _fixture.StartBackendAsync("a");
         await _fixture.StartBackendAsync("b");
@@ -89,7 +89,7 @@ public sealed class CallerTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Stopping_instance_deregisters_then_drains_then_finishes_its_grpc_calls()
+    public async Task A_stopping_instance_deregisters_waits_for_DrainDelay_and_then_finishes_its_gRPC_calls()
     {
         ObservedTimeProvider time = new();
         var drain = TimeSpan.FromSeconds(3);

@@ -17,7 +17,7 @@ public sealed class HandlerTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task Handler_resolves_both_schemes_when_combined_with_the_service_defaults(bool defaultsFirst)
+    public async Task Discovery_handler_resolves_http_and_https_plus_http_URLs_with_Aspire_service_defaults(bool defaultsFirst)
     {
         await using Fixture fixture = await StartAsync();
         await fixture.StartBackendAsync("a");
@@ -61,7 +61,7 @@ public sealed class HandlerTests
     [Theory]
     [InlineData("http://stock", "Http2")]
     [InlineData("http://_grpc.stock", "Http1")]
-    public async Task Grpc_client_calls_through_the_handler(string address, string mainProtocol)
+    public async Task A_gRPC_client_resolves_services_through_the_discovery_handler(string address, string mainProtocol)
     {
         await using Fixture fixture = await StartAsync();
         await fixture.StartBackendAsync("a", configure: builder => builder.Configuration["Kestrel:Endpoints:http:Protocols"] = mainProtocol);
@@ -106,7 +106,7 @@ public sealed class HandlerTests
     }
 
     [Fact]
-    public async Task Primary_handler_that_has_already_sent_a_request_can_be_shared()
+    public async Task Discovery_handler_works_with_a_shared_primary_handler_that_is_already_in_use()
     {
         await using Fixture fixture = await StartAsync();
         Backend backend = await fixture.StartBackendAsync("a");

@@ -30,7 +30,7 @@ public sealed class ProviderTests : IAsyncLifetime
     public ValueTask DisposeAsync() => _fixture.DisposeAsync();
 
     [Fact]
-    public async Task Schemes_and_endpoint_names_select_ports_of_the_instances_that_accept_calls()
+    public async Task The_URL_scheme_and_endpoint_name_select_the_matching_port_of_each_enabled_instance()
     {
         WebApplication caller = await StartCallerAsync();
         Dictionary<string, Uri> grpc = new() { ["Grpc"] = new("http://both.test:5001") };
@@ -82,7 +82,7 @@ public sealed class ProviderTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Container_without_a_configuration_resolves_services()
+    public async Task Services_resolve_without_an_IConfiguration_in_the_service_collection()
     {
         await using ServiceProvider services = _fixture.AddClient(new ServiceCollection())
             .AddServiceDiscovery(static options => options.InitialLookupTimeout = Hang.Limit).Services.BuildServiceProvider();
@@ -118,7 +118,7 @@ public sealed class ProviderTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Ordinary_hosts_do_not_wait_for_an_ensemble_that_is_down()
+    public async Task Resolving_an_ordinary_host_name_does_not_wait_for_an_ensemble_that_is_down()
     {
         await _fixture.Server.StopAsync(Cancellation);
         WebApplication caller = await StartCallerAsync(timeout: TimeSpan.FromHours(1));
@@ -129,7 +129,7 @@ public sealed class ProviderTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Caller_that_starts_during_an_outage_resolves_once_it_ends()
+    public async Task An_application_started_during_an_outage_resolves_services_once_the_outage_ends()
     {
         await _fixture.Server.StopAsync(Cancellation);
         WebApplication caller = await StartCallerAsync(timeout: TimeSpan.FromMilliseconds(50));
@@ -248,7 +248,7 @@ public sealed class ProviderTests : IAsyncLifetime
     [Theory]
     [InlineData(null, 3)]
     [InlineData(0, 0)]
-    public void Drain_delay_has_a_default_that_the_application_can_override(int? configured, int expected)
+    public void DrainDelay_defaults_to_three_seconds_and_can_be_overridden(int? configured, int expected)
     {
         ServiceCollection services = new();
         _fixture.AddClient(services)
@@ -260,7 +260,7 @@ public sealed class ProviderTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Timeout_of_days_is_rejected_at_startup()
+    public async Task A_lookup_timeout_of_several_days_is_rejected_at_startup()
     {
         var error = await Assert.ThrowsAsync<OptionsValidationException>(() => StartCallerAsync(timeout: TimeSpan.FromDays(5)));
 

@@ -17,7 +17,7 @@ public sealed class TlsTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Without_mixed_schemes_plain_text_is_used_only_while_no_instance_has_TLS(bool useHandler)
+    public async Task Without_AllowMixedSchemes_HTTP_is_chosen_only_while_no_instance_offers_HTTPS(bool useHandler)
     {
         await using Fixture fixture = await StartAsync();
         WebApplication caller = await StartCallerAsync(fixture, useHandler, keepHost: false, static () => new SchemeEcho());
@@ -37,7 +37,7 @@ public sealed class TlsTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Certificate_can_name_the_service_instead_of_the_instance(bool useHandler)
+    public async Task A_TLS_certificate_can_be_issued_for_the_service_name_instead_of_the_instance_address(bool useHandler)
     {
         using var authority = new TestAuthority();
         using X509Certificate2 certificate = authority.Issue("CN=stock", NameService, TestAuthority.ServerUse);

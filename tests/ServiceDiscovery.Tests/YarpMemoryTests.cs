@@ -15,7 +15,7 @@ namespace Coordination.ServiceDiscovery.Tests;
 public sealed class YarpMemoryTests
 {
     [Fact]
-    public async Task Change_tokens_of_unchanged_clusters_do_not_leak_while_another_service_changes()
+    public async Task Change_tokens_of_unchanged_YARP_clusters_do_not_leak_while_another_service_changes()
     {
         await using Fixture fixture = await StartAsync();
         WebApplication gateway = await fixture.StartAsync(

@@ -4,7 +4,7 @@ namespace Coordination.Simulation.Tests;
 public sealed class SampleTests
 {
     [Fact]
-    public void Seeded_runs_violate_no_invariant_and_recover()
+    public void Seeded_simulator_runs_violate_no_invariant()
     {
         Tally tally = Tally.Run(1, 4, limit: null);
         Assert.Empty(tally.Failures);
@@ -17,7 +17,7 @@ public sealed class SampleTests
     [InlineData(9303ul)] // The healed network delayed a packet beyond syncLimit.
     [InlineData(15143ul)] // Only the proposed voters could lead, and an old voter did not know them.
     [InlineData(17020ul)] // A former member with a manually written member list completed a reconfiguration without the current members.
-    public void Seeds_that_once_failed_pass(ulong seed) => Assert.Null(new SimulationRun(seed).Run().Failure);
+    public void Simulator_seeds_that_once_failed_now_pass(ulong seed) => Assert.Null(new SimulationRun(seed).Run().Failure);
 
     [Fact]
     public void Coverage_thresholds_are_parsed_and_enforced()

@@ -36,7 +36,7 @@ public sealed class RestorePointTextTests
     [InlineData("1 hour 30 Minutes ago", "2026-03-01T11:40:00.000Z")]
     [InlineData("2 days ago", "2026-02-27T13:10:00.000Z")]
     [InlineData("-90s", "2026-03-01T13:08:30.000Z")]
-    public void A_zxid_or_a_time_is_parsed_in_all_common_formats(string text, string expected) =>
+    public void A_restore_point_is_parsed_from_all_common_zxid_and_time_formats(string text, string expected) =>
         Assert.Equal(expected, RestorePointText.Parse(text, Now, Zone).ToString());
 
     [Theory]
@@ -52,6 +52,6 @@ public sealed class RestorePointTextTests
     [InlineData("2026-10-25 02:30")]
     [InlineData("0xffffffffffffffff")]
     [InlineData("99999999999999999999")]
-    public void An_ambiguous_or_invalid_point_is_refused(string text) =>
+    public void An_ambiguous_or_invalid_restore_point_is_rejected(string text) =>
         Assert.Equal(ExitCodes.Usage, Assert.Throws<CliException>(() => RestorePointText.Parse(text, Now, Zone)).Code);
 }

@@ -11,7 +11,7 @@ public sealed class SubtreeRestoreTests
     private static readonly Acl[] NoAdmin = [new(Permissions.All & ~Permissions.Admin, "world", "anyone")];
 
     [Fact]
-    public async Task A_deleted_subtree_is_restored_with_its_ancestors_ACLs_and_kinds_but_without_ephemerals()
+    public async Task Restoring_a_subtree_recreates_its_ancestors_ACLs_and_znode_types_but_no_ephemerals()
     {
         await using TestTool tool = await TestTool.StartAsync(new EmbeddedServerOptions { Configure = static options => options.ExtendedTypes = true });
         await tool.Client.CreateAsync("/app", new byte[] { 9 }, cancellationToken: Cancellation);
@@ -69,7 +69,7 @@ public sealed class SubtreeRestoreTests
     }
 
     [Fact]
-    public async Task Paths_are_relative_to_the_chroot_and_the_into_option_restores_a_copy()
+    public async Task Restore_resolves_paths_against_the_chroot_and_can_write_the_subtree_to_another_path()
     {
         await using TestTool tool = await TestTool.StartAsync();
         await CreateAsync(tool, "/shop", "/shop/app", "/shop/app/key");
@@ -81,7 +81,7 @@ public sealed class SubtreeRestoreTests
     }
 
     [Fact]
-    public async Task An_invalid_restore_fails_with_its_reason()
+    public async Task An_invalid_restore_command_fails_and_explains_why()
     {
         await using TestTool tool = await TestTool.StartAsync();
         await CreateAsync(tool, "/app");

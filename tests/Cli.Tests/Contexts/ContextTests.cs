@@ -32,7 +32,7 @@ public sealed class ContextTests
     }
 
     [Fact]
-    public async Task Options_override_variables_which_override_the_current_context()
+    public async Task Command_line_options_override_environment_variables_which_override_the_saved_context()
     {
         await using var tool = new TestTool();
         await tool.SucceedAsync("context", "add", "one", "--server", "one.invalid");

@@ -10,7 +10,7 @@ public sealed class CommandTreeTests
 
     [Theory]
     [MemberData(nameof(Commands))]
-    public async Task Every_command_has_help_with_examples_that_parse_and_accept_json(string name)
+    public async Task Every_command_has_help_examples_that_parse_and_accept_the_json_option(string name)
     {
         await using var tool = new TestTool();
         var tree = new CommandTree();
@@ -32,7 +32,7 @@ public sealed class CommandTreeTests
     }
 
     [Fact]
-    public void Every_command_is_a_group_or_derives_from_the_base_class() =>
+    public void Every_command_is_a_CommandGroup_or_a_CliCommand() =>
         Assert.All(Descendants(new CommandTree().Root), static command => Assert.True(command is CliCommand or CommandGroup, command.Name));
 
     [Fact]

@@ -57,7 +57,7 @@ public sealed class GuidanceTests
     [InlineData("coordination import ", "")]
     [InlineData("coordination serve --tls-c", "")]
     [InlineData("coordination lock a -- ls --j", "")]
-    public async Task Completion_offers_what_the_command_accepts(string line, string choices)
+    public async Task Tab_completion_offers_the_arguments_that_the_command_accepts(string line, string choices)
     {
         await using var tool = new TestTool();
         await tool.SucceedAsync("context", "add", "prod", "--server", "zk1");

@@ -11,7 +11,7 @@ public sealed class DoctorTests
     private static readonly EnsembleServer Healthy = new() { Address = "zk1:2181", Id = 1, Role = ServerRole.Leader, Lag = 0, Version = "2" };
 
     [Fact]
-    public async Task Doctor_finds_an_open_root_a_large_value_and_a_long_child_list()
+    public async Task Doctor_reports_an_open_root_ACL_a_large_value_and_a_znode_with_many_children()
     {
         await using TestTool tool = await TestTool.StartAsync();
         await tool.Client.CreateAsync("/a/b/big", new byte[600_000], new() { CreateParents = true });
@@ -64,7 +64,7 @@ public sealed class DoctorTests
     [Theory]
     [InlineData("zk1:2181", "settings Warning, settings Warning")]
     [InlineData("127.0.0.1:2181", "")]
-    public void Missing_secrets_are_reported_as_unsafe_only_on_a_non_loopback_address(string address, string expected)
+    public void Doctor_warns_of_no_session_secret_or_member_authentication_except_on_loopback(string address, string expected)
     {
         Dictionary<string, string> settings = new() { ["setting.sessionSecret"] = "no", ["setting.memberAuthentication"] = "no" };
 
@@ -107,7 +107,7 @@ public sealed class DoctorTests
     [InlineData(31, "")]
     [InlineData(29, "certificate Warning")]
     [InlineData(6, "certificate Error")]
-    public void A_certificate_is_reported_before_it_expires(int days, string expected) =>
+    public void Doctor_reports_a_certificate_that_expires_soon(int days, string expected) =>
         Assert.Equal(expected, Describe(SecurityChecks.Certificates(
             new() { Servers = [Healthy with { CertificateExpiry = DateTimeOffset.UnixEpoch.AddDays(days) }] }, new(),
                 DateTimeOffset.UnixEpoch)));

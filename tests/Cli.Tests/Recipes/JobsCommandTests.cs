@@ -14,7 +14,7 @@ public sealed class JobsCommandTests
         """;
 
     [Fact]
-    public async Task Jobs_shows_the_last_and_next_run_and_warns_of_an_unreadable_job()
+    public async Task The_jobs_command_shows_the_last_and_next_run_and_warns_of_an_unreadable_job()
     {
         await using TestTool tool = await TestTool.StartAsync();
         (await tool.RunAsync("jobs")).Expect(ExitCodes.Success, "chroot");

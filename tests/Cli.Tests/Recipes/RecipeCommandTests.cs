@@ -37,7 +37,7 @@ public sealed class RecipeCommandTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Lock_times_out_and_names_the_holder()
+    public async Task The_lock_command_times_out_and_names_the_holder()
     {
         await using IDistributedLockHandle held =
             await _tool.Client.CreateLock("/py/job", new() { Identity = "first", Naming = ContenderNaming.Kazoo }).AcquireAsync();

@@ -16,7 +16,7 @@ public sealed class ReleasedFileTests
     /// <summary>The commands authenticate with the password in a released context.</summary>
     [Theory]
     [MemberData(nameof(Restores))]
-    public async Task A_backup_and_an_export_restore_their_values_and_acls(string release, string command)
+    public async Task A_backup_and_an_export_written_by_an_earlier_release_restore_their_values_and_ACLs(string release, string command)
     {
         await using TestTool tool = await TestTool.StartAsync(new()
         {
@@ -45,7 +45,7 @@ public sealed class ReleasedFileTests
 
     [Theory]
     [MemberData(nameof(Releases))]
-    public async Task Saved_contexts_keep_their_settings_and_the_current_one_stays_selected(string release)
+    public async Task Contexts_saved_by_an_earlier_release_keep_their_settings_and_the_current_selection(string release)
     {
         await using TestTool tool = new();
         CopyFiles(release, tool);

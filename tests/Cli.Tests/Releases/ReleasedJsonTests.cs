@@ -27,7 +27,7 @@ public sealed class ReleasedJsonTests : IAsyncDisposable
     public ValueTask DisposeAsync() => _tool.DisposeAsync();
 
     [Fact]
-    public async Task Released_json_fields_keep_their_names_and_types()
+    public async Task JSON_output_keeps_the_field_names_and_types_of_earlier_releases()
     {
         _tool.Variables["COORDINATION_USER"] = RecordedState.SuperUser;
         _tool.Variables["COORDINATION_PASSWORD"] = RecordedState.SuperPassword;

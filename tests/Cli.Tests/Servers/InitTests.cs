@@ -6,7 +6,7 @@ namespace Coordination.Cli.Tests.Servers;
 public sealed class InitTests
 {
     [Fact]
-    public async Task The_server_accepts_every_generated_setting_and_keys_are_private()
+    public async Task Init_writes_valid_server_settings_in_files_that_only_their_owner_can_read()
     {
         await using var tool = new TestTool();
 
@@ -31,7 +31,7 @@ public sealed class InitTests
     }
 
     [Fact]
-    public async Task Init_with_hosts_writes_a_certificate_per_member_and_paths_for_the_target_hosts()
+    public async Task Init_with_host_names_writes_a_certificate_per_member_and_file_paths_for_those_hosts()
     {
         await using var tool = new TestTool();
 

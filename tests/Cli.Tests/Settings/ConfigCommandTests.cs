@@ -33,7 +33,7 @@ public sealed class ConfigCommandTests : IAsyncLifetime
     [InlineData(ConfigurationLayout.KeyPerZnode)]
     [InlineData(ConfigurationLayout.JsonDocument)]
     [InlineData(ConfigurationLayout.SpringCloud)]
-    public async Task A_running_application_and_config_get_match_the_JSON_file_provider(ConfigurationLayout layout)
+    public async Task An_application_and_config_get_both_see_the_same_keys_as_the_JSON_file_provider(ConfigurationLayout layout)
     {
         string[] options = ["--root", "/apps/orders", "--layout", layout.ToString()];
         await ConfigAsync(["set", "Prices:Vat", "7", .. options]);
@@ -66,7 +66,7 @@ public sealed class ConfigCommandTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Keys_are_case_insensitive_and_each_is_one_znode()
+    public async Task Setting_a_key_in_different_letter_cases_updates_the_same_znode()
     {
         await ConfigAsync("set", "Prices:Vat", "19");
         await ConfigAsync("set", "prices:VAT", "-21");
@@ -104,7 +104,7 @@ public sealed class ConfigCommandTests : IAsyncLifetime
     [InlineData("keys")]
     [InlineData("json")]
     [InlineData("spring")]
-    public async Task Array_in_an_imported_file_replaces_the_stored_one(string layout)
+    public async Task Importing_a_JSON_array_replaces_the_whole_stored_array(string layout)
     {
         await ImportAsync("""{"A": ["a", "b", "c"], "B": {"C": [{"x": 1, "y": [1, 2]}], "D": 1}, "E": [1], "F": [1]}""", "--layout", layout);
 
@@ -116,7 +116,7 @@ public sealed class ConfigCommandTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Key_with_too_many_levels_is_refused()
+    public async Task Configuration_key_that_is_nested_too_deeply_is_rejected()
     {
         string key = string.Join(':', Enumerable.Repeat("a", 50_000));
 
@@ -125,7 +125,7 @@ public sealed class ConfigCommandTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Pruning_asks_before_it_removes_keys()
+    public async Task Import_with_prune_asks_for_confirmation_before_it_removes_keys()
     {
         await ImportAsync("""{"Vat": 19}""", "--root", "/config/billing");
 
@@ -139,7 +139,7 @@ public sealed class ConfigCommandTests : IAsyncLifetime
     [InlineData("Prices__Vat")]
     [InlineData("prices.vat")]
     [InlineData("Prices/Vat")]
-    public async Task New_key_that_differs_only_in_its_separators_gets_a_warning(string key)
+    public async Task Setting_a_key_that_differs_from_an_existing_key_only_in_separators_prints_a_warning(string key)
     {
         await ConfigAsync("set", "Prices:Vat", "19");
 
@@ -150,7 +150,7 @@ public sealed class ConfigCommandTests : IAsyncLifetime
     [Theory]
     [InlineData("config import -")]
     [InlineData("config set Key --file -")]
-    public async Task A_shell_command_cannot_read_the_shells_standard_input(string line) =>
+    public async Task A_config_command_inside_the_shell_cannot_read_from_standard_input(string line) =>
         (await _tool.WithInput($"{line}\n").RunAsync("shell")).Expect(ExitCodes.Usage, "Name a file");
 
     [Theory]
@@ -193,7 +193,7 @@ public sealed class ConfigCommandTests : IAsyncLifetime
     [Theory]
     [InlineData("--prune")]
     [InlineData("--dry-run")]
-    public async Task File_that_exceeds_one_transaction_is_refused(string option)
+    public async Task Import_of_a_file_too_large_for_one_transaction_is_rejected(string option)
     {
         string file = JsonSerializer.Serialize(new { A = new string('a', 600_000), B = new string('b', 600_000) });
 
@@ -207,7 +207,7 @@ public sealed class ConfigCommandTests : IAsyncLifetime
     [InlineData("utf-16", true)]
     [InlineData("utf-16BE", false)]
     [InlineData("iso-8859-1", false)]
-    public async Task File_is_read_in_the_encoding_that_it_was_saved_in(string name, bool hasMark)
+    public async Task Import_detects_the_text_encoding_of_the_file(string name, bool hasMark)
     {
         var encoding = Encoding.GetEncoding(name);
         byte[] mark = hasMark ? encoding.GetPreamble() : [];
@@ -224,7 +224,7 @@ public sealed class ConfigCommandTests : IAsyncLifetime
     [InlineData("{\"a\": \"hunter2\", \"A\": 2}", "duplicate key")]
     [InlineData("[\"hunter2\"]", "must be an object")]
     [InlineData("", "is empty")]
-    public async Task Invalid_file_is_refused_without_quoting_its_values(string file, string reason)
+    public async Task Import_rejects_an_invalid_file_without_printing_its_values(string file, string reason)
     {
         CommandResult result = (await _tool.WithInput(file).RunAsync("config", "import", "-", "--prune")).Expect(ExitCodes.Usage, reason);
 
@@ -232,7 +232,7 @@ public sealed class ConfigCommandTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Damaged_document_is_reported_and_only_a_pruning_import_replaces_it()
+    public async Task Damaged_JSON_document_is_reported_and_only_an_import_with_prune_replaces_it()
     {
         await _tool.Client.CreateAsync("/config", "{\"a\": "u8.ToArray());
 
@@ -244,7 +244,7 @@ public sealed class ConfigCommandTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Compressed_document_stays_compressed()
+    public async Task Editing_a_compressed_JSON_document_keeps_it_compressed()
     {
         await _tool.Client.CreateAsync("/config", ZnodeData.Gzip("""{"a": 1}"""u8.ToArray()));
 
@@ -254,7 +254,7 @@ public sealed class ConfigCommandTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Spring_changes_go_to_the_most_specific_context()
+    public async Task With_the_Spring_layout_changes_are_written_to_the_most_specific_context()
     {
         await _tool.Client.CreateOrSetAsync("/config/application/db.url", "shared");
         await _tool.Client.CreateOrSetAsync("/config/orders,prod/db.pool", "5");

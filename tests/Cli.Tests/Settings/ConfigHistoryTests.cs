@@ -14,7 +14,7 @@ public sealed class ConfigHistoryTests : IAsyncLifetime
     public ValueTask DisposeAsync() => _tool.DisposeAsync();
 
     [Fact]
-    public Task Rollback_restores_each_revision_even_if_replies_are_lost() =>
+    public Task Rollback_restores_each_revision_after_random_edits_even_if_server_replies_are_lost() =>
         new RandomEdits(_tool, "keys", seed: 1).RunAsync(_tool.Server.ConnectionString, edits: 4);
 
     [Fact]
@@ -33,7 +33,7 @@ public sealed class ConfigHistoryTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Rollback_across_a_write_by_another_client_needs_force()
+    public async Task Rollback_past_a_write_by_another_client_requires_the_force_option()
     {
         await ConfigAsync("set", "A", "1");
         await _tool.Client.CreateOrSetAsync("/config/B", "foreign");
@@ -54,7 +54,7 @@ public sealed class ConfigHistoryTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Old_value_and_restored_key_keep_the_ACL_of_the_key()
+    public async Task History_entry_and_rolled_back_key_keep_the_keys_original_ACL()
     {
         Acl[] acl = [new(Permissions.All, "ip", "127.0.0.1")];
         await ConfigAsync("set", "Db:Host", "db");
@@ -75,7 +75,7 @@ public sealed class ConfigHistoryTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Change_proceeds_with_a_warning_if_its_record_is_too_large_or_not_permitted()
+    public async Task Config_set_succeeds_with_a_warning_if_its_history_entry_is_too_large_or_denied()
     {
         var random = new Random(1);
         string[] limit = ["--max-request-size", "4096"];
@@ -90,7 +90,7 @@ public sealed class ConfigHistoryTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Client_outside_the_chroot_shares_the_history()
+    public async Task Clients_inside_and_outside_a_chroot_use_the_same_configuration_history()
     {
         string[] inside = ["--server", $"{_tool.Server.ConnectionString}/shop"];
         await ConfigAsync(["set", "A", "1", .. inside]);
@@ -102,7 +102,7 @@ public sealed class ConfigHistoryTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Without_running_instances_set_succeeds_with_a_notice_and_fails_with_the_wait_option()
+    public async Task With_no_running_application_config_set_prints_a_notice_or_fails_if_told_to_wait()
     {
         (await ConfigAsync("set", "A", "1")).Expect(ExitCodes.Success, "No running instance reports for /config");
         (await RunAsync("set", "A", "2", "--wait", "10s")).Expect(ExitCodes.Timeout, "no instance has confirmed");
@@ -129,7 +129,7 @@ public sealed class ConfigHistoryTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Instance_with_another_layout_does_not_confirm_a_change()
+    public async Task The_wait_option_times_out_if_the_application_uses_another_configuration_layout()
     {
         await ReportAsync("orders", ConfigurationLayout.KeyPerZnode, "/");
 
@@ -137,7 +137,7 @@ public sealed class ConfigHistoryTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Suggested_rollback_command_has_all_options_and_rollback_prints_the_number_of_undone_changes()
+    public async Task Suggested_rollback_command_keeps_all_options_and_rollback_reports_how_many_changes_it_undoes()
     {
         await ReportAsync("orders", ConfigurationLayout.SpringCloud, "/ann's $app,eu", "It is wrong.");
         string[] source = ["--application", "ann's $app", "--profile", "test,eu"];
@@ -168,7 +168,7 @@ public sealed class ConfigHistoryTests : IAsyncLifetime
     [InlineData("", "/config/Db/Password")]
     [InlineData("", "/config", "--recursive", "--yes")]
     [InlineData("/shop", "/shop/config/Db/Password")]
-    public async Task Restricting_a_key_purges_the_revisions_that_expose_its_old_values(string chroot, params string[] target)
+    public async Task Tightening_the_ACL_of_a_key_purges_the_revisions_that_expose_its_old_values(string chroot, params string[] target)
     {
         string[] server = ["--server", _tool.Server.ConnectionString + chroot];
         await ConfigAsync(["set", "Db:Password", "hunter2", .. server]);
@@ -184,7 +184,7 @@ public sealed class ConfigHistoryTests : IAsyncLifetime
     [Theory]
     [InlineData("set", "Vat", "19")]
     [InlineData("rm", "Password", "--yes")]
-    public async Task Next_change_purges_old_values_of_a_key_that_another_client_restricted(params string[] change)
+    public async Task After_another_client_tightens_a_keys_ACL_the_next_change_purges_its_old_values(params string[] change)
     {
         Acl[] acl = [new(Permissions.All, "ip", "127.0.0.1"), new(Permissions.Read, "ip", "192.0.2.1")];
         await _tool.Client.CreateAsync("/config");
@@ -203,7 +203,7 @@ public sealed class ConfigHistoryTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Exposed_value_that_cannot_be_purged_is_named_in_a_warning()
+    public async Task Tightening_a_keys_ACL_warns_if_its_old_value_cannot_be_purged_from_the_history()
     {
         await ConfigAsync("set", "Password", "hunter2");
         await ConfigAsync("set", "Password", "hunter3");

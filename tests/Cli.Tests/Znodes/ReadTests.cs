@@ -26,7 +26,7 @@ public sealed class ReadTests
     }
 
     [Fact]
-    public async Task Errors_go_to_standard_error_with_their_exit_code()
+    public async Task Errors_are_written_to_standard_error_and_set_the_matching_exit_code()
     {
         await using TestTool tool = await TestTool.StartAsync();
 

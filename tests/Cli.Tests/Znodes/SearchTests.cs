@@ -5,7 +5,7 @@ namespace Coordination.Cli.Tests.Znodes;
 public sealed class SearchTests
 {
     [Fact]
-    public async Task Tree_draws_each_znode_before_its_descendants_down_to_a_depth()
+    public async Task The_tree_command_prints_parents_before_their_descendants_up_to_a_maximum_depth()
     {
         await using TestTool tool = await StartAsync();
 
@@ -19,7 +19,7 @@ public sealed class SearchTests
     }
 
     [Fact]
-    public async Task Find_searches_names_and_values()
+    public async Task The_find_command_searches_znode_names_and_values()
     {
         await using TestTool tool = await StartAsync();
 
@@ -32,7 +32,7 @@ public sealed class SearchTests
     }
 
     [Fact]
-    public async Task A_table_on_a_terminal_shows_markup_as_text()
+    public async Task A_table_on_a_terminal_prints_markup_literally()
     {
         await using TestTool tool = await TestTool.StartAsync();
         await tool.Client.CreateAsync("/[red]x[\u202e");
@@ -61,7 +61,7 @@ public sealed class SearchTests
     }
 
     [Fact]
-    public async Task Watch_writes_JSON_lines_and_ends_after_a_count()
+    public async Task Watch_writes_JSON_lines_and_exits_after_the_requested_number_of_events()
     {
         await using TestTool tool = await StartAsync();
         RunningCommand watch = tool.Start("watch", "/t/c", "-r", "--initial", "--count", "1", "--json");

@@ -10,7 +10,7 @@ public sealed class TransferTests
         "// Edited by hand.\r\n{ \"version\": 1.0, \"znodes\": [\r\n  { \"path\": \"/a/grüß\", \"value\": \"€5\" }, /* last */\r\n] }\r\n";
 
     [Fact]
-    public async Task An_export_is_readable_and_imports_to_the_same_values_and_ACLs()
+    public async Task An_export_is_human_readable_and_importing_it_restores_the_values_and_ACLs()
     {
         await using TestTool tool = await TestTool.StartAsync();
         await tool.Client.CreateAsync("/a", "grüß <b>\u202e"u8.ToArray());
@@ -59,7 +59,7 @@ public sealed class TransferTests
     [InlineData(1201, false)]
     [InlineData(12000, true)]
     [InlineData(1252, false)]
-    public async Task An_import_reads_comments_and_common_encodings(int codePage, bool withMark)
+    public async Task An_import_accepts_files_with_comments_and_in_common_encodings(int codePage, bool withMark)
     {
         await using TestTool tool = await TestTool.StartAsync();
         Encoding encoding = CodePagesEncodingProvider.Instance.GetEncoding(codePage) ?? Encoding.GetEncoding(codePage);

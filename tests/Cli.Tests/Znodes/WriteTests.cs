@@ -45,7 +45,7 @@ public sealed class WriteTests
     }
 
     [Fact]
-    public async Task Each_rejected_write_has_its_exit_code_and_changes_nothing()
+    public async Task Each_rejected_write_returns_the_matching_exit_code_and_changes_nothing()
     {
         await using TestTool tool = await TestTool.StartAsync();
         await tool.SucceedAsync("set", "/a/b", "1", "--create");
@@ -70,7 +70,7 @@ public sealed class WriteTests
     }
 
     [Fact]
-    public async Task A_recursive_delete_shows_its_size_and_asks_for_confirmation()
+    public async Task A_recursive_delete_shows_the_size_of_the_subtree_and_asks_for_confirmation()
     {
         await using TestTool tool = await TestTool.StartAsync();
         await tool.SucceedAsync("create", "-p", "/a/b/c", "12345");

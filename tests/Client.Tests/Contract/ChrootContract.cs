@@ -48,7 +48,7 @@ public abstract class ChrootContract(CoordinationServerFixture server) : IAsyncL
     }
 
     [Fact]
-    public async Task Writes_to_the_root_succeed()
+    public async Task Writes_to_the_root_succeed_even_if_the_chroot_znode_is_missing()
     {
         Assert.Equal(1, (await Inside.SetAsync("/", "a"u8.ToArray(), cancellationToken: Cancellation)).Version);
         await RemoveChrootAsync();
@@ -64,7 +64,7 @@ public abstract class ChrootContract(CoordinationServerFixture server) : IAsyncL
     [Theory]
     [InlineData(CreateKind.Persistent)]
     [InlineData(CreateKind.PersistentSequential)]
-    public async Task Creating_the_root_fails_because_it_already_exists(CreateKind kind)
+    public async Task Creating_the_root_of_a_chroot_throws_ZnodeExistsException(CreateKind kind)
     {
         await Assert.ThrowsAsync<ZnodeExistsException>(async () => await Inside.CreateAsync("/", default, new() { Kind = kind }, Cancellation));
 
@@ -72,7 +72,7 @@ public abstract class ChrootContract(CoordinationServerFixture server) : IAsyncL
     }
 
     [Fact]
-    public async Task Creating_a_missing_root_applies_its_data_and_acl()
+    public async Task Creating_the_root_of_a_missing_chroot_throws_but_still_stores_the_data_and_ACL()
     {
         Acl[] acl = [Acl.Open[0] with { Permissions = Permissions.Read | Permissions.Admin }];
 

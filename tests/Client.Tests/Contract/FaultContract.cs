@@ -36,7 +36,7 @@ public abstract class FaultContract(CoordinationServerFixture server) : IAsyncLi
     }
 
     [Fact]
-    public async Task A_create_whose_response_is_lost_is_applied_once_and_reported_as_unknown()
+    public async Task A_create_whose_response_is_lost_is_applied_once_and_throws_OutcomeUnknownException()
     {
         ZnodePath path = NewPath();
         _ = CutAtReplyTo(OpCode.Create2);
@@ -74,7 +74,7 @@ public abstract class FaultContract(CoordinationServerFixture server) : IAsyncLi
     }
 
     [Fact]
-    public async Task A_version_checked_write_whose_response_is_lost_is_applied_once_and_reported_as_unknown()
+    public async Task A_version_checked_write_whose_response_is_lost_is_applied_once_and_has_an_unknown_outcome()
     {
         ZnodePath path = NewPath();
         await _client.CreateAsync(path, cancellationToken: Cancellation);

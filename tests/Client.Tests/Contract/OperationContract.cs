@@ -133,7 +133,7 @@ public abstract class OperationContract(CoordinationServerFixture server)
     }
 
     [Fact]
-    public async Task A_creator_ACL_denies_other_clients_until_the_owner_sets_an_open_ACL()
+    public async Task A_creator_only_ACL_denies_other_clients_until_the_owner_sets_an_open_ACL()
     {
         await using CoordinationClient owner = server.Connect();
         await using CoordinationClient outsider = server.Connect();

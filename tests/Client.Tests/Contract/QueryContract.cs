@@ -68,7 +68,7 @@ public abstract class QueryContract(CoordinationServerFixture server)
     }
 
     [Fact]
-    public async Task The_ACL_chosen_by_path_also_applies_to_parents_and_transactions()
+    public async Task The_ACL_from_ChooseAccess_also_applies_to_created_parents_and_in_transactions()
     {
         string root = Guid.NewGuid().ToString("N");
         var options = new CoordinationOptions { ConnectionString = server.ConnectionString, DefaultAccess = DefaultAccess.CreatorAndReaders };
@@ -97,7 +97,7 @@ public abstract class QueryContract(CoordinationServerFixture server)
     }
 
     [Fact]
-    public async Task A_creator_ACL_without_credentials_fails_and_names_the_cause()
+    public async Task A_creator_only_ACL_without_credentials_fails_and_names_the_cause()
     {
         await using var client = server.ClientOf(server.ConnectionString, static o => o.DefaultAccess = DefaultAccess.Creator);
 
@@ -174,7 +174,7 @@ public abstract class QueryContract(CoordinationServerFixture server)
     }
 
     [Fact]
-    public async Task Resuming_the_ticket_of_a_closed_session_starts_a_new_session()
+    public async Task Resuming_a_closed_session_from_its_ticket_starts_a_new_session()
     {
         CoordinationClient old = server.Connect();
         await old.ConnectAsync(Cancellation);

@@ -45,7 +45,7 @@ public abstract class SaslContract
     }
 
     [Fact]
-    public async Task Session_and_watches_survive_reconnects()
+    public async Task A_SASL_session_and_its_watches_survive_reconnects()
     {
         await using FaultProxy proxy = FaultProxy.Start(Server);
         await using CoordinationClient client = NewClient(Alice, server: proxy.ConnectionString);
@@ -136,7 +136,7 @@ public abstract class SaslContract
     }
 
     [Fact]
-    public async Task Lock_passes_between_clients_of_one_user()
+    public async Task A_lock_is_handed_over_between_two_clients_of_the_same_SASL_user()
     {
         await using CoordinationClient first = NewClient(Alice);
         await using CoordinationClient second = NewClient(Alice);
@@ -149,7 +149,7 @@ public abstract class SaslContract
     }
 
     [Fact]
-    public async Task Configuration_source_authenticates()
+    public async Task Configuration_source_authenticates_with_SASL()
     {
         await using CoordinationClient client = NewClient(Alice);
         await client.CreateOrSetAsync(_root + "/Color", "blue", cancellationToken: Cancellation);

@@ -84,7 +84,7 @@ public abstract class WatchContract(CoordinationServerFixture server)
     }
 
     [Fact]
-    public async Task Znode_children_and_tree_streams_of_one_path_all_receive_every_change()
+    public async Task Observe_ObserveChildren_and_ObserveTree_on_the_same_path_all_receive_every_change()
     {
         await using CoordinationClient client = server.Connect();
         ZnodePath root = NewPath();
@@ -201,7 +201,7 @@ public abstract class WatchContract(CoordinationServerFixture server)
     }
 
     [Fact]
-    public async Task A_denied_read_fails_the_stream()
+    public async Task Observe_fails_with_AccessDeniedException_on_an_unreadable_znode()
     {
         await using CoordinationClient owner = server.Connect();
         await using CoordinationClient outsider = server.Connect();

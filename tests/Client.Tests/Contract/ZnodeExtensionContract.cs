@@ -10,7 +10,7 @@ public abstract class ZnodeExtensionContract(CoordinationServerFixture server)
     private readonly ZnodePath _root = $"/{Guid.NewGuid():N}";
 
     [Fact]
-    public async Task Every_write_accepts_text()
+    public async Task Every_write_method_accepts_a_string_as_data()
     {
         await using CoordinationClient client = server.Connect();
 
@@ -25,7 +25,7 @@ public abstract class ZnodeExtensionContract(CoordinationServerFixture server)
     }
 
     [Fact]
-    public async Task Null_and_default_data_still_mean_no_data()
+    public async Task Passing_null_or_default_as_data_writes_an_empty_znode()
     {
         await using CoordinationClient client = server.Connect();
 
@@ -60,7 +60,7 @@ public abstract class ZnodeExtensionContract(CoordinationServerFixture server)
     [InlineData("", "/zookeeper")]
     [InlineData("", "/zookeeper/quota")]
     [InlineData("/zookeeper", "/quota")]
-    public async Task A_recursive_delete_rejects_the_root_and_the_servers_znodes(string chroot, string path)
+    public async Task A_recursive_delete_rejects_the_root_and_the_reserved_zookeeper_subtree(string chroot, string path)
     {
         await using CoordinationClient client = TestClient.Create(server.ConnectionString + chroot);
 
@@ -94,7 +94,7 @@ public abstract class ZnodeExtensionContract(CoordinationServerFixture server)
     }
 
     [Fact]
-    public async Task A_linearizable_read_reads_only_after_a_transaction_has_completed()
+    public async Task A_linearizable_read_commits_a_transaction_before_it_reads_the_znode()
     {
         await using FaultProxy proxy = FaultProxy.Start(server.ConnectionString);
         await using CoordinationClient client = TestClient.Create(proxy.ConnectionString);

@@ -29,7 +29,7 @@ public sealed class DependencyInjectionTests(EmbeddedServerFixture server) : ICl
     }
 
     [Fact]
-    public async Task A_container_disposed_synchronously_closes_the_client()
+    public async Task Disposing_the_service_provider_synchronously_closes_the_client()
     {
         var services = new ServiceCollection();
         services.AddCoordination(server.ConnectionString);
@@ -89,7 +89,7 @@ public sealed class DependencyInjectionTests(EmbeddedServerFixture server) : ICl
     }
 
     [Fact]
-    public async Task A_keyed_client_uses_the_keyed_endpoint_once_it_is_ready()
+    public async Task A_keyed_client_connects_once_the_endpoint_with_the_same_key_is_ready()
     {
         var endpoint = new Endpoint(server.ConnectionString);
         var services = new ServiceCollection();
@@ -180,7 +180,7 @@ public sealed class DependencyInjectionTests(EmbeddedServerFixture server) : ICl
     }
 
     [Fact]
-    public async Task A_clock_in_the_container_does_not_stop_the_clients_timeouts()
+    public async Task Client_timeouts_still_fire_if_the_service_provider_has_a_fake_TimeProvider()
     {
         await using var silent = new ScriptedServer();
         var services = new ServiceCollection();

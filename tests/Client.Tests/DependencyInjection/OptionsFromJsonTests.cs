@@ -18,7 +18,7 @@ public sealed class OptionsFromJsonTests
 
     [Theory]
     [MemberData(nameof(All))]
-    public void Null_and_empty_values_leave_the_default(string name)
+    public void Null_and_empty_JSON_values_leave_an_option_at_its_default(string name)
     {
         string defaults = JsonSerializer.Serialize(new CoordinationOptions { ConnectionString = "zk" });
 
@@ -28,7 +28,7 @@ public sealed class OptionsFromJsonTests
 
     [Theory]
     [MemberData(nameof(Durations))]
-    public void Duration_needs_hours_minutes_and_seconds(string name)
+    public void A_duration_option_must_specify_hours_minutes_and_seconds(string name)
     {
         foreach (string value in new[] { "1", "5", "20000", "0.5", "\"20s\"", "\"0:30\"", "\"00:00:90\"" })
             AssertRejected(name, value, name, "00:00:20");
@@ -37,11 +37,13 @@ public sealed class OptionsFromJsonTests
 
     [Theory]
     [MemberData(nameof(NotText))]
-    public void Value_of_the_wrong_type_is_rejected(string name) => AssertRejected(name, "\"yes\"", name, "for example");
+    public void JSON_value_of_the_wrong_type_for_its_option_is_rejected(string name) =>
+        AssertRejected(name, "\"yes\"", name, "for example");
 
     [Theory]
     [MemberData(nameof(All))]
-    public void List_in_place_of_a_value_or_an_object_is_rejected(string name) => AssertRejected(name, "[\"1\"]", name, "for example");
+    public void JSON_array_for_an_option_that_is_not_a_list_is_rejected(string name) =>
+        AssertRejected(name, "[\"1\"]", name, "for example");
 
     [Theory]
     [InlineData("ConnectionString", "null", "ConnectionString is empty")]
@@ -73,7 +75,7 @@ public sealed class OptionsFromJsonTests
         AssertRejected(name, value, name, hint);
 
     [Fact]
-    public void Valid_values_are_bound()
+    public void Valid_JSON_values_are_bound_to_the_client_options()
     {
         CoordinationCredential credential = Assert.Single(Load("Credentials", """[{ "Scheme": null, "data": "u:p" }]""").Credentials);
 
@@ -90,7 +92,7 @@ public sealed class OptionsFromJsonTests
     [InlineData("DIGEST-MD5", SaslMechanism.DigestMd5)]
     [InlineData("kerberos ", SaslMechanism.Kerberos)]
     [InlineData("GSSAPI", SaslMechanism.Kerberos)]
-    public void Sasl_is_bound_with_either_name_of_a_mechanism(string name, SaslMechanism expected)
+    public void Sasl_mechanism_is_bound_from_its_enum_name_or_its_standard_SASL_name(string name, SaslMechanism expected)
     {
         SaslOptions sasl = Load("sasl", $$"""{ "mechanism": "{{name}}", "Username": "orders ", "Password": " a b" }""").Sasl;
 
@@ -98,7 +100,7 @@ public sealed class OptionsFromJsonTests
     }
 
     [Fact]
-    public void Nulls_that_are_assigned_in_code_are_validated_too()
+    public void Required_options_set_to_null_in_code_are_rejected()
     {
         var options = new CoordinationOptions { ConnectionString = null!, Tls = null!, Sasl = null! };
         Assert.Contains("ConnectionString", Rejection(), StringComparison.Ordinal);

@@ -64,7 +64,7 @@ public sealed class BackgroundTelemetryTests : IClassFixture<EmbeddedServerFixtu
     }
 
     [Fact]
-    public async Task SuppressRootSpans_keeps_only_spans_with_a_running_parent_until_it_is_disposed()
+    public async Task SuppressRootSpans_drops_spans_without_an_active_parent_until_it_is_disposed()
     {
         await using CoordinationClient client = _server.Connect();
         var ended = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -91,7 +91,7 @@ public sealed class BackgroundTelemetryTests : IClassFixture<EmbeddedServerFixtu
     }
 
     [Fact]
-    public async Task Duration_buckets_cover_a_local_read_and_a_timeout()
+    public async Task Duration_histogram_buckets_range_from_microseconds_to_the_operation_timeout()
     {
         await using ServiceProvider services = new ServiceCollection().AddMetrics().BuildServiceProvider();
         IMeterFactory factory = services.GetRequiredService<IMeterFactory>();

@@ -40,7 +40,7 @@ public sealed class ClientGaugeTests : IDisposable
     }
 
     [Fact]
-    public async Task State_remaining_time_and_watch_count_are_reported_until_the_client_is_disposed()
+    public async Task Gauges_report_the_session_state_remaining_time_and_watch_count_until_disposal()
     {
         var clock = new ObservedTimeProvider();
         await using var server = new ScriptedServer();

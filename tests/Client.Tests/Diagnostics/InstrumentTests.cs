@@ -11,7 +11,7 @@ namespace Coordination.Client.Tests;
 public sealed class InstrumentTests(EmbeddedServerFixture server) : IClassFixture<EmbeddedServerFixture>
 {
     [Fact]
-    public async Task Instrument_names_and_units_match_the_documentation()
+    public async Task Metric_names_and_units_match_the_documentation()
     {
         await using CoordinationClient client = TestClient.Create(server.ConnectionString);
         _ = client.CreateLock("/lock");

@@ -59,7 +59,7 @@ public sealed class MessageTests
     }
 
     [Fact]
-    public async Task Log_says_that_the_client_retries_when_no_server_is_reachable()
+    public async Task The_client_logs_that_it_is_retrying_when_no_server_is_reachable()
     {
         var logger = new FakeLogger();
         var clock = new ObservedTimeProvider();
@@ -81,7 +81,7 @@ public sealed class MessageTests
     }
 
     [Fact]
-    public async Task Connect_timeout_is_reported_with_its_unit_and_option()
+    public async Task Connect_timeout_message_states_the_duration_with_a_unit_and_names_the_option()
     {
         var clock = new ObservedTimeProvider();
         await using var server = new ScriptedServer();
@@ -100,7 +100,7 @@ public sealed class MessageTests
     [InlineData(-1, "-1 ms")]
     [InlineData(-1500, "-1.5 s")]
     [InlineData(2 * 86_400_000, "2 days")]
-    public void Invalid_timeouts_are_reported_with_a_unit(int milliseconds, string expected)
+    public void Error_for_an_invalid_timeout_states_the_duration_with_a_unit(int milliseconds, string expected)
     {
         TimeSpan value = TimeSpan.FromMilliseconds(milliseconds);
         var options = new CoordinationOptions { SessionTimeout = value, ConnectTimeout = value, OperationTimeout = value };

@@ -16,7 +16,7 @@ public sealed class EnsembleStatusTests : TlsClientSetup
     private static readonly EnsembleStatusOptions ShortTimeout = new() { Timeout = TimeSpan.FromMilliseconds(50) };
 
     [Fact]
-    public async Task Status_includes_a_standalone_server_and_the_reason_why_another_is_unreachable()
+    public async Task Status_lists_a_standalone_server_and_explains_why_a_second_server_is_unreachable()
     {
         await using EmbeddedServer server = await EmbeddedServer.StartAsync(new() { TimeProvider = new FakeTimeProvider() }, Cancellation);
         string stopped = $"127.0.0.1:{LoopbackPort.Free()}";
@@ -33,7 +33,7 @@ public sealed class EnsembleStatusTests : TlsClientSetup
     }
 
     [Fact]
-    public async Task Members_are_identified_and_a_stopped_member_stays_in_the_list()
+    public async Task Status_shows_the_id_of_each_member_and_lists_a_stopped_member_as_unreachable()
     {
         LinuxOnly.Require();
         await using EmbeddedEnsemble ensemble = await EmbeddedEnsemble.StartAsync(3, new() { TimeProvider = new ObservedTimeProvider() }, Cancellation);
@@ -119,7 +119,7 @@ public sealed class EnsembleStatusTests : TlsClientSetup
     [Theory]
     [InlineData("This ZooKeeper instance is not currently serving requests\n", ServerRole.NotServing)]
     [InlineData("HTTP/1.1 400 Bad Request\r\n", ServerRole.Unreachable)]
-    public void A_reply_without_a_status_is_reported_with_a_reason(string reply, ServerRole role)
+    public void A_server_reply_that_is_not_a_status_report_yields_an_explanation(string reply, ServerRole role)
     {
         EnsembleServer server = StatusReplies.ParseStatus(new() { Address = "zk1:2181" }, reply);
 
@@ -133,7 +133,7 @@ public sealed class EnsembleStatusTests : TlsClientSetup
     [InlineData(0x3_00000000, 0x2_00000999, 0L)]
     [InlineData(0x3_00000004, 0x1_00000999, 4L)]
     [InlineData(0x3_00000004, 0x4_00000001, null)]
-    public void Lag_counts_transactions_across_epochs(long leader, long follower, long? lag) =>
+    public void Follower_lag_counts_only_the_transactions_of_the_leaders_current_epoch(long leader, long follower, long? lag) =>
         Assert.Equal(lag, StatusReplies.Lag(
             new() { Address = "b", Role = ServerRole.Follower, Zxid = new Zxid(follower) },
             new() { Address = "a", Role = ServerRole.Leader, Zxid = new Zxid(leader) }));

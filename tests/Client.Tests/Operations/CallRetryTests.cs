@@ -11,7 +11,7 @@ public sealed class CallRetryTests
     private int _retries;
 
     [Fact]
-    public async Task A_throttled_call_is_retried_as_the_pipeline_specifies()
+    public async Task A_throttled_call_is_retried_according_to_the_resilience_pipeline()
     {
         await using var server = new ScriptedServer();
         await using CoordinationClient client = ClientOf(server);
@@ -31,7 +31,7 @@ public sealed class CallRetryTests
     }
 
     [Fact]
-    public async Task A_write_with_an_unknown_outcome_is_never_retried_by_the_pipeline()
+    public async Task A_write_with_an_unknown_outcome_is_never_retried_by_the_resilience_pipeline()
     {
         await using var server = new ScriptedServer();
         await using CoordinationClient client = ClientOf(server);

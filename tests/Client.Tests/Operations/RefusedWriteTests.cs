@@ -40,7 +40,8 @@ public sealed class RefusedWriteTests
     [Theory]
     [InlineData(9, 77, false)]
     [InlineData(4, 0, true)]
-    public async Task A_rejected_guaranteed_delete_targets_the_znode_that_existed_at_the_rejection(long created, long owner, bool isDeleted)
+    public async Task Retrying_a_rejected_guaranteed_delete_keeps_a_znode_created_after_the_rejection(
+        long created, long owner, bool isDeleted)
     {
         await using var server = new ScriptedServer();
         await using CoordinationClient client = WithManualPauses(server);
@@ -61,7 +62,7 @@ public sealed class RefusedWriteTests
 
     /// <summary>A new znode with the same name could have the same version.</summary>
     [Fact]
-    public async Task A_guaranteed_delete_with_a_version_still_checks_the_znode_before_a_retry()
+    public async Task A_guaranteed_delete_checks_the_czxid_before_a_retry_even_if_it_has_a_version()
     {
         await using var server = new ScriptedServer();
         await using CoordinationClient client = TestClient.Create(server.ConnectionString);
@@ -78,7 +79,7 @@ public sealed class RefusedWriteTests
     }
 
     [Fact]
-    public async Task Repeatedly_rejected_deletes_of_one_znode_are_merged_into_one()
+    public async Task Repeatedly_rejected_guaranteed_deletes_of_a_znode_leave_only_one_pending_retry()
     {
         await using var server = new ScriptedServer();
         await using CoordinationClient client = WithManualPauses(server);
@@ -99,7 +100,7 @@ public sealed class RefusedWriteTests
 
     /// <summary>The client that resumes the session would not know about the pending delete.</summary>
     [Fact]
-    public async Task A_session_is_not_detached_while_its_deletes_are_rejected()
+    public async Task A_session_is_not_detached_while_the_server_rejects_its_guaranteed_deletes()
     {
         await using var server = new ScriptedServer();
         await using CoordinationClient client = TestClient.Create(server.ConnectionString, clock: _clock);

@@ -25,7 +25,7 @@ public sealed class BlackHoleTests
     }
 
     [Fact]
-    public void A_held_session_is_presumed_lost_before_it_can_expire_in_a_thousand_random_schedules()
+    public void In_a_thousand_random_schedules_a_held_session_is_presumed_lost_before_it_can_expire()
     {
         int late = 0;
         for (int seed = 0; seed < 1000; seed++)

@@ -35,7 +35,7 @@ public sealed class ClientSessionTests
     }
 
     [Fact]
-    public void A_ping_a_read_and_a_sync_never_move_the_deadline()
+    public void Pings_reads_and_syncs_never_extend_the_session_deadline()
     {
         Connect(At(0), At(0));
         TimeSpan before = SafeUntil;
@@ -52,7 +52,7 @@ public sealed class ClientSessionTests
     [InlineData(OpCode.SetData, ErrorCode.BadVersion)]
     [InlineData(OpCode.Create2, ErrorCode.NodeExists)]
     [InlineData(OpCode.Delete, ErrorCode.NoNode)]
-    public void A_quorum_response_renews_the_deadline_from_when_its_request_was_sent(OpCode type, ErrorCode error)
+    public void A_quorum_confirmed_response_renews_the_deadline_from_the_time_its_request_was_sent(OpCode type, ErrorCode error)
     {
         Connect(At(0), At(0));
 
@@ -67,7 +67,7 @@ public sealed class ClientSessionTests
     [InlineData(ErrorCode.NotReadOnly, 7)]
     [InlineData(ErrorCode.ThrottledOp, 7)]
     [InlineData(ErrorCode.NoAuth, 0)]
-    public void A_write_rejected_without_a_quorum_does_not_move_the_deadline(ErrorCode error, long zxid)
+    public void A_write_rejected_for_lack_of_a_quorum_does_not_extend_the_deadline(ErrorCode error, long zxid)
     {
         Connect(At(0), At(0));
         TimeSpan before = SafeUntil;
@@ -89,7 +89,7 @@ public sealed class ClientSessionTests
     }
 
     [Fact]
-    public void Resuming_a_held_session_does_not_move_its_deadline()
+    public void Resuming_a_held_session_does_not_extend_its_deadline()
     {
         Connect(At(0), At(0));
         _session.Hold(true, At(0));
@@ -192,7 +192,7 @@ public sealed class ClientSessionTests
     }
 
     [Fact]
-    public void Holding_a_session_sends_a_quorum_heartbeat_at_once_only_without_a_recent_confirmation()
+    public void Holding_a_session_sends_an_immediate_quorum_heartbeat_unless_it_was_recently_confirmed()
     {
         Connect(At(0), At(0));
         _session.Hold(true, At(1));
@@ -220,7 +220,7 @@ public sealed class ClientSessionTests
     }
 
     [Fact]
-    public void Holding_an_idle_session_allows_one_grace_period_for_a_quorum_confirmation()
+    public void An_idle_session_that_becomes_held_must_be_confirmed_by_the_quorum_within_a_grace_period()
     {
         Connect(At(0), At(0));
         for (int at = 0; at <= 100; at += 2)
@@ -274,7 +274,7 @@ public sealed class ClientSessionTests
     }
 
     [Fact]
-    public void Handshakes_rejected_for_a_session_timeout_make_the_client_alternate_with_zxid_zero()
+    public void After_a_session_timeout_of_rejected_handshakes_the_client_alternates_its_last_zxid_with_zero()
     {
         Connect(At(0), At(0));
         Respond(OpCode.SetData, ErrorCode.Ok, zxid: 42, sentAt: At(0));
@@ -333,7 +333,7 @@ public sealed class ClientSessionTests
     [InlineData(true, true)]
     [InlineData(true, false)]
     [InlineData(false, true)]
-    public void A_lost_session_is_left_unclosed_only_if_read_only_is_allowed_and_servers_reject_it(bool allowReadOnly, bool refused)
+    public void The_client_skips_closing_a_lost_session_only_with_AllowReadOnly_and_rejected_handshakes(bool allowReadOnly, bool refused)
     {
         ClientSession session = new(Timeout, TimeSpan.FromSeconds(1), allowReadOnly);
         session.BeginHandshake(At(0));

@@ -87,7 +87,8 @@ public sealed class HistoryResetTests
     [InlineData(5, 200, true)]
     [InlineData(4, 200, true)]
     [InlineData(5, 100, false)]
-    public void A_tree_watch_reports_changes_after_a_data_reset_even_if_the_zxid_is_not_newer(long created, long createdAt, bool isAnother)
+    public void After_a_data_reset_a_tree_watch_reports_changes_even_if_their_zxid_is_not_newer(
+        long created, long createdAt, bool isAnother)
     {
         TreeCopy copy = new();
         List<TreeChange> changes = [];
@@ -107,7 +108,7 @@ public sealed class HistoryResetTests
 
     /// <summary>The server's clock is frozen, so repeating the steps produces an identical stat for different data.</summary>
     [Fact]
-    public async Task A_tree_watch_detects_changed_data_with_an_identical_stat_after_a_data_reset()
+    public async Task After_a_data_reset_a_tree_watch_detects_changed_data_even_if_the_stat_is_identical()
     {
         CancellationToken stop = TestContext.Current.CancellationToken;
         await using EmbeddedServer server = await StartServerAsync(stop);
@@ -177,7 +178,7 @@ public sealed class HistoryResetTests
     /// The znode has a lower zxid than the client had seen, but zxids from before the reset cannot show whether it is the same znode.
     /// </summary>
     [Fact]
-    public async Task A_guaranteed_delete_keeps_a_znode_with_the_same_path_after_a_data_reset()
+    public async Task After_a_data_reset_a_guaranteed_delete_keeps_a_different_znode_at_the_same_path()
     {
         CancellationToken stop = TestContext.Current.CancellationToken;
         await using var server = new ScriptedServer();

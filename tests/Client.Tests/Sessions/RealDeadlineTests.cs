@@ -8,7 +8,7 @@ namespace Coordination.Client.Tests;
 public sealed class RealDeadlineTests
 {
     [Fact]
-    public async Task Session_with_an_unresponsive_server_is_lost_in_real_time()
+    public async Task Session_with_an_unresponsive_server_is_declared_lost_using_the_real_clock()
     {
         await using var server = new ScriptedServer();
         await using CoordinationClient client = CoordinationClient.Create(server.ConnectionString, static o => o.ConnectTimeout = Hang.Limit);
@@ -21,7 +21,7 @@ public sealed class RealDeadlineTests
     }
 
     [Fact]
-    public async Task A_held_session_is_lost_soon_after_the_machine_wakes_and_not_at_the_next_heartbeat()
+    public async Task After_system_sleep_a_held_session_is_declared_lost_without_waiting_for_a_heartbeat()
     {
         CancellationToken cancellation = TestContext.Current.CancellationToken;
         var clock = new ObservedTimeProvider();

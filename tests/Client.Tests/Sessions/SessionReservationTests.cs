@@ -10,7 +10,7 @@ public sealed class SessionReservationTests
 
     /// <summary>After a pause, the I/O thread can see a new session hold long after the caller checked the quorum confirmation.</summary>
     [Fact]
-    public void A_confirmed_session_hold_gets_no_grace_period_from_answered_pings()
+    public void Ping_replies_do_not_extend_the_deadline_of_a_session_that_requires_quorum_confirmation()
     {
         TimeSpan start = TimeSpan.FromDays(1);
         ClientSession session = new(Timeout, TimeSpan.Zero);
@@ -26,7 +26,7 @@ public sealed class SessionReservationTests
     }
 
     [Fact]
-    public async Task A_rejected_confirmation_grants_no_session_hold_but_starts_quorum_heartbeats()
+    public async Task If_the_server_rejects_the_quorum_check_TryHold_fails_but_quorum_heartbeats_start()
     {
         ObservedTimeProvider clock = new();
         await using var server = new ScriptedServer();

@@ -33,7 +33,7 @@ public sealed class WatchRegistryTests
 
     /// <summary>Servers 3.6 to 3.8 remove the connection's watch on a path regardless of its mode.</summary>
     [Fact]
-    public void A_watch_is_not_removed_while_a_recursive_watch_on_its_path_is_pending()
+    public void A_data_watch_is_not_removed_while_a_recursive_watch_on_its_path_is_being_added()
     {
         var znode = new Listener();
         _registry.Add(WatchKind.Data, "/a", znode);
@@ -79,7 +79,7 @@ public sealed class WatchRegistryTests
     /// client would never learn that the watch is unsupported.
     /// </summary>
     [Fact]
-    public void A_recursive_watch_is_restored_only_after_a_server_has_accepted_it()
+    public void A_recursive_watch_is_restored_on_reconnect_only_if_a_server_had_accepted_it()
     {
         _registry.Add(WatchKind.Recursive, "/a", new Listener());
         Assert.True(_registry.RecursiveSent("/a"));
@@ -165,7 +165,7 @@ public sealed class WatchRegistryTests
     }
 
     [Fact]
-    public void A_server_list_that_prefers_local_servers_tries_them_first_in_every_search()
+    public void A_server_list_that_prefers_local_servers_tries_them_first_on_every_reconnect()
     {
         ServerList list = ServerList.Parse($"10.255.0.1,elsewhere.example,{Environment.MachineName}.example:1,[::1]:2", new Random(1), localFirst: true);
         ServerAddress[] first = [list.Next(), list.Next(), list.Next()];

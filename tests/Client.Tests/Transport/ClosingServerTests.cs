@@ -62,7 +62,7 @@ public sealed class ClosingServerTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Batched_read_falls_back_to_single_reads()
+    public async Task Batched_read_falls_back_to_single_reads_if_the_server_lacks_MultiRead()
     {
         await using CoordinationClient client = Connect(OpCode.MultiRead);
 
@@ -72,7 +72,7 @@ public sealed class ClosingServerTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Tree_watch_falls_back_to_single_watches()
+    public async Task Tree_watch_falls_back_to_one_watch_per_znode_if_the_server_lacks_AddWatch()
     {
         await using CoordinationClient client = Connect(OpCode.AddWatch);
         using var changes = new Recorder<TreeChange>(client.ObserveTree("/tree"));
@@ -106,7 +106,7 @@ public sealed class ClosingServerTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Watches_are_left_in_place_if_they_cannot_be_removed()
+    public async Task The_client_stops_sending_RemoveWatches_to_a_server_that_does_not_support_it()
     {
         await using CoordinationClient client = Connect(OpCode.RemoveWatches);
 

@@ -8,7 +8,7 @@ namespace Coordination.Client.Tests;
 public sealed class EnforcedAuthenticationTests
 {
     [Fact]
-    public async Task Credentials_precede_the_request_that_closes_a_lost_session()
+    public async Task Credentials_are_sent_before_the_request_that_closes_a_lost_session()
     {
         await using EmbeddedServer server = await EmbeddedServer.StartAsync(
             new()

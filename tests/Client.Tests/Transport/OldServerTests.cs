@@ -13,7 +13,7 @@ public sealed class OldServerTests
     private static readonly ZnodeStat SomeStat = new(1, 1, 0, 0, 0, 0, 0, 0, 0, 0, 1);
 
     [Fact]
-    public async Task An_unsupported_create_reports_the_required_version_and_an_earlier_read_is_retried()
+    public async Task An_unsupported_create_names_the_required_server_version_and_a_pending_read_is_retried()
     {
         await using var server = new ScriptedServer();
         await using CoordinationClient client = TestClient.Create(server.ConnectionString);

@@ -77,7 +77,7 @@ public sealed class ScriptedServerTests
     }
 
     [Fact]
-    public async Task The_lost_token_fires_before_the_request_to_close_the_session_arrives()
+    public async Task The_sessions_Lost_token_is_canceled_before_the_server_receives_the_close_request()
     {
         await using var server = new ScriptedServer();
         await using CoordinationClient client = TestClient.Create(server.ConnectionString);
@@ -115,7 +115,7 @@ public sealed class ScriptedServerTests
     /// Servers also reject clients during an election. The old session's ephemeral znodes must be deleted before new ones are created.
     /// </summary>
     [Fact]
-    public async Task A_session_abandoned_for_read_only_mode_is_closed_first_if_the_server_has_a_quorum()
+    public async Task A_session_abandoned_for_read_only_mode_is_closed_before_a_new_writable_session_is_used()
     {
         await using var server = new ScriptedServer();
         await using CoordinationClient client = TestClient.Create(server.ConnectionString, static o => o.AllowReadOnly = true, _clock);
@@ -225,7 +225,7 @@ public sealed class ScriptedServerTests
     }
 
     [Fact]
-    public async Task Authentication_times_out_without_a_server_and_is_sent_after_connecting()
+    public async Task AuthenticateAsync_times_out_while_disconnected_but_the_credentials_are_sent_later()
     {
         await using var server = new ScriptedServer();
         await using CoordinationClient client = TestClient.Create(
@@ -272,7 +272,7 @@ public sealed class ScriptedServerTests
     }
 
     [Fact]
-    public async Task A_malformed_reply_body_retries_the_read_and_fails_the_pending_write()
+    public async Task After_a_malformed_reply_the_client_retries_the_read_and_fails_the_pending_write()
     {
         await using var server = new ScriptedServer();
         await using CoordinationClient client = TestClient.Create(server.ConnectionString);
@@ -338,7 +338,7 @@ public sealed class ScriptedServerTests
     }
 
     [Fact]
-    public async Task An_old_server_fails_a_create_with_the_required_version_and_batched_reads_fall_back()
+    public async Task On_an_old_server_a_create_names_the_required_version_and_GetMany_uses_single_reads()
     {
         await using var server = new ScriptedServer();
         await using CoordinationClient client = TestClient.Create(server.ConnectionString);

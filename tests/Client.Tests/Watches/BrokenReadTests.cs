@@ -9,7 +9,7 @@ public sealed class BrokenReadTests
     private static readonly ZnodeStat Stat = new(1, 1, 0, 0, 0, 0, 0, 0, 0, 0, 1);
 
     [Fact]
-    public async Task A_view_is_suspended_at_once_when_the_connection_breaks_during_a_read()
+    public async Task Observe_reports_Suspended_at_once_when_the_connection_breaks_during_a_read()
     {
         await using var server = new ScriptedServer();
         using CoordinationClient client = TestClient.Create(server.ConnectionString);
@@ -24,7 +24,7 @@ public sealed class BrokenReadTests
     }
 
     [Fact]
-    public async Task A_tree_is_suspended_at_once_when_the_connection_breaks_during_a_read()
+    public async Task ObserveTree_reports_Suspended_at_once_when_the_connection_breaks_during_a_read()
     {
         await using var server = new ScriptedServer();
         using CoordinationClient client = TestClient.Create(server.ConnectionString);
@@ -41,7 +41,7 @@ public sealed class BrokenReadTests
 
     /// <summary>The server has no recursive watches, and a listing that fails with NoNode sets no watch.</summary>
     [Fact]
-    public async Task A_tree_watch_lists_its_root_again_if_it_was_created_during_the_read()
+    public async Task A_tree_watch_lists_the_children_again_if_its_root_was_created_during_the_initial_read()
     {
         await using var server = new ScriptedServer();
         using CoordinationClient client = TestClient.Create(server.ConnectionString);

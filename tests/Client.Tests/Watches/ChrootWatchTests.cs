@@ -8,7 +8,7 @@ public sealed class ChrootWatchTests(EmbeddedServerFixture server) : IClassFixtu
     private readonly ZnodePath _chroot = $"/{Guid.NewGuid():N}";
 
     [Fact]
-    public async Task Root_is_never_reported_as_absent()
+    public async Task Observe_reports_an_empty_root_while_the_chroot_znode_is_missing()
     {
         await using CoordinationClient client = server.Connect(chroot: _chroot.Value);
         using var views = new Recorder<ZnodeView>(client.Observe("/"));
@@ -21,7 +21,7 @@ public sealed class ChrootWatchTests(EmbeddedServerFixture server) : IClassFixtu
     }
 
     [Fact]
-    public async Task Children_of_the_root_are_always_listed()
+    public async Task ObserveChildren_reports_an_empty_list_while_the_chroot_znode_is_missing()
     {
         await using CoordinationClient client = server.Connect(chroot: _chroot.Value);
         using var views = new Recorder<ChildrenView>(client.ObserveChildren("/"));
@@ -37,7 +37,7 @@ public sealed class ChrootWatchTests(EmbeddedServerFixture server) : IClassFixtu
     }
 
     [Fact]
-    public async Task Tree_reports_the_root_once_and_a_wait_for_its_deletion_never_completes()
+    public async Task Neither_ObserveTree_nor_WaitUntilDeleted_reports_the_deletion_of_the_chroot_znode()
     {
         await using CoordinationClient client = server.Connect(chroot: _chroot.Value);
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(Cancellation);

@@ -10,7 +10,7 @@ public sealed class DeletionWaitTests
     /// A barrier opens and closes again while a waiter arrives, and an earlier waiter's watch delivers the deletion event.
     /// </summary>
     [Fact]
-    public async Task A_deletion_event_from_before_the_first_read_does_not_end_the_wait()
+    public async Task WaitUntilDeleted_ignores_a_deletion_event_from_before_its_first_read()
     {
         await using var server = new ScriptedServer();
         await using CoordinationClient client = TestClient.Create(server.ConnectionString);

@@ -32,7 +32,7 @@ public sealed class RefusedWatchTests
     /// ZooKeeper 3.5 responds with an error and closes the connection. A client can reach such a server during a rolling upgrade.
     /// </summary>
     [Fact]
-    public async Task A_server_without_recursive_watches_receives_each_unsupported_request_once()
+    public async Task SetWatches2_and_AddWatch_are_each_tried_only_once_on_a_server_that_lacks_them()
     {
         await using var server = new ScriptedServer();
         await using CoordinationClient client = TestClient.Create(server.ConnectionString);

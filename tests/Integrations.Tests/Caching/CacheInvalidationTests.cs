@@ -22,7 +22,7 @@ public sealed class CacheInvalidationTests(ServerFixture fixture) : IClassFixtur
     [InlineData("tag", "kept")]
     [InlineData("tags", "kept")]
     [InlineData("*", null)]
-    public async Task A_removal_is_seen_by_the_remover_at_once_and_then_by_other_instances(string by, string? unrelated)
+    public async Task A_removed_cache_entry_disappears_locally_at_once_and_then_on_other_instances(string by, string? unrelated)
     {
         await using CacheInstance first = await StartAsync(Address), second = await StartAsync(Address);
         foreach (CacheInstance instance in (CacheInstance[])[first, second])
@@ -62,7 +62,7 @@ public sealed class CacheInvalidationTests(ServerFixture fixture) : IClassFixtur
     }
 
     [Fact]
-    public async Task A_slow_factory_cannot_bring_back_a_value_that_was_removed_meanwhile()
+    public async Task A_slow_value_factory_cannot_restore_a_cache_entry_that_was_removed_meanwhile()
     {
         var shared = new SharedCache();
         await using CacheInstance first = await StartAsync(Address, shared), second = await StartAsync(Address, shared);
@@ -108,7 +108,7 @@ public sealed class CacheInvalidationTests(ServerFixture fixture) : IClassFixtur
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_disconnected_instance_cannot_remove_and_catches_up_in_a_new_session(bool serveStale)
+    public async Task A_disconnected_instance_fails_RemoveAsync_and_applies_missed_removals_in_a_new_session(bool serveStale)
     {
         await using EmbeddedLink link = fixture.Server.OpenLink();
         await using CacheInstance connected = await StartAsync(Address);
@@ -130,7 +130,7 @@ public sealed class CacheInvalidationTests(ServerFixture fixture) : IClassFixtur
     }
 
     [Fact]
-    public async Task A_removal_whose_reply_is_lost_is_repeated()
+    public async Task A_cache_removal_is_retried_if_its_reply_is_lost()
     {
         await using EmbeddedLink link = fixture.Server.OpenLink();
         await using CacheInstance instance = await StartAsync(link.ConnectionString + _chroot);
@@ -160,7 +160,7 @@ public sealed class CacheInvalidationTests(ServerFixture fixture) : IClassFixtur
     }
 
     [Fact]
-    public async Task Deleting_a_bucket_does_not_bring_back_removed_entries()
+    public async Task Deleting_a_bucket_znode_does_not_restore_removed_cache_entries()
     {
         await using CacheInstance instance = await StartAsync(Address);
         await instance.GetAsync("a", "old");
@@ -207,7 +207,7 @@ public sealed class CacheInvalidationTests(ServerFixture fixture) : IClassFixtur
     }
 
     [Fact]
-    public async Task An_instance_with_a_stricter_default_ACL_does_not_hide_its_removals()
+    public async Task Other_instances_see_cache_removals_by_an_instance_with_a_stricter_default_ACL()
     {
         await using CacheInstance open = await StartAsync(Address);
         await using var strict = new CacheInstance(Address, client: UseCredentials);
@@ -236,7 +236,7 @@ public sealed class CacheInvalidationTests(ServerFixture fixture) : IClassFixtur
     }
 
     [Fact]
-    public async Task A_removal_does_not_copy_an_ACL_whose_password_hashes_are_masked()
+    public async Task A_cache_removal_fails_instead_of_copying_an_ACL_with_masked_password_hashes()
     {
         await using var instance = new CacheInstance(Address, client: UseCredentials);
         await instance.WaitUntilCachingAsync();
@@ -252,7 +252,7 @@ public sealed class CacheInvalidationTests(ServerFixture fixture) : IClassFixtur
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Another_cache_implementation_must_be_registered_first(bool isRegisteredLast)
+    public async Task Registering_another_HybridCache_after_AddCacheInvalidation_fails_at_startup(bool isRegisteredLast)
     {
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(new());
         builder.Services.AddHybridCache();

@@ -100,7 +100,7 @@ public sealed class MembershipTableTests(ServerFixture fixture) : IClassFixture<
     }
 
     [Fact]
-    public async Task An_insert_needs_the_current_table_etag_and_a_new_address()
+    public async Task Inserting_a_row_requires_the_current_table_etag_and_an_unused_silo_address()
     {
         TableVersion empty = (await _table.ReadAllAsync()).Version;
         Assert.True(await _table.InsertRowAsync(Entry(1), empty.Next()));
@@ -119,7 +119,7 @@ public sealed class MembershipTableTests(ServerFixture fixture) : IClassFixture<
     }
 
     [Fact]
-    public async Task An_update_needs_both_current_etags_and_an_existing_row()
+    public async Task Updating_a_row_requires_an_existing_row_and_the_current_row_and_table_etags()
     {
         await InsertAsync(Entry(1, SiloStatus.Joining));
         MembershipTableData old = await _table.ReadRowAsync(Address(1));
@@ -251,7 +251,7 @@ public sealed class MembershipTableTests(ServerFixture fixture) : IClassFixture<
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
-    public async Task A_lost_request_is_not_mistaken_for_the_write_of_another_silo(int otherWrites)
+    public async Task An_insert_whose_request_is_lost_does_not_mistake_another_silos_write_for_its_own(int otherWrites)
     {
         await InsertAsync([.. Enumerable.Range(1, otherWrites).Select(static i => Entry(i, SiloStatus.Joining))]);
         IZnodeTransaction lost = Substitute.For<IZnodeTransaction>();

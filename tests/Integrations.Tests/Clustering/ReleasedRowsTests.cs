@@ -17,7 +17,7 @@ public sealed class ReleasedRowsTests
 
     [Theory]
     [MemberData(nameof(Releases))]
-    public async Task A_stored_row_is_read_and_can_be_updated(string release)
+    public async Task A_membership_row_written_by_an_earlier_release_can_be_read_and_updated(string release)
     {
         using TempDirectory copy = ReleasedFiles.Copy(release, "standalone");
         await using EmbeddedServer server = await EmbeddedServer.StartAsync(new() { DataDirectory = copy.Path });

@@ -106,7 +106,7 @@ public sealed class AdapterTests : ProviderContract<CoordinationDistributedSynch
     }
 
     [Fact]
-    public async Task A_name_of_maximum_length_and_depth_maps_to_the_same_lock_as_in_the_recipes()
+    public async Task A_lock_name_of_maximum_length_and_depth_maps_to_the_same_znode_as_in_the_recipes()
     {
         string name = string.Concat(Enumerable.Repeat("a/", 31)).PadRight(1024, '\uFFFD');
 

@@ -21,7 +21,7 @@ public abstract class ProviderContract<TProvider>
 
     [Theory]
     [MemberData(nameof(Kinds))]
-    public async Task A_held_primitive_makes_Try_return_null_and_Acquire_time_out(PrimitiveKind kind)
+    public async Task While_another_client_holds_the_lock_TryAcquire_returns_null_and_Acquire_times_out(PrimitiveKind kind)
     {
         await using IDistributedSynchronizationHandle held = await Primitive.Excluding(First, kind, "a").AcquireAsync(null, Cancellation);
         var other = Primitive.Of(Second, kind, "a");
@@ -35,7 +35,7 @@ public abstract class ProviderContract<TProvider>
     }
 
     [Fact]
-    public async Task By_default_Try_does_not_wait_and_a_lock_is_not_reentrant()
+    public async Task By_default_TryAcquire_does_not_wait_and_a_lock_is_not_reentrant()
     {
         IDistributedLock mutex = First.CreateLock("a");
         using IDistributedSynchronizationHandle held = mutex.Acquire();
@@ -61,7 +61,7 @@ public abstract class ProviderContract<TProvider>
 
     [Theory]
     [MemberData(nameof(Kinds))]
-    public async Task Disposing_again_does_not_release_the_next_holder(PrimitiveKind kind)
+    public async Task Disposing_a_handle_again_does_not_release_the_lock_of_the_next_holder(PrimitiveKind kind)
     {
         var primitive = Primitive.Of(First, kind, "a");
         IDistributedSynchronizationHandle first = primitive.Acquire(null, Cancellation);
@@ -77,7 +77,7 @@ public abstract class ProviderContract<TProvider>
 
     [Theory]
     [MemberData(nameof(Kinds))]
-    public async Task After_a_release_HandleLostToken_is_not_canceled_and_its_getter_throws(PrimitiveKind kind)
+    public async Task Releasing_does_not_cancel_HandleLostToken_and_reading_it_afterwards_throws(PrimitiveKind kind)
     {
         IDistributedSynchronizationHandle handle = await Primitive.Of(First, kind, "a").AcquireAsync(null, Cancellation);
         CancellationToken lost = handle.HandleLostToken;
@@ -122,7 +122,7 @@ public abstract class ProviderContract<TProvider>
 
     [Theory]
     [MemberData(nameof(Kinds))]
-    public async Task A_canceled_token_cancels_the_task_even_if_the_primitive_is_free(PrimitiveKind kind)
+    public async Task Acquiring_with_a_canceled_token_throws_even_if_the_lock_is_free(PrimitiveKind kind)
     {
         var primitive = Primitive.Of(First, kind, "a");
         var canceled = new CancellationToken(canceled: true);
@@ -153,7 +153,7 @@ public abstract class ProviderContract<TProvider>
 
     [Theory]
     [MemberData(nameof(Kinds))]
-    public async Task Synchronous_members_do_not_need_the_callers_context_or_scheduler(PrimitiveKind kind)
+    public async Task Synchronous_methods_do_not_depend_on_the_callers_SynchronizationContext_or_scheduler(PrimitiveKind kind)
     {
         var primitive = Primitive.Of(First, kind, "a");
         TaskScheduler exclusive = new ConcurrentExclusiveSchedulerPair().ExclusiveScheduler;
@@ -180,7 +180,7 @@ public abstract class ProviderContract<TProvider>
     [InlineData(PrimitiveKind.Lock)]
     [InlineData(PrimitiveKind.WriteLock)]
     [InlineData(PrimitiveKind.Semaphore)]
-    public async Task Any_string_is_a_valid_name_and_distinct_names_do_not_conflict(PrimitiveKind kind)
+    public async Task Any_string_is_a_valid_lock_name_and_distinct_names_do_not_conflict(PrimitiveKind kind)
     {
         string[] names =
         [
@@ -237,7 +237,7 @@ public abstract class ProviderContract<TProvider>
     }
 
     [Fact]
-    public async Task The_librarys_composite_locks_acquire_all_or_none()
+    public async Task AcquireAllLocks_acquires_either_all_locks_or_none()
     {
         using (First.AcquireAllLocks(["b", "c"], null, Cancellation))
         {

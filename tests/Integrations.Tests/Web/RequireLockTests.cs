@@ -43,7 +43,7 @@ public sealed class RequireLockTests : IClassFixture<LockedApplication>
     [InlineData("/mvc/orders/15/move/16", "16")]
     [InlineData("/api/orders/17/move/17", "17")]
     [InlineData("/mvc/orders/18/move/18", "18")]
-    public async Task The_injected_handle_is_that_of_the_last_declared_lock(string url, string order) =>
+    public async Task An_endpoint_with_several_locks_receives_the_handle_of_the_last_declared_lock(string url, string order) =>
         Assert.StartsWith($"/locks/orders/{order}/", await _app.Http.GetStringAsync(url), StringComparison.Ordinal);
 
     [Theory]
@@ -51,14 +51,15 @@ public sealed class RequireLockTests : IClassFixture<LockedApplication>
     [InlineData("/mvc/orders/20/secret", "orders/20", HttpStatusCode.Unauthorized)]
     [InlineData("/api/orders/abc/pay", "orders/0", HttpStatusCode.BadRequest)]
     [InlineData("/mvc/orders/abc/pay", "orders/0", HttpStatusCode.BadRequest)]
-    public async Task A_request_that_fails_authorization_or_binding_does_not_reach_the_lock(string url, string name, HttpStatusCode status)
+    public async Task A_request_that_fails_authorization_or_model_binding_does_not_acquire_the_lock(
+        string url, string name, HttpStatusCode status)
     {
         await using (await Lock(name).AcquireAsync())
             Assert.Equal(status, (await _app.Http.GetAsync(url)).StatusCode);
     }
 
     [Fact]
-    public async Task A_value_that_cannot_be_one_segment_of_a_name_is_a_bad_request()
+    public async Task A_query_value_that_is_not_a_valid_lock_name_segment_returns_400()
     {
         foreach (string query in (string[])["", "?name=", "?name=a/b", "?name=..%2Forders", "?name=" + new string('x', 256)])
             await AssertProblemAsync(HttpStatusCode.BadRequest, "1 to 255 characters", _app.Http.GetAsync("/api/names" + query));
@@ -80,7 +81,7 @@ public sealed class RequireLockTests : IClassFixture<LockedApplication>
     [Theory]
     [InlineData("/api/orders/30/stream")]
     [InlineData("/mvc/orders/30/stream")]
-    public async Task The_lock_is_held_while_the_result_streams(string url)
+    public async Task The_lock_stays_held_while_the_response_is_streamed(string url)
     {
         Task<string> response = _app.Http.GetStringAsync(url);
         await _gate.Entered.Task.WaitAsync(Hang.Limit);
@@ -106,7 +107,7 @@ public sealed class RequireLockTests : IClassFixture<LockedApplication>
     [Theory]
     [InlineData("/api/orders/50/deaf")]
     [InlineData("/mvc/orders/51/deaf")]
-    public async Task A_handler_that_ignores_the_loss_cannot_report_success(string url)
+    public async Task A_handler_that_ignores_the_loss_of_its_lock_still_returns_503(string url)
     {
         Task<HttpResponseMessage> response = _app.Http.GetAsync(url);
         await LoseLockAsync();
@@ -118,7 +119,7 @@ public sealed class RequireLockTests : IClassFixture<LockedApplication>
     [Theory]
     [InlineData("/api/orders/60/stream")]
     [InlineData("/mvc/orders/61/stream")]
-    public async Task A_stream_that_loses_its_lock_is_aborted(string url)
+    public async Task A_streaming_response_is_aborted_when_its_lock_is_lost(string url)
     {
         // A loss before the first flush is reported as 503 instead, so wait until the response has started.
         using HttpResponseMessage response = await _app.Http.GetAsync(url, HttpCompletionOption.ResponseHeadersRead);
@@ -140,7 +141,7 @@ public sealed class RequireLockTests : IClassFixture<LockedApplication>
     }
 
     [Fact]
-    public async Task An_outage_returns_503_without_the_servers_addresses()
+    public async Task An_outage_returns_503_without_revealing_the_server_addresses()
     {
         await using var app = new LockedApplication();
         await app.InitializeAsync();

@@ -22,7 +22,7 @@ public sealed class WebSetupTests(ServerFixture fixture) : IClassFixture<ServerF
     [InlineData("orders/{}", "no parameter ''")]
     [InlineData("orders/{id.Value}", "no public property 'Value'")]
     [InlineData("orders/{at}", "of type DateTimeOffset")]
-    public async Task A_placeholder_that_cannot_be_bound_fails_at_startup(string template, string reason)
+    public async Task A_lock_name_placeholder_that_cannot_be_bound_fails_at_startup(string template, string reason)
     {
         await using WebApplication app = Build();
         app.MapGet("/{id}/{at}", static (int id, DateTimeOffset at) => id).RequireLock(template);
@@ -36,7 +36,7 @@ public sealed class WebSetupTests(ServerFixture fixture) : IClassFixture<ServerF
     [InlineData("orders/{id}/")]
     [InlineData("orders/{id")]
     [InlineData("orders/}id{")]
-    public async Task A_malformed_template_is_rejected_immediately(string template)
+    public async Task A_malformed_lock_name_template_is_rejected_immediately(string template)
     {
         await using WebApplication app = Build();
 
@@ -82,7 +82,7 @@ public sealed class WebSetupTests(ServerFixture fixture) : IClassFixture<ServerF
     }
 
     [Fact]
-    public void The_attribute_validates_its_placeholders_when_MVC_builds_its_model()
+    public void The_lock_attribute_validates_its_placeholders_when_MVC_builds_the_application_model()
     {
         var action = new ActionModel(typeof(OrdersController).GetMethod(nameof(OrdersController.Pay))!, []);
         IActionModelConvention attribute = new RequireLockAttribute("orders/{order}");
@@ -119,7 +119,7 @@ public sealed class WebSetupTests(ServerFixture fixture) : IClassFixture<ServerF
     }
 
     [Fact]
-    public void The_name_of_a_connection_string_is_not_treated_as_a_host_name()
+    public void Passing_a_connection_string_name_to_AddCoordination_fails_and_suggests_AddCoordinationClient()
     {
         WebApplicationBuilder builder = LockedApplication.NewBuilder();
         builder.Configuration.AddInMemoryCollection([new("ConnectionStrings:zk", fixture.Server.ConnectionString)]);

@@ -20,7 +20,7 @@ public sealed class ElectionGoldenTests
 
     [Theory]
     [MemberData(nameof(Recordings))]
-    public void A_greeting_carries_the_connecting_servers_id_and_address(string name)
+    public void An_election_greeting_carries_the_connecting_servers_id_and_address(string name)
     {
         foreach (RecordedItem item in Recording.Read(name).Where(item => item.What == "Greeting"))
         {
@@ -62,7 +62,7 @@ public sealed class ElectionGoldenTests
     }
 
     [Fact]
-    public void The_recordings_cover_every_transmitted_state_and_an_observers_vote()
+    public void The_recordings_cover_every_server_state_sent_in_elections_and_an_observers_vote()
     {
         RecordedItem[] items = [.. Recordings.SelectMany(row => Recording.Read(row.Data))];
         Assert.Equal(["Following", "Greeting", "Leading", "Looking"], items.Select(item => item.What).Distinct().Order(StringComparer.Ordinal));

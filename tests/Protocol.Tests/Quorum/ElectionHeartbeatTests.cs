@@ -8,7 +8,7 @@ public sealed class ElectionHeartbeatTests
     private static readonly ElectionNotification Plain = new(PeerState.Leading, 3, new Zxid(7), 2, 1, 2, "version=0");
 
     [Fact]
-    public void The_timeout_is_appended_to_the_unchanged_notification()
+    public void The_heartbeat_timeout_is_appended_after_the_standard_notification_bytes()
     {
         ElectionNotification extended = Plain with { HeartbeatTimeout = 1500 };
         Assert.Equal($"{Convert.ToHexString(Encode(Plain))}48425431000005DC", Convert.ToHexString(Encode(extended)));

@@ -56,7 +56,7 @@ public sealed class ElectionMessageTests
     }
 
     [Fact]
-    public void A_known_greeting_round_trips_and_is_not_read_until_complete()
+    public void A_recorded_election_greeting_round_trips_and_TryRead_fails_until_it_is_complete()
     {
         byte[] bytes = Convert.FromHexString("FFFFFFFFFFFF000000000000000000010000000F3132372E302E302E313A3331333131");
         for (int length = 0; length < bytes.Length; length++)

@@ -56,7 +56,7 @@ public sealed class LearnerGoldenTests
     }
 
     [Fact]
-    public void AckEpoch_indicates_that_the_learner_had_already_accepted_the_epoch()
+    public void A_recorded_AckEpoch_shows_that_the_learner_had_already_accepted_the_epoch()
     {
         RecordedItem[] items = [.. Recording.Read("behind-learners")];
         Assert.Equal(EpochPromise.MadeBefore, Single(items, QuorumPacketType.AckEpoch).ReadData<EpochPromise>());
@@ -78,7 +78,7 @@ public sealed class LearnerGoldenTests
     }
 
     [Fact]
-    public void A_forwarded_request_carries_session_operation_and_identities()
+    public void A_forwarded_request_carries_its_session_id_opcode_and_auth_info()
     {
         int created = 0;
         var types = new HashSet<OpCode>();

@@ -27,7 +27,7 @@ public sealed class QuorumConfigurationTests
 
     [Theory]
     [MemberData(nameof(Refused))]
-    public void A_configuration_that_Apache_rejects_is_rejected_with_its_line(int number)
+    public void A_configuration_that_Apache_rejects_is_rejected_with_the_line_number(int number)
     {
         string text = RefusedTexts[number];
         QuorumConfigurationException error = Assert.Throws<QuorumConfigurationException>(() => QuorumConfiguration.Parse(text));
@@ -50,7 +50,8 @@ public sealed class QuorumConfigurationTests
     [InlineData("server.1=[::1:1:2", 1, "not of the form")]
     [InlineData("server.1=[1.2.3.4]:1:2", 1, "not of the form")]
     [InlineData("server.1=a:1:65536", 1, "has an invalid port")]
-    public void Mistakes_that_Apache_accepts_or_reports_poorly_are_rejected(string text, int line, string detail)
+    public void A_configuration_mistake_that_Apache_accepts_or_explains_poorly_is_rejected_with_its_line(
+        string text, int line, string detail)
     {
         QuorumConfigurationException error = Assert.Throws<QuorumConfigurationException>(() => QuorumConfiguration.Parse(text));
         Assert.Equal(line, error.Line);

@@ -115,7 +115,7 @@ public sealed class QuorumPacketReaderTests
     }
 
     [Fact]
-    public void A_truncated_session_touch_is_an_error() =>
+    public void A_truncated_session_entry_in_a_ping_reply_is_a_format_error() =>
         Assert.Equal(JuteError.Truncated, Assert.Throws<JuteFormatException>(() =>
         {
             var touches = new SessionTouches(new byte[13]);

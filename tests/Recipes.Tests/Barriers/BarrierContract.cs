@@ -56,7 +56,7 @@ public abstract class BarrierContract(RecipeFixture fixture) : RecipeContract(fi
     }
 
     [Fact]
-    public async Task Leaving_waits_for_a_participant_that_entered_an_open_barrier()
+    public async Task Leaving_a_double_barrier_also_waits_for_a_participant_that_entered_late()
     {
         IDistributedDoubleBarrier barrier = _one.CreateDoubleBarrier(Path, 2);
         IBarrierStay[] first = await Task.WhenAll(barrier.EnterAsync().AsTask(), barrier.EnterAsync().AsTask()).WaitAsync(Hang.Limit);

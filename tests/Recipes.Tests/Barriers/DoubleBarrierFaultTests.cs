@@ -44,7 +44,7 @@ public sealed class DoubleBarrierFaultTests : IAsyncDisposable
     /// A late participant may have missed this round. It then waits for the next round, so waiting for it would deadlock.
     /// </summary>
     [Fact]
-    public async Task Leaving_does_not_wait_for_a_participant_that_arrived_after_it_entered()
+    public async Task Leaving_does_not_wait_for_a_participant_that_arrived_after_the_caller_entered()
     {
         FakeClient other = _fixture.NewClient();
         Task<IBarrierStay> entering = _fixture.NewClient().CreateDoubleBarrier(Path, 2).EnterAsync().AsTask();
@@ -134,7 +134,7 @@ public sealed class DoubleBarrierFaultTests : IAsyncDisposable
 
     /// <summary>Only two of three participants have arrived, and a crashed round has left a stale <c>ready</c> znode.</summary>
     [Fact]
-    public async Task A_stale_ready_znode_does_not_admit_two_of_three_participants()
+    public async Task A_stale_ready_znode_does_not_open_the_barrier_for_only_two_of_three_participants()
     {
         FakeClient one = _fixture.NewClient();
         FakeClient two = _fixture.NewClient();

@@ -38,7 +38,7 @@ public sealed class DoubleBarrierRoundTests : IAsyncDisposable
 
     /// <summary>kazoo deletes <c>ready</c> and its own znode as soon as it leaves, and then waits for the others.</summary>
     [Fact]
-    public async Task A_participant_that_saw_enough_others_enters_even_if_kazoo_then_deletes_the_ready_znode()
+    public async Task Entering_succeeds_if_kazoo_deletes_the_ready_znode_after_enough_participants_were_seen()
     {
         FakeClient client = _fixture.NewClient();
         FakeClient kazoo = _fixture.NewClient();
@@ -88,7 +88,7 @@ public sealed class DoubleBarrierRoundTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Surplus_participants_never_deadlock_over_many_rounds()
+    public async Task A_double_barrier_used_by_more_participants_than_it_requires_never_deadlocks()
     {
         int entries = 0;
         using var enough = new CancellationTokenSource();
@@ -114,7 +114,7 @@ public sealed class DoubleBarrierRoundTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Closing_a_round_keeps_the_data_of_the_barriers_znode()
+    public async Task Leaving_a_double_barrier_preserves_the_data_of_its_znode()
     {
         FakeClient client = _fixture.NewClient();
         await client.CreateAsync(Path, "notes"u8.ToArray(), new() { CreateParents = true });
@@ -128,7 +128,7 @@ public sealed class DoubleBarrierRoundTests : IAsyncDisposable
     [Theory]
     [InlineData(2)]
     [InlineData(5)]
-    public async Task Participants_stay_in_step_over_many_rounds(int participants)
+    public async Task A_reused_double_barrier_admits_no_participant_until_all_have_arrived_in_each_round(int participants)
     {
         const int rounds = 300;
         int[] arrived = new int[rounds];

@@ -10,7 +10,7 @@ public sealed class ReopenedGateTests
     private const string Path = "/barriers/again";
 
     [Fact]
-    public async Task A_waiter_passes_a_barrier_that_opened_briefly_between_two_connections()
+    public async Task A_waiter_passes_a_barrier_that_opened_and_closed_while_the_waiter_was_disconnected()
     {
         await using EmbeddedServer server = await FrozenTime.StartServerAsync();
         await using FaultProxy proxy = FaultProxy.Start(server.ConnectionString);
@@ -35,7 +35,7 @@ public sealed class ReopenedGateTests
     }
 
     [Fact]
-    public async Task A_waiter_passes_a_barrier_that_opened_briefly_between_two_sessions()
+    public async Task A_waiter_passes_a_barrier_that_opened_and_closed_while_the_waiter_had_no_session()
     {
         await using var fixture = new FakeFixture();
         FakeClient client = fixture.NewClient();

@@ -15,7 +15,7 @@ public abstract class CacheContract(RecipeFixture fixture) : RecipeContract(fixt
     [InlineData(CacheScope.Node, "/cache")]
     [InlineData(CacheScope.Children, "/cache /cache/a /cache/b")]
     [InlineData(CacheScope.Tree, "/cache /cache/a /cache/a/1 /cache/b")]
-    public async Task A_cache_lists_its_scope_in_order_and_tracks_changes(CacheScope scope, string paths)
+    public async Task A_cache_lists_the_znodes_in_its_CacheScope_in_order_and_tracks_their_changes(CacheScope scope, string paths)
     {
         await _two.CreateAsync(Root, "root"u8.ToArray());
         foreach (string path in new[] { "/cache/b", "/cache/a", "/cache/a/1" })

@@ -9,14 +9,15 @@ public sealed class SingleChangeCostTests
     private const int Changes = 20;
 
     [Fact]
-    public void Service_directory_applies_a_change_at_a_cost_independent_of_size() => AssertCostIsIndependentOfSize(static client =>
+    public void Service_directory_update_cost_does_not_grow_with_the_number_of_instances() => AssertCostIsIndependentOfSize(static client =>
         new(client.CreateServiceDirectory().Observe(ScriptedTree.Service).Subscribe(static list => Assert.NotNull(list.Instances[^1]))));
 
     [Theory]
     [InlineData(PickStrategy.RoundRobin)]
     [InlineData(PickStrategy.Weighted)]
     [InlineData(PickStrategy.ConsistentHash)]
-    public void Picker_updates_stay_cheap_after_a_failed_call(PickStrategy strategy) => AssertCostIsIndependentOfSize(client =>
+    public void Picker_update_cost_after_a_failed_call_does_not_grow_with_the_number_of_instances(PickStrategy strategy) =>
+        AssertCostIsIndependentOfSize(client =>
     {
         IServicePicker picker = client.CreateServiceDirectory().CreatePicker(ScriptedTree.Service, strategy);
         return new(picker, () =>
@@ -27,7 +28,7 @@ public sealed class SingleChangeCostTests
     });
 
     [Fact]
-    public void Http_router_applies_a_change_at_a_cost_independent_of_size() => AssertCostIsIndependentOfSize(static client =>
+    public void Http_router_update_cost_does_not_grow_with_the_number_of_instances() => AssertCostIsIndependentOfSize(static client =>
     {
         var router = new ServiceRouter(client.CreateServiceDirectory(), new(), TimeProvider.System);
         ServicePicker picker = router.PickerOf(ScriptedTree.Service, new(ScriptedTree.Service, ["http"]));
@@ -37,18 +38,20 @@ public sealed class SingleChangeCostTests
     [Theory]
     [InlineData(CacheScope.Children)]
     [InlineData(CacheScope.Tree)]
-    public void Cache_view_lists_children_at_a_cost_independent_of_size(CacheScope scope) => AssertCostIsIndependentOfSize(client =>
+    public void Cache_view_child_listing_cost_does_not_grow_with_the_size_of_the_cache(CacheScope scope) =>
+        AssertCostIsIndependentOfSize(client =>
     {
         var cache = new ZnodeCache(RecipeContext.Of(client), ScriptedTree.Root, scope);
         return new(Disposable.Create(cache.Dispose), () => Assert.NotNull(cache.Current.ChildrenOf(cache.Root).First()));
     });
 
     [Fact]
-    public void Group_applies_a_change_at_a_cost_independent_of_size() => AssertCostIsIndependentOfSize(static client =>
+    public void Group_update_cost_does_not_grow_with_the_number_of_members() => AssertCostIsIndependentOfSize(static client =>
         new(client.CreateGroup(ScriptedTree.Root).Subscribe(static view => Assert.NotNull(view.Members[^1]))));
 
     [Fact]
-    public void Partition_assignment_applies_a_change_at_a_cost_independent_of_size() => AssertCostIsIndependentOfSize(static client => new(
+    public void Partition_assignment_update_cost_does_not_grow_with_the_number_of_members() =>
+        AssertCostIsIndependentOfSize(static client => new(
         new Group(RecipeContext.Of(client), ScriptedTree.Root)
             .Observe(static () => new PartitionOwnership(ScriptedTree.Root, "m99", ["a", "b", "c"])).Subscribe(Assert.NotNull)));
 

@@ -54,7 +54,7 @@ public sealed class SnapshotConsistencyTests : IDisposable
     }
 
     [Fact]
-    public void Directory_group_and_picker_agree_with_the_model_across_reconnects()
+    public void Service_directory_group_and_picker_match_a_reference_model_across_reconnects()
     {
         IServiceDirectory directory = _tree.Client.CreateServiceDirectory();
         ServiceSnapshot? service = null;
@@ -93,7 +93,7 @@ public sealed class SnapshotConsistencyTests : IDisposable
     }
 
     [Fact]
-    public void Partitions_are_assigned_as_in_release_0_1_0_and_do_not_move_while_suspended()
+    public void Partition_assignments_match_release_0_1_0_and_freeze_while_the_connection_is_suspended()
     {
         string[] partitions = [.. Enumerable.Range(0, 20).Select(static i => $"größe-{i}"), new string('x', 300)];
         List<IEnumerable<string>> assignments = [];

@@ -109,7 +109,7 @@ public abstract class ConfigurationContract(RecipeFixture fixture) : IAsyncLifet
     [InlineData("{\"\\udfff\":1}")]
     [InlineData("[1]")]
     [InlineData("{")]
-    public async Task Invalid_document_is_ignored_until_the_next_change(string hostile)
+    public async Task Invalid_JSON_document_is_ignored_until_the_next_change(string hostile)
     {
         await _client.CreateAsync(Root, "{\"a\":\"1\"}"u8.ToArray(), Parents);
         IConfigurationRoot root = await BuildAsync(static s => s.Layout = ConfigurationLayout.JsonDocument);
@@ -158,7 +158,7 @@ public abstract class ConfigurationContract(RecipeFixture fixture) : IAsyncLifet
     }
 
     [Fact]
-    public async Task An_options_object_never_mixes_two_snapshots()
+    public async Task An_options_object_never_mixes_values_from_two_configuration_versions()
     {
         await WriteAsync("low", "0");
         await WriteAsync("high", "0");
@@ -193,7 +193,7 @@ public abstract class ConfigurationContract(RecipeFixture fixture) : IAsyncLifet
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Options_are_bound_again_if_a_transaction_arrives_between_two_of_their_keys(bool isScoped)
+    public async Task Options_are_bound_again_if_the_configuration_changes_during_binding(bool isScoped)
     {
         await WriteAsync("low", "0");
         await WriteAsync("high", "0");
@@ -255,7 +255,7 @@ public abstract class ConfigurationContract(RecipeFixture fixture) : IAsyncLifet
     }
 
     [Fact]
-    public async Task Rollout_confirms_updates_deletes_and_writes_that_change_no_value()
+    public async Task Rollout_reports_Applied_after_an_update_a_delete_and_a_write_of_the_same_value()
     {
         await WriteAsync("application/x", "1");
         await WriteAsync("application/y", "1");

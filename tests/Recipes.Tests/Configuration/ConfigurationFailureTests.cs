@@ -22,7 +22,7 @@ public sealed class ConfigurationFailureTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Missing_root_is_reported_as_missing()
+    public async Task Load_error_states_that_the_configuration_root_is_missing()
     {
         string message = await FailureAsync(Source());
 
@@ -32,7 +32,7 @@ public sealed class ConfigurationFailureTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Error_lists_the_missing_Spring_contexts()
+    public async Task Load_error_lists_the_missing_Spring_contexts()
     {
         await WriteAsync("/config/other/vat", "19");
         CoordinationConfigurationSource source = Source();
@@ -42,7 +42,7 @@ public sealed class ConfigurationFailureTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Error_names_a_missing_fallback_file_instead_of_suggesting_the_option()
+    public async Task Load_error_names_a_missing_fallback_file_instead_of_suggesting_FallbackFile()
     {
         CoordinationConfigurationSource source = Source();
         source.FallbackFile = _directory.Combine("values.json");
@@ -74,7 +74,7 @@ public sealed class ConfigurationFailureTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Rejected_values_are_reported_with_the_reason()
+    public async Task Load_error_includes_the_reason_why_validation_rejected_the_values()
     {
         await WriteAsync("/config/vat", "-1");
         CoordinationConfigurationSource source = Source();
@@ -117,7 +117,7 @@ public sealed class ConfigurationFailureTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Start_from_the_fallback_file_logs_the_cause()
+    public async Task Starting_from_the_fallback_file_logs_why_the_znodes_could_not_be_loaded()
     {
         CoordinationConfigurationSource source = Source();
         source.FallbackFile = _directory.Combine("values.json");

@@ -17,7 +17,7 @@ public sealed class ConfigurationValueTests : ConfigurationFixture
         [new UTF8Encoding(false), Encoding.UTF8, Encoding.Unicode, Encoding.BigEndianUnicode, Encoding.UTF32, Encoding.Latin1];
 
     [Fact]
-    public async Task Generated_documents_load_like_json_files()
+    public async Task Generated_JSON_documents_load_the_same_keys_as_the_JSON_file_provider()
     {
         await WriteAsync("/config", "{}");
         IConfigurationRoot root = await BuildAsync(AsDocument);
@@ -59,7 +59,7 @@ public sealed class ConfigurationValueTests : ConfigurationFixture
     [InlineData("")]
     [InlineData("""{"Vat":1,"vat":2}""")]
     [InlineData("""{"password": topsecret}""")]
-    public async Task Invalid_document_keeps_the_values_and_logs_one_warning(string document)
+    public async Task Invalid_JSON_document_keeps_the_previous_values_and_logs_one_warning(string document)
     {
         await WriteAsync("/config", """{"vat":19}""");
         IConfigurationRoot root = await BuildAsync(AsDocument);
@@ -103,7 +103,7 @@ public sealed class ConfigurationValueTests : ConfigurationFixture
     [Theory]
     [InlineData("Vat", "vat", "vat")]
     [InlineData("a/b", "a:b", "a:b")]
-    public async Task Two_znodes_for_one_key_are_reported_once(string ignored, string used, string key)
+    public async Task Two_znodes_that_map_to_the_same_configuration_key_log_one_warning(string ignored, string used, string key)
     {
         await WriteAsync($"/config/{ignored}", "1");
         await WriteAsync($"/config/{used}", "2");
@@ -119,7 +119,7 @@ public sealed class ConfigurationValueTests : ConfigurationFixture
     [Theory]
     [InlineData(ConfigurationLayout.KeyPerZnode)]
     [InlineData(ConfigurationLayout.JsonDocument)]
-    public async Task Data_that_the_layout_does_not_read_is_reported(ConfigurationLayout layout)
+    public async Task Znode_data_that_the_configured_layout_ignores_logs_a_warning(ConfigurationLayout layout)
     {
         await WriteAsync("/config", """{"vat":19}""");
         await WriteAsync("/config/a", "1");
@@ -133,7 +133,7 @@ public sealed class ConfigurationValueTests : ConfigurationFixture
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task Reload_returns_with_the_current_values(bool reloadOnChange)
+    public async Task Reload_loads_the_current_values_before_it_returns(bool reloadOnChange)
     {
         await WriteAsync("/config/vat", "19");
         IConfigurationRoot root = await BuildAsync(s => (s.ReloadOnChange, s.ReloadDelay) = (reloadOnChange, TimeSpan.FromHours(1)));

@@ -36,7 +36,7 @@ public sealed class ConfigurationWriterTests : ConfigurationFixture
     }
 
     [Fact]
-    public async Task External_write_between_read_and_commit_prevents_rollback_past_it()
+    public async Task Rollback_cannot_undo_an_external_write_made_between_an_edits_read_and_its_commit()
     {
         var writer = new ConfigurationWriter(Writer, "/config");
         await writer.CommitAsync((await writer.ReadAsync()).PlanImport("""{"A": 1, "B": 1}"""));
@@ -63,7 +63,7 @@ public sealed class ConfigurationWriterTests : ConfigurationFixture
     }
 
     [Fact]
-    public async Task History_adopts_a_new_root_ACL_and_rollback_restores_a_secret_with_its_ACL()
+    public async Task History_takes_on_a_changed_root_ACL_and_rollback_restores_a_secret_with_its_ACL()
     {
         Acl[] acl = [new(Permissions.All, "ip", "127.0.0.1")];
         var writer = new ConfigurationWriter(Writer, "/config");
@@ -84,7 +84,7 @@ public sealed class ConfigurationWriterTests : ConfigurationFixture
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Rollback_does_not_put_a_secret_into_a_znode_with_more_readers(bool isOpen)
+    public async Task Rollback_does_not_write_a_secret_to_a_znode_that_more_users_can_read(bool isOpen)
     {
         Acl[] secret = [new(Permissions.All, "ip", "127.0.0.1")];
         var writer = new ConfigurationWriter(Writer, "/config");
@@ -107,7 +107,7 @@ public sealed class ConfigurationWriterTests : ConfigurationFixture
     }
 
     [Fact]
-    public async Task Rollback_keeps_an_extended_ACL_but_rejects_a_key_that_became_world_readable()
+    public async Task Rollback_accepts_a_key_with_added_ACL_entries_but_not_one_that_became_world_readable()
     {
         Acl[] acl = [new(Permissions.All, "ip", "127.0.0.1"), new(Permissions.Read, "ip", "127.0.0.2")];
         var writer = new ConfigurationWriter(Writer, "/config");
@@ -153,7 +153,7 @@ public sealed class ConfigurationWriterTests : ConfigurationFixture
     }
 
     [Fact]
-    public async Task Reports_and_history_under_a_JSON_root_do_not_change_its_layout()
+    public async Task Layout_detection_ignores_the_status_and_history_znodes_under_a_JSON_document()
     {
         await WriteAsync("/shop", """{"A": 1}""");
         await WriteAsync("/shop/:config-status/%2F/instance", "");

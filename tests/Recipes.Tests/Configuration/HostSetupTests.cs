@@ -26,7 +26,7 @@ public sealed class HostSetupTests : ConfigurationFixture
     [Theory]
     [InlineData("ConnectionStrings:Coordination")]
     [InlineData("Coordination:ConnectionString")]
-    public async Task Configuration_and_locks_use_the_conventional_keys_and_one_session(string key)
+    public async Task AddCoordination_reads_either_connection_string_key_and_shares_one_session(string key)
     {
         await WriteAsync("/shop/config/Prices/Vat", "21");
         HostApplicationBuilder builder = NewBuilder(
@@ -47,7 +47,7 @@ public sealed class HostSetupTests : ConfigurationFixture
     }
 
     [Fact]
-    public async Task Host_starts_on_an_empty_server_after_the_application_has_set_a_key()
+    public async Task Host_starts_against_an_empty_server_even_if_code_sets_a_configuration_key_before_Build()
     {
         HostApplicationBuilder builder = NewBuilder();
         builder.AddCoordination().UseTestClock().AddConfiguration("/config", WaitsForTheLoad);
@@ -59,7 +59,7 @@ public sealed class HostSetupTests : ConfigurationFixture
     }
 
     [Fact]
-    public async Task Invalid_value_at_startup_does_not_discard_a_valid_source()
+    public async Task Invalid_value_in_one_source_at_startup_does_not_discard_the_values_of_another_source()
     {
         await WriteAsync("/common/Name", "shop");
         await WriteAsync("/config/Prices/Vat", "abc");
@@ -99,7 +99,7 @@ public sealed class HostSetupTests : ConfigurationFixture
     }
 
     [Fact]
-    public void Connection_strings_override_the_section_and_code_overrides_both()
+    public void ConnectionStrings_entry_overrides_the_Coordination_section_and_code_overrides_both()
     {
         static string Resolve(Action<IServiceCollection> register)
         {
@@ -153,7 +153,7 @@ public sealed class HostSetupTests : ConfigurationFixture
     [InlineData("2l", "Prices:Vat")]
     [InlineData("101", "between 0 and 100")]
     [InlineData("13", "unlucky")]
-    public async Task Invalid_value_keeps_the_last_valid_object_and_stays_out_of_the_fallback_file(string value, string reason)
+    public async Task Invalid_value_keeps_the_last_valid_options_and_is_not_saved_to_the_fallback_file(string value, string reason)
     {
         await WriteAsync("/config/Prices/Vat", "21");
         using IHost host = Build();
@@ -179,7 +179,7 @@ public sealed class HostSetupTests : ConfigurationFixture
     }
 
     [Fact]
-    public async Task Invalid_value_at_startup_uses_the_fallback_file_or_fails_the_build()
+    public async Task Invalid_value_at_startup_fails_the_host_build_unless_a_fallback_file_exists()
     {
         await WriteAsync("/config/Prices/Vat", "101");
         Assert.Contains("between 0 and 100", Assert.Throws<InvalidOperationException>(Build).Message, StringComparison.Ordinal);
@@ -198,7 +198,7 @@ public sealed class HostSetupTests : ConfigurationFixture
     }
 
     [Fact]
-    public async Task Missing_root_uses_the_fallback_file()
+    public async Task The_fallback_file_is_used_if_the_configuration_root_is_missing()
     {
         await File.WriteAllTextAsync(Fallback, """{"Prices:Vat":"21"}""");
 
@@ -217,7 +217,7 @@ public sealed class HostSetupTests : ConfigurationFixture
     }
 
     [Fact]
-    public async Task Unreachable_server_fails_the_build()
+    public async Task Building_the_host_fails_if_no_server_is_reachable()
     {
         await Server.StopAsync();
         HostApplicationBuilder builder = NewBuilder();
@@ -229,7 +229,7 @@ public sealed class HostSetupTests : ConfigurationFixture
     }
 
     [Fact]
-    public void Settings_that_would_have_no_effect_are_rejected()
+    public void AddConfiguration_throws_without_a_host_builder_or_with_its_own_connection_string()
     {
         Assert.Throws<InvalidOperationException>(static () => new ServiceCollection().AddCoordination().AddConfiguration("/config"));
         Assert.Throws<InvalidOperationException>(
@@ -249,7 +249,7 @@ public sealed class HostSetupTests : ConfigurationFixture
     }
 
     [Fact]
-    public async Task Loading_starts_no_traces()
+    public async Task Loading_configuration_creates_no_trace_spans()
     {
         string root = $"/{Guid.NewGuid():N}";
         await WriteAsync($"{root}/a", "1");

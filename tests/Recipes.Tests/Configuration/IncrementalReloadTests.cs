@@ -11,7 +11,7 @@ namespace Coordination.Recipes.Tests;
 public sealed class IncrementalReloadTests : ConfigurationFixture
 {
     [Fact]
-    public async Task One_changed_key_reads_one_znode()
+    public async Task Reloading_after_one_key_changed_reads_only_that_znode()
     {
         await WriteAsync("/config", "");
         await Task.WhenAll(Enumerable.Range(0, 300).Select(i => WriteAsync($"/config/k{i}", "0")));
@@ -26,7 +26,7 @@ public sealed class IncrementalReloadTests : ConfigurationFixture
     }
 
     [Fact]
-    public async Task Change_tracker_reports_that_changes_are_unknown_after_a_disconnect()
+    public async Task TakeChanges_returns_null_after_a_disconnect_because_changes_may_have_been_missed()
     {
         await using var link = Server.OpenLink();
         await using var client = FrozenTime.CreateClient($"{link.ConnectionString}/config");
@@ -92,7 +92,7 @@ public sealed class IncrementalReloadTests : ConfigurationFixture
     }
 
     [Fact]
-    public async Task Every_snapshot_contains_whole_transactions_while_a_key_is_busy()
+    public async Task Reloads_never_expose_a_partial_transaction_while_another_key_changes_constantly()
     {
         const int Rounds = 100;
         await WriteAsync("/config/busy", "0");
@@ -131,7 +131,7 @@ public sealed class IncrementalReloadTests : ConfigurationFixture
     }
 
     [Fact]
-    public async Task Only_a_change_to_another_znode_extends_the_reload_delay()
+    public async Task Repeated_changes_to_the_same_znode_do_not_extend_the_reload_delay()
     {
         await WriteAsync("/config/busy", "0");
         ZnodePath[] roots = ["/config"];

@@ -11,19 +11,19 @@ namespace Coordination.Recipes.Tests;
 public sealed class ObservedOptionsShapeTests
 {
     [Fact]
-    public Task Change_below_a_section_property_is_emitted() =>
+    public Task Observe_emits_when_a_key_under_an_IConfigurationSection_property_changes() =>
         AssertEmitsAsync<WithSection>("Extra:Deep:Key", static (o, root) => root.Bind(o), static o => o.Extra?["Deep:Key"]);
 
     [Fact]
-    public Task Computed_property_that_throws_does_not_end_the_sequence() =>
+    public Task Observe_keeps_emitting_if_a_computed_options_property_throws() =>
         AssertEmitsAsync<WithComputed>("Name", static (o, root) => o.Name = root["Name"], static o => o.Name, unchangedReload: true);
 
     [Fact]
-    public Task Infinitely_nested_and_cyclic_properties_do_not_stop_the_sequence() =>
+    public Task Observe_keeps_emitting_for_options_with_infinitely_nested_or_cyclic_properties() =>
         AssertEmitsAsync<WithEndless>("Name", static (o, root) => o.Name = root["Name"], static o => o.Name);
 
     [Fact]
-    public Task Record_with_a_new_password_in_a_uri_is_emitted() =>
+    public Task Observe_emits_an_options_record_when_the_password_in_its_Uri_changes() =>
         AssertEmitsAsync<WithUri>("Address", static (o, root) => root.Bind(o), static o => o.Address?.OriginalString, unchangedReload: true);
 
     private static async Task AssertEmitsAsync<T>(string key, Action<T, IConfiguration> bind, Func<T, string?> read, bool unchangedReload = false)

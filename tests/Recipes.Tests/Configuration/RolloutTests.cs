@@ -44,7 +44,7 @@ public sealed class RolloutTests : HostFixture
     }
 
     [Fact]
-    public async Task Rollout_includes_only_readers_of_its_subtree_and_reports_other_layouts_as_unknown()
+    public async Task Rollout_lists_only_instances_that_read_its_subtree_and_marks_other_layouts_Unknown()
     {
         await WriteAsync("/config", "{}");
         using IHost orders = BuildHost(configure: static source => (source.Layout, source.ApplicationName) = (ConfigurationLayout.SpringCloud, "orders"));
@@ -63,7 +63,7 @@ public sealed class RolloutTests : HostFixture
     }
 
     [Fact]
-    public async Task Instance_with_a_new_session_is_unknown_to_an_earlier_rollout_and_reports_again()
+    public async Task After_session_expiry_an_instance_is_Unknown_in_a_running_rollout_and_reports_its_status_again()
     {
         await WriteAsync("/config/a", "1");
         using IHost host = BuildHost();
@@ -108,7 +108,7 @@ public sealed class RolloutTests : HostFixture
     }
 
     [Fact]
-    public async Task Instance_that_starts_from_its_fallback_file_reports_the_rejection_until_it_is_corrected()
+    public async Task Instance_started_from_its_fallback_file_reports_the_invalid_value_until_it_is_fixed()
     {
         await File.WriteAllTextAsync(Fallback, """{"Prices:Vat":"19"}""");
         await WriteAsync("/config/Prices/Vat", "21%");
@@ -186,7 +186,7 @@ public sealed class RolloutTests : HostFixture
     }
 
     [Fact]
-    public async Task Report_does_not_create_the_root()
+    public async Task Status_reporting_does_not_create_a_missing_configuration_root()
     {
         using IHost host = NewBuilder($"{Server.ConnectionString}/shop", "/").Build();
 
@@ -194,7 +194,7 @@ public sealed class RolloutTests : HostFixture
     }
 
     [Fact]
-    public async Task Source_without_permission_logs_once_and_keeps_loading()
+    public async Task Source_that_may_not_write_its_status_logs_one_warning_and_keeps_reloading()
     {
         await WriteAsync("/config/a", "0");
         await Writer.CreateAsync("/:config-status", default, new() { Acl = Acl.ReadOnly });
@@ -214,7 +214,7 @@ public sealed class RolloutTests : HostFixture
     }
 
     [Fact]
-    public async Task Reports_can_be_turned_off()
+    public async Task Disabling_ReportStatus_writes_no_status_znodes()
     {
         await WriteAsync("/config/a", "1");
 
@@ -229,7 +229,7 @@ public sealed class RolloutTests : HostFixture
     [InlineData("null")]
     [InlineData("""{"application":null,"host":"h","processId":1,"layout":0,"zxids":{"/":0}}""")]
     [InlineData("""{"application":"a","host":"h","processId":1,"layout":0,"zxids":{"..":0}}""")]
-    public async Task Instance_with_a_malformed_report_has_the_state_Unknown(string data)
+    public async Task Instance_with_a_malformed_status_report_has_the_state_Unknown(string data)
     {
         await WriteAsync($"{Reports}/other", data);
 
@@ -274,7 +274,7 @@ public sealed class RolloutTests : HostFixture
     }
 
     [Fact]
-    public async Task Named_options_keep_their_last_valid_object()
+    public async Task Named_options_keep_their_last_valid_values_after_an_invalid_change()
     {
         await WriteAsync("/config/Eu/Vat", "21");
         await WriteAsync("/config/Us/Vat", "7");

@@ -21,7 +21,7 @@ public sealed class UnbindableValueTests : HostFixture
     [InlineData("Limits/beta/Max", "7734", false)]
     [InlineData("Routes/0/Timeout", "hunter2", false)]
     [InlineData("Backends/0/max-size", "-7734", false)]
-    public async Task Value_that_cannot_be_bound_keeps_the_last_valid_object(string path, string value, bool withDelegate)
+    public async Task Value_that_cannot_be_bound_keeps_the_last_valid_options(string path, string value, bool withDelegate)
     {
         await Writer.CreateOrSetAsync("/config/Shop/Limits/acme", "100");
         await Writer.CreateOrSetAsync("/config/Shop/Backends/0/Url", "http://a");
@@ -45,7 +45,7 @@ public sealed class UnbindableValueTests : HostFixture
     }
 
     [Fact]
-    public async Task Unknown_keys_and_empty_values_are_allowed()
+    public async Task Live_options_accept_unknown_keys_and_empty_values()
     {
         await WriteAsync("/config", """
             { "Shop": { "Note": "x", "Limits": {}, "Regions": { "eu": [] }, "Extra": { "a": [1] }, "Days": { "monday": 1 },

@@ -13,7 +13,7 @@ public sealed class WholeChangeTests : HostFixture
     private static readonly string[] Keys = ["a", "b", "c"];
 
     [Fact]
-    public async Task Changes_wait_for_a_short_quiet_period()
+    public async Task A_configuration_change_is_applied_only_after_ReloadDelay()
     {
         await WriteKeysAsync();
         var time = new ObservedTimeProvider();
@@ -31,7 +31,7 @@ public sealed class WholeChangeTests : HostFixture
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Deleting_the_root_key_by_key_keeps_the_last_complete_set_of_values(bool optional)
+    public async Task Deleting_all_keys_and_then_the_root_keeps_the_complete_values_in_the_fallback_file(bool optional)
     {
         await WriteKeysAsync();
         using IHost host = BuildHost(configure: source =>
@@ -84,7 +84,7 @@ public sealed class WholeChangeTests : HostFixture
     }
 
     [Fact]
-    public async Task Source_inside_another_provider_loads_and_reloads()
+    public async Task Source_wrapped_in_another_configuration_provider_loads_and_reloads()
     {
         await WriteKeysAsync();
         HostApplicationBuilder builder = NewBuilder(Server.ConnectionString, "/config");
@@ -128,7 +128,7 @@ public sealed class WholeChangeTests : HostFixture
     }
 
     [Fact]
-    public void Fallback_file_is_private_when_new_and_then_keeps_its_mode()
+    public void New_fallback_file_is_owner_only_and_an_existing_one_keeps_its_permissions()
     {
         if (OperatingSystem.IsWindows())
         {
@@ -169,7 +169,7 @@ public sealed class WholeChangeTests : HostFixture
     [InlineData("nested")]
     [InlineData("extra")]
     [InlineData("name")]
-    public async Task Key_with_too_many_levels_is_rejected(string form)
+    public async Task Configuration_key_that_is_nested_too_deeply_is_rejected(string form)
     {
         string key = string.Join(':', Enumerable.Repeat("k", 2000));
         bool isDocument = form is "document" or "nested";

@@ -20,7 +20,7 @@ public sealed class EveryStepTests
 
     [Theory]
     [MemberData(nameof(Recipes))]
-    public Task Session_expiry_at_any_step_continues_with_the_next_session(string recipe) =>
+    public Task After_session_expiry_at_any_step_a_recipe_continues_in_the_next_session(string recipe) =>
         AtEveryStepAsync(recipe, static (client, _, _) => client.ExpireSession(), mayFail: e => recipe == "downgrade" && e is SessionLostException);
 
     [Theory]
@@ -30,7 +30,7 @@ public sealed class EveryStepTests
 
     [Theory]
     [MemberData(nameof(Recipes))]
-    public Task A_response_lost_at_any_step_is_recovered_or_fails_cleanly(string recipe) =>
+    public Task After_a_lost_response_at_any_step_a_recipe_recovers_or_fails_cleanly(string recipe) =>
         AtEveryStepAsync(
             recipe,
             static (_, _, path) => throw new OutcomeUnknownException("The reply was lost.", path),

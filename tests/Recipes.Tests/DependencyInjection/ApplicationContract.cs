@@ -62,7 +62,7 @@ public abstract class ApplicationContract
     }
 
     [Fact]
-    public async Task Disposing_the_container_synchronously_resigns_leadership()
+    public async Task Disposing_the_service_provider_synchronously_resigns_leadership()
     {
         string server = await ServerAsync();
         await using var observer = FrozenTime.CreateClient(server, clock: Clock);
@@ -117,7 +117,7 @@ public abstract class ApplicationContract
     /// After random changes and connection failures, every stream reaches the server's state and reports every re-created znode.
     /// </summary>
     [Fact]
-    public async Task Streams_reach_the_servers_state_after_random_histories()
+    public async Task Watch_streams_converge_to_the_servers_state_after_random_writes_and_disconnects()
     {
         const int AtOnce = 6;
         const int Steps = 60;

@@ -26,7 +26,8 @@ public sealed class EmbeddedHostTests : IDisposable
     [InlineData(false, false)]
     [InlineData(true, true)]
     [InlineData(false, true)]
-    public async Task A_host_closes_its_sessions_before_its_server_in_any_registration_order(bool serverFirst, bool concurrently)
+    public async Task A_host_closes_its_sessions_before_stopping_its_embedded_server_in_any_registration_order(
+        bool serverFirst, bool concurrently)
     {
         using IHost host = BuildHost(serverFirst, concurrently);
         await host.StartAsync();
@@ -87,7 +88,7 @@ public sealed class EmbeddedHostTests : IDisposable
     }
 
     [Fact]
-    public async Task A_disposed_server_is_not_started_by_a_late_call()
+    public async Task EnsureStarted_does_not_start_an_embedded_server_that_was_disposed()
     {
         using IHost host = BuildHost(serverFirst: true, concurrently: false);
         var endpoint = host.Services.GetRequiredService<Protocol.ICoordinationEndpoint>();

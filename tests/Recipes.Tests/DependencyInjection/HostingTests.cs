@@ -29,7 +29,7 @@ public sealed class HostingTests
     }
 
     [Fact]
-    public async Task Keyed_recipes_use_the_client_of_their_key()
+    public async Task Keyed_recipes_use_the_client_registered_with_the_same_key()
     {
         await using EmbeddedServer own = await FrozenTime.StartServerAsync();
         await using EmbeddedServer shared = await FrozenTime.StartServerAsync();
@@ -122,7 +122,7 @@ public sealed class HostingTests
     }
 
     [Fact]
-    public async Task Services_added_twice_run_once_per_client()
+    public async Task Elected_services_and_registrations_added_twice_run_once_per_client()
     {
         await using EmbeddedServer own = await FrozenTime.StartServerAsync();
         await using EmbeddedServer shared = await FrozenTime.StartServerAsync();

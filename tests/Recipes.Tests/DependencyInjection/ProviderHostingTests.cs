@@ -42,7 +42,7 @@ public sealed class ProviderHostingTests
     }
 
     [Fact]
-    public async Task A_lost_term_is_written_to_the_applications_log()
+    public async Task A_lost_leadership_term_is_written_to_the_applications_log()
     {
         await using EmbeddedServer server = await FrozenTime.StartServerAsync();
         var log = new FakeLogCollector();
@@ -61,7 +61,7 @@ public sealed class ProviderHostingTests
     }
 
     [Fact]
-    public async Task A_cache_is_a_singleton_that_ends_when_its_container_is_disposed_synchronously()
+    public async Task A_cache_is_a_singleton_that_stops_when_the_service_provider_is_disposed_synchronously()
     {
         await using EmbeddedServer server = await FrozenTime.StartServerAsync();
         IZnodeCache cache;

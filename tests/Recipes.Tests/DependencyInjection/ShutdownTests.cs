@@ -7,7 +7,7 @@ namespace Coordination.Recipes.Tests;
 public sealed class ShutdownTests
 {
     [Fact]
-    public async Task Cleanups_of_all_recipes_of_a_client_share_a_two_second_shutdown_limit()
+    public async Task Shutdown_waits_at_most_two_seconds_in_total_for_a_clients_pending_deletes()
     {
         await using var fixture = new FakeFixture();
         FakeClient client = fixture.NewClient();

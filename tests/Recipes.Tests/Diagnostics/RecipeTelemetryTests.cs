@@ -12,7 +12,7 @@ namespace Coordination.Recipes.Tests;
 public sealed class RecipeTelemetryTests() : RecipeContract(new EmbeddedFixture())
 {
     [Fact]
-    public void Duration_histograms_resolve_milliseconds_and_minutes()
+    public void Duration_histogram_buckets_range_from_milliseconds_to_minutes()
     {
         using ServiceProvider services = new ServiceCollection().AddMetrics().BuildServiceProvider();
         var factory = services.GetRequiredService<IMeterFactory>();

@@ -44,7 +44,7 @@ public sealed class AutomaticUrlTests
     [Theory]
     [InlineData("10.1.2.3", 8080, "http://10.1.2.3:8080")]
     [InlineData("localhost", null)]
-    public async Task A_web_server_other_than_Kestrel_is_registered_even_without_a_port(string host, int? port, params string[] urls)
+    public async Task An_instance_hosted_outside_Kestrel_is_registered_even_without_a_port(string host, int? port, params string[] urls)
     {
         await using EmbeddedServer server = await FrozenTime.StartServerAsync();
         var addresses = new ServerAddressesFeature();

@@ -11,7 +11,7 @@ public sealed class DefaultUriSpecTests
     [InlineData("fe80::1%eth0", null, 443, "https://[fe80::1]:443")]
     [InlineData("localhost", null, null, null)]
     [InlineData("/run/stock.sock", 80, null, null)]
-    public void Default_template_builds_the_preferred_URI_and_is_omitted_when_read_back(
+    public void The_default_URI_template_prefers_HTTPS_and_is_removed_when_the_instance_is_read(
         string address, int? port, int? sslPort, string? expected)
     {
         ServiceInstance instance = new() { Name = "stock", Id = "one", Address = address, Port = port, SslPort = sslPort };

@@ -51,7 +51,7 @@ public abstract class DiscoveryContract(RecipeFixture fixture) : RecipeContract(
     }
 
     [Fact]
-    public async Task Disposing_the_client_fails_picks_and_updates()
+    public async Task Disposing_the_client_fails_instance_picks_and_registration_updates()
     {
         IServiceRegistration registration = _one.RegisterService(One);
         await UntilAsync(registration, RegistrationState.Registered);
@@ -123,7 +123,7 @@ public abstract class DiscoveryContract(RecipeFixture fixture) : RecipeContract(
     }
 
     [Fact]
-    public async Task A_picker_takes_the_enabled_instances_in_turn()
+    public async Task A_picker_selects_the_enabled_instances_round_robin()
     {
         using IServicePicker picker = _two.CreateServiceDirectory().CreatePicker("stock");
         Assert.Null(picker.Pick());
@@ -142,7 +142,7 @@ public abstract class DiscoveryContract(RecipeFixture fixture) : RecipeContract(
 
     /// <summary>Curator registers <c>DYNAMIC_SEQUENTIAL</c> instances this way: only the znode's name has the sequence number.</summary>
     [Fact]
-    public async Task Sequential_instances_with_the_same_id_in_their_JSON_are_picked_in_turn()
+    public async Task Sequential_instances_that_share_an_id_in_their_JSON_are_treated_as_distinct()
     {
         CreateOptions numbered = new() { Kind = CreateKind.EphemeralSequential, CreateParents = true };
         ServiceInstance worker = One with { Id = "w-", ServiceType = ServiceType.DynamicSequential };

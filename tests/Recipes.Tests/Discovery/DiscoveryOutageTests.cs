@@ -31,7 +31,7 @@ public sealed class DiscoveryOutageTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Picker_that_never_loaded_reports_the_outage_and_recovers()
+    public async Task Picker_created_during_an_outage_throws_until_the_client_connects()
     {
         await RegisterAsync("stock");
         Disconnect();
@@ -46,7 +46,7 @@ public sealed class DiscoveryOutageTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Wait_for_a_first_instance_ends_when_an_outage_begins()
+    public async Task PickAsync_that_waits_for_an_instance_throws_when_an_outage_begins()
     {
         using var tree = new ScriptedTree();
         var outage = new ConnectionUnavailableException("No server is reachable.");
@@ -81,7 +81,7 @@ public sealed class DiscoveryOutageTests : IAsyncLifetime
     [Theory]
     [InlineData(100)]
     [InlineData(3_600_000)]
-    public async Task Request_reports_the_outage_whichever_timeout_expires_first(int operationTimeout)
+    public async Task HTTP_request_reports_the_outage_whether_the_client_or_the_router_times_out_first(int operationTimeout)
     {
         Disconnect();
         using var router = new ServiceRouter(Directory(TimeSpan.FromMilliseconds(operationTimeout)), new(), _time);
@@ -110,7 +110,7 @@ public sealed class DiscoveryOutageTests : IAsyncLifetime
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Request_reports_an_outage_instead_of_no_instances_if_the_empty_list_is_stale(bool isSuspended)
+    public async Task HTTP_request_reports_the_outage_if_the_last_known_instance_list_is_empty(bool isSuspended)
     {
         using var tree = new ScriptedTree();
         IServiceDirectory directory = Substitute.For<IServiceDirectory>();

@@ -45,7 +45,7 @@ public sealed class HttpDiscoveryTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_service_name_resolves_to_the_first_scheme_that_its_instance_supports()
+    public async Task A_URL_with_several_schemes_uses_the_first_scheme_that_the_instance_supports()
     {
         await RegisterAsync("orders", "one", port: 80, sslPort: 443);
         await RegisterAsync("stock", "one", port: 8080);

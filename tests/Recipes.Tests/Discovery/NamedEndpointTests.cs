@@ -12,7 +12,7 @@ public sealed class NamedEndpointTests
     [InlineData("http://10.0.0.1:5001", "http://10.0.0.1:5000")]
     [InlineData("http://*:5001", "http://+:5000")]
     [InlineData("http://10.0.0.1:0", "http://10.0.0.1:0")]
-    public void Kestrel_endpoints_keep_their_names_and_the_main_port_accepts_HTTP_1(string grpc, string http)
+    public void Kestrel_endpoints_are_registered_by_name_and_the_HTTP_1_endpoint_is_the_main_port(string grpc, string http)
     {
         IConfiguration configuration = new ConfigurationBuilder().AddInMemoryCollection(
         [
@@ -33,7 +33,7 @@ public sealed class NamedEndpointTests
     }
 
     [Fact]
-    public void Endpoint_from_the_options_gets_the_instance_address_and_is_not_the_main_port()
+    public void A_wildcard_in_the_Endpoints_option_uses_the_instance_address_and_is_not_the_main_port()
     {
         ServiceRegistrationOptions options = new() { Endpoints = { ["grpc"] = "http://*:5001", ["public"] = "https://shop.test" } };
 
@@ -55,7 +55,7 @@ public sealed class NamedEndpointTests
         Assert.StartsWith("Endpoints", ServiceRegistrationRules.Violation(new() { Endpoints = { [name] = url } }), StringComparison.Ordinal);
 
     [Fact]
-    public void Endpoints_are_stored_and_compared_by_value()
+    public void Named_endpoints_are_serialized_and_compared_by_value()
     {
         ServiceInstance instance = Instance with { Endpoints = new Dictionary<string, Uri> { ["grpc"] = new("http://10.0.0.1:5001") } };
 
@@ -75,7 +75,8 @@ public sealed class NamedEndpointTests
     [Theory]
     [InlineData("http://_grpc.stock/a?b", "stock", "http://10.0.0.1:5001/a?b")]
     [InlineData("https+http://_grpc.stock/a", "_grpc.stock", "http://10.0.0.1/a")]
-    public void Host_prefix_selects_a_named_endpoint_unless_it_is_part_of_the_service_name(string url, string service, string expected)
+    public void An_underscore_host_prefix_selects_a_named_endpoint_unless_the_service_name_includes_it(
+        string url, string service, string expected)
     {
         Dictionary<string, Uri> endpoints = new() { ["grpc"] = new("http://10.0.0.1:5001") };
         Uri uri = new(url);

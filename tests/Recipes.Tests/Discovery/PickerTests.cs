@@ -15,7 +15,7 @@ public sealed class PickerTests : IDisposable
     public void Dispose() => _lists.Dispose();
 
     [Fact]
-    public void A_sticky_picker_keeps_its_instance_until_it_is_removed()
+    public void A_sticky_picker_returns_the_same_instance_until_that_instance_is_removed()
     {
         using ServicePicker picker = Picker(PickStrategy.Sticky);
         Publish("a", "b", "c");
@@ -96,7 +96,7 @@ public sealed class PickerTests : IDisposable
     }
 
     [Fact]
-    public void Keys_keep_their_instance_when_another_instance_is_added_or_removed()
+    public void Consistent_hashing_moves_only_the_keys_of_an_added_or_removed_instance()
     {
         using ServicePicker picker = Picker(PickStrategy.ConsistentHash);
         string[] keys = [.. Enumerable.Range(0, 10_000).Select(static i => $"customer-{i}")];
@@ -116,7 +116,7 @@ public sealed class PickerTests : IDisposable
     }
 
     [Fact]
-    public async Task A_pick_that_waits_for_instances_still_honors_its_key()
+    public async Task PickAsync_uses_its_hash_key_even_if_it_had_to_wait_for_instances()
     {
         using ServicePicker picker = Picker(PickStrategy.ConsistentHash);
         Task<ServiceInstance>[] waiting = [.. Enumerable.Range(0, 50).Select(i => picker.PickAsync($"customer-{i}").AsTask())];
@@ -128,7 +128,7 @@ public sealed class PickerTests : IDisposable
     }
 
     [Fact]
-    public void A_hot_key_spills_over_to_other_instances_at_the_load_bound()
+    public void Consistent_hashing_sends_a_hot_key_to_other_instances_once_its_instance_is_overloaded()
     {
         using ServicePicker picker = Picker(PickStrategy.ConsistentHash);
         Publish("a", "b", "c", "d");
@@ -141,7 +141,7 @@ public sealed class PickerTests : IDisposable
     }
 
     [Fact]
-    public void A_failed_instance_is_skipped_for_the_down_time_unless_all_have_failed()
+    public void A_failed_instance_is_skipped_for_DownTime_unless_all_instances_have_failed()
     {
         using ServicePicker picker = Picker(PickStrategy.RoundRobin, static o => o.DownTime = TimeSpan.FromSeconds(30));
         Publish("a", "b");
@@ -157,7 +157,7 @@ public sealed class PickerTests : IDisposable
     }
 
     [Fact]
-    public void Invalid_options_are_rejected()
+    public void Invalid_picker_options_are_rejected()
     {
         Assert.Throws<ArgumentOutOfRangeException>(() => Picker(PickStrategy.ConsistentHash, static o => o.LoadBound = 1));
         Assert.Throws<ArgumentOutOfRangeException>(() => Picker(PickStrategy.Random, static o => o.DownTime = TimeSpan.FromSeconds(-1)));

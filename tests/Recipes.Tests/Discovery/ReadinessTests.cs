@@ -50,7 +50,7 @@ public sealed class ReadinessTests
 
     /// <summary>In a rollout, an instance usually becomes unready first and is stopped afterwards.</summary>
     [Fact]
-    public async Task An_unready_instance_reports_the_reason_and_drains_for_the_remaining_delay_at_shutdown()
+    public async Task An_unready_instance_reports_why_and_shutdown_waits_only_for_the_rest_of_DrainDelay()
     {
         await using EmbeddedServer server = await FrozenTime.StartServerAsync();
         bool ready = false;

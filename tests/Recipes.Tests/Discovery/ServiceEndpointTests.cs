@@ -20,7 +20,7 @@ public sealed class ServiceEndpointTests
     [Theory]
     [InlineData("http://[::]:80", "https://[::]:443")]
     [InlineData("http://+:80/", "https://*:443/")]
-    public void A_wildcard_becomes_an_address_of_this_machine(params string[] urls)
+    public void A_wildcard_listen_address_is_advertised_as_an_address_of_this_machine(params string[] urls)
     {
         ServiceInstance instance = Describe(new(), urls);
 
@@ -29,7 +29,7 @@ public sealed class ServiceEndpointTests
     }
 
     [Fact]
-    public void Configured_values_take_precedence_and_allow_loopback_URLs()
+    public void A_configured_address_and_port_override_the_listen_URLs_even_loopback_ones()
     {
         ServiceInstance instance = Describe(new() { Address = "here", SslPort = 1 }, "http://localhost:80", "https://localhost:443");
 
@@ -39,7 +39,7 @@ public sealed class ServiceEndpointTests
     [Theory]
     [InlineData("127.0.0.1", "http://127.0.0.1:80", "http://10.0.0.5:81")]
     [InlineData("10.0.0.5", "http://10.0.0.4:81", "http://10.0.0.5:80")]
-    public void The_advertised_port_belongs_to_the_configured_address(string address, params string[] urls) =>
+    public void The_advertised_port_comes_from_the_listen_URL_that_matches_the_configured_address(string address, params string[] urls) =>
         Assert.Equal(80, Describe(new() { Address = address }, urls).Port);
 
     [Theory]

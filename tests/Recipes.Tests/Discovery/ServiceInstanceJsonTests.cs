@@ -77,7 +77,7 @@ public sealed class ServiceInstanceJsonTests
     [InlineData("STATIC", ServiceType.Static)]
     [InlineData("PERMANENT", ServiceType.Permanent)]
     [InlineData("DYNAMIC_SEQUENTIAL", ServiceType.DynamicSequential)]
-    public void Service_types_are_read(string text, ServiceType type) =>
+    public void The_serviceType_field_is_parsed(string text, ServiceType type) =>
         Assert.Equal(type, Read($$"""{"serviceType":"{{text}}"}""").ServiceType);
 
     [Theory]
@@ -102,7 +102,7 @@ public sealed class ServiceInstanceJsonTests
     [InlineData("""{"@class":"java.util.HashMap","k":"v"}""", "java.util.HashMap")]
     [InlineData("""{"@class":5}""", null)]
     [InlineData("""{"k":"v"}""", null)]
-    public void A_payload_is_kept_verbatim_and_its_class_name_is_only_a_label(string payload, string? className)
+    public void A_payload_is_kept_verbatim_and_its_Java_class_name_is_exposed_as_a_string(string payload, string? className)
     {
         ServiceInstance instance = Read($$"""{"payload":{{payload}}}""");
 
@@ -115,7 +115,7 @@ public sealed class ServiceInstanceJsonTests
     [InlineData("""{"Amount":5}""", 5)]
     [InlineData("""{"Amount":-1}""", null)]
     [InlineData("""{"Amount":"five"}""", null)]
-    public void A_payload_that_its_type_rejects_is_read_as_null(string payload, int? amount) =>
+    public void A_payload_that_cannot_be_deserialized_as_the_requested_type_is_read_as_null(string payload, int? amount) =>
         Assert.Equal(amount, Read($$"""{"payload":{{payload}}}""").Payload!.Read(Prices.Default.Stock)?.Amount);
 
     [Theory]
@@ -154,7 +154,7 @@ public sealed class ServiceInstanceJsonTests
     }
 
     [Fact]
-    public void Bracket_variables_in_a_template_produce_literal_braces() =>
+    public void A_URI_template_produces_literal_braces_from_its_square_bracket_escapes() =>
         Assert.Equal("{x}", UriSpec.Parse("{[}x{]}").Build(new() { Name = "n", Id = "i" }));
 
     /// <summary>

@@ -38,7 +38,7 @@ public sealed class FailoverTests(ITestOutputHelper output) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_leader_latch_does_not_flap_while_leaders_of_the_ensemble_die()
+    public async Task A_leader_latch_keeps_its_leader_while_ensemble_leaders_are_killed()
     {
         CoordinationClient client = await _fixture.ConnectToLeaderAsync();
         ICoordinationClient other = await _fixture.ConnectAsync();
@@ -68,7 +68,7 @@ public sealed class FailoverTests(ITestOutputHelper output) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task An_observer_whose_server_dies_receives_Suspended_then_Resynced_and_the_new_value()
+    public async Task A_subscriber_whose_server_dies_receives_Suspended_then_Resynced_and_the_new_value()
     {
         CoordinationClient client = await _fixture.ConnectToLeaderAsync();
         await client.CreateAsync(Path, "before"u8.ToArray(), cancellationToken: Cancellation);
@@ -139,7 +139,7 @@ public sealed class FailoverTests(ITestOutputHelper output) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_partitioned_leader_loses_its_clients_but_no_acknowledged_write()
+    public async Task Partitioning_the_ensemble_leader_disconnects_its_clients_and_loses_no_acknowledged_write()
     {
         CoordinationClient home = await _fixture.ConnectToLeaderAsync();
         await home.CreateAsync(Path, cancellationToken: Cancellation);

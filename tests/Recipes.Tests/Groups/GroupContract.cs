@@ -31,7 +31,7 @@ public abstract class GroupContract(RecipeFixture fixture) : RecipeContract(fixt
     }
 
     [Fact]
-    public async Task Nested_group_is_not_a_member()
+    public async Task A_nested_group_is_not_listed_as_a_member_of_its_parent_group()
     {
         IGroup group = _one.CreateGroup(Path);
         await using IPersistentNode nested = _one.CreateGroup(Path + "/night").Join("owl");
@@ -82,7 +82,7 @@ public abstract class GroupContract(RecipeFixture fixture) : RecipeContract(fixt
     }
 
     [Fact]
-    public async Task Disposing_a_waiting_node_does_not_delete_the_owners_znode()
+    public async Task Disposing_a_member_that_waits_for_a_duplicate_id_keeps_the_existing_members_znode()
     {
         await using IPersistentNode first = _one.CreateGroup(Path).Join("same");
         await first.WaitUntilPresentAsync();

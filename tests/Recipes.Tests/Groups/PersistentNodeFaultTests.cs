@@ -93,7 +93,7 @@ public sealed class PersistentNodeFaultTests : IAsyncDisposable
 
     /// <summary>Imitates a host that stops during a short outage: it disposes the persistent node first and then the client.</summary>
     [Fact]
-    public async Task A_non_ephemeral_node_disposed_without_a_session_is_still_deleted()
+    public async Task A_non_ephemeral_node_disposed_after_session_loss_is_still_deleted()
     {
         // Disposal waits for one session timeout in real time.
         await using EmbeddedServer server = await FrozenTime.StartServerAsync(new() { MaxSessionTimeout = Hang.Limit });
@@ -183,7 +183,7 @@ public sealed class PersistentNodeFaultTests : IAsyncDisposable
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task A_temporarily_rejected_delete_delays_the_next_node_on_the_path_but_not_disposal(bool ephemeral)
+    public async Task A_temporarily_rejected_delete_keeps_the_path_reserved_but_does_not_block_disposal(bool ephemeral)
     {
         FakeClient client = _fixture.NewClient();
 
@@ -205,7 +205,7 @@ public sealed class PersistentNodeFaultTests : IAsyncDisposable
 
     /// <summary>Imitates a host that disposes a registration during an outage and then registers again.</summary>
     [Fact]
-    public async Task A_delayed_removal_does_not_delete_the_next_handles_znode()
+    public async Task A_delayed_delete_does_not_remove_the_znode_of_a_newer_node_at_the_same_path()
     {
         FakeClient client = _fixture.NewClient();
         IPersistentNode first = client.KeepNode(Path, "first"u8.ToArray());

@@ -17,7 +17,7 @@ public sealed class TimeToLiveTests
     private static readonly PersistentNodeOptions Options = new() { TimeToLive = TimeSpan.FromHours(1) };
 
     [Fact]
-    public async Task The_next_process_adopts_the_existing_znode()
+    public async Task A_restarted_process_reuses_its_existing_TTL_znode()
     {
         await using EmbeddedServer server = await StartAsync(extendedTypes: true);
         await using var one = FrozenTime.CreateClient(server.ConnectionString);
@@ -36,7 +36,7 @@ public sealed class TimeToLiveTests
     }
 
     [Fact]
-    public async Task The_server_deletes_a_znode_that_is_no_longer_refreshed()
+    public async Task The_server_deletes_a_TTL_znode_that_is_no_longer_refreshed()
     {
         var time = new FakeTimeProvider();
         await using EmbeddedServer server = await StartAsync(extendedTypes: true, time);
@@ -52,7 +52,7 @@ public sealed class TimeToLiveTests
     }
 
     [Fact]
-    public async Task The_znode_is_refreshed_through_a_child_twice_per_time_to_live()
+    public async Task A_TTL_znode_is_kept_alive_by_writing_to_a_child_twice_per_TTL_period()
     {
         await using var fixture = new FakeFixture();
         var time = new ObservedTimeProvider();
@@ -89,7 +89,7 @@ public sealed class TimeToLiveTests
     }
 
     [Fact]
-    public async Task The_status_reports_a_server_without_extended_types()
+    public async Task A_TTL_node_reports_an_error_if_the_server_has_extended_types_disabled()
     {
         await using EmbeddedServer server = await StartAsync(extendedTypes: false);
         await using var client = FrozenTime.CreateClient(server.ConnectionString);

@@ -74,7 +74,7 @@ public sealed class RecipeInspectorTests() : RecipeContract(new EmbeddedFixture(
     }
 
     [Fact]
-    public async Task Unreadable_znodes_are_listed_and_an_unreadable_holder_keeps_its_place()
+    public async Task Scan_lists_unreadable_znodes_as_skipped_and_still_reports_an_unreadable_lock_holder()
     {
         Acl[] closed = [new(Permissions.Create, "world", "anyone")];
         await _one.CreateAsync("/closed", options: new() { Acl = closed });

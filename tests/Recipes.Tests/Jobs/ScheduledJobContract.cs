@@ -10,7 +10,7 @@ namespace Coordination.Recipes.Tests;
 public abstract class ScheduledJobContract(RecipeFixture fixture) : RecipeContract(fixture)
 {
     [Fact]
-    public async Task Each_occurrence_runs_once_and_the_history_is_bounded()
+    public async Task Each_scheduled_occurrence_runs_once_and_the_run_history_is_bounded()
     {
         await using var app = new JobApplication();
         await app.StartAsync(_one, "@hourly");
@@ -76,7 +76,7 @@ public abstract class ScheduledJobContract(RecipeFixture fixture) : RecipeContra
     }
 
     [Fact]
-    public async Task An_occurrence_is_abandoned_after_three_lost_attempts()
+    public async Task A_scheduled_run_is_abandoned_after_three_attempts_that_lose_the_job_lock()
     {
         await using var app = new JobApplication();
         IHost host = await app.StartAsync(_one);
@@ -119,7 +119,7 @@ public abstract class ScheduledJobContract(RecipeFixture fixture) : RecipeContra
     }
 
     [Fact]
-    public async Task A_run_that_ends_within_the_grace_period_is_complete()
+    public async Task A_run_that_finishes_within_the_shutdown_grace_period_is_recorded_as_succeeded()
     {
         await using var app = new JobApplication();
         IHost host = await app.StartAsync(_one, configure: static options => options.GracePeriod = Hang.Limit);
@@ -168,7 +168,7 @@ public abstract class ScheduledJobContract(RecipeFixture fixture) : RecipeContra
     }
 
     [Fact]
-    public async Task An_edited_schedule_takes_effect_when_the_last_old_instance_stops_and_does_not_fire_at_once()
+    public async Task A_changed_schedule_applies_after_the_last_old_instance_stops_and_causes_no_immediate_run()
     {
         await using var app = new JobApplication();
         IHost old = await app.StartAsync(_one, "0 2 * * *");

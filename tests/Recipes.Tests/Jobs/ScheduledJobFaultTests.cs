@@ -59,7 +59,7 @@ public sealed class ScheduledJobFaultTests
     }
 
     [Fact]
-    public async Task A_run_that_fails_after_the_stop_signal_is_left_for_another_instance()
+    public async Task A_run_that_throws_during_host_shutdown_is_repeated_by_another_instance()
     {
         await using var fixture = new EmbeddedFixture();
         ICoordinationClient client = await fixture.ConnectAsync();
@@ -108,7 +108,7 @@ public sealed class ScheduledJobFaultTests
     }
 
     [Fact]
-    public async Task A_job_that_waits_because_the_servers_clock_was_ahead_is_reported()
+    public async Task A_job_whose_last_run_is_in_the_future_reports_Degraded_health()
     {
         await using var fixture = new EmbeddedFixture();
         ICoordinationClient client = await fixture.ConnectAsync();
@@ -127,7 +127,7 @@ public sealed class ScheduledJobFaultTests
     }
 
     [Fact]
-    public async Task A_missed_occurrence_that_a_new_schedule_drops_is_logged()
+    public async Task A_missed_run_that_is_skipped_because_the_schedule_changed_is_logged()
     {
         await using var fixture = new EmbeddedFixture();
         ICoordinationClient client = await fixture.ConnectAsync();
@@ -144,7 +144,7 @@ public sealed class ScheduledJobFaultTests
     }
 
     [Fact]
-    public void A_run_is_not_started_twice_if_the_reply_to_its_start_is_lost()
+    public void A_run_is_not_started_twice_if_the_reply_to_the_write_that_starts_it_is_lost()
     {
         var rules = new JobRules(JobSchedule.Parse("@hourly"), skipsMissedRuns: false, "a");
         JobRecord started = rules.Advance(rules.Create(Start), Start.AddHours(1), fencingToken: 7);
@@ -159,7 +159,7 @@ public sealed class ScheduledJobFaultTests
     [InlineData("""{"version":1,"schedule":"0 2 * * *","runs":[null]}""")]
     [InlineData("""{"version":1,"schedule":"0 2 * * *"}""")]
     [InlineData("")]
-    public async Task An_unreadable_record_is_reported_and_left_alone_until_it_is_deleted(string text)
+    public async Task An_unreadable_job_state_znode_is_reported_and_never_overwritten(string text)
     {
         await using var fixture = new EmbeddedFixture();
         ICoordinationClient client = await fixture.ConnectAsync();

@@ -14,7 +14,7 @@ namespace Coordination.Recipes.Tests;
 public sealed class ScheduledJobHostingTests
 {
     [Fact]
-    public async Task Each_run_of_a_job_class_has_its_own_scope_trace_and_measurement()
+    public async Task Each_run_of_a_job_class_has_its_own_DI_scope_trace_and_metric_measurements()
     {
         var time = new FakeTimeProvider();
         var disposed = Channel.CreateUnbounded<Report>();

@@ -17,7 +17,7 @@ public sealed class HandoverTests
     private static readonly TimeSpan Grace = TimeSpan.FromMinutes(5);
 
     [Fact]
-    public async Task A_service_that_finishes_on_request_hands_over_without_waiting_for_the_grace_period()
+    public async Task An_elected_service_that_stops_when_asked_hands_over_before_the_grace_period_ends()
     {
         await using var fixture = new FakeFixture();
         var time = new ObservedTimeProvider();
@@ -39,7 +39,7 @@ public sealed class HandoverTests
     }
 
     [Fact]
-    public async Task A_service_that_keeps_running_is_stopped_after_the_grace_period()
+    public async Task An_elected_service_that_ignores_the_request_to_resign_is_stopped_after_the_grace_period()
     {
         await using var fixture = new FakeFixture();
         var time = new ObservedTimeProvider();
@@ -64,7 +64,7 @@ public sealed class HandoverTests
     }
 
     [Fact]
-    public async Task A_service_is_stopped_at_once_by_a_lost_term_or_by_shutdown_without_a_grace_period()
+    public async Task An_elected_service_stops_at_once_on_lost_leadership_or_on_shutdown_with_no_grace_period()
     {
         await using var fixture = new FakeFixture();
         FakeClient client = fixture.NewClient();
@@ -87,7 +87,7 @@ public sealed class HandoverTests
     }
 
     [Fact]
-    public async Task A_service_disposed_without_being_stopped_resigns_after_its_work_ends()
+    public async Task An_elected_service_disposed_without_being_stopped_resigns_after_its_work_ends()
     {
         await using var fixture = new FakeFixture();
         var time = new ObservedTimeProvider();

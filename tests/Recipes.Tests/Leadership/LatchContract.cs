@@ -61,7 +61,7 @@ public abstract class LatchContract(RecipeFixture fixture) : RecipeContract(fixt
     }
 
     [Fact]
-    public async Task A_participant_leads_term_after_term_with_increasing_tokens()
+    public async Task A_participant_can_lead_repeatedly_and_gets_a_higher_fencing_token_each_term()
     {
         await using ILeaderLatch latch = _one.CreateLeaderLatch(Path);
         var tokens = new List<long>();
@@ -110,7 +110,7 @@ public abstract class LatchContract(RecipeFixture fixture) : RecipeContract(fixt
     }
 
     [Fact]
-    public async Task Disposing_the_latch_resigns_ends_the_waits_and_completes_the_changes()
+    public async Task Disposing_the_latch_resigns_fails_pending_waits_and_completes_the_Changes_stream()
     {
         ILeaderLatch latch = _one.CreateLeaderLatch(Path);
         var seen = new List<LeadershipState>();
@@ -144,7 +144,7 @@ public abstract class LatchContract(RecipeFixture fixture) : RecipeContract(fixt
     }
 
     [Fact]
-    public async Task The_maximum_term_or_a_handover_request_asks_the_leader_to_resign()
+    public async Task The_leader_is_asked_to_resign_after_the_maximum_term_or_on_a_handover_request()
     {
         await using ILeaderLatch ada = _one.CreateLeaderLatch(Path, new LeaderLatchOptions { MaximumTerm = TimeSpan.FromMilliseconds(50) });
         await using ILeaderLatch bob = _two.CreateLeaderLatch(Path, "bob");

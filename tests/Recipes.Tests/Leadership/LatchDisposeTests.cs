@@ -13,7 +13,7 @@ public sealed class LatchDisposeTests : IAsyncDisposable
     public ValueTask DisposeAsync() => _fixture.DisposeAsync();
 
     [Fact]
-    public async Task A_latch_does_not_lead_after_dispose_returns()
+    public async Task A_latch_does_not_become_leader_after_dispose_returns()
     {
         FakeClient client = _fixture.NewClient();
         for (int round = 0; round < 300; round++)

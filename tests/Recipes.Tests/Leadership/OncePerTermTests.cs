@@ -11,7 +11,7 @@ public sealed class OncePerTermTests
     [Theory]
     [InlineData("session")]
     [InlineData("request")]
-    public async Task Work_that_returned_runs_again_only_in_the_next_term(string end)
+    public async Task With_RunOncePerTerm_a_service_that_returned_runs_again_only_in_the_next_term(string end)
     {
         await using var fixture = new FakeFixture();
         FakeClient client = fixture.NewClient();
@@ -33,7 +33,7 @@ public sealed class OncePerTermTests
     }
 
     [Fact]
-    public async Task Work_that_threw_is_retried()
+    public async Task With_RunOncePerTerm_a_service_that_threw_is_still_retried()
     {
         await using var fixture = new FakeFixture();
         await using Migration service = await StartAsync(fixture.NewClient(), failures: 1);

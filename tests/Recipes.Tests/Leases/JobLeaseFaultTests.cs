@@ -16,7 +16,7 @@ public sealed class JobLeaseFaultTests : IAsyncDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Completion_reports_the_true_outcome_after_a_lost_reply_and_session_expiry(bool isNoted)
+    public async Task CompleteAsync_reports_the_actual_outcome_after_a_lost_reply_and_session_expiry(bool isNoted)
     {
         FakeClient client = _fixture.NewClient();
         await using IJobRun? run = await client.CreateJobLease(Path).TryBeginAsync();
@@ -30,7 +30,7 @@ public sealed class JobLeaseFaultTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Completion_retries_through_an_outage_after_a_lost_reply()
+    public async Task CompleteAsync_keeps_retrying_through_an_outage_after_a_lost_reply()
     {
         FakeClient client = _fixture.NewClient();
         await using IJobRun? run = await client.CreateJobLease(Path).TryBeginAsync();
@@ -47,7 +47,7 @@ public sealed class JobLeaseFaultTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Completion_is_unknown_if_an_outage_outlasts_the_session()
+    public async Task The_outcome_of_CompleteAsync_is_unknown_if_an_outage_outlasts_the_session()
     {
         FakeClient client = _fixture.NewClient();
         await using IJobRun? run = await client.CreateJobLease(Path).TryBeginAsync();

@@ -6,7 +6,7 @@ namespace Coordination.Recipes.Tests;
 public sealed class CancellationTests() : RecipeContract(new FakeFixture())
 {
     [Fact]
-    public async Task Cancelling_a_callers_token_cancels_only_that_callers_linked_source()
+    public async Task Cancelling_a_callers_token_cancels_only_the_token_source_linked_to_it()
     {
         using var caller = new CancellationTokenSource();
         await using IDistributedLockHandle handle = await _one.CreateLock("/a").AcquireAsync();
@@ -20,7 +20,7 @@ public sealed class CancellationTests() : RecipeContract(new FakeFixture())
     }
 
     [Fact]
-    public async Task Losing_a_lock_cancels_existing_and_new_linked_sources_but_not_disposed_ones()
+    public async Task Losing_a_lock_cancels_existing_and_new_linked_token_sources_but_not_disposed_ones()
     {
         await using IDistributedCompositeLockHandle both = await _one.CreateCompositeLock(["/a", "/b"]).AcquireAsync();
         using CancellationTokenSource earlier = both.CreateLinkedTokenSource();
@@ -37,7 +37,7 @@ public sealed class CancellationTests() : RecipeContract(new FakeFixture())
     }
 
     [Fact]
-    public async Task Session_loss_does_not_cancel_the_linked_sources_of_a_released_lock()
+    public async Task Session_loss_does_not_cancel_the_linked_token_sources_of_a_released_lock()
     {
         IDistributedLockHandle handle = await _one.CreateLock("/a").AcquireAsync();
         using CancellationTokenSource work = handle.CreateLinkedTokenSource();
@@ -49,7 +49,7 @@ public sealed class CancellationTests() : RecipeContract(new FakeFixture())
     }
 
     [Fact]
-    public async Task Token_only_overloads_wait_until_cancelled_and_their_Try_variants_return_at_once()
+    public async Task Overloads_without_a_timeout_wait_until_cancelled_and_their_Try_variants_return_at_once()
     {
         using var cancel = new CancellationTokenSource();
         CancellationToken ct = cancel.Token;
@@ -87,7 +87,7 @@ public sealed class CancellationTests() : RecipeContract(new FakeFixture())
     }
 
     [Fact]
-    public async Task Calls_with_default_or_null_are_not_ambiguous()
+    public async Task Passing_default_or_null_to_AcquireAsync_compiles_without_overload_ambiguity()
     {
         IDistributedLock mutex = _one.CreateLock("/a");
 

@@ -24,7 +24,7 @@ public abstract class CompositeLockContract(RecipeFixture fixture) : RecipeContr
     }
 
     [Fact]
-    public async Task No_lock_is_held_if_one_of_them_is_unavailable()
+    public async Task A_composite_lock_keeps_none_of_its_locks_if_one_is_unavailable()
     {
         await using IDistributedLockHandle competitor = await _two.CreateLock(Paths[2]).AcquireAsync();
 
@@ -37,7 +37,7 @@ public abstract class CompositeLockContract(RecipeFixture fixture) : RecipeContr
     }
 
     [Fact]
-    public async Task The_loss_of_one_lock_fires_the_token_and_fails_guarded_writes()
+    public async Task Losing_one_lock_of_a_composite_cancels_HandleLostToken_and_fails_guarded_writes()
     {
         await using IDistributedCompositeLockHandle handle = await _one.CreateCompositeLock(Paths).AcquireAsync();
         TransactionOutcome held = await _one.BeginTransaction().GuardedBy(handle).Create("/guarded").CommitAsync();
@@ -64,7 +64,7 @@ public abstract class CompositeLockContract(RecipeFixture fixture) : RecipeContr
     }
 
     [Fact]
-    public async Task Composites_that_share_locks_in_opposite_order_do_not_block_each_other()
+    public async Task Composite_locks_that_list_the_same_locks_in_opposite_order_do_not_deadlock()
     {
         int inside = 0;
         await Task.WhenAll(ContendAsync(_one, [0, 1, 2]), ContendAsync(_two, [2, 1, 0]), ContendAsync(_one, [1, 2, 0])).WaitAsync(Hang.Limit);

@@ -12,7 +12,7 @@ public sealed class DowngradeFaultTests
     /// znode, which the holder no longer watches.
     /// </summary>
     [Fact]
-    public async Task A_request_to_release_written_to_the_old_writer_znode_reaches_the_reader()
+    public async Task A_release_request_sent_to_the_writer_znode_during_a_downgrade_reaches_the_read_handle()
     {
         await using var fixture = new FakeFixture();
         FakeClient holder = fixture.NewClient();

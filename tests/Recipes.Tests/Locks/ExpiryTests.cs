@@ -8,7 +8,7 @@ namespace Coordination.Recipes.Tests;
 public sealed class ExpiryTests
 {
     [Fact]
-    public async Task Expiring_a_session_cancels_its_lost_token_and_frees_the_lock_every_time()
+    public async Task Session_expiry_always_cancels_HandleLostToken_and_frees_the_lock()
     {
         await using EmbeddedServer server = await FrozenTime.StartServerAsync();
         await using var other = FrozenTime.CreateClient(server.ConnectionString);

@@ -36,7 +36,7 @@ public sealed class LocalQueueTests
     }
 
     [Fact]
-    public async Task A_cancelled_predecessor_does_not_pass_the_lock_to_its_successor()
+    public async Task Cancelling_a_waiter_does_not_grant_the_lock_to_the_waiter_behind_it()
     {
         await using RequestLog log = await RequestLog.StartAsync();
         IDistributedLockHandle held = await log.Other.CreateLock(Path).AcquireAsync();
@@ -58,7 +58,7 @@ public sealed class LocalQueueTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_reader_downgraded_after_the_shared_listing_still_blocks_writers(bool sameClient)
+    public async Task A_write_lock_downgraded_after_the_waiters_listed_the_queue_still_blocks_writers(bool sameClient)
     {
         await using RequestLog log = await RequestLog.StartAsync();
         IDistributedReaderWriterLock own = log.Client.CreateReaderWriterLock(Path);
@@ -84,7 +84,7 @@ public sealed class LocalQueueTests
     }
 
     [Fact]
-    public async Task Waiters_proceed_when_the_znode_of_their_own_clients_holder_is_deleted()
+    public async Task Waiters_on_the_same_client_as_the_holder_proceed_when_the_holders_znode_is_deleted()
     {
         await using RequestLog log = await RequestLog.StartAsync();
         IDistributedLock mutex = log.Client.CreateLock(Path);

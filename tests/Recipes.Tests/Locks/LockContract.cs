@@ -36,7 +36,7 @@ public abstract partial class LockContract(RecipeFixture fixture) : RecipeContra
     }
 
     [Fact]
-    public async Task An_attempt_at_a_held_lock_returns_null_and_leaves_no_znode()
+    public async Task TryAcquire_on_a_held_lock_returns_null_and_leaves_no_znode()
     {
         await using IDistributedLockHandle handle = await _one.CreateLock(Path).AcquireAsync();
 
@@ -121,7 +121,7 @@ public abstract partial class LockContract(RecipeFixture fixture) : RecipeContra
     }
 
     [Fact]
-    public async Task Session_expiry_fires_the_lost_token_and_passes_the_lock_on()
+    public async Task Session_expiry_cancels_HandleLostToken_and_the_next_waiter_acquires_the_lock()
     {
         await using IDistributedLockHandle handle = await _one.CreateLock(Path).AcquireAsync();
         Task<IDistributedLockHandle> competitor = _two.CreateLock(Path).AcquireAsync().AsTask();
@@ -157,7 +157,7 @@ public abstract partial class LockContract(RecipeFixture fixture) : RecipeContra
     }
 
     [Fact]
-    public async Task Deleting_the_holders_znode_fires_the_lost_token()
+    public async Task Deleting_the_holders_znode_cancels_HandleLostToken()
     {
         await using IDistributedLockHandle handle = await _one.CreateLock(Path).AcquireAsync();
 
@@ -168,7 +168,7 @@ public abstract partial class LockContract(RecipeFixture fixture) : RecipeContra
     }
 
     [Fact]
-    public async Task A_guarded_write_needs_the_holders_znode()
+    public async Task A_transaction_guarded_by_a_lock_fails_after_the_holders_znode_is_deleted()
     {
         await using IDistributedLockHandle handle = await _one.CreateLock(Path).AcquireAsync();
 
@@ -235,7 +235,7 @@ public abstract partial class LockContract(RecipeFixture fixture) : RecipeContra
     }
 
     [Fact]
-    public async Task Disposing_twice_releases_once_and_properties_throw_afterwards()
+    public async Task Disposing_a_handle_twice_releases_the_lock_once_and_its_properties_throw_afterwards()
     {
         IDistributedLockHandle handle = await _one.CreateLock(Path).AcquireAsync();
         await handle.DisposeAsync();
@@ -252,7 +252,7 @@ public abstract partial class LockContract(RecipeFixture fixture) : RecipeContra
     }
 
     [Fact]
-    public async Task A_release_does_not_fire_the_lost_token()
+    public async Task Releasing_a_lock_does_not_cancel_HandleLostToken()
     {
         IDistributedLockHandle handle = await _one.CreateLock(Path).AcquireAsync();
         CancellationToken lost = handle.HandleLostToken;
@@ -285,7 +285,7 @@ public abstract partial class LockContract(RecipeFixture fixture) : RecipeContra
     }
 
     [Fact]
-    public async Task A_request_to_release_notifies_the_holder_without_revoking_the_lock()
+    public async Task A_release_request_notifies_the_holder_without_revoking_the_lock()
     {
         IDistributedLock mine = _one.CreateLock(Path, new() { Identity = "holder" });
         Assert.False(await mine.RequestReleaseAsync());
@@ -301,7 +301,7 @@ public abstract partial class LockContract(RecipeFixture fixture) : RecipeContra
     }
 
     [Fact]
-    public async Task A_request_to_release_made_before_the_token_is_read_is_not_missed()
+    public async Task A_release_request_made_before_ReleaseRequestedToken_is_first_read_still_cancels_it()
     {
         await using IDistributedLockHandle handle = await _one.CreateLock(Path).AcquireAsync();
         await _two.SetAsync(handle.HolderPath!.Value, "__REVOKE__"u8.ToArray());

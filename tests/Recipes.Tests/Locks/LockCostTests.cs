@@ -20,7 +20,7 @@ public sealed class LockCostTests
     [InlineData("/locks", "/locks/a")]
     [InlineData("/locks/a", "/locks/a")]
     [InlineData("/locks/tenant", "/locks/tenant/orders/7")]
-    public async Task A_free_lock_takes_one_round_trip_whichever_parents_exist(string? existing, string path)
+    public async Task Acquiring_a_free_lock_takes_one_round_trip_even_if_its_parents_are_missing(string? existing, string path)
     {
         await using RequestLog log = await RequestLog.StartAsync();
         if (existing is not null)
@@ -44,7 +44,7 @@ public sealed class LockCostTests
     [InlineData("read")]
     [InlineData("read and write")]
     [InlineData("semaphore")]
-    public async Task Waiters_of_one_client_are_served_in_order_with_linear_traffic(string kind)
+    public async Task Waiters_on_one_client_acquire_in_order_with_a_linear_number_of_requests(string kind)
     {
         await using RequestLog log = await RequestLog.StartAsync();
         var tokens = new ConcurrentQueue<long>();
@@ -65,7 +65,7 @@ public sealed class LockCostTests
     }
 
     [Fact]
-    public async Task Interleaved_waiters_of_two_clients_cause_linear_traffic()
+    public async Task Interleaved_waiters_on_two_clients_send_a_linear_number_of_requests()
     {
         await using RequestLog log = await RequestLog.StartAsync();
         var order = new ConcurrentQueue<int>();
@@ -93,7 +93,7 @@ public sealed class LockCostTests
     }
 
     [Fact]
-    public async Task Waiters_that_all_time_out_cause_linear_traffic()
+    public async Task Waiters_that_all_time_out_send_a_linear_number_of_requests()
     {
         await using RequestLog log = await RequestLog.StartAsync();
         var time = new FakeTimeProvider();

@@ -79,7 +79,7 @@ public sealed class LockFaultTests : IAsyncDisposable
     [InlineData(2)]
     [InlineData(3)]
     [InlineData(4)]
-    public async Task Session_expiry_at_any_step_acquires_the_lock_in_the_new_session(int step)
+    public async Task After_session_expiry_at_any_step_the_lock_is_acquired_in_the_new_session(int step)
     {
         (FakeClient client, FakeClient _, IDistributedLockHandle held) = await HeldAsync();
         Task reached = AtStep(client, step, client.ExpireSession);
@@ -136,7 +136,7 @@ public sealed class LockFaultTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_server_that_throttles_does_not_end_the_wait()
+    public async Task A_waiter_keeps_waiting_when_the_server_throttles_its_requests()
     {
         (FakeClient client, _, IDistributedLockHandle held) = await HeldAsync();
         var again = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -158,7 +158,7 @@ public sealed class LockFaultTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_znode_created_in_a_session_presumed_lost_is_replaced()
+    public async Task A_lock_znode_created_in_a_session_presumed_lost_is_created_again_in_the_new_session()
     {
         FakeClient client = _fixture.NewClient();
         int creates = 0;
@@ -261,7 +261,7 @@ public sealed class LockFaultTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task The_session_is_held_from_before_the_contender_exists_until_the_release()
+    public async Task A_lock_holds_the_session_from_before_its_znode_is_created_until_it_is_released()
     {
         FakeClient client = _fixture.NewClient();
         int atCreate = -1;
@@ -295,7 +295,7 @@ public sealed class LockFaultTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Acquiring_with_an_exhausted_sequence_counter_fails_with_advice()
+    public async Task Acquiring_with_an_exhausted_sequence_counter_fails_and_suggests_deleting_the_lock_path()
     {
         FakeClient client = _fixture.NewClient();
         await client.CreateAsync(Path, default, new() { CreateParents = true });

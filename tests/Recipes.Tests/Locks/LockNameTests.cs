@@ -13,7 +13,7 @@ public sealed class LockNameTests
     [InlineData("a\tb", "/locks/a%09b")]
     [InlineData("\U0001F512", "/locks/%F0%9F%94%92")]
     [InlineData("Zürich", "/locks/Zürich")]
-    public void A_name_is_escaped_into_a_path_under_the_base_path(string name, string path) =>
+    public void A_lock_name_is_escaped_into_a_path_under_the_base_path(string name, string path) =>
         Assert.Equal(path, LockName.ToPath("/locks", name).Value);
 
     [Theory]
@@ -27,7 +27,7 @@ public sealed class LockNameTests
     [InlineData("lock-00000000001", false, 0)]
     [InlineData("lock-+000000001", false, 0)]
     [InlineData("latch-0000000001", false, 0)]
-    public void The_sequence_number_is_read_after_the_last_marker(string name, bool contender, int sequence)
+    public void The_sequence_number_is_parsed_after_the_last_lock_prefix_in_the_znode_name(string name, bool contender, int sequence)
     {
         Assert.Equal(contender, ContenderName.TryGetSequence(name, "lock-", out int read));
         Assert.Equal(sequence, read);

@@ -39,7 +39,7 @@ public sealed class LockProviderTests
     [InlineData("/orders/7", "/locks/%/orders/7")]
     [InlineData("orders/7/", "/locks/orders/7/%")]
     [InlineData("orders//7", "/locks/orders/%/7")]
-    public async Task A_name_with_an_extra_slash_keeps_its_path_and_logs_one_warning(string name, string path)
+    public async Task A_lock_name_with_an_extra_slash_keeps_its_path_and_logs_one_warning(string name, string path)
     {
         await using var fixture = new FakeFixture();
         var log = new FakeLogCollector();

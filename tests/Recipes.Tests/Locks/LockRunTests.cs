@@ -17,7 +17,7 @@ public abstract class LockRunContract(RecipeFixture fixture) : RecipeContract(fi
     private IDistributedLock Other => _two.CreateLockProvider().CreateLock("job");
 
     [Fact]
-    public async Task The_lock_is_held_during_the_work_and_released_afterward()
+    public async Task RunAsync_holds_the_lock_while_the_callback_runs_and_releases_it_afterward()
     {
         int result = await Locks.RunAsync("job", async ct =>
         {
@@ -30,7 +30,7 @@ public abstract class LockRunContract(RecipeFixture fixture) : RecipeContract(fi
     }
 
     [Fact]
-    public async Task An_exception_of_the_work_releases_the_lock_and_reaches_the_caller()
+    public async Task RunAsync_releases_the_lock_and_rethrows_if_the_callback_throws()
     {
         var failure = new InvalidOperationException();
 
@@ -39,7 +39,7 @@ public abstract class LockRunContract(RecipeFixture fixture) : RecipeContract(fi
     }
 
     [Fact]
-    public async Task The_work_does_not_run_after_a_timeout()
+    public async Task RunAsync_does_not_run_the_callback_if_acquiring_the_lock_times_out()
     {
         await using IDistributedLockHandle held = await Other.AcquireAsync();
 
@@ -48,7 +48,7 @@ public abstract class LockRunContract(RecipeFixture fixture) : RecipeContract(fi
     }
 
     [Fact]
-    public async Task Cancellation_reaches_the_work_and_is_reported_with_the_callers_token()
+    public async Task Cancelling_RunAsync_cancels_the_callback_and_throws_with_the_callers_token()
     {
         using var cancel = new CancellationTokenSource();
 
@@ -62,7 +62,7 @@ public abstract class LockRunContract(RecipeFixture fixture) : RecipeContract(fi
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task Session_loss_throws_LockLostException_even_if_the_work_ignores_cancellation(bool workThrows)
+    public async Task Session_loss_throws_LockLostException_even_if_the_callback_ignores_cancellation(bool workThrows)
     {
         LockLostException lost = await Assert.ThrowsAsync<LockLostException>(() => Locks.RunAsync("job", async ct =>
         {
@@ -77,7 +77,7 @@ public abstract class LockRunContract(RecipeFixture fixture) : RecipeContract(fi
     }
 
     [Fact]
-    public Task A_deleted_znode_throws_even_if_the_work_ends_before_the_client_notices() =>
+    public Task RunAsync_throws_if_its_lock_znode_was_deleted_even_if_the_client_has_not_noticed_yet() =>
         Assert.ThrowsAsync<LockLostException>(() => Locks.RunAsync(
             "job", async ct => await _two.DeleteAsync((await Other.InspectAsync(ct)).Holder!.Path, cancellationToken: CancellationToken.None)));
 }
@@ -87,7 +87,7 @@ public sealed class LockRunOnEmbeddedServerTests() : LockRunContract(new Embedde
 public sealed class LockRunInMemoryTests() : LockRunContract(new FakeFixture())
 {
     [Fact]
-    public async Task A_session_that_ends_during_the_release_does_not_fail_the_work()
+    public async Task RunAsync_succeeds_if_the_session_is_lost_while_the_lock_is_being_released()
     {
         var client = (FakeClient)_one;
         var outage = new TaskCompletionSource();
@@ -115,7 +115,7 @@ public sealed class LockRunInMemoryTests() : LockRunContract(new FakeFixture())
 
     /// <summary>The compiler infers these result types from <c>async ct => SaveAsync(ct)</c>, which lacks an <c>await</c>.</summary>
     [Fact]
-    public async Task Work_whose_result_is_a_task_is_rejected()
+    public async Task RunAsync_rejects_a_callback_whose_result_is_an_unawaited_task()
     {
         IDistributedLockProvider locks = _one.CreateLockProvider();
 
@@ -133,7 +133,7 @@ public sealed class LockRunInMemoryTests() : LockRunContract(new FakeFixture())
 public sealed class StartupWorkTests
 {
     [Fact]
-    public async Task Instances_start_only_after_one_of_them_has_completed_the_work()
+    public async Task App_instances_finish_starting_only_after_one_has_completed_the_startup_task()
     {
         await using EmbeddedServer server = await FrozenTime.StartServerAsync();
         int attempts = 0;

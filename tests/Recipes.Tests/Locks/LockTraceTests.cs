@@ -13,7 +13,7 @@ public sealed class LockTraceTests : IAsyncDisposable
     public ValueTask DisposeAsync() => _fixture.DisposeAsync();
 
     [Fact]
-    public async Task A_waiters_span_links_to_the_holders_span()
+    public async Task A_waiters_trace_span_links_to_the_lock_holders_span()
     {
         string path = $"/locks/{Guid.NewGuid():N}";
         var spans = new ConcurrentQueue<Activity>();
@@ -45,7 +45,7 @@ public sealed class LockTraceTests : IAsyncDisposable
     }
 
     [Fact]
-    public void Without_tracing_a_contenders_data_is_only_its_identity()
+    public void Without_tracing_a_lock_znode_contains_only_the_contenders_identity()
     {
         Assert.Equal(("host/7", null), ContenderIdentity.Read("host/7"));
         Assert.Equal(("my own name", null), ContenderIdentity.Read("my own name"));

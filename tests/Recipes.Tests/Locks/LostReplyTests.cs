@@ -42,7 +42,7 @@ public sealed class LostReplyTests
     }
 
     [Fact]
-    public async Task Attempts_cancelled_during_an_outage_share_one_search_that_deletes_all_their_znodes()
+    public async Task Acquisitions_cancelled_during_an_outage_share_one_cleanup_that_deletes_all_their_znodes()
     {
         await using EmbeddedServer server = await FrozenTime.StartServerAsync();
         await using FaultProxy proxy = FaultProxy.Start(server.ConnectionString);

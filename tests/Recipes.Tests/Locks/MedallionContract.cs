@@ -68,7 +68,7 @@ public abstract class MedallionContract(RecipeFixture fixture) : RecipeContract(
     }
 
     [Fact]
-    public async Task Reacquiring_is_not_blocked_by_the_clients_previous_contender()
+    public async Task A_client_can_reacquire_a_lock_immediately_after_releasing_it()
     {
         IDistributedLock local = _one.CreateLock(Path, Options);
         for (int i = 0; i < 5; i++)
@@ -79,7 +79,7 @@ public abstract class MedallionContract(RecipeFixture fixture) : RecipeContract(
     }
 
     [Fact]
-    public async Task The_znode_has_Medallions_name_and_identifies_its_holder()
+    public async Task The_lock_znode_is_named_as_in_Medallion_and_identifies_its_holder()
     {
         IDistributedLock local = _one.CreateLock(Path, Options);
         await using IDistributedLockHandle held = await local.AcquireAsync();

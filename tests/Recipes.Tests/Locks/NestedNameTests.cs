@@ -69,7 +69,7 @@ public sealed class NestedNameTests() : RecipeContract(new EmbeddedFixture())
     }
 
     [Fact]
-    public async Task Persistent_kazoo_contender_still_blocks()
+    public async Task A_kazoo_contender_blocks_the_lock_even_if_its_znode_is_persistent()
     {
         CreateOptions persistent = new() { Kind = CreateKind.PersistentSequential, CreateParents = true };
         await _two.CreateAsync("/locks/file/0123456789abcdef0123456789abcdef__lock__", default, persistent);

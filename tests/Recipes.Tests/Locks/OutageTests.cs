@@ -16,7 +16,7 @@ public sealed class OutageTests : IAsyncDisposable
     public ValueTask DisposeAsync() => _fixture.DisposeAsync();
 
     [Fact]
-    public async Task A_release_blocks_until_the_session_is_lost_and_then_continues_in_the_background()
+    public async Task During_an_outage_a_release_blocks_until_session_loss_and_then_finishes_in_the_background()
     {
         FakeClient client = _fixture.NewClient();
         IDistributedLockHandle handle = await client.CreateLock("/locks/outage").AcquireAsync();
@@ -40,7 +40,7 @@ public sealed class OutageTests : IAsyncDisposable
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task Disposing_a_persistent_node_returns_after_session_loss_and_deletes_it_later(bool ephemeral)
+    public async Task During_an_outage_disposing_a_node_returns_after_session_loss_and_deletes_the_znode_later(bool ephemeral)
     {
         FakeClient client = _fixture.NewClient();
         var time = new ObservedTimeProvider();

@@ -33,7 +33,7 @@ public sealed class ParallelSemaphoreTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Released_leases_go_in_parallel_to_the_longest_waiters_of_several_clients()
+    public async Task Released_leases_are_granted_in_parallel_to_the_longest_waiters_across_clients()
     {
         FakeClient holder = _fixture.NewClient();
         IDistributedSemaphoreLeases held = await holder.CreateSemaphore(Path, 4).AcquireAsync(4);
@@ -55,7 +55,7 @@ public sealed class ParallelSemaphoreTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_later_caller_gets_only_the_leases_that_an_earlier_one_does_not_need()
+    public async Task A_later_semaphore_waiter_gets_only_the_leases_that_an_earlier_waiter_does_not_need()
     {
         FakeClient client = _fixture.NewClient();
         IDistributedSemaphoreLeases held = await _fixture.NewClient().CreateSemaphore(Path, 4).AcquireAsync(4);
@@ -78,7 +78,7 @@ public sealed class ParallelSemaphoreTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_waiter_that_loses_the_race_for_a_lease_deletes_its_lease_and_keeps_its_position()
+    public async Task A_waiter_that_loses_the_race_for_a_lease_deletes_its_lease_znode_and_stays_queued()
     {
         FakeClient other = _fixture.NewClient();
         await other.CreateLock(Entry).AcquireAsync();
@@ -99,7 +99,7 @@ public sealed class ParallelSemaphoreTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_long_queue_causes_linear_traffic()
+    public async Task A_long_semaphore_queue_causes_a_linear_number_of_requests()
     {
         const int Waiters = 400;
         await using RequestLog log = await RequestLog.StartAsync();

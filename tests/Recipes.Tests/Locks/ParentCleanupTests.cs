@@ -30,7 +30,7 @@ public sealed class ParentCleanupTests
     }
 
     [Fact]
-    public async Task A_lock_outside_the_base_path_keeps_the_first_level_of_its_path()
+    public async Task Cleanup_keeps_the_top_level_parent_of_a_lock_outside_the_base_path()
     {
         await using RequestLog log = await RequestLog.StartAsync();
         await (await log.Client.CreateLock("/orders/7/lock").AcquireAsync()).DisposeAsync();
@@ -61,7 +61,7 @@ public sealed class ParentCleanupTests
     }
 
     [Fact]
-    public async Task A_parent_that_was_in_use_during_a_sweep_is_deleted_later_and_fencing_tokens_keep_rising()
+    public async Task A_parent_in_use_during_cleanup_is_deleted_later_and_fencing_tokens_keep_increasing()
     {
         await using RequestLog log = await RequestLog.StartAsync();
         IDistributedLock mutex = log.Client.CreateLock("/locks/a");
@@ -78,7 +78,7 @@ public sealed class ParentCleanupTests
     }
 
     [Fact]
-    public async Task An_acquirer_whose_parents_have_just_vanished_creates_them_again()
+    public async Task Acquiring_a_lock_recreates_parent_znodes_that_were_just_deleted()
     {
         await using RequestLog log = await RequestLog.StartAsync();
         await log.Other.CreateAsync("/locks/a/b", default, new() { PersistentParents = true });
@@ -91,7 +91,7 @@ public sealed class ParentCleanupTests
     }
 
     [Fact]
-    public async Task Disposing_the_client_deletes_its_empty_parents()
+    public async Task Disposing_the_client_deletes_the_empty_lock_parents_that_it_created()
     {
         await using RequestLog log = await RequestLog.StartAsync();
 

@@ -50,7 +50,7 @@ public abstract class ReaderWriterContract(RecipeFixture fixture) : RecipeContra
     }
 
     [Fact]
-    public async Task A_downgrade_admits_no_waiting_writer()
+    public async Task Downgrading_a_write_lock_does_not_admit_a_waiting_writer()
     {
         IDistributedWriteLockHandle writing = await _one.CreateReaderWriterLock(Path).AcquireWriteLockAsync();
         long token = writing.FencingToken;
@@ -88,7 +88,7 @@ public abstract class ReaderWriterContract(RecipeFixture fixture) : RecipeContra
     }
 
     [Fact]
-    public async Task A_pending_request_to_release_survives_a_downgrade()
+    public async Task A_pending_release_request_survives_a_downgrade()
     {
         IDistributedReaderWriterLock mine = _one.CreateReaderWriterLock(Path, new() { Identity = "holder" });
         IDistributedWriteLockHandle writing = await mine.AcquireWriteLockAsync();

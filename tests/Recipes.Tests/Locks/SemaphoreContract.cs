@@ -75,7 +75,7 @@ public abstract class SemaphoreContract(RecipeFixture fixture) : RecipeContract(
     }
 
     [Fact]
-    public async Task A_lost_session_returns_its_lease()
+    public async Task Losing_a_session_frees_its_semaphore_lease()
     {
         await using IDistributedSemaphoreHandle held = await _one.CreateSemaphore(Path, 1).AcquireAsync();
         Task<IDistributedSemaphoreHandle> waiting = _two.CreateSemaphore(Path, 1).AcquireAsync().AsTask();
@@ -131,7 +131,7 @@ public abstract class SemaphoreContract(RecipeFixture fixture) : RecipeContract(
     }
 
     [Fact]
-    public async Task Session_loss_restarts_a_pending_acquisition_of_several_leases_and_ends_a_completed_one()
+    public async Task Session_loss_restarts_a_pending_multi_lease_acquisition_and_invalidates_acquired_leases()
     {
         IDistributedSemaphoreHandle held = await _one.CreateSemaphore(Path, 2).AcquireAsync();
         Task<IDistributedSemaphoreLeases> gathering = _two.CreateSemaphore(Path, 2).AcquireAsync(2).AsTask();

@@ -15,7 +15,7 @@ public sealed class UnprefixedContenderTests
     private static readonly LockOptions Options = new() { Naming = ContenderNaming.Medallion };
 
     [Fact]
-    public async Task A_failed_attempt_leaves_no_znode_in_a_detached_session()
+    public async Task Detaching_after_a_failed_TryAcquire_leaves_no_lock_znode()
     {
         await using EmbeddedServer server = await FrozenTime.StartServerAsync();
         await using var holder = FrozenTime.CreateClient(server.ConnectionString);
@@ -31,7 +31,7 @@ public sealed class UnprefixedContenderTests
     [Theory]
     [InlineData(ContenderNaming.Medallion)]
     [InlineData(ContenderNaming.Curator)]
-    public async Task A_contender_finds_its_znode_after_a_lost_reply_even_if_release_was_requested(ContenderNaming requesterNaming)
+    public async Task A_contender_finds_its_znode_after_a_lost_reply_even_if_a_release_request_overwrote_it(ContenderNaming requesterNaming)
     {
         await using var fixture = new FakeFixture();
         FakeClient client = fixture.NewClient();

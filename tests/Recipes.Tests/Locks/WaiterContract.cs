@@ -48,7 +48,7 @@ public abstract class WaiterContract : IAsyncLifetime
     [InlineData("decorated")]
     [InlineData("read")]
     [InlineData("latch")]
-    public async Task A_long_wait_writes_nothing_and_confirms_the_session_once_at_the_handover(string kind)
+    public async Task A_long_waiting_contender_writes_nothing_and_confirms_its_session_once_on_acquiring(string kind)
     {
         await using ILeaderLatch leading = _holder.CreateLeaderLatch(Path);
         await using ILeaderLatch candidate = _waiter.CreateLeaderLatch(Path);
@@ -79,7 +79,7 @@ public abstract class WaiterContract : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_quick_handover_skips_session_confirmation_and_keeps_the_existing_deadline()
+    public async Task After_a_short_wait_the_lock_is_acquired_without_confirming_the_session_again()
     {
         await AdvanceAsync(Heartbeat * 2);
         (IDistributedLockHandle held, Task<IDistributedLockHandle> waiting) = await QueueAsync(heartbeats: 0);
@@ -95,7 +95,7 @@ public abstract class WaiterContract : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_waiter_whose_confirmation_is_not_answered_gets_no_handle()
+    public async Task A_waiter_gets_no_lock_handle_until_its_session_is_confirmed()
     {
         (IDistributedLockHandle held, Task<IDistributedLockHandle> waiting) = await QueueAsync(heartbeats: 10);
         SessionInfo first = _waiter.Session;
@@ -115,7 +115,7 @@ public abstract class WaiterContract : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_waiter_whose_znode_is_deleted_during_the_confirmation_queues_again()
+    public async Task A_waiter_whose_znode_is_deleted_while_it_confirms_its_session_queues_again()
     {
         (IDistributedLockHandle held, Task<IDistributedLockHandle> waiting) = await QueueAsync(heartbeats: 10);
         _stallsConfirmation = true;
@@ -135,7 +135,7 @@ public abstract class WaiterContract : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Detach_is_refused_during_a_wait_and_allowed_after_the_release()
+    public async Task Detaching_fails_while_waiting_for_a_lock_and_succeeds_after_releasing_it()
     {
         (IDistributedLockHandle held, Task<IDistributedLockHandle> waiting) = await QueueAsync(heartbeats: 10);
 

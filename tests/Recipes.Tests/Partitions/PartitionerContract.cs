@@ -42,7 +42,7 @@ public abstract class PartitionerContract(RecipeFixture fixture) : RecipeContrac
     }
 
     [Fact]
-    public async Task Work_resumes_in_the_next_session_after_a_session_loss()
+    public async Task Partition_workers_resume_in_the_next_session_after_a_session_loss()
     {
         using var end = new CancellationTokenSource();
         Task one = RunAsync(_one, "one", end.Token);
@@ -107,7 +107,7 @@ public abstract class PartitionerContract(RecipeFixture fixture) : RecipeContrac
 public sealed class PartitionerInMemoryTests() : PartitionerContract(new FakeFixture())
 {
     [Fact]
-    public async Task Work_that_throws_ObjectDisposedException_is_restarted()
+    public async Task A_partition_worker_that_throws_ObjectDisposedException_is_restarted()
     {
         await using var fixture = new FakeFixture();
         var time = new ObservedTimeProvider();
@@ -126,7 +126,7 @@ public sealed class PartitionerInMemoryTests() : PartitionerContract(new FakeFix
     }
 
     [Fact]
-    public async Task Work_cancelled_by_a_lost_partition_logs_no_error()
+    public async Task A_worker_cancelled_by_the_loss_of_its_partition_logs_no_error()
     {
         await using var fixture = new FakeFixture();
         FakeClient client = fixture.NewClient();
@@ -158,7 +158,7 @@ public sealed class RendezvousHashTests
     private static readonly string[] Partitions = [.. Enumerable.Range(0, 1000).Select(static i => $"partition-{i}")];
 
     [Fact]
-    public void A_new_member_takes_its_share_and_no_partition_moves_between_the_others()
+    public void Adding_a_member_moves_partitions_only_to_that_member()
     {
         string[] members = ["a", "b", "c", "d"];
         foreach (string partition in Partitions)

@@ -44,7 +44,7 @@ public sealed class TimeoutMessageTests() : RecipeContract(new FakeFixture())
     }
 
     [Fact]
-    public async Task Reader_writer_timeout_names_the_mode()
+    public async Task Reader_writer_timeout_message_says_whether_a_read_or_a_write_lock_was_requested()
     {
         await using IDistributedLockHandle held = await _one.CreateReaderWriterLock("/rw").AcquireWriteLockAsync();
         IDistributedReaderWriterLock other = _two.CreateReaderWriterLock("/rw");

@@ -20,7 +20,7 @@ public sealed class WaitTimeoutTests : IAsyncDisposable
 
     [Theory]
     [MemberData(nameof(Recipes))]
-    public async Task First_attempt_completes_although_the_timeout_elapses(string recipe)
+    public async Task The_first_attempt_to_acquire_completes_even_if_it_takes_longer_than_the_timeout(string recipe)
     {
         FakeClient client = _fixture.NewClient();
         await UnblockedAsync(recipe);
@@ -44,7 +44,7 @@ public sealed class WaitTimeoutTests : IAsyncDisposable
 
     [Theory]
     [MemberData(nameof(Recipes))]
-    public async Task Longest_timeout_is_valid(string recipe)
+    public async Task TimeSpan_MaxValue_is_a_valid_timeout(string recipe)
     {
         Func<Task> unblock = await BlockAsync(recipe);
         FakeClient client = _fixture.NewClient();
@@ -149,7 +149,7 @@ public sealed class WaitTimeoutTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Job_is_not_skipped_because_the_session_ended()
+    public async Task A_job_lease_is_still_acquired_if_the_session_expires_during_TryBeginAsync()
     {
         FakeClient client = _fixture.NewClient();
         client.Before = (step, path, _) =>

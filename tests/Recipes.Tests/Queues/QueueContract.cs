@@ -122,7 +122,7 @@ public abstract class QueueContract(RecipeFixture fixture) : RecipeContract(fixt
     }
 
     [Fact]
-    public async Task Unreadable_and_foreign_children_are_skipped_and_kept()
+    public async Task Unreadable_items_and_children_that_are_not_items_are_skipped_and_not_deleted()
     {
         IDistributedQueue queue = _one.CreateQueue(Path);
         await _two.CreateAsync(Path + "/queue-0000000000", "rubbish"u8.ToArray(), new() { CreateParents = true });

@@ -29,7 +29,7 @@ public sealed class QueueFaultTests : IAsyncLifetime
     /// <summary>The steps: list the locks, list the items, lock (before and after its effect), read.</summary>
     [Theory]
     [MemberData(nameof(Steps))]
-    public async Task Cancellation_at_each_step_leaves_no_lock(int step)
+    public async Task Cancellation_at_each_step_leaves_no_item_lock(int step)
     {
         using var cancel = new CancellationTokenSource();
         AtStep(_client, step, cancel.Cancel);
@@ -180,7 +180,7 @@ public sealed class QueueFaultTests : IAsyncLifetime
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Removal_succeeds_after_a_lost_reply_even_if_a_lagging_server_shows_the_item(bool requeue)
+    public async Task Completing_an_item_succeeds_after_a_lost_reply_even_if_a_lagging_server_still_has_it(bool requeue)
     {
         await using IAsyncEnumerator<IQueueItem> items = _queue.TakeAsync().GetAsyncEnumerator();
         IQueueItem item = await items.NextItemAsync();
@@ -212,7 +212,7 @@ public sealed class QueueFaultTests : IAsyncLifetime
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_commit_delayed_past_session_expiry_does_not_remove_the_next_workers_item(bool requeue)
+    public async Task A_completion_delayed_past_session_expiry_keeps_an_item_that_another_worker_has_taken(bool requeue)
     {
         await using IAsyncEnumerator<IQueueItem> first = _queue.TakeAsync().GetAsyncEnumerator();
         await using IAsyncEnumerator<IQueueItem> second = _fixture.NewClient().CreateQueue(Path).TakeAsync().GetAsyncEnumerator();

@@ -35,7 +35,7 @@ public sealed class QueueLayoutTests
     }
 
     [Fact]
-    public void Each_kind_of_queue_sorts_its_items_and_ignores_foreign_children()
+    public void Each_kind_of_queue_sorts_its_items_and_ignores_children_that_are_not_items()
     {
         Assert.Equal(
             ["queue-0000000001", "queue-0000000002"],

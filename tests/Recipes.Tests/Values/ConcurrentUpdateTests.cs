@@ -51,7 +51,7 @@ public sealed class ConcurrentUpdateTests
     }
 
     [Fact]
-    public async Task An_outage_fails_all_queued_additions_after_one_attempt()
+    public async Task An_outage_fails_all_queued_counter_additions_after_one_attempt()
     {
         await using var fixture = new FakeFixture();
         FakeClient client = fixture.NewClient();

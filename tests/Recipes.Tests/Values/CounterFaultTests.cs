@@ -30,7 +30,7 @@ public sealed class CounterFaultTests : IAsyncDisposable
     [Theory]
     [InlineData("create")]
     [InlineData("set")]
-    public async Task A_lost_reply_is_an_unknown_result_and_never_a_second_addition(string step)
+    public async Task An_addition_whose_reply_is_lost_returns_Unknown_and_is_not_repeated(string step)
     {
         FakeClient client = _fixture.NewClient();
         IDistributedCounter counter = client.CreateCounter(Path);
@@ -85,7 +85,7 @@ public sealed class CounterFaultTests : IAsyncDisposable
 
     /// <summary>Several clients add while requests and replies are lost at random.</summary>
     [Fact]
-    public async Task The_sum_includes_every_applied_addition_and_at_most_the_unknown_ones()
+    public async Task The_counter_total_is_between_the_confirmed_additions_and_confirmed_plus_unknown()
     {
         const int each = 200;
         (int Applied, int Unknown)[] counts = await Task.WhenAll(Enumerable.Range(0, 3).Select(async seed =>

@@ -39,7 +39,7 @@ public sealed class RefusedStreamTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_shared_value_tracks_servers_restored_from_a_backup()
+    public async Task A_shared_value_keeps_working_after_the_servers_are_restored_from_a_backup()
     {
         using var limit = new CancellationTokenSource(Hang.Limit);
         await using var value = new SharedValue<int>(_context, "/value", new Int32Format(), 0);
@@ -57,7 +57,7 @@ public sealed class RefusedStreamTests : IAsyncDisposable
 
     /// <summary>The first view after the restore has no readable value, but it must still invalidate the cached one.</summary>
     [Fact]
-    public async Task An_unreadable_restored_value_still_invalidates_the_cached_value()
+    public async Task Restoring_a_backup_invalidates_the_cached_value_even_if_the_restored_value_is_unreadable()
     {
         using var limit = new CancellationTokenSource(Hang.Limit);
         await using var value = new SharedValue<int>(_context, "/value", new Int32Format(), 0);
@@ -78,7 +78,7 @@ public sealed class RefusedStreamTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_persistent_node_deleted_after_reads_were_denied_is_restored()
+    public async Task A_persistent_node_still_recreates_its_deleted_znode_after_reads_were_temporarily_denied()
     {
         await using var node = new PersistentNode(_context, "/member", default, new());
         await node.WaitUntilPresentAsync();

@@ -12,7 +12,7 @@ public abstract class SharedValueContract(RecipeFixture fixture) : RecipeContrac
     private const string Path = "/values/one";
 
     [Fact]
-    public async Task An_unwritten_value_reads_as_the_seed_and_only_one_first_write_succeeds()
+    public async Task An_unwritten_shared_value_returns_its_initial_value_and_only_one_first_write_succeeds()
     {
         await using ISharedValue<Price> local = _one.CreateSharedValue(Path, Prices.Default.Price, new Price("EUR", 1));
         await using ISharedValue<Price> remote = _two.CreateSharedValue(Path, Prices.Default.Price, new Price("EUR", 1));
@@ -101,7 +101,7 @@ public abstract class SharedValueContract(RecipeFixture fixture) : RecipeContrac
 
     /// <summary>The serializer does not wrap an exception that a constructor throws.</summary>
     [Fact]
-    public async Task A_value_that_its_constructor_rejects_is_reported_as_unreadable()
+    public async Task A_value_rejected_by_the_target_types_constructor_is_reported_as_unreadable()
     {
         await _two.CreateAsync(Path, """{"Amount":-1}"""u8.ToArray(), new() { CreateParents = true });
         await using ISharedValue<Stock> stock = _one.CreateSharedValue(Path, Prices.Default.Stock, new Stock(0));
@@ -138,7 +138,7 @@ public abstract class SharedValueContract(RecipeFixture fixture) : RecipeContrac
     }
 
     [Fact]
-    public async Task Only_one_of_two_concurrent_replacements_of_a_counter_succeeds()
+    public async Task Only_one_of_two_TrySet_calls_on_the_same_counter_version_succeeds()
     {
         IDistributedCounter counter = _one.CreateCounter(Path);
         await using ISharedValue<long> local = _one.CreateSharedLongCount(Path);
@@ -156,7 +156,7 @@ public abstract class SharedValueContract(RecipeFixture fixture) : RecipeContrac
     }
 
     [Fact]
-    public async Task A_counter_rejects_an_overflow_and_data_in_another_layout()
+    public async Task A_counter_rejects_an_overflow_and_a_znode_written_with_another_CounterLayout()
     {
         IDistributedCounter narrow = _one.CreateCounter(Path, CounterLayout.Int32);
         await narrow.SetAsync(int.MaxValue);

@@ -77,7 +77,7 @@ public sealed class ConnectionStringTests
     [InlineData("zk://orders:secret@a:2181/app")]
     [InlineData("Server=zk:2181;User=app;Password=secret")]
     [InlineData("zk:2181/app;pwd=secret")]
-    public void Password_in_the_server_list_is_not_repeated_in_the_message(string text)
+    public void Password_in_the_connection_string_does_not_appear_in_the_error_message(string text)
     {
         string message = Rejection(text);
 
@@ -86,7 +86,7 @@ public sealed class ConnectionStringTests
     }
 
     [Fact]
-    public async Task Unusual_chroot_can_be_allowed_and_keeps_its_path()
+    public async Task AllowUnusualChroot_uses_a_suspicious_chroot_exactly_as_written()
     {
         await using EmbeddedServer server = await EmbeddedServer.StartAsync(new() { TimeProvider = new FakeTimeProvider() }, Cancellation);
         await using CoordinationClient outside = TestClient.Create(server.ConnectionString);

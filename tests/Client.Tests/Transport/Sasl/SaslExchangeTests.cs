@@ -33,7 +33,7 @@ public sealed class SaslExchangeTests : IAsyncDisposable
     [Theory]
     [InlineData("other")]
     [InlineData(null)]
-    public async Task Server_that_does_not_know_the_password_receives_no_request(string? password)
+    public async Task Server_that_cannot_prove_it_knows_the_password_receives_no_request(string? password)
     {
         Task call = _client.ExistsAsync("/x", Cancellation).AsTask();
         ScriptedServer.Peer peer = await _server.AcceptSessionAsync();
@@ -46,7 +46,7 @@ public sealed class SaslExchangeTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Interrupted_exchange_is_retried_and_its_session_is_never_published()
+    public async Task Interrupted_SASL_exchange_is_retried_and_its_session_is_never_exposed_to_the_caller()
     {
         Task<SessionInfo> connecting = _client.ConnectAsync(Cancellation).AsTask();
         using (ScriptedServer.Peer broken = await _server.AcceptSessionAsync(id: 1))
@@ -60,7 +60,7 @@ public sealed class SaslExchangeTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Interrupted_exchange_keeps_an_established_session()
+    public async Task Interrupted_SASL_exchange_does_not_end_an_established_session()
     {
         (await ConnectAsync()).Dispose();
         using (ScriptedServer.Peer broken = await _server.AcceptSessionAsync())
@@ -74,7 +74,7 @@ public sealed class SaslExchangeTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Unanswered_handshakes_do_not_prolong_a_lost_session()
+    public async Task The_client_stops_resuming_a_lost_session_if_the_handshake_gets_no_response()
     {
         await LoseSessionAsync();
         using (ScriptedServer.Peer silent = await _server.AcceptAsync())
@@ -90,7 +90,7 @@ public sealed class SaslExchangeTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Interrupted_exchanges_do_not_prolong_a_lost_session()
+    public async Task After_an_interrupted_SASL_exchange_the_client_lets_its_lost_session_expire_before_reconnecting()
     {
         await LoseSessionAsync();
         ScriptedServer.Peer broken = await _server.AcceptSessionAsync();

@@ -9,7 +9,7 @@ public sealed class ContinuationThreadTests(EmbeddedServerFixture server) : ICla
     private const string SessionThread = "coordination client";
 
     [Fact]
-    public async Task A_single_callers_continuation_runs_on_the_session_thread()
+    public async Task With_only_one_caller_continuations_run_inline_on_the_IO_thread()
     {
         await using CoordinationClient client = server.Connect();
         await client.ConnectAsync(Cancellation);
@@ -100,7 +100,7 @@ public sealed class ContinuationThreadTests(EmbeddedServerFixture server) : ICla
     }
 
     [Fact]
-    public async Task Every_call_and_watch_completes_while_the_session_thread_is_replaced()
+    public async Task Every_call_and_watch_completes_while_the_IO_thread_is_being_replaced()
     {
         await using CoordinationClient client = server.Connect();
         await client.ConnectAsync(Cancellation);

@@ -6,7 +6,7 @@ public sealed class SpinPolicyTests
     private readonly SpinPolicy _policy = new();
 
     [Fact]
-    public void Each_consecutive_failed_spin_doubles_the_backoff()
+    public void Each_consecutive_spin_wait_without_a_response_doubles_the_backoff()
     {
         int[] expected = [0, 1, 2, 4, 8, 16, 32, 64, 128, 256, 512, 1024, 1024, 1024];
 
@@ -17,7 +17,7 @@ public sealed class SpinPolicyTests
     }
 
     [Fact]
-    public void A_successful_spin_resets_the_backoff()
+    public void A_spin_wait_that_receives_a_response_resets_the_backoff()
     {
         for (int i = 0; i < 20; i++)
             PauseAfter(inTime: false);
@@ -27,7 +27,7 @@ public sealed class SpinPolicyTests
     }
 
     [Fact]
-    public void Only_a_single_pending_read_qualifies_for_spinning()
+    public void The_client_spin_waits_only_if_its_only_pending_request_is_a_read()
     {
         var pending = new PendingRequests();
         Assert.False(pending.IsSingleRead);

@@ -20,7 +20,7 @@ public sealed class WakeUpTests : IDisposable
     }
 
     [Fact]
-    public async Task Spin_ends_when_there_is_input()
+    public async Task Spin_wait_ends_when_the_socket_has_data()
     {
         Task<bool> spinning = Task.Run(() => _wake.Spin(_socket, Endless), Cancellation);
         _socket.Send(new byte[1]);
@@ -30,7 +30,7 @@ public sealed class WakeUpTests : IDisposable
     }
 
     [Fact]
-    public async Task Signal_ends_the_spin_and_the_following_wait()
+    public async Task Wake_ends_both_a_spin_wait_and_the_blocking_wait_after_it()
     {
         Task<bool> spinning = Task.Run(
             () =>
