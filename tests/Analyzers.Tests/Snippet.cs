@@ -41,8 +41,7 @@ internal static class Snippet
            select MetadataReference.CreateFromFile(path),
     ];
 
-    /// <summary>Runs all analyzers.</summary>
-    /// <returns>The rule ID and the flagged code of each diagnostic, in source order.</returns>
+    /// <summary>Runs all analyzers, and returns the rule ID and the flagged code of each diagnostic in source order.</summary>
     public static async Task<string[]> ReportsAsync(string body)
     {
         CancellationToken cancelled = TestContext.Current.CancellationToken;

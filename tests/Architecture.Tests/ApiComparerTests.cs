@@ -2,7 +2,9 @@ using Microsoft.CodeAnalysis;
 
 namespace Coordination.Architecture.Tests;
 
-/// <summary>Checks the comparer with one small API per kind of change: the released source, the changed source, and the finding.</summary>
+/// <summary>
+/// Each case has the source of a released API, its changed source, and the breaking change that the comparer must report.
+/// </summary>
 public sealed class ApiComparerTests
 {
     private static readonly (string Before, string After, string Finding)[] Breaking =
@@ -118,7 +120,9 @@ public sealed class ApiComparerTests
     public void Compatible_changes_are_not_reported() =>
         Rule.HasNoViolations(Compare(Compatible).Select(static found => $"{Compatible[found.Key]}: {string.Join("; ", found)}"));
 
-    /// <summary>Returns the findings by index. Each change gets its own namespace, so that two compilations cover all of them.</summary>
+    /// <summary>
+    /// Returns the reported problems by case index. Each case has its own namespace, so two compilations cover all cases.
+    /// </summary>
     private static ILookup<int, string> Compare((string Before, string After)[] changes)
     {
         IAssemblySymbol before = Compile(changes.Select(static change => change.Before));

@@ -26,7 +26,7 @@ internal static class ApiDump
         miscellaneousOptions: SymbolDisplayMiscellaneousOptions.UseSpecialTypes | SymbolDisplayMiscellaneousOptions.EscapeKeywordIdentifiers
             | SymbolDisplayMiscellaneousOptions.IncludeNullableReferenceTypeModifier);
 
-    // Internal members are imported because an internal abstract member also breaks the types that implement or derive from its type.
+    // Import internal members too, because adding an internal abstract member breaks external types that derive from its type.
     private static readonly Lazy<CSharpCompilation> Probe = new(static () => CSharpCompilation.Create(
         "probe",
         references: ServerCompilation.PlatformReferences(),
@@ -69,7 +69,7 @@ internal static class ApiDump
         text.Append('\n');
     }
 
-    /// <summary>Accessors are listed with their property, and a record's generated members are implied by the record.</summary>
+    /// <summary>Whether the listing omits a member: an accessor (listed with its property) or a compiler-generated record member.</summary>
     private static bool IsNoise(ISymbol member) =>
         member is INamedTypeSymbol or IMethodSymbol { AssociatedSymbol: not null }
         || member.GetAttributes().Any(attribute => attribute.AttributeClass?.Name == "CompilerGeneratedAttribute")

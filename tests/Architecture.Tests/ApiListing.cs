@@ -4,11 +4,11 @@ using Microsoft.CodeAnalysis.CSharp;
 namespace Coordination.Architecture.Tests;
 
 /// <summary>
-/// Describes the public API of an assembly for <see cref="ApiComparer"/>. Each line is a type, or an indented member of that type,
-/// followed by its facts. A plain fact is a guarantee that later versions must keep. A fact that starts with <c>!</c> is a restriction,
-/// which later versions may drop but must not add.
+/// Lists the public API of an assembly for <see cref="ApiComparer"/>. Each line names a type, or an indented member, followed by its
+/// properties ("facts"). Later versions must keep a plain fact. They may drop a fact that starts with <c>!</c> (a restriction), but must
+/// not add one.
 /// </summary>
-/// <remarks>The frozen listings use this format. Changing the spelling of a name or a fact makes them fail.</remarks>
+/// <remarks>The listings in tests/Releases use this format, so the spelling of names and facts must not change.</remarks>
 internal static class ApiListing
 {
     public const string Separator = " | ";
@@ -46,7 +46,7 @@ internal static class ApiListing
         && (type.TypeKind != TypeKind.Enum || member is IFieldSymbol { IsConst: true })
         && IsAccessible(member, type);
 
-    /// <summary>Only a derived type can use a protected member.</summary>
+    /// <summary>A protected member counts as public API only if callers can derive from its type.</summary>
     private static bool IsAccessible(ISymbol? member, INamedTypeSymbol type) =>
         member is not null && ApiDump.IsVisible(member) && (IsPublic(member) || IsInheritable(type));
 
@@ -88,7 +88,7 @@ internal static class ApiListing
         ];
     }
 
-    /// <summary>The methods and accessors, declared or inherited, that a type must implement when it derives from this one.</summary>
+    /// <summary>Returns the declared and inherited methods and accessors that a derived type must implement.</summary>
     private static IEnumerable<IMethodSymbol> AbstractMethods(INamedTypeSymbol type)
     {
         if (!IsInheritable(type))
@@ -103,9 +103,7 @@ internal static class ApiListing
             : methods.DistinctBy(Signature).Where(static method => method.IsAbstract);
     }
 
-    /// <summary>
-    /// Names a method that derived types must implement. The name includes its interface, as an explicit implementation does.
-    /// </summary>
+    /// <summary>Formats an abstract method's name, qualified with its interface as in an explicit implementation.</summary>
     private static string Obligation(IMethodSymbol method) =>
         method.ContainingType.TypeKind == TypeKind.Interface ? $"{Name(method.ContainingType)}.{Signature(method)}" : Signature(method);
 
@@ -159,8 +157,8 @@ internal static class ApiListing
     ];
 
     /// <summary>
-    /// Lists the facts of type parameters. If <paramref name="isOverridable"/> is true, constraints must not be removed either, because an
-    /// override can rely on them.
+    /// Describes type parameters. If <paramref name="isOverridable"/> is true, removing a constraint is also a breaking change, because an
+    /// override can rely on it.
     /// </summary>
     private static IEnumerable<string?> TypeParameterFacts(IEnumerable<ITypeParameterSymbol> parameters, bool isOverridable)
     {
@@ -187,7 +185,6 @@ internal static class ApiListing
         }
     }
 
-    /// <summary>Identifies a member within its type.</summary>
     private static string Signature(ISymbol member) => (member.IsStatic ? "static " : "") + member.Name + member switch
     {
         IMethodSymbol { MethodKind: MethodKind.Conversion } conversion =>

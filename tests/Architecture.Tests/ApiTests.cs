@@ -40,7 +40,7 @@ public sealed class ApiTests
             + string.Join('\n', removed.Concat(added)));
     }
 
-    /// <summary>Applications import the namespace for <c>ZnodePath</c>, but do not need its wire records or its codec.</summary>
+    /// <summary>Applications import the protocol namespace for <c>ZnodePath</c>, but do not need its wire records or its codec.</summary>
     [Fact]
     public void IntelliSense_shows_only_the_protocol_types_that_applications_use()
     {

@@ -2,7 +2,6 @@ using System.Text.RegularExpressions;
 
 namespace Coordination.Architecture.Tests;
 
-/// <summary>Checks the links, file references and structure of the documentation.</summary>
 public sealed partial class DocumentationTests
 {
     private static IEnumerable<string> Documents =>
@@ -23,7 +22,7 @@ public sealed partial class DocumentationTests
         Rule.HasNoViolations(broken);
     }
 
-    /// <summary>Released packages and messages contain these links, so a page that moves leaves a forwarding page.</summary>
+    /// <summary>Released packages and messages link to these pages, so a moved page must leave a redirect at its old path.</summary>
     [Fact]
     public void Every_documentation_link_shipped_in_a_release_still_resolves() => Rule.HasNoViolations(
         from target in Repository.Text("tests/Architecture.Tests/ReleasedLinks.txt").Split('\n', StringSplitOptions.RemoveEmptyEntries)
@@ -61,7 +60,6 @@ public sealed partial class DocumentationTests
         Assert.NotEmpty(named);
     }
 
-    /// <summary>Recipe pages share their main headings, so readers know where to look.</summary>
     [Fact]
     public void Every_recipe_page_has_the_standard_headings()
     {

@@ -8,7 +8,7 @@ public sealed class LogEventsTests
 {
     private const string Page = "docs/reference/log-events.md";
 
-    /// <summary>The projects that log. Each has a section on the page and the category <c>Coordination.{project}</c>.</summary>
+    /// <summary>Each project has a section in the log event reference and logs under <c>Coordination.{project}</c>.</summary>
     private static readonly string[] Projects = ["Caching", "Client", "Dashboard", "DataProtection", "Recipes", "Server", "ServiceDiscovery"];
 
     [Fact]

@@ -2,12 +2,11 @@ using Microsoft.CodeAnalysis.CSharp.Syntax;
 
 namespace Coordination.Architecture.Tests;
 
-/// <summary>The metrics reference lists exactly the instruments that the product creates.</summary>
 public sealed class MetricsDocumentTests
 {
     private const string Document = "docs/reference/metrics.md";
 
-    /// <summary>The title of the first column of each table of instruments.</summary>
+    /// <summary>The first column header of each metrics table in the documentation.</summary>
     private static readonly string[] Tables = ["Client instrument", "Recipe instrument", "Server instrument"];
 
     [Fact]
@@ -24,8 +23,8 @@ public sealed class MetricsDocumentTests
         select row[0].Trim('`');
 
     /// <summary>
-    /// Finds the instrument names in the sources. Helper methods create some instruments, so any call whose first argument is such a name
-    /// counts, unless the call sets a tag.
+    /// Finds the metric names in the source code. Some metrics are created through helper methods, so this matches any call whose first
+    /// argument looks like a metric name, except calls that set a tag.
     /// </summary>
     private static IEnumerable<string> Created() =>
         from file in Repository.Sources("src")

@@ -49,7 +49,7 @@ public sealed class ReleaseTests
         Rule.HasNoViolations(released.Except(ReleasedNames.All(Assemblies)).Select(name => $"Breaks release {release}: {name} is missing"));
     }
 
-    /// <summary>Writes the listings of a new release. It never overwrites those of an existing one.</summary>
+    /// <summary>Writes the API and name listings for a new release. It never overwrites an existing release's listings.</summary>
     private static void Freeze(string release)
     {
         string directory = ReleasedFiles.PathOf(release, "api");

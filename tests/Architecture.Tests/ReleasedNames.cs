@@ -56,7 +56,9 @@ internal static partial class ReleasedNames
         where text.StartsWith("COORDINATION_", StringComparison.Ordinal) && text[^1] != '_' && !text.Contains(' ', StringComparison.Ordinal)
         select $"tool variable {text}";
 
-    /// <summary>The probes and the Prometheus endpoint are not in a table, so their paths and all query parameters come from the sources.</summary>
+    /// <summary>
+    /// Scans the source code for the query parameters and for the probe and Prometheus paths, which no route table lists.
+    /// </summary>
     private static IEnumerable<string> Routes() =>
     [
         .. from command in AdminCommands.All
@@ -89,7 +91,7 @@ internal static partial class ReleasedNames
             : [];
     }
 
-    /// <summary>Reads the sources, because some instruments exist only while a server or a client is running.</summary>
+    /// <summary>Scans the source code for metric names, because some metrics exist only while a server or client is running.</summary>
     private static IEnumerable<string> Metrics() =>
         from file in Repository.Sources("src")
         where Repository.Text(file).Contains("using System.Diagnostics.Metrics;", StringComparison.Ordinal)

@@ -9,7 +9,6 @@ internal static class Repository
 {
     private static readonly ConcurrentDictionary<string, CompilationUnitSyntax> Parsed = new(StringComparer.Ordinal);
 
-    /// <summary>The directory of the solution.</summary>
     public static string Root { get; } = FindRoot();
 
     /// <summary>Returns the C# files under the given folders, as paths relative to the root with <c>/</c> separators.</summary>
@@ -44,7 +43,6 @@ internal static class Repository
         ];
     }
 
-    /// <summary>Splits a table cell at its commas.</summary>
     public static string[] Words(string cell) => cell.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
 
     private static string FindRoot()

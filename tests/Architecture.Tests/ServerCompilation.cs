@@ -6,8 +6,8 @@ using Microsoft.CodeAnalysis.CSharp.Syntax;
 namespace Coordination.Architecture.Tests;
 
 /// <summary>
-/// A compilation of the server's sources, so that rules can check symbols instead of spellings. Source generators do not run, because no
-/// rule depends on their output.
+/// Compiles the server's sources, so that architecture tests can check symbols instead of text. Source generators are skipped, because no
+/// test needs their output.
 /// </summary>
 internal static class ServerCompilation
 {

@@ -9,7 +9,6 @@ internal static class SettingsDocument
 {
     public const string Path = "docs/reference/configuration.md";
 
-    /// <summary>Each table, with the heading of its section.</summary>
     public static IEnumerable<(string Heading, string Table)> Tables() =>
     [
         .. ServerSettings.Groups.Select(static group => (group.Title, Supported(group))),
@@ -17,7 +16,7 @@ internal static class SettingsDocument
         ("Ignored keys", Unsupported(IgnoredSettings.Table)),
     ];
 
-    /// <summary>Replaces the table at the end of a section, or adds one if there is none.</summary>
+    /// <summary>Replaces the table at the end of the section with the given heading, or adds the table if the section has none.</summary>
     public static string Replace(string document, string heading, string table)
     {
         int start = document.IndexOf($"\n## {heading}\n", StringComparison.Ordinal);
@@ -50,7 +49,7 @@ internal static class SettingsDocument
             $"| {string.Join(", ", group.Select(static setting => $"`{setting.Pattern}`"))} | {group.Key} |"));
 
     /// <summary>
-    /// Formats the default that applies with a configuration file, then any different default without a file or in an embedded server.
+    /// Formats a setting's default. Also lists the defaults without a configuration file and for an embedded server, if they differ.
     /// </summary>
     private static string DefaultOf(ServerSetting setting)
     {

@@ -37,7 +37,6 @@ public sealed class SettingsTests
         new EmbeddedServerOptions().ToServerOptions("temporary", 0).Validate();
     }
 
-    /// <summary>Applying a setting's formatted value to other options and formatting it again yields the same text.</summary>
     [Fact]
     public void Every_setting_round_trips_its_value()
     {
@@ -52,7 +51,7 @@ public sealed class SettingsTests
         Rule.HasNoViolations(violations);
     }
 
-    /// <summary>IntelliSense shows the range and default of each option.</summary>
+    /// <summary>The XML comment of each option must state its default, so that IntelliSense shows it.</summary>
     [Theory]
     [InlineData(typeof(CoordinationServerOptions))]
     [InlineData(typeof(EnsembleOptions))]

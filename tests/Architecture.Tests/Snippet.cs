@@ -4,7 +4,6 @@ using Microsoft.CodeAnalysis.Emit;
 
 namespace Coordination.Architecture.Tests;
 
-/// <summary>Compiles a few lines of C# against the core library.</summary>
 internal static class Snippet
 {
     private static readonly CSharpCompilation Empty = CSharpCompilation.Create(

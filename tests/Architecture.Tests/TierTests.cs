@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 
 namespace Coordination.Architecture.Tests;
 
-/// <summary>No test is left out of both <c>.ci/run</c> and <c>eng/test-full.sh</c>, and no project escapes the analyzers.</summary>
+/// <summary>Checks that <c>.ci/run</c> or <c>eng/test-full.sh</c> runs every test, and that every project is analyzed.</summary>
 public sealed partial class TierTests
 {
     private static readonly string[] Folders = ["src", "tests", "samples", "bench", "eng"];
@@ -11,7 +11,7 @@ public sealed partial class TierTests
     public void Every_project_is_in_the_main_solution_or_in_the_slow_test_solution() => Rule.HasNoViolations(
         Repository.Files("*.csproj", Folders).Except(Projects("Recipes.sln")).Except(Projects("tests/Slow/Slow.sln")));
 
-    /// <summary>The full suite finds its parts by the pattern <c>tests/Slow/*/*.Tests.csproj</c>.</summary>
+    /// <summary>The full suite runs the projects that match <c>tests/Slow/*/*.Tests.csproj</c>.</summary>
     [Fact]
     public void Every_test_is_in_the_fast_suite_or_in_a_part_of_the_full_suite()
     {

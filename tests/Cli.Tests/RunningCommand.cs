@@ -5,7 +5,7 @@ using Coordination.Testing;
 namespace Coordination.Cli.Tests;
 
 /// <summary>
-/// A running tool command. It runs in process, unless <see cref="ToolProgram.Published"/> is set and the command needs no terminal.
+/// A running CLI command. It runs in process, except that commands without a terminal use <see cref="ToolProgram.Published"/> if it is set.
 /// </summary>
 internal sealed class RunningCommand : IAsyncDisposable
 {
@@ -68,7 +68,7 @@ internal sealed class RunningCommand : IAsyncDisposable
         await _error.DisposeAsync();
     }
 
-    // In a derived class, MemoryStream sends every other write method to these two.
+    // Two overrides are enough, because in a subclass MemoryStream forwards all other write methods to them.
     private sealed class Capture : MemoryStream
     {
         private readonly Lock _gate = new();

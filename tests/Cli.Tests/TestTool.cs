@@ -21,13 +21,13 @@ internal sealed class TestTool : IAsyncDisposable
         Variables["COORDINATION_CONNECT_TIMEOUT"] = $"{Hang.Limit.TotalSeconds}s";
     }
 
-    /// <summary>The working directory of the commands.</summary>
+    /// <summary>The working directory of the CLI commands.</summary>
     public TempDirectory Directory { get; } = new();
 
-    /// <summary>The commands' whole environment.</summary>
+    /// <summary>The only environment variables that the CLI commands see.</summary>
     public Dictionary<string, string> Variables { get; } = [];
 
-    /// <summary>Whether the commands see their three streams as a terminal.</summary>
+    /// <summary>Whether the commands treat standard input, output and error as a terminal.</summary>
     public bool IsTerminal { get; set; }
 
     /// <summary>The standard input of the next command.</summary>
@@ -48,7 +48,6 @@ internal sealed class TestTool : IAsyncDisposable
         return tool;
     }
 
-    /// <summary>Sets the standard input of the next command.</summary>
     public TestTool WithInput(string text)
     {
         Input = Encoding.UTF8.GetBytes(text);
@@ -57,7 +56,6 @@ internal sealed class TestTool : IAsyncDisposable
 
     public Task<CommandResult> RunAsync(params string[] arguments) => Start(arguments).WaitAsync();
 
-    /// <summary>Runs a command, asserts that it succeeds, and returns its result.</summary>
     public async Task<CommandResult> SucceedAsync(params string[] arguments) => (await RunAsync(arguments)).Expect(ExitCodes.Success);
 
     /// <summary>Starts a command that keeps running, such as <c>watch</c>. It is interrupted when the tool is disposed.</summary>
@@ -82,7 +80,7 @@ internal sealed class TestTool : IAsyncDisposable
     }
 }
 
-/// <summary>What a command wrote and returned. <see cref="Output"/> and <see cref="Error"/> have LF line endings on every system.</summary>
+/// <summary>A command's exit code and output. <see cref="Output"/> and <see cref="Error"/> always have LF line endings.</summary>
 internal sealed record CommandResult(int ExitCode, byte[] Bytes, string Error)
 {
     public string Output => Encoding.UTF8.GetString(Bytes).Replace(Environment.NewLine, "\n", StringComparison.Ordinal);

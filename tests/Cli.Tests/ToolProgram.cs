@@ -3,7 +3,9 @@ using Coordination.Cli.Recipes;
 
 namespace Coordination.Cli.Tests;
 
-/// <summary>The tool as a process. <c>COORDINATION_TOOL_PROGRAM</c> names a published build to test instead of the one built with the tests.</summary>
+/// <summary>
+/// Runs the CLI as a child process. Set <c>COORDINATION_TOOL_PROGRAM</c> to test a published build instead of the local one.
+/// </summary>
 internal static class ToolProgram
 {
     public static string? Published { get; } =

@@ -5,7 +5,6 @@ using Coordination.Testing;
 
 namespace Coordination.Client.Tests;
 
-/// <summary>Tests <c>CreateOrSetAsync</c> and the <c>PersistentParents</c> option.</summary>
 public sealed partial class CreateOrSetTests(EmbeddedServerFixture server) : IClassFixture<EmbeddedServerFixture>
 {
     private readonly ZnodePath _root = $"/{Guid.NewGuid():N}";

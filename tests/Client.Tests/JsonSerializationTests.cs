@@ -5,7 +5,7 @@ using Coordination.Recipes;
 
 namespace Coordination.Client.Tests;
 
-/// <summary>Results can be returned from a web endpoint, with reflection and with a source-generated context.</summary>
+/// <summary>The client's result types must be JSON-serializable, both by reflection and with a source-generated context.</summary>
 public sealed partial class JsonSerializationTests(EmbeddedServerFixture server) : IClassFixture<EmbeddedServerFixture>
 {
     [Theory]

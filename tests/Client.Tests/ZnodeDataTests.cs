@@ -4,7 +4,6 @@ using Coordination.Protocol;
 
 namespace Coordination.Client.Tests;
 
-/// <summary>Tests compression and JSON conversion of znode data.</summary>
 public sealed class ZnodeDataTests
 {
     [Fact]

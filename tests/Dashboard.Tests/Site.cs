@@ -37,10 +37,8 @@ internal sealed class Site : IAsyncDisposable
 
     public HttpClient Http { get; }
 
-    /// <summary>The dashboard's log messages.</summary>
     public IEnumerable<string> Log => App.Services.GetFakeLogCollector().GetSnapshot().Select(static record => record.Message);
 
-    /// <summary>The login token that the dashboard has logged.</summary>
     public string Token => Assert.Single(Log, static line => line.Contains("#token=", StringComparison.Ordinal)).Split("#token=")[1];
 
     public static Task<Site> WritableAsync(Action<CoordinationDashboardOptions>? configure = null) => StartAsync(options =>
@@ -102,14 +100,14 @@ internal sealed class Site : IAsyncDisposable
         return await Client.CreateAsync(path, Encoding.UTF8.GetBytes(text), new() { Kind = kind, Acl = acl, CreateParents = true, PersistentParents = true });
     }
 
-    /// <summary>Queues a contender in the layout of this library and Curator.</summary>
+    /// <summary>Creates a lock contender znode with the name format that this library and Curator use.</summary>
     public Task<Znode> QueueAsync(string path, string identity, string name = "lock-") =>
         CreateAsync($"{path}/_c_{Guid.NewGuid():D}-{name}", identity, CreateKind.EphemeralSequential);
 
     public Task<Znode> QueueKazooAsync(string path, string identity) =>
         CreateAsync($"{path}/{Guid.NewGuid():N}__lock__", identity, CreateKind.EphemeralSequential);
 
-    /// <summary>Waits until a view has finished its scan and its data meets a condition.</summary>
+    /// <summary>Polls a dashboard API view until its scan has finished and its data meets the condition.</summary>
     public async Task<JsonNode> ViewAsync(string view, Func<JsonNode, bool>? until = null) => (await ReplyAsync(view, reply =>
         reply["data"] is { } data && (bool?)data["scan"]?["isComplete"] != false && until?.Invoke(data) != false))["data"]!;
 

@@ -8,7 +8,6 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Coordination.Integrations.Tests;
 
-/// <summary>Deletes Data Protection keys through ASP.NET Core's key manager.</summary>
 public sealed class KeyDeletionTests(ServerFixture fixture) : IClassFixture<ServerFixture>
 {
     private const string Keys = "/data-protection/keys";
@@ -125,7 +124,7 @@ public sealed class KeyDeletionTests(ServerFixture fixture) : IClassFixture<Serv
         Assert.Equal("basket", protector.Unprotect(cookie));
         Assert.Throws<CryptographicException>(() => admin.GetDataProtector("cookies").Unprotect(cookie));
 
-        // Creating a key expires the instance's cache, which it then reloads in the background.
+        // Creating a key invalidates the instance's cached key ring, which is then reloaded in the background.
         NewKey(Manager(running));
         await Eventually.HoldsAsync(
             () => Record.Exception(() => protector.Unprotect(cookie)) is CryptographicException,
@@ -133,8 +132,7 @@ public sealed class KeyDeletionTests(ServerFixture fixture) : IClassFixture<Serv
     }
 
     /// <summary>
-    /// Casts to the class, which has the members of <see cref="IDeletableKeyManager"/> but does not declare that interface in ASP.NET Core
-    /// 10.
+    /// Casts to XmlKeyManager, which has the members of <see cref="IDeletableKeyManager"/> but does not implement it in ASP.NET Core 10.
     /// </summary>
     private static XmlKeyManager Manager(ServiceProvider app) => (XmlKeyManager)app.GetRequiredService<IKeyManager>();
 

@@ -13,8 +13,8 @@ using Microsoft.Extensions.Time.Testing;
 namespace Coordination.Integrations.Tests;
 
 /// <summary>
-/// A Data Protection key that one instance writes is usable by all. The tests query the key ring, because ASP.NET Core's protector reloads
-/// the keys by itself during an instance's first two minutes.
+/// Every instance must be able to use a Data Protection key that another instance created. The tests query the key ring directly, because
+/// in an instance's first two minutes ASP.NET Core's protector reloads the keys by itself.
 /// </summary>
 public sealed class KeySharingTests(ServerFixture fixture) : IClassFixture<ServerFixture>, IAsyncDisposable
 {
@@ -41,7 +41,7 @@ public sealed class KeySharingTests(ServerFixture fixture) : IClassFixture<Serve
             Assert.All(cookies, cookie => Assert.Equal("ann", instance.GetDataProtector("cookies").Unprotect(cookie)));
         }
 
-        // The next instance starts after this one has decided to create a key, and before it stores that key.
+        // Each instance starts the next one between deciding to create a key and storing it, so every instance creates its own key.
         void StartRacing(int count)
         {
             if (count > 0)

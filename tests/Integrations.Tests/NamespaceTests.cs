@@ -4,7 +4,10 @@ namespace Coordination.Integrations.Tests;
 
 public sealed class NamespaceTests
 {
-    /// <summary>Even an internal type creates its namespace, which then hides that name from all code inside <c>Coordination</c>.</summary>
+    /// <summary>
+    /// A namespace such as <c>Coordination.Orleans</c>, even with only internal types, hides <c>Orleans</c> from all code in
+    /// <c>Coordination</c>.
+    /// </summary>
     [Theory]
     [InlineData("Coordination.DistributedLock")]
     [InlineData("Coordination.Orleans")]

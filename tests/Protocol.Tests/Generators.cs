@@ -7,10 +7,10 @@ namespace Coordination.Protocol.Tests;
 /// <summary>Generators for every field type of a record, biased towards boundary values.</summary>
 internal static class Generators
 {
-    /// <summary>The seed of every property.</summary>
+    /// <summary>The random seed for all property-based tests.</summary>
     public static readonly Rnd Seed = new((ulong)TestSeed.Value);
 
-    /// <summary>Settings that check a property with this many values from <see cref="Seed"/>.</summary>
+    /// <summary>Returns FsCheck settings that generate <paramref name="count"/> inputs from <see cref="Seed"/>.</summary>
     public static Config Runs(int count) => Config.QuickThrowOnFailure.WithMaxTest(count).WithQuietOnSuccess(true).WithReplay(Seed.Seed, Seed.Gamma);
 
     public static readonly Gen<int> Integers = Gen.OneOf(

@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace Coordination.Protocol.Tests;
 
-/// <summary>Frames recorded between stock clients and Apache's server. Golden/README.md describes the recording.</summary>
+/// <summary>Tests against frames recorded between existing ZooKeeper clients and Apache's server. See Golden/README.md.</summary>
 public sealed class GoldenTests
 {
     private static readonly string Folder = Path.Combine(AppContext.BaseDirectory, "Golden");

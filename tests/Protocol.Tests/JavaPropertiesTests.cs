@@ -23,7 +23,7 @@ public sealed class JavaPropertiesTests
         Assert.Equal([new("a", value, 1), new("b", "6", 2), new("c", "7", 3), new("d", "8", 5)], JavaProperties.Parse($"a={value}\rb=6\r\nc=7\n\rd=8"));
     }
 
-    /// <summary>A peer may send half a megabyte. Concatenating its lines one at a time would copy gigabytes.</summary>
+    /// <summary>A peer can send half a megabyte of configuration text, and joining its lines one at a time would copy gigabytes.</summary>
     [Fact]
     public void A_hundred_thousand_continuation_lines_are_parsed_with_bounded_allocation()
     {

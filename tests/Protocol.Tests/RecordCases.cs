@@ -9,7 +9,7 @@ internal abstract class RecordCase
 {
     public abstract Type Type { get; }
 
-    /// <summary>Encodings of random values.</summary>
+    /// <summary>Generates the encoded bytes of random records of this type.</summary>
     public abstract Gen<byte[]> Encoded { get; }
 
     /// <summary>

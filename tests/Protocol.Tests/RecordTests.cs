@@ -48,8 +48,8 @@ public sealed class RecordTests
             {
                 byte[] again = record.RoundTrip(cut.bytes.AsSpan(0, cut.length), out _, out _);
 
-                // A truncated record is valid only if it has no fields, or if only optional trailing fields are missing (the handshake's
-                // last byte, or two numbers in a learner's info).
+                // A truncated record may parse only if it has no fields or lacks only optional trailing fields: the handshake's read-only
+                // flag, or the last two numbers of the learner info.
                 return again.Length == cut.length;
             }
             catch (JuteFormatException exception)
@@ -91,7 +91,7 @@ public sealed class RecordTests
         Verify(Generators.Bytes(max: 120), bytes => DecodesOrReports(record, bytes));
     }
 
-    /// <summary>Replaces the four bytes at each offset of an encoding with a huge or negative number.</summary>
+    /// <summary>At each offset of an encoded record, overwrites four bytes with a huge or negative length.</summary>
     [Theory]
     [MemberData(nameof(Records))]
     public void A_huge_length_prefix_causes_no_large_allocation(string name)

@@ -3,7 +3,6 @@ using System.Text;
 
 namespace Coordination.Protocol.Tests;
 
-/// <summary>Tests zxids, digest identities and the frame buffer.</summary>
 public sealed class ValueTests
 {
     [Fact]

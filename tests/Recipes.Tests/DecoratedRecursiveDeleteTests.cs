@@ -3,7 +3,7 @@ using Coordination.Server;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>The guard for the server's own znodes sees the chroot through a decorator, also before the client has connected.</summary>
+/// <summary>The check that protects /zookeeper must know the chroot of a decorated client, even before that client connects.</summary>
 public sealed class DecoratedRecursiveDeleteTests
 {
     [Theory]

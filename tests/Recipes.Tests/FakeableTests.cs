@@ -24,7 +24,6 @@ public sealed class FakeableTests
 
     private static Type Closed(Type type) => type.IsGenericTypeDefinition ? type.MakeGenericType(typeof(string)) : type;
 
-    /// <summary>Returns a type and, recursively, its generic arguments, such as a task's result type.</summary>
     private static IEnumerable<Type> Parts(Type type) =>
         type.IsGenericType ? type.GetGenericArguments().SelectMany(Parts).Append(type) : [type];
 

@@ -36,7 +36,6 @@ public sealed class FakesTests
         Assert.True(members > 100, $"{members} members were found.");
     }
 
-    /// <summary>A fake is useless if a test cannot construct its return values.</summary>
     [Fact]
     public void Every_return_type_of_a_public_interface_can_be_constructed()
     {
@@ -113,7 +112,6 @@ public sealed class FakesTests
 
     private static object? Nothing(Type type) => type.IsValueType ? Activator.CreateInstance(type) : null;
 
-    /// <summary>Returns a type and, recursively, its generic arguments.</summary>
     private static IEnumerable<Type> PartsOf(Type type) => type.GetGenericArguments().SelectMany(PartsOf).Prepend(type);
 
     private static bool CanBeConstructed(Type type) =>

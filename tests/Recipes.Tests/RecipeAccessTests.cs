@@ -6,7 +6,6 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>Every znode that a recipe creates, including parents, gets the ACL that its client is configured with.</summary>
 public sealed class RecipeAccessTests
 {
     private static readonly Acl[] Chosen = [new(Permissions.All, "ip", "127.0.0.1")];

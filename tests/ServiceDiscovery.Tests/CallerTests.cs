@@ -10,7 +10,7 @@ using static Coordination.ServiceDiscovery.Tests.Fixture;
 
 namespace Coordination.ServiceDiscovery.Tests;
 
-/// <summary>HttpClient, gRPC and YARP call real instances through the provider.</summary>
+/// <summary>Calls real service instances with HttpClient, gRPC and YARP, resolving their names with the endpoint provider.</summary>
 public sealed class CallerTests : IAsyncLifetime
 {
     private Fixture _fixture = null!;

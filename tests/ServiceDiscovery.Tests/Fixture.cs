@@ -49,7 +49,7 @@ internal sealed class Fixture(EmbeddedServer server) : IAsyncDisposable
         });
     }
 
-    /// <summary>Waits until a round of calls is answered by exactly these instances.</summary>
+    /// <summary>Repeats the call until exactly the named instances respond.</summary>
     public static async Task AnsweredByAsync(Func<Task<string>> call, params string[] names)
     {
         SortedSet<string> responses = new(StringComparer.Ordinal);
@@ -131,7 +131,7 @@ internal sealed class Fixture(EmbeddedServer server) : IAsyncDisposable
         return application;
     }
 
-    /// <summary>Registers instances until the test ends.</summary>
+    /// <summary>Registers service instances and keeps them registered until the test ends.</summary>
     public async Task RegisterAsync(WebApplication application, params ServiceInstance[] instances)
     {
         foreach (ServiceInstance instance in instances)
@@ -143,7 +143,9 @@ internal sealed class Fixture(EmbeddedServer server) : IAsyncDisposable
 
     public ICoordinationClient ClientOf(WebApplication application) => application.Services.GetRequiredService<ICoordinationClient>();
 
-    /// <summary>Keeps HTTP clients off the network: a host name is recorded and fails as an unknown name would.</summary>
+    /// <summary>
+    /// Replaces DNS with a stub that records each host name and fails the lookup, so that HTTP clients never use the network.
+    /// </summary>
     public void ReplaceDns(IServiceCollection services) =>
         services.ConfigureHttpClientDefaults(http => http.UseSocketsHttpHandler((handler, _) => ReplaceDns(handler)));
 

@@ -54,7 +54,7 @@ public sealed class HandlerTests
         Backend backend = await fixture.StartBackendAsync("a", configure: static builder => builder.Services.ConfigureAll<ServiceRegistrationOptions>(
             static o => o.Urls = static services => services.GetRequiredService<IServer>().Features.Get<IServerAddressesFeature>()!.Addresses));
 
-        // Kestrel lists the endpoints by name, so the first is the HTTP/2-only "grpc".
+        // Kestrel sorts its endpoints by name, so the first URL is that of the HTTP/2-only "grpc" endpoint.
         Assert.Equal(new Uri(backend.Application.Urls.First()), backend.Instance.ToUri());
     }
 
@@ -94,7 +94,7 @@ public sealed class HandlerTests
         Assert.Equal("configured", await GetAsync(caller, "https+http://stock/name"));
         await fixture.StartBackendAsync("a", service);
 
-        // The handler lists the service names at most once a second.
+        // The handler refreshes its list of service names at most once per second.
         var time = (FakeTimeProvider)caller.Services.GetRequiredService<TimeProvider>();
         await AnsweredByAsync(
             () =>

@@ -16,9 +16,7 @@ using static Coordination.ServiceDiscovery.Tests.Fixture;
 
 namespace Coordination.ServiceDiscovery.Tests;
 
-/// <summary>
-/// Tests the endpoints that the framework's resolver returns with the provider. The tests never connect to those endpoints.
-/// </summary>
+/// <summary>Tests which endpoints .NET's service discovery resolves through the provider. The tests never connect to them.</summary>
 public sealed class ProviderTests : IAsyncLifetime
 {
     private static readonly ServiceInstance Plain = new() { Name = "stock", Id = "plain", Address = "plain.test", Port = 8080 };

@@ -11,7 +11,7 @@ using static Coordination.ServiceDiscovery.Tests.Fixture;
 
 namespace Coordination.ServiceDiscovery.Tests;
 
-/// <summary>YARP creates a change token for every cluster on each reload. The destinations are never called.</summary>
+/// <summary>YARP requests a new change token for every cluster on each reload. The test never sends requests to the destinations.</summary>
 public sealed class YarpMemoryTests
 {
     [Fact]

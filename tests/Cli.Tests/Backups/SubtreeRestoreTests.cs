@@ -5,7 +5,7 @@ using Coordination.Server;
 
 namespace Coordination.Cli.Tests.Backups;
 
-/// <summary>Tests <c>restore --subtree</c>. The source is the data directory of the target server.</summary>
+/// <summary>Tests <c>restore --subtree</c> by restoring from the data directory of the server that receives the znodes.</summary>
 public sealed class SubtreeRestoreTests
 {
     private static readonly Acl[] NoAdmin = [new(Permissions.All & ~Permissions.Admin, "world", "anyone")];

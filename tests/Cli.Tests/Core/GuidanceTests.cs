@@ -3,7 +3,6 @@ using Coordination.Testing;
 
 namespace Coordination.Cli.Tests.Core;
 
-/// <summary>Tests the tool's suggestions, help, completion and TLS hints.</summary>
 public sealed class GuidanceTests
 {
     [Theory]

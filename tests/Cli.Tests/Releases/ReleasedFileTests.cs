@@ -13,7 +13,7 @@ public sealed class ReleasedFileTests
     public static MatrixTheoryData<string, string> Restores =>
         new(ReleasedFiles.Since("0.1.1"), ["restore backup.snapshot --subtree /in-log", "import export.json"]);
 
-    /// <summary>The commands authenticate with the password in a released context.</summary>
+    /// <summary>The commands authenticate with the password in a context file that an earlier release saved.</summary>
     [Theory]
     [MemberData(nameof(Restores))]
     public async Task A_backup_and_an_export_written_by_an_earlier_release_restore_their_values_and_ACLs(string release, string command)

@@ -16,7 +16,7 @@ public sealed class ReleasedJsonTests : IAsyncDisposable
 {
     private const string Listing = "tool/json-fields.txt";
 
-    /// <summary>Scripts branch on the values of these fields, so the values are recorded too.</summary>
+    /// <summary>Scripts branch on the values of these JSON fields, so the test compares their values as well as their types.</summary>
     private static readonly string[] Enumerations = ["change", "event", "kind", "mode", "naming", "role", "type"];
 
     private readonly TestTool _tool = new();
@@ -46,7 +46,7 @@ public sealed class ReleasedJsonTests : IAsyncDisposable
             await File.WriteAllTextAsync(file, string.Join('\n', _fields) + "\n");
         }
 
-        // A later version may give a value to a field that was null.
+        // A field that was null in a release may have any type in a later version.
         HashSet<string> present = [.. _fields, .. _fields.Select(static field => $"{field[..field.LastIndexOf(' ')]} {JsonValueKind.Null}")];
         string[] missing =
         [
@@ -72,7 +72,7 @@ public sealed class ReleasedJsonTests : IAsyncDisposable
 
     private async Task RunDataCommandsAsync()
     {
-        // This data has a lock, an election, a service and configuration keys.
+        // This data directory contains a lock, an election, a service and configuration keys.
         using TempDirectory data = ReleasedFiles.Copy("0.1.0", "standalone");
         await using EmbeddedServer server = await EmbeddedServer.StartAsync(new() { DataDirectory = data.Path, Configure = Configure });
         _tool.Variables["COORDINATION_SERVER"] = server.ConnectionString;

@@ -311,7 +311,7 @@ public sealed class ConfigCommandTests : IAsyncLifetime
                 .Select(static change => $"{change.GetProperty("change")} {change.GetProperty("key")}"));
     }
 
-    /// <summary>Lists every key and section. A key with a null value is listed, and a missing key is not.</summary>
+    /// <summary>Lists every key and section, including keys whose value is null.</summary>
     private static string[] Dump(IConfiguration configuration) =>
     [
         .. configuration.AsEnumerable().Select(static pair => $"{pair.Key.ToUpperInvariant()}={pair.Value ?? "(null)"}")

@@ -6,7 +6,9 @@ using Coordination.Testing;
 
 namespace Coordination.Cli.Tests.Settings;
 
-/// <summary>Makes seeded edits while transactions and their replies are lost, and then rolls back to every revision that is kept.</summary>
+/// <summary>
+/// Makes random configuration edits while a proxy drops transactions and replies, then rolls back to each retained revision.
+/// </summary>
 internal sealed class RandomEdits(TestTool tool, string layout, int seed)
 {
     private static readonly string[] Names = ["a", "A", "b", "0", "1", "a.b", "x/y"];
@@ -86,7 +88,7 @@ internal sealed class RandomEdits(TestTool tool, string layout, int seed)
         }
     }
 
-    /// <summary>A change must get exactly the next revision number, even if its transaction was sent twice.</summary>
+    /// <summary>Runs an edit and asserts that it adds exactly one revision, even if its transaction was sent twice.</summary>
     private async Task ChangeAsync(params string[] arguments)
     {
         CommandResult result = await ConfigAsync(arguments);

@@ -25,7 +25,7 @@ public abstract class CoordinationServerFixture : IAsyncLifetime
     /// <summary>Creates a test clock for a client. Returns null for a real-time server, which needs real-time heartbeats.</summary>
     public virtual ObservedTimeProvider? NewClock() => null;
 
-    /// <summary>Advances the server's clock. This has no effect on a real-time server, so always wait for the result afterwards.</summary>
+    /// <summary>Advances the server's fake clock, if it has one. A real-time server ignores this, so always wait for the effect.</summary>
     public virtual void Advance(TimeSpan time)
     {
     }
@@ -33,7 +33,7 @@ public abstract class CoordinationServerFixture : IAsyncLifetime
     public CoordinationClient Connect(TimeSpan? sessionTimeout = null, string chroot = "", ObservedTimeProvider? clock = null) =>
         ClientOf(ConnectionString + chroot, options => options.SessionTimeout = sessionTimeout ?? TimeSpan.FromSeconds(10), clock);
 
-    /// <summary>Creates a client for any address, such as a proxy's. Its clock comes from <see cref="NewClock"/> by default.</summary>
+    /// <summary>Creates a client for any address, such as a proxy's. By default it uses a clock from <see cref="NewClock"/>.</summary>
     public CoordinationClient ClientOf(string connectionString, Action<CoordinationOptions>? configure = null, ObservedTimeProvider? clock = null) =>
         TestClient.Create(connectionString, configure, clock ?? NewClock() ?? TimeProvider.System);
 

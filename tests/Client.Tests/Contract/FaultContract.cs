@@ -8,12 +8,14 @@ namespace Coordination.Client.Tests;
 /// <summary>The client's behavior under network faults, tested against every kind of server.</summary>
 public abstract class FaultContract(CoordinationServerFixture server) : IAsyncLifetime
 {
-    /// <summary>The timeout of sessions that a test lets expire. All other sessions must survive a stall of the machine.</summary>
+    /// <summary>
+    /// The timeout for sessions that a test expects to expire. Other sessions use a longer one, to survive a busy machine.
+    /// </summary>
     private static readonly TimeSpan Short = TimeSpan.FromSeconds(4);
 
     private static readonly TimeSpan Long = TimeSpan.FromSeconds(10);
 
-    /// <summary>The clock of the clients whose time a test advances, or null for a server in real time.</summary>
+    /// <summary>The clients' fake clock, or null if the server runs in real time.</summary>
     private readonly ObservedTimeProvider? _clock = server.NewClock();
 
     private FaultProxy _proxy = null!;
@@ -231,7 +233,7 @@ public abstract class FaultContract(CoordinationServerFixture server) : IAsyncLi
         Assert.NotEqual(session.Id, next.Id);
         Assert.False(next.Lost.IsCancellationRequested);
 
-        // Reads the token after the deletion instead of registering a callback, because callbacks wait for the thread pool.
+        // Check the session's Lost token directly after the deletion, because a callback could be delayed by the thread pool.
         async Task<bool> IsLostOnceDeletedAsync()
         {
             await _other.WaitUntilDeletedAsync(path, Cancellation);
@@ -351,7 +353,7 @@ public abstract class FaultContract(CoordinationServerFixture server) : IAsyncLi
 
     private static ZnodePath NewPath() => "/" + Guid.NewGuid().ToString("N");
 
-    // A handshake has no opcode. Its bytes at this offset are the zero high half of a zxid, which match no request type.
+    // A handshake has no opcode. At this offset it has the high half of a zxid, which is zero and matches no request type.
     private static OpCode OpCodeOf(in ProxiedFrame frame) => (OpCode)BinaryPrimitives.ReadInt32BigEndian(frame.Body.Span[4..]);
 
     private void CutAtRequest(OpCode type)

@@ -4,7 +4,7 @@ using Coordination.Testing;
 
 namespace Coordination.Client.Tests;
 
-/// <summary>Watches that do not fit into one request are each restored exactly once after a reconnect.</summary>
+/// <summary>Tests reconnects with more watches than fit into one SetWatches request.</summary>
 public abstract class ManyWatchesContract(CoordinationServerFixture server)
 {
     private const int AtOnce = 500;
@@ -26,7 +26,7 @@ public abstract class ManyWatchesContract(CoordinationServerFixture server)
         ZnodePath root = "/" + Guid.NewGuid().ToString("N");
         await writer.CreateAsync(root, cancellationToken: Cancellation);
 
-        // The names are as long as the paths of a deep tree.
+        // Use long names, to imitate the path lengths of a deep tree.
         ZnodePath[] paths = [.. Enumerable.Range(0, Watches).Select(i => root / $"{i:d6}-{new string('x', 150)}")];
         await CommitAsync(writer, paths, static (transaction, path) => transaction.Create(path));
         Watched[] watched = [.. paths.Select(path => new Watched(client.Observe(path)))];
@@ -92,7 +92,6 @@ public abstract class ManyWatchesContract(CoordinationServerFixture server)
         return FrameVerdict.Forward;
     }
 
-    /// <summary>Records the views that one observer receives.</summary>
     private sealed class Watched : IObserver<ZnodeView>, IDisposable
     {
         private readonly IDisposable _subscription;

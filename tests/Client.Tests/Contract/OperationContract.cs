@@ -153,7 +153,7 @@ public abstract class OperationContract(CoordinationServerFixture server)
     [Fact]
     public async Task Thousands_of_requests_in_flight_are_answered_in_order()
     {
-        // The session deadline counts from the send time of a request, so the whole burst must complete within one session timeout.
+        // Use a long session timeout: the deadline counts from each request's send time, so the whole burst must finish within it.
         await using CoordinationClient client = server.Connect(TimeSpan.FromSeconds(60));
         ZnodePath path = "/" + Guid.NewGuid().ToString("N");
         await client.CreateAsync(path, cancellationToken: Cancellation);

@@ -4,7 +4,7 @@ using Coordination.Testing;
 
 namespace Coordination.Client.Tests;
 
-/// <summary>Queries of several znodes, ACLs and session transfer, tested against every kind of server.</summary>
+/// <summary>Tests multi-znode queries, ACLs and session transfer against every kind of server.</summary>
 public abstract class QueryContract(CoordinationServerFixture server)
 {
     [Fact]

@@ -140,7 +140,7 @@ public abstract class ResyncContract(CoordinationServerFixture server, bool omit
         await changes.UntilAsync(static change => change.Kind == TreeChangeKind.Suspended);
     }
 
-    /// <summary>Lets the client reconnect, and returns the changes that it reports before it has caught up.</summary>
+    /// <summary>Lets the client reconnect, and returns the changes that the tree watch reports while it resyncs.</summary>
     private async Task<List<string>> ReconnectAsync(Recorder<TreeChange> changes)
     {
         _proxy.Filter = Count;

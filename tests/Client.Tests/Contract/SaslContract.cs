@@ -20,7 +20,7 @@ public abstract class SaslContract
 
     protected abstract string Server { get; }
 
-    /// <summary>The clients' clock: real time if the server needs heartbeats, or null for a stopped clock.</summary>
+    /// <summary>The clients' clock: the system clock if the server needs heartbeats, or null for a frozen clock.</summary>
     protected virtual TimeProvider? Clock => TimeProvider.System;
 
     /// <summary>The suffix that follows the user name in a SASL identity.</summary>

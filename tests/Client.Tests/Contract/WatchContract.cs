@@ -106,7 +106,7 @@ public abstract class WatchContract(CoordinationServerFixture server)
             await tree.UntilAsync(change => change is { Kind: TreeChangeKind.Created } && change.Path == root / ("c" + text));
             if (round == 3)
             {
-                // Without the recursive watch on the root, the other two streams depend on one-shot watches again.
+                // Remove the recursive watch on the root, so that the znode and children streams need one-shot watches again.
                 tree.Dispose();
                 tree = new(client.ObserveTree(root / "c3"));
                 await client.CreateAsync(root / "c3" / "x", cancellationToken: Cancellation);

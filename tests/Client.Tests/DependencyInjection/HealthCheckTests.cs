@@ -31,7 +31,9 @@ public sealed class HealthCheckTests
         Assert.Equal(OpCode.Multi, (await peer.ReadRequestAsync()).Header.Type);
     }
 
-    /// <summary>The connected server returns these errors itself, whether or not it has a quorum.</summary>
+    /// <summary>
+    /// The connected server returns these errors without contacting the leader, so they do not prove that it has a quorum.
+    /// </summary>
     [Theory]
     [InlineData(ErrorCode.ThrottledOp)]
     [InlineData(ErrorCode.NotReadOnly)]
@@ -85,7 +87,7 @@ public sealed class HealthCheckTests
         using ScriptedServer.Peer peer = await server.AcceptSessionAsync(timeout: 60_000);
         await connecting;
 
-        // Creating the session has just proved that there is a quorum.
+        // This check needs no request, because creating the session has just proved that the server has a quorum.
         Assert.Equal([HealthStatus.Healthy], await CheckAsync(client, times: 1));
         await NothingWasAskedAsync(peer, client);
 

@@ -7,7 +7,6 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Coordination.Client.Tests;
 
-/// <summary>Background work starts no traces, and the duration histogram resolves typical latencies.</summary>
 public sealed class BackgroundTelemetryTests : IClassFixture<EmbeddedServerFixture>, IDisposable
 {
     private readonly EmbeddedServerFixture _server;

@@ -8,7 +8,6 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Coordination.Client.Tests;
 
-/// <summary>Spans and metrics report only real failures as errors, and name the error.</summary>
 public sealed class CallTelemetryTests : IClassFixture<EmbeddedServerFixture>, IDisposable
 {
     private readonly EmbeddedServerFixture _server;

@@ -5,7 +5,6 @@ using Microsoft.Extensions.Logging.Testing;
 
 namespace Coordination.Client.Tests;
 
-/// <summary>A logger that blocks or throws does not affect the session.</summary>
 public sealed class LoggerTests
 {
     [Fact]

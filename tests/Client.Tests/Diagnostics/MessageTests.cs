@@ -4,7 +4,6 @@ using Microsoft.Extensions.Logging.Testing;
 
 namespace Coordination.Client.Tests;
 
-/// <summary>Exception and log messages name the real cause and the remedy.</summary>
 public sealed class MessageTests
 {
     [Theory]

@@ -9,7 +9,6 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace Coordination.Client.Tests;
 
-/// <summary>Tests querying the status of every server in the ensemble.</summary>
 public sealed class EnsembleStatusTests : TlsClientSetup
 {
     private static readonly EnsembleStatusOptions WithMetrics = new() { IncludeMetrics = true };

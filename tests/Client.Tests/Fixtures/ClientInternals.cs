@@ -2,10 +2,9 @@ using Coordination.Testing;
 
 namespace Coordination.Client.Tests;
 
-/// <summary>Helpers for tests that use a client's internal state.</summary>
 internal static class ClientInternals
 {
-    /// <summary>A timeout so short that it can elapse many times before any other timeout fires.</summary>
+    /// <summary>A timeout far shorter than all others, so that it always fires first.</summary>
     public static readonly TimeSpan Instant = TimeSpan.FromMilliseconds(1);
 
     /// <summary>Waits until the client reports a reason for not being connected.</summary>

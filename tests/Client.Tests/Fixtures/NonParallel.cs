@@ -1,5 +1,5 @@
 namespace Coordination.Client.Tests;
 
-/// <summary>A collection that runs without parallelism, for tests that observe or block the whole process.</summary>
+/// <summary>A test collection that never runs in parallel with others, for tests that observe or block the whole process.</summary>
 [CollectionDefinition(nameof(NonParallel), DisableParallelization = true)]
 public sealed class NonParallel;

@@ -4,7 +4,7 @@ namespace Coordination.Client.Tests;
 
 public sealed class AbandonedRequestTests
 {
-    /// <summary>A session can be lost and the next one connected before the thread pool runs the token's callbacks.</summary>
+    /// <summary>The client can lose its session and connect a new one before the thread pool runs the cancellation callbacks.</summary>
     [Fact]
     public async Task A_cancelled_request_is_abandoned_before_its_token_callbacks_run()
     {

@@ -3,7 +3,6 @@ using Coordination.Testing;
 
 namespace Coordination.Client.Tests;
 
-/// <summary>The server does not delete a chroot that the client created.</summary>
 public sealed class ChrootLifetimeTests
 {
     [Fact]

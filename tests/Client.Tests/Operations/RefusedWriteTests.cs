@@ -26,7 +26,7 @@ public sealed class RefusedWriteTests
         Assert.Equal(ErrorCode.NotReadOnly, rejection.Code);
         Assert.Equal(1, client.PendingGuaranteedDeletes);
 
-        // A server without a quorum rejects even the sync.
+        // A server without a quorum also rejects the sync that precedes the retry.
         await _clock.AdvanceToTimerAsync(RetryPause);
         await peer.ReplyAsync(await peer.ExpectAsync(OpCode.Sync), ErrorCode.NotReadOnly);
         await _clock.AdvanceToTimerAsync(RetryPause);
@@ -60,7 +60,7 @@ public sealed class RefusedWriteTests
         await Eventually.HoldsAsync(() => client.PendingGuaranteedDeletes == 0, static () => "the delete is still pending");
     }
 
-    /// <summary>A new znode with the same name could have the same version.</summary>
+    /// <summary>The version alone cannot identify the znode, because a recreated znode can have the same version.</summary>
     [Fact]
     public async Task A_guaranteed_delete_checks_the_czxid_before_a_retry_even_if_it_has_a_version()
     {
@@ -98,7 +98,7 @@ public sealed class RefusedWriteTests
         await refusing;
     }
 
-    /// <summary>The client that resumes the session would not know about the pending delete.</summary>
+    /// <summary>After a detach, the client that resumes the session would not know about the pending delete.</summary>
     [Fact]
     public async Task A_session_is_not_detached_while_the_server_rejects_its_guaranteed_deletes()
     {

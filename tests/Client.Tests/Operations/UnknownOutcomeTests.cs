@@ -3,7 +3,7 @@ using Coordination.Testing;
 
 namespace Coordination.Client.Tests;
 
-/// <summary>A write that may have been applied is reported as unknown, never as rejected.</summary>
+/// <summary>A write that may have been applied must be reported with an unknown outcome, never as rejected.</summary>
 public sealed class UnknownOutcomeTests
 {
     private readonly ObservedTimeProvider _clock = new();
@@ -21,7 +21,9 @@ public sealed class UnknownOutcomeTests
         await Assert.ThrowsAsync<OutcomeUnknownException>(() => writing.WaitAsync(Hang.Limit, Cancellation));
     }
 
-    /// <summary>The write is safe to resend, but if resending is impossible, the first attempt may still have been applied.</summary>
+    /// <summary>
+    /// The write is safe to resend, but without a connection the client cannot learn whether the first attempt was applied.
+    /// </summary>
     [Fact]
     public async Task A_sent_version_checked_write_that_cannot_reconnect_has_an_unknown_outcome()
     {

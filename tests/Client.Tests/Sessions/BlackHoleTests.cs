@@ -35,7 +35,7 @@ public sealed class BlackHoleTests
             Assert.True(lostAt < expiry || lostAt == woke, $"Seed {seed}: presumed lost at {lostAt}, expired at {expiry}, awake since {woke}.");
         }
 
-        // Both cases must have occurred: a loss before the expiry, and a loss detected right after a pause.
+        // Check that the schedules covered both cases: a loss declared before expiry, and a loss declared only after a process pause.
         Assert.InRange(late, 1, 500);
     }
 

@@ -115,7 +115,7 @@ public sealed class ClientSessionTests
         Assert.Equal(At(0) + TimeSpan.FromSeconds(3), SafeUntil);
     }
 
-    /// <summary>A restarted server or a new leader uses the original timeout, because the renegotiated timeout is not logged.</summary>
+    /// <summary>A renegotiated timeout is not in the transaction log, so a restarted server or new leader uses the original one.</summary>
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
@@ -175,7 +175,9 @@ public sealed class ClientSessionTests
         Assert.Equal(Heartbeat.Quorum, _session.DueHeartbeat(At(3.4)));
     }
 
-    /// <summary>If the rejected write counted as a heartbeat, the next heartbeat would be due only after the session is lost.</summary>
+    /// <summary>
+    /// If the rejected write counted as a heartbeat, the client would declare the session lost before sending the next one.
+    /// </summary>
     [Fact]
     public void A_rejected_write_after_a_reconnect_does_not_replace_the_heartbeat_of_a_held_session()
     {
@@ -200,7 +202,7 @@ public sealed class ClientSessionTests
         Assert.Equal(SafeUntil, _session.Deadline.LostAt);
         _session.Hold(false, At(1));
 
-        // A request that was sent but not answered is not a confirmation.
+        // A request confirms the session only when its response arrives.
         _session.Sent(needsQuorum: true, At(1.9));
         _session.Hold(true, At(2));
         Assert.Equal(Heartbeat.Quorum, _session.DueHeartbeat(At(2)));
@@ -279,7 +281,7 @@ public sealed class ClientSessionTests
         Connect(At(0), At(0));
         Respond(OpCode.SetData, ErrorCode.Ok, zxid: 42, sentAt: At(0));
 
-        // Each pass over the server list tries two servers.
+        // The server list has two servers, so each pass makes two handshakes.
         List<long> offers = [];
         foreach (double pass in (double[])[1, 8.9, 9, 9.1, 9.2])
         {

@@ -52,7 +52,7 @@ public sealed class DetachTests
         return peer;
     }
 
-    /// <summary>Blocks the I/O thread, so that the next loop iteration processes everything queued in the meantime together.</summary>
+    /// <summary>Blocks the I/O thread, so that all work queued in the meantime is processed in one loop iteration.</summary>
     private sealed class BusySession : IDisposable
     {
         private readonly ManualResetEventSlim _resume = new();

@@ -80,8 +80,7 @@ public sealed class HistoryResetTests
     }
 
     /// <summary>
-    /// After a reset, zxids are reused. A different znode with the same name can have the same or a lower zxid, and so can a write made
-    /// after the backup.
+    /// A reset reuses zxids, so a recreated znode or a new write can have a zxid no higher than the one that the client saw.
     /// </summary>
     [Theory]
     [InlineData(5, 200, true)]
@@ -142,7 +141,7 @@ public sealed class HistoryResetTests
         }
     }
 
-    /// <summary>A data reset produces all changes at once, and changes that overflow the subscriber's buffer are merged.</summary>
+    /// <summary>A data reset reports all its changes at once, so they overflow the subscriber's buffer and are merged.</summary>
     [Fact]
     public void A_slow_tree_subscriber_sees_a_znode_with_a_reused_zxid_as_recreated()
     {
@@ -175,7 +174,7 @@ public sealed class HistoryResetTests
     }
 
     /// <summary>
-    /// The znode has a lower zxid than the client had seen, but zxids from before the reset cannot show whether it is the same znode.
+    /// The znode's czxid is lower than the client's last zxid, but after a reset that no longer proves it is the same znode.
     /// </summary>
     [Fact]
     public async Task After_a_data_reset_a_guaranteed_delete_keeps_a_different_znode_at_the_same_path()
@@ -193,7 +192,7 @@ public sealed class HistoryResetTests
         await Assert.ThrowsAsync<OutcomeUnknownException>(() => deleting.WaitAsync(Hang.Limit, stop));
     }
 
-    /// <summary>The session survives: the backup contains it, and the server's minimum timeout outlasts the rejected handshakes.</summary>
+    /// <summary>The session survives the reset, because it is in the backup and its timeout is longer than the reconnect takes.</summary>
     [Fact]
     public async Task A_guaranteed_delete_still_deletes_its_sessions_ephemeral_after_a_data_reset()
     {
@@ -283,7 +282,7 @@ public sealed class HistoryResetTests
             if (handshake.LastZxidSeen == 0 && handshake.SessionId == session)
                 return next;
 
-            // By now the client has seen the first rejection. It waits one session timeout from then before it offers zxid 0.
+            // The client has now seen the first rejected handshake. One session timeout later, it sends zxid 0 as its last seen zxid.
             if (connection == 2)
                 _clock.Advance(SessionTimeout);
             if (handshake.LastZxidSeen == 0)
@@ -298,7 +297,7 @@ public sealed class HistoryResetTests
         await server.KillAsync();
         Directory.Delete(server.DataDirectory, recursive: true);
 
-        // Session IDs come from the clock.
+        // Advance the clock, because the server derives session IDs from it.
         _serverClock.Advance(TimeSpan.FromSeconds(1));
         await server.RestartAsync(TestContext.Current.CancellationToken);
     }

@@ -3,7 +3,7 @@ using Coordination.Testing;
 
 namespace Coordination.Client.Tests;
 
-/// <summary>The I/O thread wakes for the session deadline in real time.</summary>
+/// <summary>Checks with the real clock that the I/O thread wakes up at the session deadline.</summary>
 [Collection(nameof(NonParallel))]
 public sealed class RealDeadlineTests
 {

@@ -3,12 +3,13 @@ using Coordination.Testing;
 
 namespace Coordination.Client.Tests;
 
-/// <summary>Tests upgrading a session reservation to a session hold.</summary>
 public sealed class SessionReservationTests
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(20);
 
-    /// <summary>After a pause, the I/O thread can see a new session hold long after the caller checked the quorum confirmation.</summary>
+    /// <summary>
+    /// If the process pauses, the I/O thread can process a session hold long after the caller checked that it was confirmed.
+    /// </summary>
     [Fact]
     public void Ping_replies_do_not_extend_the_deadline_of_a_session_that_requires_quorum_confirmation()
     {

@@ -31,7 +31,7 @@ public sealed class WatchRegistryTests
         Assert.True(_registry.MayArm("/a"));
     }
 
-    /// <summary>Servers 3.6 to 3.8 remove the connection's watch on a path regardless of its mode.</summary>
+    /// <summary>On ZooKeeper 3.6 to 3.8, removing a data watch also removes the connection's recursive watch on that path.</summary>
     [Fact]
     public void A_data_watch_is_not_removed_while_a_recursive_watch_on_its_path_is_being_added()
     {
@@ -75,8 +75,8 @@ public sealed class WatchRegistryTests
     }
 
     /// <summary>
-    /// An unconfirmed watch is requested again instead of restored. An old server closes the connection on the restore request, so the
-    /// client would never learn that the watch is unsupported.
+    /// The client repeats AddWatch for a watch that no server has accepted yet. It must not use SetWatches2, because an old server would
+    /// close the connection, and the client would never learn that recursive watches are unsupported.
     /// </summary>
     [Fact]
     public void A_recursive_watch_is_restored_on_reconnect_only_if_a_server_had_accepted_it()

@@ -196,7 +196,7 @@ public sealed class ClosingServerTests : IAsyncLifetime
             if (!endsSession)
                 return FrameVerdict.Cut;
 
-            // The server closes the connection together with the session.
+            // A server also closes the connection when it closes the session.
             Volatile.Write(ref closing, frame.Connection);
             _ = _server.ExpireSessionAsync(client.Session.Id, CancellationToken.None).AsTask();
             return FrameVerdict.Drop;

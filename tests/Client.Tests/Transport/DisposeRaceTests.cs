@@ -4,7 +4,6 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace Coordination.Client.Tests;
 
-/// <summary>Every call completes when the connection breaks and the client is disposed with thousands of calls in flight.</summary>
 public sealed class DisposeRaceTests
 {
     [Theory]

@@ -291,9 +291,7 @@ public sealed class ScriptedServerTests
         Assert.Equal([2], (await reading.WaitAsync(Hang.Limit, Cancellation))!.Data.ToArray());
     }
 
-    /// <summary>
-    /// The create fills the socket's buffer, so the listing after it is never sent and would wait for the next connection.
-    /// </summary>
+    /// <summary>The create fills the socket buffer, so the getChildren request after it stays unsent until the next connection.</summary>
     [Fact]
     public async Task A_failed_create_with_ListSiblings_throws_without_waiting_for_the_listing()
     {

@@ -4,7 +4,9 @@ using Coordination.Testing;
 
 namespace Coordination.Client.Tests;
 
-/// <summary>The client observes all of its tasks' failures. Otherwise the runtime would report them to the application.</summary>
+/// <summary>
+/// The client must observe all its failed tasks, or the runtime raises <c>UnobservedTaskException</c> in the application.
+/// </summary>
 [Collection(nameof(NonParallel))]
 public sealed class UnobservedFailureTests
 {

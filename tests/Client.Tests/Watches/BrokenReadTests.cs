@@ -39,7 +39,7 @@ public sealed class BrokenReadTests
         await changes.UntilAsync(static change => change.Kind == TreeChangeKind.Suspended);
     }
 
-    /// <summary>The server has no recursive watches, and a listing that fails with NoNode sets no watch.</summary>
+    /// <summary>On a server without recursive watches, a getChildren that fails with NoNode leaves no child watch.</summary>
     [Fact]
     public async Task A_tree_watch_lists_the_children_again_if_its_root_was_created_during_the_initial_read()
     {

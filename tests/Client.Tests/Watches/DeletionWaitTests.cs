@@ -7,7 +7,7 @@ namespace Coordination.Client.Tests;
 public sealed class DeletionWaitTests
 {
     /// <summary>
-    /// A barrier opens and closes again while a waiter arrives, and an earlier waiter's watch delivers the deletion event.
+    /// A barrier opens and closes again just as a new waiter arrives. An earlier waiter's watch delivers the stale deletion.
     /// </summary>
     [Fact]
     public async Task WaitUntilDeleted_ignores_a_deletion_event_from_before_its_first_read()

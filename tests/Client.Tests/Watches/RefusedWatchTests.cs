@@ -29,7 +29,7 @@ public sealed class RefusedWatchTests
     }
 
     /// <summary>
-    /// ZooKeeper 3.5 responds with an error and closes the connection. A client can reach such a server during a rolling upgrade.
+    /// ZooKeeper 3.5, which a client can reach during a rolling upgrade, rejects these requests and closes the connection.
     /// </summary>
     [Fact]
     public async Task SetWatches2_and_AddWatch_are_each_tried_only_once_on_a_server_that_lacks_them()

@@ -5,7 +5,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Coordination.Client.Tests;
 
-/// <summary>Every stream completes and removes its listeners, even if its end races with its start.</summary>
+/// <summary>Every watch stream must complete and remove its listeners, even if it is stopped while it is still starting.</summary>
 public sealed class StreamEndTests
 {
     private static readonly ZnodeStat SomeStat = new(1, 1, 0, 0, 0, 0, 0, 0, 0, 0, 1);

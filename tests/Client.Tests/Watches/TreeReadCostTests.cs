@@ -3,7 +3,6 @@ using Coordination.Testing;
 
 namespace Coordination.Client.Tests;
 
-/// <summary>Checks which requests a tree watch sends after a change.</summary>
 public sealed class TreeReadCostTests : IAsyncDisposable
 {
     private static readonly ZnodeStat Stat = new(1, 1, 0, 0, 0, 0, 0, 0, 0, 0, 1);
@@ -79,7 +78,7 @@ public sealed class TreeReadCostTests : IAsyncDisposable
     private static async Task RespondWithDataAsync(ScriptedServer.Peer peer, string path) =>
         await peer.ReplyAsync(await ExpectAsync(peer, OpCode.GetData, path), new GetDataResponse([], Stat));
 
-    // Each of these requests starts with a path and at least one more byte, like GetDataRequest.
+    // All these request types can be parsed as a GetDataRequest, because each starts with a path and has at least one more byte.
     private static async Task<int> ExpectAsync(ScriptedServer.Peer peer, OpCode type, string path)
     {
         (RequestHeader header, byte[] body) = await peer.ReadRequestAsync().WaitAsync(Hang.Limit);

@@ -53,14 +53,14 @@ internal sealed class CacheInstance : IAsyncDisposable
     public Task WaitForAsync(string key, string? value) =>
         Eventually.HoldsAsync(async () => await FindAsync(key) == value, () => $"{key} is not '{value}'.");
 
-    /// <summary>Waits until reads are cached again.</summary>
+    /// <summary>Waits until the instance stops bypassing its cache.</summary>
     public Task WaitUntilCachingAsync() => Eventually.HoldsAsync(
         async () => await GetAsync("probe", "cached") == await FindAsync("probe"), static () => "the cache is bypassed.");
 
     public ValueTask DisposeAsync() => _services.DisposeAsync();
 }
 
-/// <summary>A second-level cache whose entries never expire. HybridCache ignores the framework's in-memory one.</summary>
+/// <summary>A second-level cache whose entries never expire. It is needed because HybridCache ignores MemoryDistributedCache.</summary>
 internal sealed class SharedCache : IDistributedCache
 {
     private readonly ConcurrentDictionary<string, byte[]> _entries = new();

@@ -49,7 +49,7 @@ public sealed class MembershipTableTests(ServerFixture fixture) : IClassFixture<
 
         await InsertAsync(entry);
 
-        // Orleans writes these members in this order with Newtonsoft.Json.
+        // The expected JSON is what Orleans's own provider writes: these properties, in this order, with Newtonsoft.Json.
         string expected = JsonConvert.SerializeObject(new
         {
             SiloAddress = new { SiloAddress = "10.0.0.1:11111@1" },

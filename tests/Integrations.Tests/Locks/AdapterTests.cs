@@ -133,7 +133,7 @@ public sealed class AdapterTests : ProviderContract<CoordinationDistributedSynch
     }
 
     /// <summary>
-    /// DistributedLock guarantees this too. The test is not among the shared contract tests, because it takes 30 s with Redis.
+    /// Other DistributedLock providers also do this, but the shared contract tests omit it because it takes 30 s with Redis.
     /// </summary>
     [Fact]
     public async Task A_handle_that_is_garbage_collected_releases_the_lock()

@@ -4,8 +4,8 @@ using Medallion.Threading;
 namespace Coordination.Integrations.Tests.Locks;
 
 /// <summary>
-/// Tests the behavior that users of DistributedLock rely on. The slow suite also runs these tests against DistributedLock.Redis, to confirm
-/// that they match that library.
+/// Tests the behavior that users of DistributedLock rely on. The slow suite also runs them against DistributedLock.Redis, to confirm that
+/// they describe that library's real behavior.
 /// </summary>
 public abstract class ProviderContract<TProvider>
     where TProvider : class, IDistributedLockProvider, IDistributedReaderWriterLockProvider, IDistributedSemaphoreProvider
@@ -248,6 +248,6 @@ public abstract class ProviderContract<TProvider>
         await using IDistributedSynchronizationHandle all = await Second.AcquireAllLocksAsync(["a", "b", "c"], TimeSpan.Zero, Cancellation);
     }
 
-    /// <summary>Makes the server drop everything that <see cref="First"/> holds.</summary>
+    /// <summary>Makes the server revoke all locks that <see cref="First"/> holds.</summary>
     protected abstract Task RevokeFirstAsync();
 }

@@ -15,7 +15,9 @@ using Microsoft.Extensions.Hosting;
 
 namespace Coordination.Integrations.Tests;
 
-/// <summary>A web application that has the same locked endpoints as a minimal API, under /api, and as a controller, under /mvc.</summary>
+/// <summary>
+/// A web application that exposes the same locked endpoints twice: as a minimal API under /api and as a controller under /mvc.
+/// </summary>
 public sealed class LockedApplication : IAsyncLifetime
 {
     private readonly ServerFixture _server = new();

@@ -121,7 +121,7 @@ public sealed class RequireLockTests : IClassFixture<LockedApplication>
     [InlineData("/mvc/orders/61/stream")]
     public async Task A_streaming_response_is_aborted_when_its_lock_is_lost(string url)
     {
-        // A loss before the first flush is reported as 503 instead, so wait until the response has started.
+        // Wait until the response has started, because losing the lock before the first flush returns 503 instead of aborting.
         using HttpResponseMessage response = await _app.Http.GetAsync(url, HttpCompletionOption.ResponseHeadersRead);
         Assert.Equal(HttpStatusCode.OK, response.StatusCode);
         await LoseLockAsync();

@@ -2,7 +2,6 @@ using System.Buffers;
 
 namespace Coordination.Protocol.Tests.Quorum;
 
-/// <summary>The heartbeat timeout is appended after Apache's notification format, which stays unchanged.</summary>
 public sealed class ElectionHeartbeatTests
 {
     private static readonly ElectionNotification Plain = new(PeerState.Leading, 3, new Zxid(7), 2, 1, 2, "version=0");

@@ -234,7 +234,7 @@ public sealed class LearnerGoldenTests
         return [.. list];
     }
 
-    /// <summary>Feeds a stream of packets and snapshots in chunks, and returns the types that were found.</summary>
+    /// <summary>Parses a stream of packets and snapshots in chunks of the given size, and returns the type of each item.</summary>
     private static List<string> Split(IReadOnlyList<RecordedItem> stream, int piece)
     {
         byte[] bytes = [.. stream.SelectMany(item => item.Bytes)];

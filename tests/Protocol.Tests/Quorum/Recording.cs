@@ -15,7 +15,6 @@ internal sealed record RecordedItem(int Opener, int Acceptor, int Connection, bo
     public override string ToString() => $"{Opener} {(ToAcceptor ? '>' : '<')} {Acceptor} {What} {Number:x}";
 }
 
-/// <summary>Loads the recordings in Golden/Quorum.</summary>
 internal static class Recording
 {
     private static readonly string Folder = Path.Combine(AppContext.BaseDirectory, "Golden", "Quorum");

@@ -3,7 +3,6 @@ using FsCheck.Fluent;
 
 namespace Coordination.Protocol.Tests.Quorum;
 
-/// <summary>The scanner finds the end of a snapshot on a learner connection.</summary>
 public sealed class SnapshotStreamScannerTests
 {
     private static readonly Gen<byte[]> Bodies =

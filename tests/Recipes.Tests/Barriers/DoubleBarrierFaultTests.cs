@@ -40,9 +40,7 @@ public sealed class DoubleBarrierFaultTests : IAsyncDisposable
         await RecipeFixture.UntilChildrenAsync(client, Path, 0);
     }
 
-    /// <summary>
-    /// A late participant may have missed this round. It then waits for the next round, so waiting for it would deadlock.
-    /// </summary>
+    /// <summary>A late participant may already be waiting for the next round, so waiting for it to leave would deadlock.</summary>
     [Fact]
     public async Task Leaving_does_not_wait_for_a_participant_that_arrived_after_the_caller_entered()
     {
@@ -132,7 +130,6 @@ public sealed class DoubleBarrierFaultTests : IAsyncDisposable
         Assert.Equal([name], _fixture.Tree.Children(Path).Where(static child => child != "ready"));
     }
 
-    /// <summary>Only two of three participants have arrived, and a crashed round has left a stale <c>ready</c> znode.</summary>
     [Fact]
     public async Task A_stale_ready_znode_does_not_open_the_barrier_for_only_two_of_three_participants()
     {

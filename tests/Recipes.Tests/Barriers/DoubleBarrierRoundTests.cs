@@ -14,7 +14,9 @@ public sealed class DoubleBarrierRoundTests : IAsyncDisposable
 
     public ValueTask DisposeAsync() => _fixture.DisposeAsync();
 
-    /// <summary>The slow participant pauses before it lists the barrier, or between finding the old znode and deleting it.</summary>
+    /// <summary>
+    /// The slow participant pauses before it lists the participants, or just before it deletes the stale <c>ready</c> znode.
+    /// </summary>
     [Theory]
     [InlineData("children")]
     [InlineData("delete multi")]
@@ -57,7 +59,7 @@ public sealed class DoubleBarrierRoundTests : IAsyncDisposable
         Assert.Empty(_fixture.Tree.Children(Path));
     }
 
-    /// <summary>The leaving participant has seen no other participants, and is about to delete its znode.</summary>
+    /// <summary>The second participant enters after the first has seen an empty barrier, just before the first deletes its znode.</summary>
     [Fact]
     public async Task Leaving_waits_for_a_participant_that_enters_meanwhile()
     {

@@ -4,7 +4,6 @@ using Coordination.Testing;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>A barrier that opens and closes again releases a waiter that was disconnected at the time.</summary>
 public sealed class ReopenedGateTests
 {
     private const string Path = "/barriers/again";

@@ -4,7 +4,6 @@ using Coordination.Testing;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>A cache stops and reports the error when it loses permission to read its root.</summary>
 public sealed class RefusedCacheTests
 {
     [Fact]

@@ -5,7 +5,7 @@ using NSubstitute;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>A client whose tree watches deliver the changes that a test sends, synchronously on the test's thread.</summary>
+/// <summary>A fake client whose tree watches synchronously deliver the changes that the test supplies.</summary>
 internal sealed class ScriptedTree : IDisposable
 {
     public const string Service = "members";
@@ -17,7 +17,7 @@ internal sealed class ScriptedTree : IDisposable
 
     public ICoordinationClient Client { get; } = Substitute.For<ICoordinationClient>();
 
-    /// <summary>Creates the change that registers a service instance, which is also a valid group member.</summary>
+    /// <summary>Returns a tree change that creates a service instance's znode. The znode is also valid as a group member.</summary>
     public static TreeChange Registration(string id, int? port = 80, bool enabled = true) => Creation(
         Root / id, ServiceInstanceJson.Write(new() { Name = Service, Id = id, Address = "127.0.0.1", Port = port, Enabled = enabled }));
 

@@ -18,14 +18,14 @@ public sealed class SingleChangeCostTests
     [InlineData(PickStrategy.ConsistentHash)]
     public void Picker_update_cost_after_a_failed_call_does_not_grow_with_the_number_of_instances(PickStrategy strategy) =>
         AssertCostIsIndependentOfSize(client =>
-    {
-        IServicePicker picker = client.CreateServiceDirectory().CreatePicker(ScriptedTree.Service, strategy);
-        return new(picker, () =>
         {
-            using IServiceCall call = picker.BeginCall("key")!;
-            call.ReportFailure();
+            IServicePicker picker = client.CreateServiceDirectory().CreatePicker(ScriptedTree.Service, strategy);
+            return new(picker, () =>
+            {
+                using IServiceCall call = picker.BeginCall("key")!;
+                call.ReportFailure();
+            });
         });
-    });
 
     [Fact]
     public void Http_router_update_cost_does_not_grow_with_the_number_of_instances() => AssertCostIsIndependentOfSize(static client =>
@@ -38,8 +38,7 @@ public sealed class SingleChangeCostTests
     [Theory]
     [InlineData(CacheScope.Children)]
     [InlineData(CacheScope.Tree)]
-    public void Cache_view_child_listing_cost_does_not_grow_with_the_size_of_the_cache(CacheScope scope) =>
-        AssertCostIsIndependentOfSize(client =>
+    public void Listing_children_costs_the_same_in_a_small_and_a_large_cache(CacheScope scope) => AssertCostIsIndependentOfSize(client =>
     {
         var cache = new ZnodeCache(RecipeContext.Of(client), ScriptedTree.Root, scope);
         return new(Disposable.Create(cache.Dispose), () => Assert.NotNull(cache.Current.ChildrenOf(cache.Root).First()));
@@ -50,8 +49,7 @@ public sealed class SingleChangeCostTests
         new(client.CreateGroup(ScriptedTree.Root).Subscribe(static view => Assert.NotNull(view.Members[^1]))));
 
     [Fact]
-    public void Partition_assignment_update_cost_does_not_grow_with_the_number_of_members() =>
-        AssertCostIsIndependentOfSize(static client => new(
+    public void Partition_update_cost_does_not_grow_with_the_number_of_members() => AssertCostIsIndependentOfSize(static client => new(
         new Group(RecipeContext.Of(client), ScriptedTree.Root)
             .Observe(static () => new PartitionOwnership(ScriptedTree.Root, "m99", ["a", "b", "c"])).Subscribe(Assert.NotNull)));
 

@@ -6,7 +6,7 @@ using Coordination.Protocol;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>Compares incrementally built snapshots with a plain model, after all later changes have been applied.</summary>
+/// <summary>Checks each incrementally built snapshot against a simple model, and checks that later changes do not modify it.</summary>
 public sealed class SnapshotConsistencyTests : IDisposable
 {
     private readonly ScriptedTree _tree = new();

@@ -7,7 +7,6 @@ using Microsoft.Extensions.Logging.Testing;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>A failed first load reports its real cause and gives only advice that applies.</summary>
 public sealed class ConfigurationFailureTests : IAsyncLifetime
 {
     private readonly FakeFixture _fixture = new();

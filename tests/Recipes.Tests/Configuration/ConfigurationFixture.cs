@@ -39,7 +39,7 @@ public abstract class ConfigurationFixture : IAsyncLifetime
         [.. configuration.AsEnumerable().Select(static pair => $"{pair.Key}={pair.Value ?? "(null)"}").Order(StringComparer.Ordinal)];
 
     /// <summary>
-    /// Ignores the case of keys, because .NET does not specify which spelling it lists if two keys differ in a section's case.
+    /// Lists the keys ignoring case, because if two keys spell a section in different cases, .NET may list either spelling.
     /// </summary>
     protected static string[] DumpIgnoringKeyCase(IConfiguration configuration) =>
     [

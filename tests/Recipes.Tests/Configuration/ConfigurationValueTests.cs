@@ -6,7 +6,7 @@ using Microsoft.Extensions.Configuration;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>Znodes produce the values that a file with the same content would, and nothing is ignored without a warning.</summary>
+/// <summary>Znodes must yield the same configuration values as files with the same content, and ignored data must log a warning.</summary>
 public sealed class ConfigurationValueTests : ConfigurationFixture
 {
     private static readonly string[] Names = ["a", "A", "b", "c", "a:b", "", "0", "Größe", "with space", "d.e"];

@@ -9,10 +9,10 @@ using Microsoft.Extensions.Options;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>Hosts that read <c>/config</c> from the embedded server with <c>AddConfiguration</c>.</summary>
+/// <summary>A base class for tests whose hosts load <c>/config</c> from the embedded server with <c>AddConfiguration</c>.</summary>
 public abstract class HostFixture : ConfigurationFixture
 {
-    /// <summary>The path of the fallback file. It is in the server's temporary directory, so it is deleted with the server.</summary>
+    /// <summary>The fallback file is in the server's temporary directory, so that it is deleted with the server.</summary>
     protected string Fallback => Path.Combine(Server.DataDirectory, "fallback.json");
 
     protected static T Current<T>(IHost host) => host.Services.GetRequiredService<IOptionsMonitor<T>>().CurrentValue;

@@ -15,12 +15,11 @@ using Microsoft.Extensions.Options;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>Tests host setup with <c>AddCoordination</c>, <c>AddConfiguration</c> and <c>AddLiveOptions</c>.</summary>
 public sealed class HostSetupTests : ConfigurationFixture
 {
     private static readonly Action<CoordinationConfigurationSource> WaitsForTheLoad = static source => source.ConnectTimeout = Hang.Limit;
 
-    /// <summary>The path of the fallback file. It is in the server's temporary directory, so it is deleted with the server.</summary>
+    /// <summary>The fallback file is in the server's temporary directory, so that it is deleted with the server.</summary>
     private string Fallback => Path.Combine(Server.DataDirectory, "fallback.json");
 
     [Theory]

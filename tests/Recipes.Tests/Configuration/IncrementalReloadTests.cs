@@ -107,7 +107,7 @@ public sealed class IncrementalReloadTests : ConfigurationFixture
                 sums.Add(root.GetChildren().Where(static key => key.Key != "busy").Sum(static key => key.Get<int>()));
         });
 
-        // Each transaction keeps the sum at zero, and also creates or deletes a znode.
+        // Each transaction keeps the sum of all values at zero and creates or deletes a znode, so a partial one is detectable.
         var random = new Random(1);
         int[] values = new int[10];
         for (int round = 0; round < Rounds; round++)

@@ -5,7 +5,6 @@ using Microsoft.Extensions.Logging.Testing;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>Tests which values a configuration source keeps after its znodes are deleted.</summary>
 public sealed class LastKnownValuesTests : IAsyncLifetime
 {
     private readonly FakeFixture _fixture = new();

@@ -7,7 +7,6 @@ using Microsoft.Extensions.Options;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary><c>Observe()</c> emits every change, whatever the options class looks like.</summary>
 public sealed class ObservedOptionsShapeTests
 {
     [Fact]

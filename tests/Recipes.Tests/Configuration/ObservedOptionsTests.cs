@@ -8,7 +8,6 @@ using Microsoft.Extensions.Options;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>Tests <c>IOptionsMonitor.Observe()</c> with an in-memory configuration source.</summary>
 public sealed class ObservedOptionsTests : IDisposable
 {
     private readonly IConfigurationRoot _root = new ConfigurationBuilder().AddInMemoryCollection().Build();

@@ -6,7 +6,7 @@ using Microsoft.Extensions.Hosting;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>The binder skips some values that it cannot bind. Live options reject them instead.</summary>
+/// <summary>.NET's configuration binder silently skips some values that it cannot bind. Live options reject those values instead.</summary>
 public sealed class UnbindableValueTests : HostFixture
 {
     [Theory]

@@ -7,7 +7,6 @@ using Microsoft.Extensions.Hosting;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>A configuration source keeps its values despite partial changes, wrapping providers and a shared fallback file.</summary>
 public sealed class WholeChangeTests : HostFixture
 {
     private static readonly string[] Keys = ["a", "b", "c"];

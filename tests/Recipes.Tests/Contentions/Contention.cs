@@ -6,10 +6,10 @@ namespace Coordination.Recipes.Tests;
 /// <summary>An acquired lock, lease or leadership term, with its ownership check and its lost token.</summary>
 internal sealed record Acquired(IAsyncDisposable Handle, Func<ValueTask<bool>> ConfirmAsync, CancellationToken Lost);
 
-/// <summary>A recipe that one client acquires while another holds it, so that every recipe can be tested with the same faults.</summary>
-/// <param name="Queues">The parent znodes of the contenders. They must have no children at the end.</param>
+/// <summary>Describes how to acquire a recipe under contention, so that all recipes can be tested with the same faults.</summary>
+/// <param name="Queues">The parent znodes of the contenders. They must have no children when the test ends.</param>
 /// <param name="AcquireAsync">The acquisition under test.</param>
-/// <param name="CompeteAsync">A competing acquisition that blocks the first, or null.</param>
+/// <param name="CompeteAsync">Another client's acquisition that blocks the one under test, or null.</param>
 internal sealed record Contention(
     IReadOnlyList<string> Queues,
     Func<ICoordinationClient, CancellationToken, Task<Acquired>> AcquireAsync,

@@ -5,7 +5,7 @@ using Coordination.Testing;
 namespace Coordination.Recipes.Tests;
 
 /// <summary>
-/// Fails each client call of a recipe, both before and after it takes effect. No orphaned znode, hanging waiter or session hold may remain.
+/// Injects a fault before and after each client call of a recipe, and checks for leaked znodes, waiters and session holds.
 /// </summary>
 public sealed class EveryStepTests
 {
@@ -58,13 +58,13 @@ public sealed class EveryStepTests
         var gate = new Lock();
         client.Before = client.After = (name, path, token) =>
         {
-            // A semaphore also makes background calls. The lock stops the acquisition from overtaking the call that receives the fault.
+            // A semaphore also makes background calls. This lock makes the acquisition wait while the fault is injected into one of them.
             lock (gate)
             {
                 bool now = ++taken == step;
                 reached |= now;
 
-                // The steps after the wait are reached only if the other client releases.
+                // Make the competing client release, so that the acquisition reaches the steps after its wait.
                 if (competitor is not null && (now || name is "wait" or "watch"))
                     _ = competitor.DisposeAsync().AsTask();
                 if (now)

@@ -113,9 +113,7 @@ public abstract class ApplicationContract
             await client.DisposeAsync();
     }
 
-    /// <summary>
-    /// After random changes and connection failures, every stream reaches the server's state and reports every re-created znode.
-    /// </summary>
+    /// <summary>Also checks that every stream reports each recreated znode.</summary>
     [Fact]
     public async Task Watch_streams_converge_to_the_servers_state_after_random_writes_and_disconnects()
     {
@@ -141,7 +139,6 @@ public abstract class ApplicationContract
             });
     }
 
-    /// <summary>The connection string of a running server.</summary>
     protected abstract Task<string> ServerAsync();
 
     private ServiceProvider Instance(string server)
@@ -177,7 +174,7 @@ public abstract class ApplicationContract
             }
             finally
             {
-                // The service must still lead during cleanup, because it resigns only after this method returns.
+                // The service must still be the leader during cleanup, because it resigns only after this method returns.
                 runs.StoppedInOrder = await term.ConfirmAsync(CancellationToken.None);
             }
         }

@@ -10,7 +10,6 @@ using Microsoft.Extensions.Logging.Testing;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>When a server and its clients share a host, the sessions close before the server stops.</summary>
 public sealed class EmbeddedHostTests : IDisposable
 {
     private readonly string _directory = Directory.CreateTempSubdirectory("coordination-").FullName;

@@ -10,7 +10,6 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>Tests recipes that are registered in a generic host.</summary>
 public sealed class HostingTests
 {
     [Fact]

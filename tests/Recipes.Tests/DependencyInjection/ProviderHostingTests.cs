@@ -7,7 +7,6 @@ using Microsoft.Extensions.Logging.Testing;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>Resolves values, caches, barriers, groups, queues and leases from a service container.</summary>
 public sealed class ProviderHostingTests
 {
     [Fact]

@@ -3,7 +3,6 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>Tests how long a stopping host waits for deletes that get no response.</summary>
 public sealed class ShutdownTests
 {
     [Fact]

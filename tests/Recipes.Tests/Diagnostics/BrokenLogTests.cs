@@ -8,7 +8,6 @@ using Microsoft.Extensions.Logging;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>Recipes tolerate an application logger that throws.</summary>
 public sealed class BrokenLogTests
 {
     [Fact]
@@ -19,7 +18,7 @@ public sealed class BrokenLogTests
         await using ServiceProvider two = Services(server);
         await LeadAsync(one);
 
-        // A subscriber's exception is logged on a thread with no outer handler, where a logger exception would end the process.
+        // The recipe logs a subscriber's exception on a thread where an unhandled logger exception would end the process.
         using IDisposable broken = one.GetRequiredService<Idle>().Latch.Changes.Subscribe(static change =>
         {
             if (change.State == LeadershipState.Resigned)

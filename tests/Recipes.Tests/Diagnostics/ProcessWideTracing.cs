@@ -1,7 +1,7 @@
 namespace Coordination.Recipes.Tests;
 
 /// <summary>
-/// Tests whose activity listener samples the whole process run alone. A traced acquisition writes other data and sends other requests.
+/// Tests with a process-wide activity listener must run alone, because tracing changes the data and requests of other tests' locks.
 /// </summary>
 [CollectionDefinition(nameof(ProcessWideTracing), DisableParallelization = true)]
 public sealed class ProcessWideTracing;

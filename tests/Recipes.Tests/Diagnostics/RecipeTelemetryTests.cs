@@ -7,7 +7,6 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>Tests the spans and metrics that recipes emit.</summary>
 [Collection(nameof(ProcessWideTracing))]
 public sealed class RecipeTelemetryTests() : RecipeContract(new EmbeddedFixture())
 {

@@ -52,7 +52,7 @@ public sealed class CircuitBreakerTests : IDisposable
         Assert.All(await CallAsync(10), static status => Assert.Equal(HttpStatusCode.OK, status));
         Assert.Equal(0, _instances.Take(1));
 
-        // After the break, a single trial request finds that the instance still fails.
+        // After the circuit's break duration, a single trial request finds that the instance still fails.
         _time.Advance(Break + TimeSpan.FromSeconds(1));
         Assert.Single(await CallAsync(10), HttpStatusCode.InternalServerError);
         Assert.Equal(1, _instances.Take(1));

@@ -1,7 +1,7 @@
 namespace Coordination.Recipes.Tests;
 
 /// <summary>
-/// A registration without a URI template is stored with a default template for other clients. This client omits it on reading.
+/// For other clients, a registration without a URI template is stored with a default one. This client removes it when reading.
 /// </summary>
 public sealed class DefaultUriSpecTests
 {

@@ -11,7 +11,6 @@ using Microsoft.Extensions.Logging;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>HTTP requests to a service name are routed to the service's instances.</summary>
 public sealed class HttpDiscoveryTests : IAsyncLifetime
 {
     private readonly Instances _network = new();

@@ -3,7 +3,6 @@ using Microsoft.Extensions.Configuration;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>Tests how named endpoints are discovered, validated and stored.</summary>
 public sealed class NamedEndpointTests
 {
     private static readonly ServiceInstance Instance = new() { Name = "stock", Id = "one", Address = "10.0.0.1", Port = 80 };

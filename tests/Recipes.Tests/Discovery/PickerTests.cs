@@ -46,7 +46,7 @@ public sealed class PickerTests : IDisposable
 
         Assert.Equal(["b", "b"], Enumerable.Range(0, 2).Select(_ => picker.BeginCall()!.Instance.Id));
 
-        // The counts of calls in flight survive a change of the list.
+        // Publishing a new instance list keeps each instance's count of calls in flight.
         Publish("a", "b", "c", "d");
         Assert.Equal("d", picker.Pick()!.Id);
     }

@@ -11,7 +11,6 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>How failing health checks affect a service registration.</summary>
 public sealed class ReadinessTests
 {
     [Fact]
@@ -48,7 +47,7 @@ public sealed class ReadinessTests
             async () => (await directory.GetInstancesAsync("orders")).Count == count, $"{count} instances are listed");
     }
 
-    /// <summary>In a rollout, an instance usually becomes unready first and is stopped afterwards.</summary>
+    /// <summary>In a rolling deployment, an instance usually becomes unready before it is stopped.</summary>
     [Fact]
     public async Task An_unready_instance_reports_why_and_shutdown_waits_only_for_the_rest_of_DrainDelay()
     {
@@ -117,7 +116,6 @@ public sealed class ReadinessTests
         Assert.Empty(await directory.GetInstancesAsync("orders", TestContext.Current.CancellationToken));
     }
 
-    /// <summary>A logger that throws when a recipe logs an error.</summary>
     private sealed class BrokenLog : ILoggerFactory, ILogger
     {
         public TaskCompletionSource Thrown { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);

@@ -11,7 +11,6 @@ using Microsoft.Extensions.Logging;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>Calls TLS instances by their service name.</summary>
 public sealed class SecureDiscoveryTests
 {
     [Fact]

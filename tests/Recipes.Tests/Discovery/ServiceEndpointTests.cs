@@ -1,6 +1,5 @@
 namespace Coordination.Recipes.Tests;
 
-/// <summary>Tests which of a web server's listening addresses are advertised.</summary>
 public sealed class ServiceEndpointTests
 {
     [Theory]

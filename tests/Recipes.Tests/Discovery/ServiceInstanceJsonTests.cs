@@ -110,7 +110,7 @@ public sealed class ServiceInstanceJsonTests
         Assert.Equal(className, instance.Payload.ClassName);
     }
 
-    /// <summary>Any instance can register any payload, so one invalid payload must not break a reader of all instances.</summary>
+    /// <summary>One instance's invalid payload must not break a caller that reads the payloads of all instances.</summary>
     [Theory]
     [InlineData("""{"Amount":5}""", 5)]
     [InlineData("""{"Amount":-1}""", null)]

@@ -35,14 +35,14 @@ internal sealed class EnsembleFixture(ITestOutputHelper output) : RecipeFixture
         return client;
     }
 
-    /// <summary>Creates a client with all servers in its connection string, and makes its current server the leader.</summary>
+    /// <summary>Creates a client that knows all servers, and transfers leadership to the server that it is connected to.</summary>
     public async Task<CoordinationClient> ConnectToLeaderAsync()
     {
         CoordinationClient client = await ConnectAsync(null);
         int port = ((IPEndPoint)client.Session.Server!).Port;
         await Ensemble.MakeLeaderAsync(Ensemble.Members.Single(member => member.Port == port).Id, Hang.Limit, Cancellation);
 
-        // The leadership transfer can break the connection. Sync first, so that the next write cannot have an unknown outcome.
+        // The leadership transfer can break the connection. Wait for the reconnect, or the next write could have an unknown outcome.
         await client.SyncAsync("/", Cancellation);
         return client;
     }

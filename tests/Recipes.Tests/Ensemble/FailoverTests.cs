@@ -126,7 +126,7 @@ public sealed class FailoverTests(ITestOutputHelper output) : IAsyncLifetime
         Assert.Equal(sessions, clients.Select(static client => client.Session.Id));
         for (int i = 0; i < clients.Count; i += 2)
         {
-            // Only a connected client can close its session.
+            // Wait for the reconnect, because only a connected client can close its session.
             await clients[i].SyncAsync("/", Cancellation);
             await clients[i].DisposeAsync();
         }

@@ -3,7 +3,6 @@ using Coordination.Server;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>Runs each test against its own embedded server.</summary>
 internal sealed class EmbeddedFixture : RecipeFixture
 {
     private readonly List<CoordinationClient> _clients = [];

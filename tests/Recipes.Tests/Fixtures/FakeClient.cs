@@ -27,7 +27,7 @@ internal sealed class FakeClient : ICoordinationClient
         _changes = new(new(SessionState.Connected, Session));
     }
 
-    /// <summary>Recipes measure this timeout on their own clock, which is the system clock in most tests.</summary>
+    /// <summary>Long, because recipes measure this timeout on their own clock, which is the system clock in most tests.</summary>
     public TimeSpan OperationTimeout => Hang.Limit;
 
     /// <summary>Runs before an operation takes effect, and receives the operation's name and path.</summary>
@@ -36,34 +36,34 @@ internal sealed class FakeClient : ICoordinationClient
     /// <summary>Runs between a write's effect and its reply.</summary>
     public Func<string, ZnodePath, CancellationToken, Task>? After { get; set; }
 
-    /// <summary>Runs before a guaranteed delete, which <see cref="Before"/> does not see.</summary>
+    /// <summary>Runs before a guaranteed delete. <see cref="Before"/> is not called for those deletes.</summary>
     public Func<Task>? BeforeGuaranteedDelete { get; set; }
 
     /// <summary>A deleted znode that <see cref="ExistsAsync"/> still returns, as a lagging server would.</summary>
     public Znode? Late { get; set; }
 
-    /// <summary>Runs after a stream has delivered a state to its subscriber.</summary>
+    /// <summary>Runs after a watch stream has delivered a view to its subscriber, and receives that view.</summary>
     public Action<object>? Shown { get; set; }
 
     /// <summary>Guaranteed deletes stay pending until this task completes, as in an outage.</summary>
     public Task Outage { get; set; } = Task.CompletedTask;
 
-    /// <summary>Whether a guaranteed delete throws while it continues in the background, as on servers with a full disk.</summary>
+    /// <summary>Imitates a full disk: a guaranteed delete throws, but keeps retrying in the background.</summary>
     public bool IsFull { get; set; }
 
     /// <summary>Whether operations throw an access error. Streams fail at the next change.</summary>
     public bool IsDenied { get; set; }
 
-    /// <summary>Weak references to every list of children that was returned.</summary>
+    /// <summary>Weak references to every child list that this client returned, for tests of memory retention.</summary>
     public ConcurrentQueue<WeakReference> Lists { get; } = new();
 
-    /// <summary>Whether a create returns the requested siblings. Otherwise the recipe lists them in a separate step.</summary>
+    /// <summary>Whether a create honors <c>ListSiblings</c>. If false, the recipe has to list the children in a separate call.</summary>
     public bool ListsSiblings { get; set; }
 
-    /// <summary>The freshness that streams of single znodes report.</summary>
+    /// <summary>The freshness that <c>Observe</c> reports in its views.</summary>
     public Freshness Freshness { get; set; }
 
-    /// <summary>The number of undisposed results of <see cref="HoldSession"/>.</summary>
+    /// <summary>The number of active session holds from <see cref="HoldSession"/>.</summary>
     public int Holds => Volatile.Read(ref _holds);
 
     public SessionInfo Session { get; private set; }
@@ -80,7 +80,7 @@ internal sealed class FakeClient : ICoordinationClient
     /// <summary>Expires the session on the server without notifying the client.</summary>
     public void EndSessionOnServer() => _tree.End(Session.Id);
 
-    /// <summary>Reports the session as lost, as the local deadline does, and starts a new session.</summary>
+    /// <summary>Reports the session as lost, as if the client's session deadline had passed, and starts a new session.</summary>
     public void NoticeLoss()
     {
         SessionInfo old = Session;
@@ -144,7 +144,7 @@ internal sealed class FakeClient : ICoordinationClient
 
     public async ValueTask<ZnodeChildren> GetChildrenAsync(ZnodePath path, CancellationToken cancellationToken = default)
     {
-        // A server answers a client's requests in order, and a semaphore relies on that for two listings in flight.
+        // Complete listings in request order, as a server does. A semaphore relies on this when it has two listings in flight.
         var listed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         Task earlier = Interlocked.Exchange(ref _lastListing, listed.Task);
         try
@@ -323,7 +323,6 @@ internal sealed class FakeClient : ICoordinationClient
         cancellationToken.ThrowIfCancellationRequested();
     }
 
-    /// <summary>Creates the error that a server with a full disk returns.</summary>
     public static CoordinationException DiskFullError(ZnodePath path) => new(ErrorCode.NotReadOnly, "The disk is full.", path);
 
     private async Task<bool> DeleteAfterOutageAsync(ZnodePath path, long czxid)

@@ -48,7 +48,6 @@ internal sealed class FakeTree
             return Find(path) is { } parent ? new(path, Children(path), parent.Stat) : null;
     }
 
-    /// <summary>Returns the paths of all ephemeral znodes.</summary>
     public IReadOnlyList<string> Ephemerals()
     {
         lock (_gate)
@@ -65,7 +64,7 @@ internal sealed class FakeTree
     {
         lock (_gate)
         {
-            // Rejected as on a real server, because an ephemeral znode of an ended session would never be deleted.
+            // Reject the create as a real server does, because an ephemeral znode of an ended session would never be deleted.
             if (_ended.Contains(session))
                 throw new SessionLostException("The session has ended.", path);
 

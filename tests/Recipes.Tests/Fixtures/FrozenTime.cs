@@ -16,7 +16,7 @@ internal static class FrozenTime
     }
 
     /// <summary>
-    /// Creates a client. Recipes measure its operation timeout on their own clock, which is the system clock in most tests.
+    /// Creates a client with a frozen clock. Recipes still measure its operation timeout on their own clock, usually the system's.
     /// </summary>
     public static CoordinationClient CreateClient(string connectionString, Action<CoordinationOptions>? configure = null, TimeProvider? clock = null) =>
         TestClient.Create(connectionString, (static options => options.OperationTimeout = Hang.Limit) + configure, clock);

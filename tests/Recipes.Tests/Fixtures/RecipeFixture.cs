@@ -6,10 +6,10 @@ namespace Coordination.Recipes.Tests;
 /// <summary>The fixture of a contract suite. It creates clients of one tree and can expire their sessions.</summary>
 public abstract class RecipeFixture : IAsyncDisposable
 {
-    /// <summary>Creates a connected client with its own session. The fixture disposes it.</summary>
+    /// <summary>Creates a connected client with its own session. The fixture disposes the client.</summary>
     public abstract Task<ICoordinationClient> ConnectAsync();
 
-    /// <summary>Expires a client's current session on the server. The client may not have noticed when the task completes.</summary>
+    /// <summary>Expires a client's session on the server. The task can complete before the client notices.</summary>
     public abstract Task EndSessionAsync(ICoordinationClient client);
 
     public abstract ValueTask DisposeAsync();

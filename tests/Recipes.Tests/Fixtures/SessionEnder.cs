@@ -6,8 +6,8 @@ using Coordination.Testing;
 namespace Coordination.Recipes.Tests;
 
 /// <summary>
-/// Ends sessions on any server by connecting to them and closing them. It reads their passwords from the handshakes that pass through a
-/// proxy.
+/// Ends another client's session on any server by resuming and then closing it. The session password comes from the handshake that a proxy
+/// recorded.
 /// </summary>
 internal sealed class SessionEnder
 {
@@ -21,7 +21,7 @@ internal sealed class SessionEnder
         proxy.Filter = Learn;
     }
 
-    /// <summary>Ends a session on the server. Its client may not have noticed when the task completes.</summary>
+    /// <summary>Ends a session on the server. The task can complete before the session's client notices.</summary>
     public async Task EndAsync(long session)
     {
         while (true)

@@ -133,7 +133,7 @@ public sealed class PersistentNodeFaultTests : IAsyncDisposable
         Assert.Equal(client.Session.Id, _fixture.Tree.Find(Path)!.Stat.EphemeralOwner);
     }
 
-    /// <summary>Each attempt at a write that the server drops, such as an oversized one, breaks the shared connection.</summary>
+    /// <summary>The server closes the shared connection on each attempt at such a write (an oversized one, for example).</summary>
     [Theory]
     [InlineData("create")]
     [InlineData("set")]
@@ -162,7 +162,9 @@ public sealed class PersistentNodeFaultTests : IAsyncDisposable
         await time.AdvanceUntilAsync(TimeSpan.FromSeconds(1), () => setting.IsCompletedSuccessfully, "the node has its data");
     }
 
-    /// <summary>Either the client rejects the data, or its limit is higher than the server's and the server disconnects.</summary>
+    /// <summary>
+    /// Either the client rejects the data, or the client's size limit is higher than the server's and the server disconnects.
+    /// </summary>
     [Theory]
     [InlineData(JuteReader.DefaultMaxBuffer, ErrorCode.BadArguments, 1)]
     [InlineData(int.MaxValue, ErrorCode.ConnectionLoss, 4)]
@@ -179,7 +181,9 @@ public sealed class PersistentNodeFaultTests : IAsyncDisposable
         Assert.InRange(proxy.AcceptedConnections, 1, connections);
     }
 
-    /// <summary>The path stays reserved until the removal succeeds, because the removal would delete the next handle's znode.</summary>
+    /// <summary>
+    /// The path stays reserved until the delete succeeds, because a late delete would remove a new node's znode at that path.
+    /// </summary>
     [Theory]
     [InlineData(true)]
     [InlineData(false)]

@@ -16,7 +16,7 @@ internal sealed record JobAttempt(ScheduledJobContext Context, ICoordinationClie
     public TaskCompletionSource End { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 }
 
-/// <summary>Hosts that share the job <c>report</c> and a fake clock.</summary>
+/// <summary>Starts hosts that all run the scheduled job named <c>report</c> on a shared fake clock.</summary>
 internal sealed class JobApplication : IAsyncDisposable
 {
     public const string Name = "report";

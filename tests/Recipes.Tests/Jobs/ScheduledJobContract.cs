@@ -6,7 +6,7 @@ using static Coordination.Recipes.Tests.JobApplication;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>The behavior of scheduled jobs on any server. A fake clock decides when they are due.</summary>
+/// <summary>Tests scheduled jobs against every kind of server. A fake clock controls when the jobs are due.</summary>
 public abstract class ScheduledJobContract(RecipeFixture fixture) : RecipeContract(fixture)
 {
     [Fact]

@@ -8,7 +8,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Coordination.Recipes.Tests;
 
 /// <summary>
-/// In a handover, the elected service is asked to finish and gets a grace period. Its successor leads as soon as it finishes.
+/// In a handover, the elected service gets a grace period to stop. The next participant becomes leader as soon as it stops.
 /// </summary>
 public sealed class HandoverTests
 {
@@ -117,7 +117,9 @@ public sealed class HandoverTests
         return worker;
     }
 
-    /// <summary>Leads until the test finishes it or its stopping token is cancelled. It ignores handover requests.</summary>
+    /// <summary>
+    /// An elected service that runs until the test finishes it or its stopping token is cancelled. It ignores handover requests.
+    /// </summary>
     internal sealed class Worker : ElectedBackgroundService
     {
         private readonly ConcurrentQueue<(LeaderTerm, CancellationToken)> _terms = new();

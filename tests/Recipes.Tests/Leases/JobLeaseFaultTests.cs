@@ -4,7 +4,6 @@ using Coordination.Protocol;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>A job's completion is reported correctly even if the reply is lost.</summary>
 public sealed class JobLeaseFaultTests : IAsyncDisposable
 {
     private const string Path = "/jobs/faults";
@@ -61,7 +60,7 @@ public sealed class JobLeaseFaultTests : IAsyncDisposable
         await Assert.ThrowsAsync<OutcomeUnknownException>(async () => await run!.CompleteAsync());
     }
 
-    /// <summary>Callers may pass the options of their other locks, so a job lease must accept any contender naming.</summary>
+    /// <summary>Callers may reuse the options of their other locks, so a job lease must accept any <c>ContenderNaming</c>.</summary>
     [Fact]
     public async Task A_run_uses_the_identity_and_hold_policy_of_its_lock_options()
     {

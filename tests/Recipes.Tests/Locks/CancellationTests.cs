@@ -2,7 +2,6 @@ using Coordination.Testing;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>Tests <c>CreateLinkedTokenSource</c> on lock handles, and the overloads that take only a cancellation token.</summary>
 public sealed class CancellationTests() : RecipeContract(new FakeFixture())
 {
     [Fact]

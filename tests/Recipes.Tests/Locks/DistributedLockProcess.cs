@@ -21,7 +21,7 @@ internal sealed class DistributedLockProcess(ICoordinationClient client, string 
         return await HoldsAsync();
     }
 
-    /// <summary>Returns whether no earlier contender with a known prefix exists.</summary>
+    /// <summary>Returns true if no earlier contender has a prefix that blocks this one.</summary>
     public async Task<bool> HoldsAsync() => !(await client.GetChildrenAsync(path)).Names.Any(name =>
         Array.Exists(_blockedBy, known => name.StartsWith(known, StringComparison.Ordinal) && name.Length == known.Length + 10)
         && string.CompareOrdinal(name[^10..], _name![^10..]) < 0);

@@ -2,7 +2,6 @@ using Coordination.Testing;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>Tests events that race with the downgrade of a write lock.</summary>
 public sealed class DowngradeFaultTests
 {
     private const string Path = "/locks/downgrade";

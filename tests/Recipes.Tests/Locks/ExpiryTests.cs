@@ -4,7 +4,7 @@ using Coordination.Testing;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>A user's unit test can lose a lock without waiting for a session timeout.</summary>
+/// <summary>An application's unit test can simulate the loss of a lock without waiting for the session timeout.</summary>
 public sealed class ExpiryTests
 {
     [Fact]

@@ -7,7 +7,6 @@ using Coordination.Testing;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>A release notifies only one waiter, however many there are.</summary>
 public sealed class HerdTests(ITestOutputHelper output)
 {
     private const string Path = "/locks/herd";

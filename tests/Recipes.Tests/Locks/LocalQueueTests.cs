@@ -4,8 +4,8 @@ using Coordination.Testing;
 namespace Coordination.Recipes.Tests;
 
 /// <summary>
-/// Tests waiters of one client that share a queue listing. The queues are so long that the client checks single znodes instead of listing
-/// again.
+/// Tests waiters on one client, which share one listing of the lock queue. The queues are long enough that the client checks individual
+/// znodes instead of listing the queue again.
 /// </summary>
 public sealed class LocalQueueTests
 {
@@ -137,7 +137,7 @@ public sealed class LocalQueueTests
 
     private static async Task<Task<IDistributedLockHandle>[]> QueueAsync(RequestLog log, int present, Func<ValueTask<IDistributedLockHandle>> acquire)
     {
-        // Without a synchronization context, each call sends its create before it returns.
+        // Without a synchronization context, each AcquireAsync sends its create request before it returns its task.
         Task<IDistributedLockHandle>[] waiters = await Task.Run(() => Enumerable.Range(0, ContenderCount).Select(_ => acquire().AsTask()).ToArray());
         await RecipeFixture.UntilChildrenAsync(log.Other, Path, present + ContenderCount);
         return waiters;

@@ -309,7 +309,7 @@ public abstract partial class LockContract(RecipeFixture fixture) : RecipeContra
         await RecipeFixture.UntilCancelledAsync(handle.ReleaseRequestedToken);
     }
 
-    /// <summary>A guard fails on the server, or throws in the client if the client already knows that the lock is lost.</summary>
+    /// <summary>A guarded transaction for a lost lock fails on the server, or throws if the client already knows of the loss.</summary>
     private static async Task<bool> CommitsAsync(IZnodeTransaction transaction)
     {
         try

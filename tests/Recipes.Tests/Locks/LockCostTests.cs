@@ -12,7 +12,7 @@ public sealed class LockCostTests
     private const string Path = "/locks/queue";
     private const int Waiters = 400;
 
-    // With a listing per waiter, each of them would receive about 20,000 bytes.
+    // If each waiter listed the queue itself, it would receive about 20,000 bytes.
     private const int BytesPerWaiter = 2000;
 
     [Theory]
@@ -33,7 +33,7 @@ public sealed class LockCostTests
         log.Proxy.Heal();
         await using IDistributedLockHandle handle = await acquiring.WaitAsync(Hang.Limit);
 
-        // The holder's own watch and the cleanup can follow at any time, but they neither create nor list.
+        // Compare only creates and listings, because the holder's watch and the parent cleanup can send other requests at any time.
         Assert.Equal(withoutResponse, log.Requests.Where(static type => type is OpCode.CreateContainer or OpCode.Create2 or OpCode.GetChildren2));
     }
 

@@ -164,7 +164,7 @@ public sealed class LockFaultTests : IAsyncDisposable
         int creates = 0;
         client.After = (step, _, _) =>
         {
-            // The local deadline passes, but the server still has the session and its znode.
+            // The client's session deadline passes, but the server still has the session and its znode.
             if (step == "create" && creates++ == 0)
                 client.NoticeLoss();
             return Task.CompletedTask;
@@ -347,7 +347,7 @@ public sealed class LockFaultTests : IAsyncDisposable
         int taken = 0;
         client.Before = (_, _, _) =>
         {
-            // A waiter checks and watches its predecessor concurrently.
+            // Increment atomically, because a waiter checks and watches its predecessor concurrently.
             if (Interlocked.Increment(ref taken) == step + 1)
             {
                 action();

@@ -6,7 +6,6 @@ using Microsoft.Extensions.Logging.Testing;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>Creates every kind of lock by name through the injected provider.</summary>
 public sealed class LockProviderTests
 {
     [Fact]

@@ -9,7 +9,6 @@ using NSubstitute.Extensions;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>Runs work under a lock with <c>RunAsync</c>.</summary>
 public abstract class LockRunContract(RecipeFixture fixture) : RecipeContract(fixture)
 {
     private IDistributedLockProvider Locks => _one.CreateLockProvider();
@@ -113,7 +112,7 @@ public sealed class LockRunInMemoryTests() : LockRunContract(new FakeFixture())
         await Assert.ThrowsAsync<LockLostException>(() => running.WaitAsync(Hang.Limit));
     }
 
-    /// <summary>The compiler infers these result types from <c>async ct => SaveAsync(ct)</c>, which lacks an <c>await</c>.</summary>
+    /// <summary>A lambda that forgets its <c>await</c>, such as <c>async ct => SaveAsync(ct)</c>, has one of these result types.</summary>
     [Fact]
     public async Task RunAsync_rejects_a_callback_whose_result_is_an_unawaited_task()
     {
@@ -158,7 +157,7 @@ public sealed class StartupWorkTests
                     if (await client.ExistsAsync(done, ct) is not null)
                         return;
 
-                    // The first attempt fails, so the next instance repeats the work.
+                    // The first attempt fails, so the next instance repeats the startup task.
                     if (Interlocked.Increment(ref attempts) == 1)
                         throw new InvalidDataException();
                     Interlocked.Increment(ref completed);

@@ -28,7 +28,7 @@ public sealed class LostReplyTests
 
         await using IDistributedLockHandle handle = await client.CreateLock(Path, new() { Naming = naming }).AcquireAsync(Hang.Limit);
 
-        // The acquisition has at least four responses: two parents, the contender and the listing. Confirmations cause the later ones.
+        // An acquisition gets at least four responses: two parent creates, its own create and the listing. Any others are confirmations.
         Assert.True(cut.IsCompleted || response > 4, "The acquisition lost no response.");
         await RecipeFixture.UntilAsync(
             async () =>

@@ -43,7 +43,7 @@ public sealed class ManyContendersTests
             int holds = Volatile.Read(ref _holds);
             await Task.Delay(random.Next(50, 200), cancellation);
 
-            // The test waits for recovery after every second fault only, so that the other faults can interrupt a recovery.
+            // Wait for recovery only after every second fault, so that the remaining faults can interrupt a recovery.
             if (fault % 2 == 0)
                 await RecipeFixture.UntilAsync(() => Volatile.Read(ref _holds) >= holds + 2, "the lock is acquired again");
             if (_sessionsEnd && random.Next(2) == 0)
@@ -92,7 +92,7 @@ public sealed class ManyContendersTests
         long token = handle.FencingToken;
         lock (_gate)
         {
-            // Read under the lock. Otherwise sessions could start expiring and another holder could enter before this check.
+            // Read the flag inside the lock statement. Otherwise sessions could start expiring and admit another holder before the check.
             strict = !_sessionsEnd;
             _holds++;
             Assert.True(token != _highest, "Two holders have the same fencing token.");

@@ -5,7 +5,7 @@ using Microsoft.Extensions.Logging.Testing;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>A recipe named <c>a/b</c> does not affect the recipe named <c>a</c>, whatever <c>b</c> looks like.</summary>
+/// <summary>A recipe named <c>a/b</c> must not affect the recipe named <c>a</c>, even if <c>b</c> resembles a contender's name.</summary>
 public sealed class NestedNameTests() : RecipeContract(new EmbeddedFixture())
 {
     private readonly FakeLogCollector _log = new();

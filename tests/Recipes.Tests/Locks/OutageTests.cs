@@ -35,7 +35,7 @@ public sealed class OutageTests : IAsyncDisposable
     }
 
     /// <summary>
-    /// Disposing a non-ephemeral node waits one more session timeout, because closing the client next would orphan its znode.
+    /// Disposal of a non-ephemeral node waits one extra session timeout, because closing the client would orphan the znode.
     /// </summary>
     [Theory]
     [InlineData(true)]
@@ -99,7 +99,7 @@ public sealed class OutageTests : IAsyncDisposable
         await RecipeFixture.UntilChildrenAsync(client, "/locks/outage/locks", 0);
     }
 
-    /// <summary>The client never saw that the leases were taken, so it must report an outage instead of a timeout.</summary>
+    /// <summary>The client could not check whether the leases are taken, so it must report an outage instead of a timeout.</summary>
     [Theory]
     [InlineData("create")]
     [InlineData("children")]

@@ -3,7 +3,7 @@ using Coordination.Testing;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>A semaphore grants free leases in parallel, and keeps enough of them for the earlier waiters.</summary>
+/// <summary>A semaphore grants free leases in parallel, but reserves enough leases for the waiters ahead in the queue.</summary>
 public sealed class ParallelSemaphoreTests : IAsyncDisposable
 {
     private const string Path = "/locks/parallel";
@@ -112,7 +112,7 @@ public sealed class ParallelSemaphoreTests : IAsyncDisposable
         await held.DisposeAsync();
         await Task.WhenAll(waiters).WaitAsync(Hang.Limit);
 
-        // With a listing per waiter, each of them would receive about 12,000 bytes more.
+        // If each waiter listed the queue itself, it would receive about 12,000 more bytes.
         Assert.InRange(log.ResponseBytes / Waiters, 1, 5000);
     }
 

@@ -95,7 +95,7 @@ public sealed class ParentCleanupTests
     {
         await using RequestLog log = await RequestLog.StartAsync();
 
-        // A closing client waits only briefly for the server, so an attempt can fail on a busy machine.
+        // Retry, because a closing client waits only briefly for the server and can skip the cleanup on a busy machine.
         await RecipeFixture.UntilAsync(
             async () =>
             {

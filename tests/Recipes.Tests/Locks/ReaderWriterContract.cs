@@ -119,7 +119,7 @@ public abstract class ReaderWriterContract(RecipeFixture fixture) : RecipeContra
         int writers = 0;
         Task contention;
 
-        // Two readers hold the lock together when the others begin.
+        // Start with two readers holding the lock, so that readers are guaranteed to overlap at least once.
         await using (await _one.CreateReaderWriterLock(Path).AcquireReadLockAsync(Hang.Limit))
         await using (await _two.CreateReaderWriterLock(Path).AcquireReadLockAsync(Hang.Limit))
         {

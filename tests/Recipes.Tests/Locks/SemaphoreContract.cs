@@ -189,7 +189,7 @@ public abstract class SemaphoreContract(RecipeFixture fixture) : RecipeContract(
             IDistributedSemaphore semaphore = (number % 2 == 0 ? _one : _two).CreateSemaphore(Path, Leases);
             for (int iteration = 0; iteration < 10; iteration++)
             {
-                // Every fourth attempt does not wait, so it bypasses the waiters at the entry lock.
+                // Every fourth attempt uses TryAcquireAsync, which bypasses the waiters queued at the entry lock.
                 await using IDistributedSemaphoreHandle? lease = iteration % 4 == 3 ? await semaphore.TryAcquireAsync() : await semaphore.AcquireAsync();
                 if (lease is null)
                     continue;
@@ -198,7 +198,7 @@ public abstract class SemaphoreContract(RecipeFixture fixture) : RecipeContract(
                 if (now > 1)
                     Volatile.Write(ref together, true);
 
-                // Until two holders have overlapped, each holder stays longer so that another one can enter.
+                // Holders keep their leases longer until the test has seen two of them overlap.
                 int stays = 0;
                 do
                     await Task.Delay(2);

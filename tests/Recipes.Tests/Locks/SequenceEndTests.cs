@@ -5,7 +5,7 @@ using Coordination.Testing;
 namespace Coordination.Recipes.Tests;
 
 /// <summary>
-/// A Coordination server never reuses a sequence number. The lock translates the server's generic error code into
+/// A Coordination server rejects a create instead of reusing a sequence number. The lock reports that generic error as
 /// <c>SequenceExhaustedException</c>.
 /// </summary>
 public sealed class SequenceEndTests

@@ -3,7 +3,9 @@ using Coordination.Testing;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>An acquisition that passes through several queues survives an outage once it has reached the head of the first one.</summary>
+/// <summary>
+/// Semaphores and composite locks wait in several queues in turn. They must survive an outage after passing the first queue.
+/// </summary>
 public sealed class SeveralQueuesTests : IAsyncDisposable
 {
     private const string Path = "/locks/semaphore";
@@ -63,7 +65,7 @@ public sealed class SeveralQueuesTests : IAsyncDisposable
         Assert.True(await both.ConfirmAsync());
     }
 
-    /// <summary>Fails the next create in a queue as an outage would. Later creates succeed.</summary>
+    /// <summary>Makes the next create under the given queue fail with a connection error. Later creates succeed.</summary>
     private static Task RefuseNextCreate(FakeClient client, string queue)
     {
         var refused = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);

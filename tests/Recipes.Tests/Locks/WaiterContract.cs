@@ -149,7 +149,6 @@ public abstract class WaiterContract : IAsyncLifetime
         Assert.NotNull(await _waiter.DetachAsync());
     }
 
-    /// <summary>Starts the server and returns its connection string.</summary>
     protected abstract Task<string> StartServerAsync();
 
     private async Task<(IDistributedLockHandle Held, Task<IDistributedLockHandle> Waiting)> QueueAsync(int heartbeats)

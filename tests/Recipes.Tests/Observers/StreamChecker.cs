@@ -3,7 +3,7 @@ using Coordination.Protocol;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>Records a stream of the tree's changes and checks the stream's invariants.</summary>
+/// <summary>Subscribes to one watch stream and checks its values against the stream's invariants.</summary>
 internal interface IStreamChecker : IDisposable
 {
     /// <summary>The invariant violations found so far.</summary>
@@ -31,7 +31,7 @@ internal abstract class StreamChecker<T> : IObserver<T>, IStreamChecker
         }
     }
 
-    /// <summary>Subscribes to a stream, and pauses for <paramref name="slowness"/> at each value.</summary>
+    /// <summary>Subscribes to a stream, and pauses for <paramref name="slowness"/> after each value to imitate a slow subscriber.</summary>
     public StreamChecker<T> Following(IObservable<T> stream, TimeSpan slowness = default)
     {
         _slowness = slowness;
@@ -78,7 +78,6 @@ internal abstract class StreamChecker<T> : IObserver<T>, IStreamChecker
 
     protected abstract bool IsAt(IReadOnlyDictionary<ZnodePath, Znode> tree);
 
-    /// <summary>Records a violation.</summary>
     protected void RecordViolation(string fault)
     {
         lock (_gate)

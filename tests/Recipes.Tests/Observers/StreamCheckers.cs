@@ -105,7 +105,6 @@ internal sealed class CacheChecker(CacheScope scope) : StreamChecker<ZnodeCacheV
     };
 }
 
-/// <summary>Checks the members of a group.</summary>
 internal sealed class GroupChecker(ZnodePath group) : StreamChecker<GroupView>
 {
     private GroupView? _last;

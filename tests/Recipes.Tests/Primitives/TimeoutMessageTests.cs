@@ -1,6 +1,6 @@
 namespace Coordination.Recipes.Tests;
 
-/// <summary>A timeout says how long the caller waited, for what, and on which path.</summary>
+/// <summary>A timeout message states how long the caller waited, what it waited for, and the znode path.</summary>
 public sealed class TimeoutMessageTests() : RecipeContract(new FakeFixture())
 {
     private static readonly TimeSpan Short = TimeSpan.FromMilliseconds(20);

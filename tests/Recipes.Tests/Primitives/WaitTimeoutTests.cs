@@ -5,7 +5,9 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>In every recipe that waits, a timeout means only that another client is blocking the caller.</summary>
+/// <summary>
+/// A recipe's wait must time out only when another client blocks the caller, never because of an outage or a slow server.
+/// </summary>
 public sealed class WaitTimeoutTests : IAsyncDisposable
 {
     private const string Path = "/locks/a";
@@ -173,7 +175,7 @@ public sealed class WaitTimeoutTests : IAsyncDisposable
     {
         var blocked = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
 
-        // Ignores views of children, because a semaphore observes its leases before it is blocked.
+        // Ignore child views, because a semaphore watches its leases even before it has to wait.
         client.Shown = view => _ = view is ZnodeView && blocked.TrySetResult();
         client.Before = (step, _, _) =>
         {
@@ -186,7 +188,7 @@ public sealed class WaitTimeoutTests : IAsyncDisposable
 
     private async Task UnblockedAsync(string recipe) => await (await BlockAsync(recipe))();
 
-    /// <summary>Blocks a recipe, and returns a function that unblocks it.</summary>
+    /// <summary>Arranges for the recipe's next wait to block, and returns a function that unblocks it.</summary>
     private async Task<Func<Task>> BlockAsync(string recipe)
     {
         FakeClient other = _fixture.NewClient();

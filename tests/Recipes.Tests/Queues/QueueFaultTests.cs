@@ -26,7 +26,9 @@ public sealed class QueueFaultTests : IAsyncLifetime
 
     public ValueTask DisposeAsync() => _fixture.DisposeAsync();
 
-    /// <summary>The steps: list the locks, list the items, lock (before and after its effect), read.</summary>
+    /// <summary>
+    /// The steps are: list the locks, list the items, before the lock is created, after it is created, and read the item.
+    /// </summary>
     [Theory]
     [MemberData(nameof(Steps))]
     public async Task Cancellation_at_each_step_leaves_no_item_lock(int step)
@@ -86,7 +88,7 @@ public sealed class QueueFaultTests : IAsyncLifetime
         await items.NextItemAsync();
         if (items.Current.HandleLostToken.IsCancellationRequested)
         {
-            // The session expired after the lock was taken. The loss is reported at once, and the item is delivered again.
+            // The session expired after the item was locked, so completing fails at once and the item is delivered again.
             Assert.False(await items.Current.CompleteAsync());
             await items.NextItemAsync();
         }
@@ -154,7 +156,7 @@ public sealed class QueueFaultTests : IAsyncLifetime
         Assert.Equal(second, items.Current.Path.Name);
     }
 
-    /// <summary>The delete is applied, its reply is lost, and the same client locks the item again.</summary>
+    /// <summary>The release deletes the item's lock but its reply is lost, and the same client then locks the item again.</summary>
     [Fact]
     public async Task Releasing_an_item_does_not_delete_the_next_workers_lock()
     {

@@ -4,7 +4,7 @@ using Coordination.Testing;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>The optimistic updates of one client do not conflict with each other.</summary>
+/// <summary>Concurrent compare-and-set updates from the same client must not conflict with each other.</summary>
 public sealed class ConcurrentUpdateTests
 {
     private const string Path = "/values/shop/visits";

@@ -33,7 +33,7 @@ public sealed class RefusedStreamTests : IAsyncDisposable
         await UntilAsync(() => value.Current.Freshness == Freshness.Suspended);
         _client.IsDenied = false;
 
-        // The update must start from the seed, because the cached value was deleted.
+        // The update must start from the initial value, because the znode with the cached value was deleted.
         Assert.Equal(5, (await value.UpdateAsync(static old => old + 5).AsTask().WaitAsync(Hang.Limit)).Value);
         await UntilAsync(() => Advance() && value.Current is { Value: 5, Freshness: Freshness.Live });
     }

@@ -4,7 +4,6 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace Coordination.Client.Tests;
 
-/// <summary>A connection string is either normalized, or rejected with the cause and an example.</summary>
 public sealed class ConnectionStringTests
 {
     [Theory]

@@ -8,7 +8,6 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Coordination.Client.Tests;
 
-/// <summary>A client of a read-only server searches for a server with a quorum.</summary>
 public sealed class ReadWriteSearchTests
 {
     [Fact]

@@ -6,7 +6,6 @@ using Polly.Retry;
 
 namespace Coordination.Client.Tests;
 
-/// <summary>The client works with an application's own reconnect pipeline.</summary>
 public sealed class RetryPipelineTests
 {
     [Fact]

@@ -6,7 +6,6 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace Coordination.Client.Tests;
 
-/// <summary>Tests how a client chooses a server and resolves its address.</summary>
 public sealed class ServerChoiceTests
 {
     [Fact]
@@ -34,7 +33,9 @@ public sealed class ServerChoiceTests
 
     private static int PortOf(EmbeddedServer server) => IPEndPoint.Parse(server.ConnectionString).Port;
 
-    /// <summary>Returns the hosts that new clients try first. It stops once all three have been chosen.</summary>
+    /// <summary>
+    /// Creates clients and returns the hosts that they try first. Stops early once all three hosts have been tried first.
+    /// </summary>
     private static async Task<HashSet<string>> FirstChoicesAsync(bool prefersLocal, int atMost)
     {
         await using EmbeddedServer server = await EmbeddedServer.StartAsync(new() { TimeProvider = new FakeTimeProvider() }, Cancellation);

@@ -6,7 +6,6 @@ using Polly;
 
 namespace Coordination.Client.Tests;
 
-/// <summary>Tests the message order around a SASL exchange, and failed exchanges.</summary>
 public sealed class SaslExchangeTests : IAsyncDisposable
 {
     private static readonly TimeSpan SessionTimeout = TimeSpan.FromSeconds(60);
@@ -82,7 +81,7 @@ public sealed class SaslExchangeTests : IAsyncDisposable
 
         Assert.Equal(0, (await _server.AcceptSessionAsync(id: 78)).Handshake.SessionId);
 
-        // A server responds again, so the client closes the lost session before it uses a new one.
+        // Now that a server responds again, the client closes the lost session before it uses a new one.
         ScriptedServer.Peer peer = await _server.AcceptSessionAsync();
         Assert.Equal(77, peer.Handshake.SessionId);
         await AuthenticateAsync(peer);
@@ -100,7 +99,7 @@ public sealed class SaslExchangeTests : IAsyncDisposable
         broken.Dispose();
         await Eventually.HoldsAsync(() => _client.ConnectionProblem != problem, static () => "the client saw no failure");
 
-        // A handshake within the session timeout would prolong the session.
+        // The client must not reconnect within the session timeout, because a handshake would keep the lost session alive.
         _clock.Advance(SessionTimeout);
         await RunIterationsAsync();
         Assert.False(_server.HasPendingConnection, "The client connected before the session could expire.");
@@ -143,7 +142,7 @@ public sealed class SaslExchangeTests : IAsyncDisposable
     }
 
     /// <summary>
-    /// Performs the server's side of the exchange. With a null password, it acts like a server with <c>allowSaslFailedClients</c>.
+    /// Performs the server's side of the SASL exchange. A null password imitates a server with <c>allowSaslFailedClients</c>.
     /// </summary>
     private static async Task AuthenticateAsync(ScriptedServer.Peer peer, string? password = "secret")
     {

@@ -84,7 +84,7 @@ public sealed class ContinuationThreadTests(EmbeddedServerFixture server) : ICla
         });
         await blocked.Task.WaitAsync(Cancellation);
 
-        // Without heartbeats the session would be lost before its timeout has passed.
+        // If the blocked continuation stopped the heartbeats, the session would be lost during this wait.
         TimeSpan safeFor = session.SafeFor;
         for (int i = 0; i < 5; i++)
         {

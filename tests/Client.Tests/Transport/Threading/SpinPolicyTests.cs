@@ -1,6 +1,6 @@
 namespace Coordination.Client.Tests;
 
-/// <summary>Tests when the I/O thread spins for a response before it sleeps.</summary>
+/// <summary>Tests when the I/O thread busy-waits for a response instead of sleeping.</summary>
 public sealed class SpinPolicyTests
 {
     private readonly SpinPolicy _policy = new();

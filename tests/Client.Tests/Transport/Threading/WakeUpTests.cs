@@ -4,7 +4,6 @@ using Coordination.Testing;
 
 namespace Coordination.Client.Tests;
 
-/// <summary>Tests the conditions that end the I/O thread's spin wait.</summary>
 public sealed class WakeUpTests : IDisposable
 {
     private static readonly TimeSpan Endless = TimeSpan.FromDays(1);

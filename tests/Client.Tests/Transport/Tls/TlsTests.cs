@@ -9,7 +9,6 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace Coordination.Client.Tests;
 
-/// <summary>Tests connections with mutual TLS.</summary>
 public sealed class TlsTests : TlsClientSetup
 {
     [Theory]
