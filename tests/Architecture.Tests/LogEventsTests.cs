@@ -8,7 +8,7 @@ public sealed class LogEventsTests
 {
     private const string Page = "docs/reference/log-events.md";
 
-    /// <summary>The projects that log. Each has a section on the page and the category <c>Coordination.{project}</c>.</summary>
+    /// <summary>Each project has a section in the log event reference and logs under <c>Coordination.{project}</c>.</summary>
     private static readonly string[] Projects = ["Caching", "Client", "Dashboard", "DataProtection", "Recipes", "Server", "ServiceDiscovery"];
 
     [Fact]
@@ -23,7 +23,7 @@ public sealed class LogEventsTests
     }
 
     [Fact]
-    public void Every_project_that_logs_has_a_section() =>
+    public void Every_project_that_logs_has_a_section_in_the_log_event_reference() =>
         Assert.Equal(Projects, Events("src").Select(static logged => logged.Project).Distinct().Order(StringComparer.Ordinal));
 
     [Fact]

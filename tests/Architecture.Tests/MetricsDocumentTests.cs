@@ -2,20 +2,19 @@ using Microsoft.CodeAnalysis.CSharp.Syntax;
 
 namespace Coordination.Architecture.Tests;
 
-/// <summary>The metrics reference lists exactly the instruments that the product creates.</summary>
 public sealed class MetricsDocumentTests
 {
     private const string Document = "docs/reference/metrics.md";
 
-    /// <summary>The title of the first column of each table of instruments.</summary>
+    /// <summary>The first column header of each metrics table in the documentation.</summary>
     private static readonly string[] Tables = ["Client instrument", "Recipe instrument", "Server instrument"];
 
     [Fact]
-    public void Every_instrument_is_documented() =>
+    public void Every_metric_is_documented() =>
         Rule.HasNoViolations(Created().Except(Documented(), StringComparer.Ordinal).Select(static name => $"{Document} lacks {name}"));
 
     [Fact]
-    public void Every_documented_instrument_exists() =>
+    public void Every_documented_metric_exists() =>
         Rule.HasNoViolations(Documented().Except(Created(), StringComparer.Ordinal).Select(static name => $"src does not create {name}"));
 
     private static IEnumerable<string> Documented() =>
@@ -24,8 +23,8 @@ public sealed class MetricsDocumentTests
         select row[0].Trim('`');
 
     /// <summary>
-    /// Finds the instrument names in the sources. Helper methods create some instruments, so any call whose first argument is such a name
-    /// counts, unless the call sets a tag.
+    /// Finds the metric names in the source code. Some metrics are created through helper methods, so this matches any call whose first
+    /// argument looks like a metric name, except calls that set a tag.
     /// </summary>
     private static IEnumerable<string> Created() =>
         from file in Repository.Sources("src")

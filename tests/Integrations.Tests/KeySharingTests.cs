@@ -13,8 +13,8 @@ using Microsoft.Extensions.Time.Testing;
 namespace Coordination.Integrations.Tests;
 
 /// <summary>
-/// A Data Protection key that one instance writes is usable by all. The tests query the key ring, because ASP.NET Core's protector reloads
-/// the keys by itself during an instance's first two minutes.
+/// Every instance must be able to use a Data Protection key that another instance created. The tests query the key ring directly, because
+/// in an instance's first two minutes ASP.NET Core's protector reloads the keys by itself.
 /// </summary>
 public sealed class KeySharingTests(ServerFixture fixture) : IClassFixture<ServerFixture>, IAsyncDisposable
 {
@@ -41,7 +41,7 @@ public sealed class KeySharingTests(ServerFixture fixture) : IClassFixture<Serve
             Assert.All(cookies, cookie => Assert.Equal("ann", instance.GetDataProtector("cookies").Unprotect(cookie)));
         }
 
-        // The next instance starts after this one has decided to create a key, and before it stores that key.
+        // Each instance starts the next one between deciding to create a key and storing it, so every instance creates its own key.
         void StartRacing(int count)
         {
             if (count > 0)
@@ -50,7 +50,7 @@ public sealed class KeySharingTests(ServerFixture fixture) : IClassFixture<Serve
     }
 
     [Fact]
-    public void A_key_that_is_created_later_is_found_with_its_revocation()
+    public void A_running_instance_finds_a_key_that_another_instance_later_created_and_revoked()
     {
         ServiceProvider running = Start();
         Ring(running);
@@ -63,7 +63,7 @@ public sealed class KeySharingTests(ServerFixture fixture) : IClassFixture<Serve
     }
 
     [Fact]
-    public async Task Looking_up_an_unknown_key_keeps_the_key_ring_if_it_is_unchanged_or_the_server_is_down()
+    public async Task An_unknown_key_id_does_not_discard_the_key_ring_if_no_key_changed_or_the_server_is_down()
     {
         await using FaultProxy proxy = FaultProxy.Start(fixture.Server.ConnectionString);
         ServiceProvider running = Start(proxy.ConnectionString);
@@ -86,7 +86,7 @@ public sealed class KeySharingTests(ServerFixture fixture) : IClassFixture<Serve
     }
 
     [Fact]
-    public void Distinct_elements_with_the_same_name_are_each_stored_once()
+    public void Different_XML_elements_with_the_same_friendly_name_are_each_stored_once()
     {
         IXmlRepository repository = Start().GetRequiredService<IOptions<KeyManagementOptions>>().Value.XmlRepository!;
 
@@ -97,7 +97,7 @@ public sealed class KeySharingTests(ServerFixture fixture) : IClassFixture<Serve
     }
 
     [Fact]
-    public void Importing_a_stored_key_in_another_form_leaves_the_keys_loadable()
+    public void Storing_an_existing_key_again_with_different_XML_does_not_break_key_loading()
     {
         ServiceProvider instance = Start();
         Guid key = Ring(instance).DefaultKeyId;

@@ -11,7 +11,7 @@ public sealed class BrokenConnectionTests
     private static readonly int Rounds = TestScale.Of(40, 200, 2000);
 
     [Fact]
-    public async Task A_counter_addition_is_applied_once_or_reported_as_unknown()
+    public async Task A_counter_addition_is_applied_once_or_its_outcome_is_reported_as_unknown()
     {
         await using EmbeddedServer server = await FrozenTime.StartServerAsync();
         await using FaultProxy proxy = FaultProxy.Start(server.ConnectionString);
@@ -24,7 +24,7 @@ public sealed class BrokenConnectionTests
         int unknown = 0;
         for (int i = 0; i < Rounds; i++)
         {
-            // The connection breaks at one of the addition's two responses. Sometimes another client writes between additions.
+            // Break the connection at the response to the addition's read or write. Sometimes another client writes between additions.
             FrameVerdict verdict = random.Next(2) == 0 ? FrameVerdict.Cut : FrameVerdict.ForwardThenCut;
             _ = proxy.OnFrame(FrameDirection.ToClient, random.Next(1, 3), verdict);
             if ((await counter.AddAsync(1)).IsApplied)

@@ -3,14 +3,14 @@ using Coordination.Server;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>The guard for the server's own znodes sees the chroot through a decorator, also before the client has connected.</summary>
+/// <summary>The check that protects /zookeeper must know the chroot of a decorated client, even before that client connects.</summary>
 public sealed class DecoratedRecursiveDeleteTests
 {
     [Theory]
     [InlineData("", "/zookeeper/quota")]
     [InlineData("/zookeeper", "/quota")]
     [InlineData("/zookeeper/quota", "/shop")]
-    public async Task A_recursive_delete_through_a_decorator_rejects_the_servers_znodes(string chroot, string path)
+    public async Task A_recursive_delete_through_a_decorator_rejects_the_reserved_zookeeper_subtree(string chroot, string path)
     {
         await using EmbeddedServer server = await FrozenTime.StartServerAsync();
         await using CoordinationClient other = FrozenTime.CreateClient(server.ConnectionString);

@@ -14,7 +14,7 @@ public sealed class FakeableTests
 
     [Theory]
     [MemberData(nameof(Interfaces))]
-    public void An_interface_can_be_faked(Type type)
+    public void Each_interface_can_be_mocked_and_its_return_types_can_be_constructed(Type type)
     {
         object fake = Substitute.For([type], []);
 
@@ -24,7 +24,6 @@ public sealed class FakeableTests
 
     private static Type Closed(Type type) => type.IsGenericTypeDefinition ? type.MakeGenericType(typeof(string)) : type;
 
-    /// <summary>Returns a type and, recursively, its generic arguments, such as a task's result type.</summary>
     private static IEnumerable<Type> Parts(Type type) =>
         type.IsGenericType ? type.GetGenericArguments().SelectMany(Parts).Append(type) : [type];
 

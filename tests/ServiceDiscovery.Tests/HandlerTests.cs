@@ -17,7 +17,7 @@ public sealed class HandlerTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task Handler_resolves_both_schemes_when_combined_with_the_service_defaults(bool defaultsFirst)
+    public async Task Discovery_handler_resolves_http_and_https_plus_http_URLs_with_Aspire_service_defaults(bool defaultsFirst)
     {
         await using Fixture fixture = await StartAsync();
         await fixture.StartBackendAsync("a");
@@ -54,14 +54,14 @@ public sealed class HandlerTests
         Backend backend = await fixture.StartBackendAsync("a", configure: static builder => builder.Services.ConfigureAll<ServiceRegistrationOptions>(
             static o => o.Urls = static services => services.GetRequiredService<IServer>().Features.Get<IServerAddressesFeature>()!.Addresses));
 
-        // Kestrel lists the endpoints by name, so the first is the HTTP/2-only "grpc".
+        // Kestrel sorts its endpoints by name, so the first URL is that of the HTTP/2-only "grpc" endpoint.
         Assert.Equal(new Uri(backend.Application.Urls.First()), backend.Instance.ToUri());
     }
 
     [Theory]
     [InlineData("http://stock", "Http2")]
     [InlineData("http://_grpc.stock", "Http1")]
-    public async Task Grpc_client_calls_through_the_handler(string address, string mainProtocol)
+    public async Task A_gRPC_client_resolves_services_through_the_discovery_handler(string address, string mainProtocol)
     {
         await using Fixture fixture = await StartAsync();
         await fixture.StartBackendAsync("a", configure: builder => builder.Configuration["Kestrel:Endpoints:http:Protocols"] = mainProtocol);
@@ -94,7 +94,7 @@ public sealed class HandlerTests
         Assert.Equal("configured", await GetAsync(caller, "https+http://stock/name"));
         await fixture.StartBackendAsync("a", service);
 
-        // The handler lists the service names at most once a second.
+        // The handler refreshes its list of service names at most once per second.
         var time = (FakeTimeProvider)caller.Services.GetRequiredService<TimeProvider>();
         await AnsweredByAsync(
             () =>
@@ -106,7 +106,7 @@ public sealed class HandlerTests
     }
 
     [Fact]
-    public async Task Primary_handler_that_has_already_sent_a_request_can_be_shared()
+    public async Task Discovery_handler_works_with_a_shared_primary_handler_that_is_already_in_use()
     {
         await using Fixture fixture = await StartAsync();
         Backend backend = await fixture.StartBackendAsync("a");

@@ -11,11 +11,11 @@ using static Coordination.ServiceDiscovery.Tests.Fixture;
 
 namespace Coordination.ServiceDiscovery.Tests;
 
-/// <summary>YARP creates a change token for every cluster on each reload. The destinations are never called.</summary>
+/// <summary>YARP requests a new change token for every cluster on each reload. The test never sends requests to the destinations.</summary>
 public sealed class YarpMemoryTests
 {
     [Fact]
-    public async Task Change_tokens_of_unchanged_clusters_do_not_leak_while_another_service_changes()
+    public async Task Change_tokens_of_unchanged_YARP_clusters_do_not_leak_while_another_service_changes()
     {
         await using Fixture fixture = await StartAsync();
         WebApplication gateway = await fixture.StartAsync(

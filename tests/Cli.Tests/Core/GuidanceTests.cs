@@ -3,7 +3,6 @@ using Coordination.Testing;
 
 namespace Coordination.Cli.Tests.Core;
 
-/// <summary>Tests the tool's suggestions, help, completion and TLS hints.</summary>
 public sealed class GuidanceTests
 {
     [Theory]
@@ -57,7 +56,7 @@ public sealed class GuidanceTests
     [InlineData("coordination import ", "")]
     [InlineData("coordination serve --tls-c", "")]
     [InlineData("coordination lock a -- ls --j", "")]
-    public async Task Completion_offers_what_the_command_accepts(string line, string choices)
+    public async Task Tab_completion_offers_the_arguments_that_the_command_accepts(string line, string choices)
     {
         await using var tool = new TestTool();
         await tool.SucceedAsync("context", "add", "prod", "--server", "zk1");

@@ -13,10 +13,10 @@ public sealed class ReleasedFileTests
     public static MatrixTheoryData<string, string> Restores =>
         new(ReleasedFiles.Since("0.1.1"), ["restore backup.snapshot --subtree /in-log", "import export.json"]);
 
-    /// <summary>The commands authenticate with the password in a released context.</summary>
+    /// <summary>The commands authenticate with the password in a context file that an earlier release saved.</summary>
     [Theory]
     [MemberData(nameof(Restores))]
-    public async Task A_backup_and_an_export_restore_their_values_and_acls(string release, string command)
+    public async Task A_backup_and_an_export_written_by_an_earlier_release_restore_their_values_and_ACLs(string release, string command)
     {
         await using TestTool tool = await TestTool.StartAsync(new()
         {
@@ -45,7 +45,7 @@ public sealed class ReleasedFileTests
 
     [Theory]
     [MemberData(nameof(Releases))]
-    public async Task Saved_contexts_keep_their_settings_and_the_current_one_stays_selected(string release)
+    public async Task Contexts_saved_by_an_earlier_release_keep_their_settings_and_the_current_selection(string release)
     {
         await using TestTool tool = new();
         CopyFiles(release, tool);

@@ -133,7 +133,7 @@ public abstract class OperationContract(CoordinationServerFixture server)
     }
 
     [Fact]
-    public async Task A_creator_ACL_denies_other_clients_until_the_owner_sets_an_open_ACL()
+    public async Task A_creator_only_ACL_denies_other_clients_until_the_owner_sets_an_open_ACL()
     {
         await using CoordinationClient owner = server.Connect();
         await using CoordinationClient outsider = server.Connect();
@@ -153,7 +153,7 @@ public abstract class OperationContract(CoordinationServerFixture server)
     [Fact]
     public async Task Thousands_of_requests_in_flight_are_answered_in_order()
     {
-        // The session deadline counts from the send time of a request, so the whole burst must complete within one session timeout.
+        // Use a long session timeout: the deadline counts from each request's send time, so the whole burst must finish within it.
         await using CoordinationClient client = server.Connect(TimeSpan.FromSeconds(60));
         ZnodePath path = "/" + Guid.NewGuid().ToString("N");
         await client.CreateAsync(path, cancellationToken: Cancellation);

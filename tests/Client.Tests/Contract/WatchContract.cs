@@ -84,7 +84,7 @@ public abstract class WatchContract(CoordinationServerFixture server)
     }
 
     [Fact]
-    public async Task Znode_children_and_tree_streams_of_one_path_all_receive_every_change()
+    public async Task Observe_ObserveChildren_and_ObserveTree_on_the_same_path_all_receive_every_change()
     {
         await using CoordinationClient client = server.Connect();
         ZnodePath root = NewPath();
@@ -106,7 +106,7 @@ public abstract class WatchContract(CoordinationServerFixture server)
             await tree.UntilAsync(change => change is { Kind: TreeChangeKind.Created } && change.Path == root / ("c" + text));
             if (round == 3)
             {
-                // Without the recursive watch on the root, the other two streams depend on one-shot watches again.
+                // Remove the recursive watch on the root, so that the znode and children streams need one-shot watches again.
                 tree.Dispose();
                 tree = new(client.ObserveTree(root / "c3"));
                 await client.CreateAsync(root / "c3" / "x", cancellationToken: Cancellation);
@@ -201,7 +201,7 @@ public abstract class WatchContract(CoordinationServerFixture server)
     }
 
     [Fact]
-    public async Task A_denied_read_fails_the_stream()
+    public async Task Observe_fails_with_AccessDeniedException_on_an_unreadable_znode()
     {
         await using CoordinationClient owner = server.Connect();
         await using CoordinationClient outsider = server.Connect();

@@ -5,7 +5,6 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Coordination.Client.Tests;
 
-/// <summary>Tests the metrics that a client reports to a meter listener.</summary>
 public sealed class ClientGaugeTests : IDisposable
 {
     private readonly ServiceProvider _services = new ServiceCollection().AddMetrics().BuildServiceProvider();
@@ -40,7 +39,7 @@ public sealed class ClientGaugeTests : IDisposable
     }
 
     [Fact]
-    public async Task State_remaining_time_and_watch_count_are_reported_until_the_client_is_disposed()
+    public async Task Gauges_report_the_session_state_remaining_time_and_watch_count_until_disposal()
     {
         var clock = new ObservedTimeProvider();
         await using var server = new ScriptedServer();

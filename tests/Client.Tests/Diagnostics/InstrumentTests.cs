@@ -7,11 +7,10 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Coordination.Client.Tests;
 
-/// <summary>The instruments match the documentation, and telemetry can be disabled.</summary>
 public sealed class InstrumentTests(EmbeddedServerFixture server) : IClassFixture<EmbeddedServerFixture>
 {
     [Fact]
-    public async Task Instrument_names_and_units_match_the_documentation()
+    public async Task Metric_names_and_units_match_the_documentation()
     {
         await using CoordinationClient client = TestClient.Create(server.ConnectionString);
         _ = client.CreateLock("/lock");

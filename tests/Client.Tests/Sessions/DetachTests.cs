@@ -7,7 +7,7 @@ namespace Coordination.Client.Tests;
 public sealed class DetachTests
 {
     [Fact]
-    public async Task A_session_hold_taken_while_the_detach_is_queued_fails_the_detach()
+    public async Task Detaching_fails_if_a_session_hold_is_taken_while_the_detach_is_queued()
     {
         await using var server = new ScriptedServer();
         await using CoordinationClient client = TestClient.Create(server.ConnectionString);
@@ -52,7 +52,7 @@ public sealed class DetachTests
         return peer;
     }
 
-    /// <summary>Blocks the I/O thread, so that the next loop iteration processes everything queued in the meantime together.</summary>
+    /// <summary>Blocks the I/O thread, so that all work queued in the meantime is processed in one loop iteration.</summary>
     private sealed class BusySession : IDisposable
     {
         private readonly ManualResetEventSlim _resume = new();

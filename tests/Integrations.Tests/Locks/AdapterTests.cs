@@ -106,7 +106,7 @@ public sealed class AdapterTests : ProviderContract<CoordinationDistributedSynch
     }
 
     [Fact]
-    public async Task A_name_of_maximum_length_and_depth_maps_to_the_same_lock_as_in_the_recipes()
+    public async Task A_lock_name_of_maximum_length_and_depth_maps_to_the_same_znode_as_in_the_recipes()
     {
         string name = string.Concat(Enumerable.Repeat("a/", 31)).PadRight(1024, '\uFFFD');
 
@@ -133,7 +133,7 @@ public sealed class AdapterTests : ProviderContract<CoordinationDistributedSynch
     }
 
     /// <summary>
-    /// DistributedLock guarantees this too. The test is not among the shared contract tests, because it takes 30 s with Redis.
+    /// Other DistributedLock providers also do this, but the shared contract tests omit it because it takes 30 s with Redis.
     /// </summary>
     [Fact]
     public async Task A_handle_that_is_garbage_collected_releases_the_lock()

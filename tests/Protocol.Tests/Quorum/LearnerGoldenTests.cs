@@ -56,7 +56,7 @@ public sealed class LearnerGoldenTests
     }
 
     [Fact]
-    public void AckEpoch_indicates_that_the_learner_had_already_accepted_the_epoch()
+    public void A_recorded_AckEpoch_shows_that_the_learner_had_already_accepted_the_epoch()
     {
         RecordedItem[] items = [.. Recording.Read("behind-learners")];
         Assert.Equal(EpochPromise.MadeBefore, Single(items, QuorumPacketType.AckEpoch).ReadData<EpochPromise>());
@@ -78,7 +78,7 @@ public sealed class LearnerGoldenTests
     }
 
     [Fact]
-    public void A_forwarded_request_carries_session_operation_and_identities()
+    public void A_forwarded_request_carries_its_session_id_opcode_and_auth_info()
     {
         int created = 0;
         var types = new HashSet<OpCode>();
@@ -234,7 +234,7 @@ public sealed class LearnerGoldenTests
         return [.. list];
     }
 
-    /// <summary>Feeds a stream of packets and snapshots in chunks, and returns the types that were found.</summary>
+    /// <summary>Parses a stream of packets and snapshots in chunks of the given size, and returns the type of each item.</summary>
     private static List<string> Split(IReadOnlyList<RecordedItem> stream, int piece)
     {
         byte[] bytes = [.. stream.SelectMany(item => item.Bytes)];

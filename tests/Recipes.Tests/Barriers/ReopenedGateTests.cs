@@ -4,13 +4,12 @@ using Coordination.Testing;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>A barrier that opens and closes again releases a waiter that was disconnected at the time.</summary>
 public sealed class ReopenedGateTests
 {
     private const string Path = "/barriers/again";
 
     [Fact]
-    public async Task A_waiter_passes_a_barrier_that_opened_briefly_between_two_connections()
+    public async Task A_waiter_passes_a_barrier_that_opened_and_closed_while_the_waiter_was_disconnected()
     {
         await using EmbeddedServer server = await FrozenTime.StartServerAsync();
         await using FaultProxy proxy = FaultProxy.Start(server.ConnectionString);
@@ -35,7 +34,7 @@ public sealed class ReopenedGateTests
     }
 
     [Fact]
-    public async Task A_waiter_passes_a_barrier_that_opened_briefly_between_two_sessions()
+    public async Task A_waiter_passes_a_barrier_that_opened_and_closed_while_the_waiter_had_no_session()
     {
         await using var fixture = new FakeFixture();
         FakeClient client = fixture.NewClient();

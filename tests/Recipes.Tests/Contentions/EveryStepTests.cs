@@ -5,7 +5,7 @@ using Coordination.Testing;
 namespace Coordination.Recipes.Tests;
 
 /// <summary>
-/// Fails each client call of a recipe, both before and after it takes effect. No orphaned znode, hanging waiter or session hold may remain.
+/// Injects a fault before and after each client call of a recipe, and checks for leaked znodes, waiters and session holds.
 /// </summary>
 public sealed class EveryStepTests
 {
@@ -20,7 +20,7 @@ public sealed class EveryStepTests
 
     [Theory]
     [MemberData(nameof(Recipes))]
-    public Task Session_expiry_at_any_step_continues_with_the_next_session(string recipe) =>
+    public Task After_session_expiry_at_any_step_a_recipe_continues_in_the_next_session(string recipe) =>
         AtEveryStepAsync(recipe, static (client, _, _) => client.ExpireSession(), mayFail: e => recipe == "downgrade" && e is SessionLostException);
 
     [Theory]
@@ -30,7 +30,7 @@ public sealed class EveryStepTests
 
     [Theory]
     [MemberData(nameof(Recipes))]
-    public Task A_response_lost_at_any_step_is_recovered_or_fails_cleanly(string recipe) =>
+    public Task After_a_lost_response_at_any_step_a_recipe_recovers_or_fails_cleanly(string recipe) =>
         AtEveryStepAsync(
             recipe,
             static (_, _, path) => throw new OutcomeUnknownException("The reply was lost.", path),
@@ -58,13 +58,13 @@ public sealed class EveryStepTests
         var gate = new Lock();
         client.Before = client.After = (name, path, token) =>
         {
-            // A semaphore also makes background calls. The lock stops the acquisition from overtaking the call that receives the fault.
+            // A semaphore also makes background calls. This lock makes the acquisition wait while the fault is injected into one of them.
             lock (gate)
             {
                 bool now = ++taken == step;
                 reached |= now;
 
-                // The steps after the wait are reached only if the other client releases.
+                // Make the competing client release, so that the acquisition reaches the steps after its wait.
                 if (competitor is not null && (now || name is "wait" or "watch"))
                     _ = competitor.DisposeAsync().AsTask();
                 if (now)

@@ -62,7 +62,7 @@ public abstract class ApplicationContract
     }
 
     [Fact]
-    public async Task Disposing_the_container_synchronously_resigns_leadership()
+    public async Task Disposing_the_service_provider_synchronously_resigns_leadership()
     {
         string server = await ServerAsync();
         await using var observer = FrozenTime.CreateClient(server, clock: Clock);
@@ -113,11 +113,9 @@ public abstract class ApplicationContract
             await client.DisposeAsync();
     }
 
-    /// <summary>
-    /// After random changes and connection failures, every stream reaches the server's state and reports every re-created znode.
-    /// </summary>
+    /// <summary>Also checks that every stream reports each recreated znode.</summary>
     [Fact]
-    public async Task Streams_reach_the_servers_state_after_random_histories()
+    public async Task Watch_streams_converge_to_the_servers_state_after_random_writes_and_disconnects()
     {
         const int AtOnce = 6;
         const int Steps = 60;
@@ -141,7 +139,6 @@ public abstract class ApplicationContract
             });
     }
 
-    /// <summary>The connection string of a running server.</summary>
     protected abstract Task<string> ServerAsync();
 
     private ServiceProvider Instance(string server)
@@ -177,7 +174,7 @@ public abstract class ApplicationContract
             }
             finally
             {
-                // The service must still lead during cleanup, because it resigns only after this method returns.
+                // The service must still be the leader during cleanup, because it resigns only after this method returns.
                 runs.StoppedInOrder = await term.ConfirmAsync(CancellationToken.None);
             }
         }

@@ -7,12 +7,11 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>Tests the spans and metrics that recipes emit.</summary>
 [Collection(nameof(ProcessWideTracing))]
 public sealed class RecipeTelemetryTests() : RecipeContract(new EmbeddedFixture())
 {
     [Fact]
-    public void Duration_histograms_resolve_milliseconds_and_minutes()
+    public void Duration_histogram_buckets_range_from_milliseconds_to_minutes()
     {
         using ServiceProvider services = new ServiceCollection().AddMetrics().BuildServiceProvider();
         var factory = services.GetRequiredService<IMeterFactory>();

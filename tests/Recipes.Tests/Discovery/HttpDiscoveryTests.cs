@@ -11,7 +11,6 @@ using Microsoft.Extensions.Logging;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>HTTP requests to a service name are routed to the service's instances.</summary>
 public sealed class HttpDiscoveryTests : IAsyncLifetime
 {
     private readonly Instances _network = new();
@@ -45,7 +44,7 @@ public sealed class HttpDiscoveryTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_service_name_resolves_to_the_first_scheme_that_its_instance_supports()
+    public async Task A_URL_with_several_schemes_uses_the_first_scheme_that_the_instance_supports()
     {
         await RegisterAsync("orders", "one", port: 80, sslPort: 443);
         await RegisterAsync("stock", "one", port: 8080);

@@ -93,7 +93,7 @@ public sealed class PersistentNodeFaultTests : IAsyncDisposable
 
     /// <summary>Imitates a host that stops during a short outage: it disposes the persistent node first and then the client.</summary>
     [Fact]
-    public async Task A_non_ephemeral_node_disposed_without_a_session_is_still_deleted()
+    public async Task A_non_ephemeral_node_disposed_after_session_loss_is_still_deleted()
     {
         // Disposal waits for one session timeout in real time.
         await using EmbeddedServer server = await FrozenTime.StartServerAsync(new() { MaxSessionTimeout = Hang.Limit });
@@ -133,7 +133,7 @@ public sealed class PersistentNodeFaultTests : IAsyncDisposable
         Assert.Equal(client.Session.Id, _fixture.Tree.Find(Path)!.Stat.EphemeralOwner);
     }
 
-    /// <summary>Each attempt at a write that the server drops, such as an oversized one, breaks the shared connection.</summary>
+    /// <summary>The server closes the shared connection on each attempt at such a write (an oversized one, for example).</summary>
     [Theory]
     [InlineData("create")]
     [InlineData("set")]
@@ -162,7 +162,9 @@ public sealed class PersistentNodeFaultTests : IAsyncDisposable
         await time.AdvanceUntilAsync(TimeSpan.FromSeconds(1), () => setting.IsCompletedSuccessfully, "the node has its data");
     }
 
-    /// <summary>Either the client rejects the data, or its limit is higher than the server's and the server disconnects.</summary>
+    /// <summary>
+    /// Either the client rejects the data, or the client's size limit is higher than the server's and the server disconnects.
+    /// </summary>
     [Theory]
     [InlineData(JuteReader.DefaultMaxBuffer, ErrorCode.BadArguments, 1)]
     [InlineData(int.MaxValue, ErrorCode.ConnectionLoss, 4)]
@@ -179,11 +181,13 @@ public sealed class PersistentNodeFaultTests : IAsyncDisposable
         Assert.InRange(proxy.AcceptedConnections, 1, connections);
     }
 
-    /// <summary>The path stays reserved until the removal succeeds, because the removal would delete the next handle's znode.</summary>
+    /// <summary>
+    /// The path stays reserved until the delete succeeds, because a late delete would remove a new node's znode at that path.
+    /// </summary>
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task A_temporarily_rejected_delete_delays_the_next_node_on_the_path_but_not_disposal(bool ephemeral)
+    public async Task A_temporarily_rejected_delete_keeps_the_path_reserved_but_does_not_block_disposal(bool ephemeral)
     {
         FakeClient client = _fixture.NewClient();
 
@@ -205,7 +209,7 @@ public sealed class PersistentNodeFaultTests : IAsyncDisposable
 
     /// <summary>Imitates a host that disposes a registration during an outage and then registers again.</summary>
     [Fact]
-    public async Task A_delayed_removal_does_not_delete_the_next_handles_znode()
+    public async Task A_delayed_delete_does_not_remove_the_znode_of_a_newer_node_at_the_same_path()
     {
         FakeClient client = _fixture.NewClient();
         IPersistentNode first = client.KeepNode(Path, "first"u8.ToArray());

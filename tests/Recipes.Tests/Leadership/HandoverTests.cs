@@ -8,7 +8,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Coordination.Recipes.Tests;
 
 /// <summary>
-/// In a handover, the elected service is asked to finish and gets a grace period. Its successor leads as soon as it finishes.
+/// In a handover, the elected service gets a grace period to stop. The next participant becomes leader as soon as it stops.
 /// </summary>
 public sealed class HandoverTests
 {
@@ -17,7 +17,7 @@ public sealed class HandoverTests
     private static readonly TimeSpan Grace = TimeSpan.FromMinutes(5);
 
     [Fact]
-    public async Task A_service_that_finishes_on_request_hands_over_without_waiting_for_the_grace_period()
+    public async Task An_elected_service_that_stops_when_asked_hands_over_before_the_grace_period_ends()
     {
         await using var fixture = new FakeFixture();
         var time = new ObservedTimeProvider();
@@ -39,7 +39,7 @@ public sealed class HandoverTests
     }
 
     [Fact]
-    public async Task A_service_that_keeps_running_is_stopped_after_the_grace_period()
+    public async Task An_elected_service_that_ignores_the_request_to_resign_is_stopped_after_the_grace_period()
     {
         await using var fixture = new FakeFixture();
         var time = new ObservedTimeProvider();
@@ -64,7 +64,7 @@ public sealed class HandoverTests
     }
 
     [Fact]
-    public async Task A_service_is_stopped_at_once_by_a_lost_term_or_by_shutdown_without_a_grace_period()
+    public async Task An_elected_service_stops_at_once_on_lost_leadership_or_on_shutdown_with_no_grace_period()
     {
         await using var fixture = new FakeFixture();
         FakeClient client = fixture.NewClient();
@@ -87,7 +87,7 @@ public sealed class HandoverTests
     }
 
     [Fact]
-    public async Task A_service_disposed_without_being_stopped_resigns_after_its_work_ends()
+    public async Task An_elected_service_disposed_without_being_stopped_resigns_after_its_work_ends()
     {
         await using var fixture = new FakeFixture();
         var time = new ObservedTimeProvider();
@@ -117,7 +117,9 @@ public sealed class HandoverTests
         return worker;
     }
 
-    /// <summary>Leads until the test finishes it or its stopping token is cancelled. It ignores handover requests.</summary>
+    /// <summary>
+    /// An elected service that runs until the test finishes it or its stopping token is cancelled. It ignores handover requests.
+    /// </summary>
     internal sealed class Worker : ElectedBackgroundService
     {
         private readonly ConcurrentQueue<(LeaderTerm, CancellationToken)> _terms = new();

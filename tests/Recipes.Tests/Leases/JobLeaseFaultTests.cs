@@ -4,7 +4,6 @@ using Coordination.Protocol;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>A job's completion is reported correctly even if the reply is lost.</summary>
 public sealed class JobLeaseFaultTests : IAsyncDisposable
 {
     private const string Path = "/jobs/faults";
@@ -16,7 +15,7 @@ public sealed class JobLeaseFaultTests : IAsyncDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Completion_reports_the_true_outcome_after_a_lost_reply_and_session_expiry(bool isNoted)
+    public async Task CompleteAsync_reports_the_actual_outcome_after_a_lost_reply_and_session_expiry(bool isNoted)
     {
         FakeClient client = _fixture.NewClient();
         await using IJobRun? run = await client.CreateJobLease(Path).TryBeginAsync();
@@ -30,7 +29,7 @@ public sealed class JobLeaseFaultTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Completion_retries_through_an_outage_after_a_lost_reply()
+    public async Task CompleteAsync_keeps_retrying_through_an_outage_after_a_lost_reply()
     {
         FakeClient client = _fixture.NewClient();
         await using IJobRun? run = await client.CreateJobLease(Path).TryBeginAsync();
@@ -47,7 +46,7 @@ public sealed class JobLeaseFaultTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Completion_is_unknown_if_an_outage_outlasts_the_session()
+    public async Task The_outcome_of_CompleteAsync_is_unknown_if_an_outage_outlasts_the_session()
     {
         FakeClient client = _fixture.NewClient();
         await using IJobRun? run = await client.CreateJobLease(Path).TryBeginAsync();
@@ -61,7 +60,7 @@ public sealed class JobLeaseFaultTests : IAsyncDisposable
         await Assert.ThrowsAsync<OutcomeUnknownException>(async () => await run!.CompleteAsync());
     }
 
-    /// <summary>Callers may pass the options of their other locks, so a job lease must accept any contender naming.</summary>
+    /// <summary>Callers may reuse the options of their other locks, so a job lease must accept any <c>ContenderNaming</c>.</summary>
     [Fact]
     public async Task A_run_uses_the_identity_and_hold_policy_of_its_lock_options()
     {

@@ -4,11 +4,11 @@ using Coordination.Testing;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>A user's unit test can lose a lock without waiting for a session timeout.</summary>
+/// <summary>An application's unit test can simulate the loss of a lock without waiting for the session timeout.</summary>
 public sealed class ExpiryTests
 {
     [Fact]
-    public async Task Expiring_a_session_cancels_its_lost_token_and_frees_the_lock_every_time()
+    public async Task Session_expiry_always_cancels_HandleLostToken_and_frees_the_lock()
     {
         await using EmbeddedServer server = await FrozenTime.StartServerAsync();
         await using var other = FrozenTime.CreateClient(server.ConnectionString);

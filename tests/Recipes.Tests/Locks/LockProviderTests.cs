@@ -6,7 +6,6 @@ using Microsoft.Extensions.Logging.Testing;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>Creates every kind of lock by name through the injected provider.</summary>
 public sealed class LockProviderTests
 {
     [Fact]
@@ -39,7 +38,7 @@ public sealed class LockProviderTests
     [InlineData("/orders/7", "/locks/%/orders/7")]
     [InlineData("orders/7/", "/locks/orders/7/%")]
     [InlineData("orders//7", "/locks/orders/%/7")]
-    public async Task A_name_with_an_extra_slash_keeps_its_path_and_logs_one_warning(string name, string path)
+    public async Task A_lock_name_with_an_extra_slash_keeps_its_path_and_logs_one_warning(string name, string path)
     {
         await using var fixture = new FakeFixture();
         var log = new FakeLogCollector();

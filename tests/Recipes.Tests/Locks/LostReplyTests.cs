@@ -28,7 +28,7 @@ public sealed class LostReplyTests
 
         await using IDistributedLockHandle handle = await client.CreateLock(Path, new() { Naming = naming }).AcquireAsync(Hang.Limit);
 
-        // The acquisition has at least four responses: two parents, the contender and the listing. Confirmations cause the later ones.
+        // An acquisition gets at least four responses: two parent creates, its own create and the listing. Any others are confirmations.
         Assert.True(cut.IsCompleted || response > 4, "The acquisition lost no response.");
         await RecipeFixture.UntilAsync(
             async () =>
@@ -42,7 +42,7 @@ public sealed class LostReplyTests
     }
 
     [Fact]
-    public async Task Attempts_cancelled_during_an_outage_share_one_search_that_deletes_all_their_znodes()
+    public async Task Acquisitions_cancelled_during_an_outage_share_one_cleanup_that_deletes_all_their_znodes()
     {
         await using EmbeddedServer server = await FrozenTime.StartServerAsync();
         await using FaultProxy proxy = FaultProxy.Start(server.ConnectionString);

@@ -5,7 +5,7 @@ using Microsoft.Extensions.Logging.Testing;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>A recipe named <c>a/b</c> does not affect the recipe named <c>a</c>, whatever <c>b</c> looks like.</summary>
+/// <summary>A recipe named <c>a/b</c> must not affect the recipe named <c>a</c>, even if <c>b</c> resembles a contender's name.</summary>
 public sealed class NestedNameTests() : RecipeContract(new EmbeddedFixture())
 {
     private readonly FakeLogCollector _log = new();
@@ -69,7 +69,7 @@ public sealed class NestedNameTests() : RecipeContract(new EmbeddedFixture())
     }
 
     [Fact]
-    public async Task Persistent_kazoo_contender_still_blocks()
+    public async Task A_kazoo_contender_blocks_the_lock_even_if_its_znode_is_persistent()
     {
         CreateOptions persistent = new() { Kind = CreateKind.PersistentSequential, CreateParents = true };
         await _two.CreateAsync("/locks/file/0123456789abcdef0123456789abcdef__lock__", default, persistent);

@@ -16,7 +16,7 @@ public sealed class OutageTests : IAsyncDisposable
     public ValueTask DisposeAsync() => _fixture.DisposeAsync();
 
     [Fact]
-    public async Task A_release_blocks_until_the_session_is_lost_and_then_continues_in_the_background()
+    public async Task During_an_outage_a_release_blocks_until_session_loss_and_then_finishes_in_the_background()
     {
         FakeClient client = _fixture.NewClient();
         IDistributedLockHandle handle = await client.CreateLock("/locks/outage").AcquireAsync();
@@ -35,12 +35,12 @@ public sealed class OutageTests : IAsyncDisposable
     }
 
     /// <summary>
-    /// Disposing a non-ephemeral node waits one more session timeout, because closing the client next would orphan its znode.
+    /// Disposal of a non-ephemeral node waits one extra session timeout, because closing the client would orphan the znode.
     /// </summary>
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task Disposing_a_persistent_node_returns_after_session_loss_and_deletes_it_later(bool ephemeral)
+    public async Task During_an_outage_disposing_a_node_returns_after_session_loss_and_deletes_the_znode_later(bool ephemeral)
     {
         FakeClient client = _fixture.NewClient();
         var time = new ObservedTimeProvider();
@@ -99,7 +99,7 @@ public sealed class OutageTests : IAsyncDisposable
         await RecipeFixture.UntilChildrenAsync(client, "/locks/outage/locks", 0);
     }
 
-    /// <summary>The client never saw that the leases were taken, so it must report an outage instead of a timeout.</summary>
+    /// <summary>The client could not check whether the leases are taken, so it must report an outage instead of a timeout.</summary>
     [Theory]
     [InlineData("create")]
     [InlineData("children")]

@@ -50,7 +50,7 @@ public abstract class ReaderWriterContract(RecipeFixture fixture) : RecipeContra
     }
 
     [Fact]
-    public async Task A_downgrade_admits_no_waiting_writer()
+    public async Task Downgrading_a_write_lock_does_not_admit_a_waiting_writer()
     {
         IDistributedWriteLockHandle writing = await _one.CreateReaderWriterLock(Path).AcquireWriteLockAsync();
         long token = writing.FencingToken;
@@ -88,7 +88,7 @@ public abstract class ReaderWriterContract(RecipeFixture fixture) : RecipeContra
     }
 
     [Fact]
-    public async Task A_pending_request_to_release_survives_a_downgrade()
+    public async Task A_pending_release_request_survives_a_downgrade()
     {
         IDistributedReaderWriterLock mine = _one.CreateReaderWriterLock(Path, new() { Identity = "holder" });
         IDistributedWriteLockHandle writing = await mine.AcquireWriteLockAsync();
@@ -119,7 +119,7 @@ public abstract class ReaderWriterContract(RecipeFixture fixture) : RecipeContra
         int writers = 0;
         Task contention;
 
-        // Two readers hold the lock together when the others begin.
+        // Start with two readers holding the lock, so that readers are guaranteed to overlap at least once.
         await using (await _one.CreateReaderWriterLock(Path).AcquireReadLockAsync(Hang.Limit))
         await using (await _two.CreateReaderWriterLock(Path).AcquireReadLockAsync(Hang.Limit))
         {

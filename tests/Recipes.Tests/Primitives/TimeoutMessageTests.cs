@@ -1,6 +1,6 @@
 namespace Coordination.Recipes.Tests;
 
-/// <summary>A timeout says how long the caller waited, for what, and on which path.</summary>
+/// <summary>A timeout message states how long the caller waited, what it waited for, and the znode path.</summary>
 public sealed class TimeoutMessageTests() : RecipeContract(new FakeFixture())
 {
     private static readonly TimeSpan Short = TimeSpan.FromMilliseconds(20);
@@ -44,7 +44,7 @@ public sealed class TimeoutMessageTests() : RecipeContract(new FakeFixture())
     }
 
     [Fact]
-    public async Task Reader_writer_timeout_names_the_mode()
+    public async Task Reader_writer_timeout_message_says_whether_a_read_or_a_write_lock_was_requested()
     {
         await using IDistributedLockHandle held = await _one.CreateReaderWriterLock("/rw").AcquireWriteLockAsync();
         IDistributedReaderWriterLock other = _two.CreateReaderWriterLock("/rw");

@@ -5,7 +5,9 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>In every recipe that waits, a timeout means only that another client is blocking the caller.</summary>
+/// <summary>
+/// A recipe's wait must time out only when another client blocks the caller, never because of an outage or a slow server.
+/// </summary>
 public sealed class WaitTimeoutTests : IAsyncDisposable
 {
     private const string Path = "/locks/a";
@@ -20,7 +22,7 @@ public sealed class WaitTimeoutTests : IAsyncDisposable
 
     [Theory]
     [MemberData(nameof(Recipes))]
-    public async Task First_attempt_completes_although_the_timeout_elapses(string recipe)
+    public async Task The_first_attempt_to_acquire_completes_even_if_it_takes_longer_than_the_timeout(string recipe)
     {
         FakeClient client = _fixture.NewClient();
         await UnblockedAsync(recipe);
@@ -44,7 +46,7 @@ public sealed class WaitTimeoutTests : IAsyncDisposable
 
     [Theory]
     [MemberData(nameof(Recipes))]
-    public async Task Longest_timeout_is_valid(string recipe)
+    public async Task TimeSpan_MaxValue_is_a_valid_timeout(string recipe)
     {
         Func<Task> unblock = await BlockAsync(recipe);
         FakeClient client = _fixture.NewClient();
@@ -149,7 +151,7 @@ public sealed class WaitTimeoutTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Job_is_not_skipped_because_the_session_ended()
+    public async Task A_job_lease_is_still_acquired_if_the_session_expires_during_TryBeginAsync()
     {
         FakeClient client = _fixture.NewClient();
         client.Before = (step, path, _) =>
@@ -173,7 +175,7 @@ public sealed class WaitTimeoutTests : IAsyncDisposable
     {
         var blocked = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
 
-        // Ignores views of children, because a semaphore observes its leases before it is blocked.
+        // Ignore child views, because a semaphore watches its leases even before it has to wait.
         client.Shown = view => _ = view is ZnodeView && blocked.TrySetResult();
         client.Before = (step, _, _) =>
         {
@@ -186,7 +188,7 @@ public sealed class WaitTimeoutTests : IAsyncDisposable
 
     private async Task UnblockedAsync(string recipe) => await (await BlockAsync(recipe))();
 
-    /// <summary>Blocks a recipe, and returns a function that unblocks it.</summary>
+    /// <summary>Arranges for the recipe's next wait to block, and returns a function that unblocks it.</summary>
     private async Task<Func<Task>> BlockAsync(string recipe)
     {
         FakeClient other = _fixture.NewClient();

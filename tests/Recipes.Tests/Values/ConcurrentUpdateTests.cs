@@ -4,7 +4,7 @@ using Coordination.Testing;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>The optimistic updates of one client do not conflict with each other.</summary>
+/// <summary>Concurrent compare-and-set updates from the same client must not conflict with each other.</summary>
 public sealed class ConcurrentUpdateTests
 {
     private const string Path = "/values/shop/visits";
@@ -51,7 +51,7 @@ public sealed class ConcurrentUpdateTests
     }
 
     [Fact]
-    public async Task An_outage_fails_all_queued_additions_after_one_attempt()
+    public async Task An_outage_fails_all_queued_counter_additions_after_one_attempt()
     {
         await using var fixture = new FakeFixture();
         FakeClient client = fixture.NewClient();

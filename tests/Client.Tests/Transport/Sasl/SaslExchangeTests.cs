@@ -6,7 +6,6 @@ using Polly;
 
 namespace Coordination.Client.Tests;
 
-/// <summary>Tests the message order around a SASL exchange, and failed exchanges.</summary>
 public sealed class SaslExchangeTests : IAsyncDisposable
 {
     private static readonly TimeSpan SessionTimeout = TimeSpan.FromSeconds(60);
@@ -33,7 +32,7 @@ public sealed class SaslExchangeTests : IAsyncDisposable
     [Theory]
     [InlineData("other")]
     [InlineData(null)]
-    public async Task Server_that_does_not_know_the_password_receives_no_request(string? password)
+    public async Task Server_that_cannot_prove_it_knows_the_password_receives_no_request(string? password)
     {
         Task call = _client.ExistsAsync("/x", Cancellation).AsTask();
         ScriptedServer.Peer peer = await _server.AcceptSessionAsync();
@@ -46,7 +45,7 @@ public sealed class SaslExchangeTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Interrupted_exchange_is_retried_and_its_session_is_never_published()
+    public async Task Interrupted_SASL_exchange_is_retried_and_its_session_is_never_exposed_to_the_caller()
     {
         Task<SessionInfo> connecting = _client.ConnectAsync(Cancellation).AsTask();
         using (ScriptedServer.Peer broken = await _server.AcceptSessionAsync(id: 1))
@@ -60,7 +59,7 @@ public sealed class SaslExchangeTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Interrupted_exchange_keeps_an_established_session()
+    public async Task Interrupted_SASL_exchange_does_not_end_an_established_session()
     {
         (await ConnectAsync()).Dispose();
         using (ScriptedServer.Peer broken = await _server.AcceptSessionAsync())
@@ -74,7 +73,7 @@ public sealed class SaslExchangeTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Unanswered_handshakes_do_not_prolong_a_lost_session()
+    public async Task The_client_stops_resuming_a_lost_session_if_the_handshake_gets_no_response()
     {
         await LoseSessionAsync();
         using (ScriptedServer.Peer silent = await _server.AcceptAsync())
@@ -82,7 +81,7 @@ public sealed class SaslExchangeTests : IAsyncDisposable
 
         Assert.Equal(0, (await _server.AcceptSessionAsync(id: 78)).Handshake.SessionId);
 
-        // A server responds again, so the client closes the lost session before it uses a new one.
+        // Now that a server responds again, the client closes the lost session before it uses a new one.
         ScriptedServer.Peer peer = await _server.AcceptSessionAsync();
         Assert.Equal(77, peer.Handshake.SessionId);
         await AuthenticateAsync(peer);
@@ -90,7 +89,7 @@ public sealed class SaslExchangeTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Interrupted_exchanges_do_not_prolong_a_lost_session()
+    public async Task After_an_interrupted_SASL_exchange_the_client_lets_its_lost_session_expire_before_reconnecting()
     {
         await LoseSessionAsync();
         ScriptedServer.Peer broken = await _server.AcceptSessionAsync();
@@ -100,7 +99,7 @@ public sealed class SaslExchangeTests : IAsyncDisposable
         broken.Dispose();
         await Eventually.HoldsAsync(() => _client.ConnectionProblem != problem, static () => "the client saw no failure");
 
-        // A handshake within the session timeout would prolong the session.
+        // The client must not reconnect within the session timeout, because a handshake would keep the lost session alive.
         _clock.Advance(SessionTimeout);
         await RunIterationsAsync();
         Assert.False(_server.HasPendingConnection, "The client connected before the session could expire.");
@@ -143,7 +142,7 @@ public sealed class SaslExchangeTests : IAsyncDisposable
     }
 
     /// <summary>
-    /// Performs the server's side of the exchange. With a null password, it acts like a server with <c>allowSaslFailedClients</c>.
+    /// Performs the server's side of the SASL exchange. A null password imitates a server with <c>allowSaslFailedClients</c>.
     /// </summary>
     private static async Task AuthenticateAsync(ScriptedServer.Peer peer, string? password = "secret")
     {
