@@ -2,14 +2,14 @@ using Coordination.Protocol;
 
 namespace Coordination.Server.Consensus;
 
-/// <summary>Keeps writes within Apache ZooKeeper's default <c>jute.maxbuffer</c> while a member may be an Apache server.</summary>
+/// <summary>Keeps writes within Apache ZooKeeper's default <c>jute.maxbuffer</c> while any member may be an Apache server.</summary>
 /// <remarks>
-/// Apache ignores that key in <c>zoo.cfg</c>. An Apache member cannot read a larger transaction, now or when it returns, and could never
-/// rejoin. So a member counts as Apache until it has identified itself as Coordination, and keeps its last known kind while it is down.
+/// Apache ignores that setting in <c>zoo.cfg</c>, and could never rejoin after a larger transaction. So a member is assumed to run Apache
+/// until it identifies itself as Coordination, and a member that is down is assumed to run what it ran last.
 /// </remarks>
 internal sealed class ApacheSizeLimit(PeerContext context, Membership membership)
 {
-    /// <summary>Apache's default <c>jute.maxbuffer</c>. It reads transactions of up to twice this size.</summary>
+    /// <summary>Apache's default <c>jute.maxbuffer</c>. An Apache server can read transactions of up to twice this size.</summary>
     public const int MaxRequestBytes = 0xfffff;
 
     private readonly HashSet<long> _coordinationMembers = [];
@@ -17,7 +17,9 @@ internal sealed class ApacheSizeLimit(PeerContext context, Membership membership
     /// <summary>The largest transaction that this server may propose as the leader.</summary>
     public int MaxEntryBytes { get; private set; } = int.MaxValue;
 
-    /// <summary>Records the kind of a member. Its latest connection counts, because it may have been replaced.</summary>
+    /// <summary>
+    /// Records whether a member runs Coordination. The latest report wins, because an operator may have replaced the server.
+    /// </summary>
     public void Identify(long sid, bool isCoordination)
     {
         if (!context.Options.LimitsSizeForApache || !IsMember(sid))
@@ -27,8 +29,8 @@ internal sealed class ApacheSizeLimit(PeerContext context, Membership membership
     }
 
     /// <summary>
-    /// Records the kind of a notification's sender, so that a follower knows the members before it leads. Only Coordination appends fields
-    /// to a notification, and every member sends one in the looking state when it starts.
+    /// Records whether a notification's sender runs Coordination, so that a follower already knows this when it becomes the leader. Only
+    /// Coordination appends fields to a notification, and every member sends a LOOKING notification when it starts.
     /// </summary>
     public void Identify(long sid, in ElectionNotification notification)
     {
@@ -37,7 +39,6 @@ internal sealed class ApacheSizeLimit(PeerContext context, Membership membership
             Identify(sid, isCoordination);
     }
 
-    /// <summary>Recomputes the limit after the members have changed.</summary>
     public void Update()
     {
         if (!context.Options.LimitsSizeForApache)
@@ -47,7 +48,10 @@ internal sealed class ApacheSizeLimit(PeerContext context, Membership membership
         MaxEntryBytes = FindUnidentified().Length == 0 ? int.MaxValue : 2 * MaxRequestBytes;
     }
 
-    /// <summary>Whether the leader can read a forwarded request. An Apache leader would disconnect this server and all its clients.</summary>
+    /// <summary>
+    /// Whether a request is small enough to forward. An Apache leader disconnects a learner that forwards an oversized request, and that
+    /// disconnects all of the learner's clients.
+    /// </summary>
     public bool MayForward(int requestBytes)
     {
         if (requestBytes <= MaxRequestBytes || !context.Options.LimitsSizeForApache || context.Status.LeaderIsCoordination)

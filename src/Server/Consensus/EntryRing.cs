@@ -3,8 +3,8 @@ using Coordination.Protocol;
 namespace Coordination.Server.Consensus;
 
 /// <summary>
-/// A growable ring buffer of log entries in zxid order. Appending evicts the oldest entries above the size limit, except those that are
-/// still needed.
+/// A growable ring buffer of log entries in zxid order. When an append exceeds the size limit, the oldest entries are evicted unless the
+/// caller still needs them.
 /// </summary>
 internal sealed class EntryRing(int maxBytes)
 {
@@ -78,7 +78,7 @@ internal sealed class EntryRing(int maxBytes)
         int offset;
         while ((offset = FindPlace(entry.Length)) < 0)
         {
-            // Evict rather than grow: the array would keep its larger size only because of a gap at its end.
+            // Only fragmentation keeps the entry from fitting, so evict old entries instead of growing the array past the limit.
             if (_bytes.Length >= maxBytes && Begin < Math.Min(needed, End))
                 dropped = DropFirst();
             else
@@ -94,7 +94,6 @@ internal sealed class EntryRing(int maxBytes)
         return dropped;
     }
 
-    /// <summary>Removes an entry and all later ones.</summary>
     public void RemoveFrom(long number)
     {
         while (End > number)
@@ -132,7 +131,7 @@ internal sealed class EntryRing(int maxBytes)
         return ref _slots[Index(number)];
     }
 
-    /// <summary>Returns the offset of enough contiguous free space, or -1.</summary>
+    /// <summary>Returns the offset of a contiguous free range of the given length, or -1.</summary>
     private int FindPlace(int length)
     {
         if (End == Begin)
@@ -149,12 +148,14 @@ internal sealed class EntryRing(int maxBytes)
     {
         InvariantException.Require(Bytes + space <= Array.MaxLength, "The undelivered log entries exceed the maximum buffer size.");
 
-        // Above the usual size the steps are smaller, because the old and the new array must fit into memory together.
+        // Above the limit, grow by half instead of doubling, because the old and the new array must fit in memory together.
         long step = _bytes.Length < maxBytes ? _bytes.Length : _bytes.Length / 2;
         MoveTo(new byte[(int)Math.Min(Array.MaxLength, Math.Max(_bytes.Length + step, Bytes + space))]);
     }
 
-    /// <summary>Releases the memory of a burst, but late enough that a series of bursts does not copy the ring each time.</summary>
+    /// <summary>
+    /// Shrinks the array after a burst of writes. It waits first, so that repeated bursts do not copy the ring each time.
+    /// </summary>
     private void ShrinkAfterBurst(int length)
     {
         _bytesSinceBurst = Bytes + length > maxBytes ? 0 : _bytesSinceBurst + length;
@@ -188,6 +189,6 @@ internal sealed class EntryRing(int maxBytes)
         _slots = larger;
     }
 
-    /// <summary>An entry. Its position is the sum of the lengths before it, so a difference of positions is a number of bytes.</summary>
+    /// <summary>Locates an entry. <c>Position</c> is the total length of all earlier entries, which gives the size of any range.</summary>
     private readonly record struct Slot(Zxid Zxid, int Offset, int Length, long Position);
 }

@@ -1,8 +1,8 @@
 namespace Coordination.Server.Consensus;
 
 /// <summary>
-/// ZAB's accepted and current epochs, as they are on disk. Neither is used before it is saved, neither decreases, and the accepted epoch is
-/// never below the current one.
+/// ZAB's accepted and current epochs, as saved on disk. A new value is used only after it is saved. Neither epoch decreases, and the
+/// accepted epoch is never below the current epoch.
 /// </summary>
 internal sealed class Epochs
 {
@@ -27,7 +27,9 @@ internal sealed class Epochs
     /// <summary>The leader whose epoch this server accepted last.</summary>
     public long PromisedTo { get; set; }
 
-    /// <summary>Whether a leader must step down for a voter's higher accepted epoch. It does so once per voter and epoch.</summary>
+    /// <summary>
+    /// Whether the leader must step down because a voter has accepted a higher epoch. True only once per voter and epoch.
+    /// </summary>
     public bool MustYieldTo(long voter, int accepted)
     {
         if (_yielded.GetValueOrDefault(voter) >= accepted)
@@ -37,7 +39,7 @@ internal sealed class Epochs
         return true;
     }
 
-    /// <summary>Orders both epochs to be saved, after the entries logged so far.</summary>
+    /// <summary>Queues a disk command that saves both epochs after the entries logged so far.</summary>
     public void Save(int accepted, int current)
     {
         InvariantException.Require(!IsSaving, "An epoch save started while another was in progress.");

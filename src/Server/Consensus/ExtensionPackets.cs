@@ -26,7 +26,7 @@ internal static class ExtensionPackets
     /// <summary>Leader to learner: accept clients' writes again.</summary>
     public const QuorumPacketType AcceptWrites = (QuorumPacketType)0x105;
 
-    /// <summary>Leader to a learner with a full disk: pause, because the other members form a quorum.</summary>
+    /// <summary>Leader to a learner with a full disk: pause replication, because the other members form a quorum.</summary>
     public const QuorumPacketType SuspendLearner = (QuorumPacketType)0x106;
 
     /// <summary>
@@ -42,12 +42,10 @@ internal static class ExtensionPackets
     public const QuorumPacketType ProposedMembers = (QuorumPacketType)0x108;
 
     /// <summary>
-    /// Stores, in the unused zxid of a REQUEST, how far the client's server had applied the log when the request arrived. An observer
-    /// master forwards the value unchanged.
+    /// Stores the forwarding server's last applied zxid, as of the request's arrival, in the unused zxid field of a REQUEST packet. An
+    /// observer master forwards the value unchanged.
     /// </summary>
-    /// <param name="output">The buffer that contains the packet.</param>
-    /// <param name="start">The offset of the packet.</param>
-    /// <param name="asOf">The last applied zxid.</param>
+    /// <param name="start">The packet's offset in <paramref name="output"/>.</param>
     public static void WriteAsOf(FrameBuffer output, int start, Zxid asOf)
     {
         output.PatchInt32(start + sizeof(int), asOf.Epoch);

@@ -15,8 +15,8 @@ internal sealed class History
     private long _next;
 
     /// <summary>Creates the history of a recovered log.</summary>
-    /// <param name="last">The end of the log, up to which the tree is built.</param>
-    /// <param name="maxBytes">How much delivered history to keep.</param>
+    /// <param name="last">The last zxid in the log. The tree already contains it.</param>
+    /// <param name="maxBytes">How many bytes of delivered entries to keep.</param>
     /// <param name="agreed">The last zxid known to be committed before the restart.</param>
     public History(Zxid last, int maxBytes, Zxid agreed = default)
     {
@@ -63,9 +63,7 @@ internal sealed class History
     /// </summary>
     public Zxid Committed { get; private set; }
 
-    /// <summary>
-    /// The last entry that this member has seen committed, also before a restart. It follows no leader that lacks this entry.
-    /// </summary>
+    /// <summary>The last zxid known to be committed. It survives restarts, and this member follows no leader that lacks it.</summary>
     public Zxid Agreed { get; private set; }
 
     /// <summary>The last entry applied to the tree. It never exceeds <see cref="Persisted"/>.</summary>
@@ -76,7 +74,7 @@ internal sealed class History
 
     public long Bytes => _entries.Bytes;
 
-    /// <summary>The total size of the proposals and commits for all entries that were ever appended.</summary>
+    /// <summary>The total size of the PROPOSAL and COMMIT packets for all entries appended so far.</summary>
     public long AppendedPacketBytes { get; private set; }
 
     /// <summary>Whether a zxid can directly follow another: as the next counter of the epoch, or as the start of a later epoch.</summary>
@@ -104,7 +102,7 @@ internal sealed class History
         InvariantException.Require(zxid >= Committed && zxid <= Last, "The commit position moved backward or past the end of the history.");
         Committed = zxid;
 
-        // Apache uses counter 0 for the state at the start of an epoch. That is not an entry, so a later leader need not have it.
+        // An Apache zxid with counter 0 marks the start of an epoch. It is not an entry, so a later leader need not have it.
         if (zxid > Agreed && zxid.Counter > 0)
             Agreed = zxid;
     }
@@ -123,7 +121,7 @@ internal sealed class History
         entry = _entries.At(_next);
         _next++;
 
-        // Both positions are zxids of entries, so the next entry cannot pass either.
+        // Committed and Persisted are always zxids of actual entries, so the next entry cannot skip past either.
         InvariantException.Require(zxid <= Committed && zxid <= Persisted, "A history mark must be at a committed and persisted entry.");
         Delivered = zxid;
         return true;

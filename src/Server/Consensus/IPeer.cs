@@ -2,9 +2,7 @@ using Coordination.Protocol;
 
 namespace Coordination.Server.Consensus;
 
-/// <summary>
-/// Atomic broadcast as the replica sees it: proposals get consecutive zxids and are committed in that order. Their content is opaque.
-/// </summary>
+/// <summary>The replica's interface to atomic broadcast. Proposals are opaque bytes, and are committed in consecutive zxid order.</summary>
 internal interface IPeer
 {
     /// <summary>The zxid of the last proposal.</summary>
@@ -26,13 +24,12 @@ internal interface IPeer
     /// <summary>Starts a loop iteration at a time in monotonic milliseconds.</summary>
     void BeginIteration(long now);
 
-    /// <summary>Runs the timers that are due.</summary>
     void Tick();
 
     /// <summary>Reports whether this server's disk has reached its reserve.</summary>
     void SetDiskFull(bool isFull);
 
-    /// <summary>Proposes the last entry of the outbox's log.</summary>
+    /// <summary>Proposes the entry that was just added to <see cref="ZabOutbox.Log"/>.</summary>
     /// <param name="zxid">The zxid after <see cref="LastProposed"/>.</param>
     /// <param name="entry">The serialized transaction, which is copied if needed.</param>
     void Propose(Zxid zxid, ReadOnlySpan<byte> entry);

@@ -27,8 +27,8 @@ internal readonly record struct PeerStatus(
 }
 
 /// <summary>
-/// Callbacks from consensus to the replica, during a loop iteration. Only the queries <see cref="WriteEmptyEntry"/>,
-/// <see cref="TakeTouches"/> and <see cref="FindConfiguration"/> are called while the replica is itself calling consensus.
+/// Callbacks from consensus to the replica. While the replica is itself calling into consensus, only the queries
+/// <see cref="WriteEmptyEntry"/>, <see cref="TakeTouches"/> and <see cref="FindConfiguration"/> can be called.
 /// </summary>
 internal interface IPeerEvents
 {
@@ -59,7 +59,7 @@ internal interface IPeerEvents
     /// <summary>Leader: a quorum has confirmed the oldest <c>sync</c> of a local client.</summary>
     void SyncConfirmed();
 
-    /// <summary>Learner: the oldest forwarded <c>sync</c> is answered. The leader has sent every earlier commit.</summary>
+    /// <summary>Learner: the leader has answered the oldest forwarded <c>sync</c>, and has sent all earlier commits.</summary>
     void SyncAnswered();
 
     /// <summary>Learner: the leader has answered a session revalidation.</summary>

@@ -11,14 +11,14 @@ namespace Coordination.Server.Consensus;
 /// </summary>
 internal sealed class LearnerAdmission(PeerContext context, Membership membership, LeaderElection election, ApacheSizeLimit sizeLimit)
 {
-    // Per port, so that connections to the observer port cannot keep voters out.
+    // The limit is per port, so that connections to the observer port cannot crowd out voters.
     private const int MaxWaiting = Quorum.MaxVoters;
 
     private readonly List<PeerLink> _waiting = [];
 
     /// <summary>
-    /// When the oldest waiting connection is closed. The timeout exceeds the election's final wait. Otherwise, with short ticks, a fast
-    /// follower would be disconnected just before this server leads, in every election.
+    /// When the oldest waiting connection times out. The timeout is longer than the election's final wait. Otherwise, with short ticks,
+    /// every election would disconnect a fast follower just before this server starts to lead.
     /// </summary>
     public long NextTickAt =>
         _waiting.Count == 0 ? long.MaxValue : _waiting[0].Learner!.LastReceivedAt + election.FinalWait + context.Options.Tick;
@@ -98,16 +98,16 @@ internal sealed class LearnerAdmission(PeerContext context, Membership membershi
     }
 
     /// <summary>
-    /// Observers look for a master as soon as there is a leader. A serving follower may be the successor in a leadership transfer that
-    /// other Coordination members have heard of first.
+    /// Whether to hold a link because this server may soon serve it. Observers connect as soon as there is a leader. A follower may also be
+    /// the successor in a leadership transfer that other members were notified of first.
     /// </summary>
     private bool MayServeSoon(PeerLink link, Role role) => link.IsForObservers
         ? context.Options.HasObserverMasters && !membership.IsObserver(context.Options) && role is LookingRole or FollowingRole
         : role is LookingRole || (link.Learner!.IsOwn && role is FollowingRole { IsServing: true });
 
     /// <summary>
-    /// Whether the learner has received the commit of a reconfiguration that this follower still waits for. That commit may name this
-    /// server as the leader, and the learner would elect another one if it were rejected.
+    /// Whether the learner has seen a reconfiguration committed that this follower still considers pending. The commit may name this server
+    /// as the leader, and rejecting the learner would make it elect a different leader.
     /// </summary>
     private bool IsAheadOfCommit(PeerLink link, in LearnerInfo info, Role role) =>
         info.IsOwn && !link.IsForObservers && role is FollowingRole { IsServing: true }
@@ -115,7 +115,7 @@ internal sealed class LearnerAdmission(PeerContext context, Membership membershi
 
     private bool IsNewer(long? version) => context.Options.ReconfigEnabled && version > membership.Committed.Version;
 
-    /// <summary>A leader counts its own acknowledgements under its own id, so a learner with that id would overwrite them.</summary>
+    /// <summary>Returns why a learner is rejected, or null. A learner with the leader's id would overwrite the leader's own ACKs.</summary>
     private string? FindReasonToReject(in LearnerInfo info, bool mayBeNewer) => info switch
     {
         { ProtocolVersion: null or < LearnerInfo.ApacheVersion } =>

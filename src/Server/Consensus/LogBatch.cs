@@ -5,7 +5,7 @@ namespace Coordination.Server.Consensus;
 /// <summary>Serialized log entries in zxid order. Each has a header, a record and a digest, but not the framing of the log file.</summary>
 internal sealed class LogBatch
 {
-    /// <summary>Larger batches are rare, so their memory is released.</summary>
+    /// <summary>The most buffer memory that <see cref="Clear"/> keeps. Larger batches are rare.</summary>
     private const int KeptBytes = 4 << 20;
 
     private const int KeptEntries = KeptBytes / 64;

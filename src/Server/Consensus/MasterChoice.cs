@@ -12,8 +12,7 @@ internal sealed class MasterChoice(long own)
     private int _failures;
     private uint _rotation;
 
-    /// <summary>Returns the next follower to try, or null for the leader.</summary>
-    /// <param name="configuration">The members.</param>
+    /// <summary>Returns the next follower to try, or null to connect to the leader.</summary>
     /// <param name="mayServe">Whether a voter may be reachable. The previous leader usually is not.</param>
     public long? Next(QuorumConfiguration configuration, long leader, Predicate<long> mayServe)
     {
@@ -27,7 +26,9 @@ internal sealed class MasterChoice(long own)
     /// <summary>Records that the master has synchronized this observer.</summary>
     public void Succeed() => _failures = 0;
 
-    /// <summary>Records the loss of a working master. That is no failure, because the usual cause is the loss of the leader.</summary>
+    /// <summary>
+    /// Moves on from a master that was working. This does not count as a failure, because the usual cause is a lost leader.
+    /// </summary>
     public void RotateMaster() => _rotation++;
 
     /// <summary>Records that the master was unreachable or did not synchronize this observer.</summary>

@@ -7,10 +7,10 @@ namespace Coordination.Server.Consensus;
 internal sealed class MembershipChanges(PeerContext context, Membership membership, LeaderElection election, ApacheSizeLimit sizeLimit)
 {
     /// <summary>
-    /// Records a proposed configuration, and saves it before its entry. A server that has acknowledged the entry must still require the new
-    /// quorum after a crash (ZOOKEEPER-1324). The configuration is ignored unless it is the newest.
+    /// Records a proposed configuration, unless a newer one is known, and saves it before its log entry. A server that has acknowledged the
+    /// entry must still require the new quorum after a crash (ZOOKEEPER-1324).
     /// </summary>
-    /// <param name="afterEntries">How many entries of the outbox's log precede it.</param>
+    /// <param name="afterEntries">How many entries of <see cref="ZabOutbox.Log"/> are written before the configuration.</param>
     public void See(QuorumConfiguration configuration, int afterEntries)
     {
         if (!membership.Propose(configuration))
@@ -21,7 +21,7 @@ internal sealed class MembershipChanges(PeerContext context, Membership membersh
         MembersChanged();
     }
 
-    /// <summary>Discards the proposed configuration, because a leader whose epoch a quorum has accepted does not have it.</summary>
+    /// <summary>Discards the proposed configuration, because a leader that has a quorum does not have it in its history.</summary>
     public void Withdraw()
     {
         if (membership.Proposed is not { } proposed)

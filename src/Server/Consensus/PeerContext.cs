@@ -23,7 +23,7 @@ internal sealed class PeerContext(ZabOptions options, ZabOutbox outbox, IPeerEve
 
     public PeerStatus Status { get; set; } = new(PeerState.Looking, -1, 0, false, default);
 
-    /// <summary>Closes a link after its pending output.</summary>
+    /// <summary>Closes a link after its pending output is sent.</summary>
     public void Close(PeerLink link, LinkCloseReason reason, string? detail = null)
     {
         if (link.IsClosed)
@@ -38,7 +38,7 @@ internal sealed class PeerContext(ZabOptions options, ZabOutbox outbox, IPeerEve
 
     public void Note(PeerTraceKind kind, long sid, string detail) => Outbox.Trace.Add(new PeerTrace(kind, sid, detail));
 
-    /// <summary>Reports a lasting problem, at most once a minute for each server.</summary>
+    /// <summary>Reports a persistent problem to the operator, at most once a minute for each server.</summary>
     public void Report(PeerTraceKind kind, long sid, string detail)
     {
         if (_reportedAt.TryGetValue((kind, sid), out long at) && Now - at < ReportInterval)

@@ -28,7 +28,7 @@ internal enum LinkCloseReason
 /// </summary>
 internal sealed class PeerLink(long id, bool isIncoming, bool isForObservers = false)
 {
-    /// <summary>Unique within the process, and increasing.</summary>
+    /// <summary>An increasing link number that is unique within the process.</summary>
     public long Id { get; } = id;
 
     /// <summary>Whether the peer opened the connection, as a learner.</summary>
@@ -43,7 +43,7 @@ internal sealed class PeerLink(long id, bool isIncoming, bool isForObservers = f
     /// <summary>Serialized packets, written by consensus and drained by the host.</summary>
     public FrameBuffer Output { get; } = new(1024);
 
-    /// <summary>An upper bound of the bytes that have left <see cref="Output"/> but that the socket has not accepted.</summary>
+    /// <summary>An upper bound on the bytes that the host has taken from <see cref="Output"/> but not yet written to the socket.</summary>
     public int Unsent { get; set; }
 
     /// <summary>Set by consensus to close the link after <see cref="Output"/> is sent. Later input is ignored.</summary>
@@ -61,7 +61,7 @@ internal sealed class PeerLink(long id, bool isIncoming, bool isForObservers = f
     /// <summary>When the connection was accepted, in monotonic milliseconds.</summary>
     public long ArrivedAt { get; internal set; }
 
-    /// <summary>On an incoming link: the learner's state, after its first packet.</summary>
+    /// <summary>On an incoming link: the learner's state, or null until its first packet arrives.</summary>
     internal LearnerProgress? Learner { get; set; }
 
     /// <summary>On a learner's link to its leader: the entries that it has received during synchronization and not logged yet.</summary>

@@ -2,7 +2,7 @@ using Coordination.Protocol;
 
 namespace Coordination.Server.Consensus;
 
-/// <summary>A member's history and epochs, and the disk orders that change them.</summary>
+/// <summary>A member's history and epochs, and the disk commands that change them.</summary>
 internal sealed class PeerLog
 {
     private readonly ZabOutbox _outbox;
@@ -35,7 +35,9 @@ internal sealed class PeerLog
 
     public void RequestTruncation(Zxid last) => RequestRewrite(DiskCommandKind.Truncate, last, entries: null);
 
-    /// <summary>Orders the received snapshot, extended by entries, to replace the tree and the log.</summary>
+    /// <summary>
+    /// Queues a disk command that applies entries to the received snapshot and replaces the tree and the log with the result.
+    /// </summary>
     public void RequestInstallation(Zxid last, LogBatch entries) => RequestRewrite(DiskCommandKind.InstallSnapshot, last, entries);
 
     /// <summary>Records that a truncation or an installation has ended.</summary>

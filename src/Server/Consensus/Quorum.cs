@@ -3,8 +3,9 @@ using Coordination.Protocol;
 namespace Coordination.Server.Consensus;
 
 /// <summary>
-/// Decides which sets of voters are a quorum: more than half of the groups with any weight, each by more than half of its weight. A simple
-/// majority is one group with equal weights. Any two quorums intersect. Instances are immutable, and queries do not allocate.
+/// Decides which sets of voters form a quorum. A quorum holds more than half of the weight in more than half of the groups, ignoring groups
+/// of weight 0. A simple majority is one group with equal weights. Any two quorums intersect. Instances are immutable, and queries do not
+/// allocate.
 /// </summary>
 internal sealed class Quorum
 {
@@ -53,7 +54,7 @@ internal sealed class Quorum
         return new Quorum(ids, weights, [new Group(SetOf(ids, ids), ids.Length)]);
     }
 
-    /// <summary>Whether any quorum exists, which needs a voter with weight.</summary>
+    /// <summary>Whether a quorum is possible at all, which requires a voter with nonzero weight.</summary>
     public bool CanDecide => IsHeldBy(VoterSet.All);
 
     public bool IsVoter(long id) => Array.BinarySearch(_ids, id) >= 0;

@@ -1,11 +1,9 @@
 namespace Coordination.Server.Consensus;
 
 /// <summary>
-/// Counts the voters for one decision. During a reconfiguration it needs both quorums. This is a mutable struct, so a copy counts
-/// separately.
+/// Counts the voters for one decision. During a reconfiguration, the decision needs both the committed and the proposed quorum. This is a
+/// mutable struct, so a copy counts separately.
 /// </summary>
-/// <param name="committed">The quorum of the committed configuration.</param>
-/// <param name="proposed">The quorum of the proposed configuration, if any.</param>
 internal struct QuorumTally(Quorum committed, Quorum? proposed = null)
 {
     private VoterSet _committed;

@@ -3,8 +3,8 @@ using Coordination.Protocol;
 namespace Coordination.Server.Consensus;
 
 /// <summary>
-/// Keeps the tail of a log that is read from the start. Two batches alternate, so nothing is copied, and about half of the limit or more is
-/// kept.
+/// Keeps the newest entries while a log is read from its start. It fills two batches in turn, so no entry is moved and at least about half
+/// of the size limit is kept.
 /// </summary>
 internal sealed class RecentEntries
 {
@@ -12,7 +12,7 @@ internal sealed class RecentEntries
     private LogBatch _older = new();
     private LogBatch _newer = new();
 
-    /// <summary>Creates an empty tail.</summary>
+    /// <summary>Creates an empty instance.</summary>
     /// <param name="start">The zxid before the log's first entry.</param>
     /// <param name="maxBytes">The size limit, which a single large entry can exceed.</param>
     public RecentEntries(Zxid start, int maxBytes)

@@ -3,12 +3,12 @@ using Coordination.Server.Consensus.Leading;
 namespace Coordination.Server.Consensus;
 
 /// <summary>
-/// Bounds the memory that a slow member takes, on the leader and on the member itself. Only committed entries count as lag. If the quorum
-/// needs a slow follower, nothing more is committed, so its lag stops growing, and the limit on writes in flight slows the writers.
+/// Limits the memory that a slow member's backlog uses, both on the leader and on that member. Only committed entries count as lag. If the
+/// quorum needs a slow follower, commits wait for it, so its lag stops growing and the limit on in-flight writes slows the clients.
 /// </summary>
 internal static class ReplicationLag
 {
-    /// <summary>Finds the follower with the largest lag that the quorum can do without, if all followers together lag too much.</summary>
+    /// <summary>If the followers' total lag exceeds the limit, returns the most lagging follower that the quorum does not need.</summary>
     public static LearnerProgress? FindFollowerToDrop(ZabOptions options, History history, Membership membership, LearnerSet learners)
     {
         long limit = LimitOf(options);
@@ -59,7 +59,7 @@ internal static class ReplicationLag
         return total;
     }
 
-    /// <summary>Learners without a vote have a limit of their own, see <see cref="ObserverBacklog"/>.</summary>
+    /// <summary>A follower's lag in bytes. Non-voting learners are limited by <see cref="ObserverBacklog"/> instead.</summary>
     private static long LagOf(Membership membership, LearnerProgress learner, long uncommitted)
     {
         long lag = learner.Link.Output.Length + (long)learner.Link.Unsent - uncommitted;

@@ -8,7 +8,6 @@ internal sealed record ZabOptions
     /// <summary>A timeout of thousands of years, which can be added to a time without overflow.</summary>
     private const long Unlimited = 1L << 50;
 
-    /// <summary>This server's id.</summary>
     public required long Sid { get; init; }
 
     public int Tick { get; init; } = 2000;
@@ -25,8 +24,8 @@ internal sealed record ZabOptions
     public int HeartbeatTimeout { get; init; }
 
     /// <summary>
-    /// How long a candidate can go without notifications from a quorum, and how long an election winner can take for one step, before it
-    /// lets another member win. 0 turns this off, and also the pause after failed attempts to follow.
+    /// How long a candidate can go without notifications from a quorum, or an election winner can spend in one stage, before it lets
+    /// another member win. 0 turns off both limits, and the delay after failed attempts to follow a leader.
     /// </summary>
     public int ElectionTimeout { get; init; }
 
@@ -67,8 +66,8 @@ internal sealed record ZabOptions
     public int MaxBacklogBytes { get; init; } = 256 << 20;
 
     /// <summary>
-    /// The total backlog of all non-voting learners. Above it, the learner with the largest backlog is disconnected. Synchronization of
-    /// another such learner starts only below half of it.
+    /// The limit on the total backlog of all non-voting learners. Above it, the learner with the largest backlog is disconnected. A new
+    /// non-voting learner is synchronized only while the total is below half of the limit.
     /// </summary>
     public long MaxObserversBytes { get; init; } = 256 << 20;
 
@@ -76,15 +75,15 @@ internal sealed record ZabOptions
     public int MaxHeldBytes { get; init; } = 64 << 20;
 
     /// <summary>
-    /// How much of the disk reserve writes can use while the members with free space are no quorum, because one may only be restarting. The
-    /// allowance is renewed when a full disk has free space again.
+    /// How many bytes of the disk reserve writes can use while the members with free space do not form a quorum, in case one of them is
+    /// only restarting. The allowance is renewed when a full disk has free space again.
     /// </summary>
     public int MaxBytesOfReserve { get; init; } = 16 << 20;
 
     /// <summary>The zxid counter at which the leader gracefully starts a new epoch, well before an overflow.</summary>
     public uint CounterLimit { get; init; } = 0xFFF0_0000;
 
-    /// <summary>By how much a peer's epoch can exceed this server's accepted epoch and still be plausible.</summary>
+    /// <summary>A peer is rejected if its epoch exceeds this server's accepted epoch by more than this.</summary>
     public int MaxEpochJump { get; init; } = 1 << 20;
 
     /// <summary>Whether <c>jute.maxbuffer</c> was raised in a way that Apache ignores. See <see cref="ApacheSizeLimit"/>.</summary>
@@ -97,7 +96,7 @@ internal sealed record ZabOptions
 
     public long SyncMilliseconds => (long)Tick * SyncLimit;
 
-    /// <summary>How long a synchronized peer, or the leader's own disk, can leave something unanswered.</summary>
+    /// <summary>How long to wait for a response from a synchronized peer, or for a write to the leader's own disk.</summary>
     public long SilenceMilliseconds => WaitsForSilentPeers ? Unlimited : SyncMilliseconds;
 
     /// <summary>The shortest time that a successor gets to catch up while proposals are paused.</summary>

@@ -3,15 +3,15 @@ using Coordination.Protocol;
 namespace Coordination.Server.Consensus;
 
 /// <summary>
-/// The effects of one loop iteration. The host carries them out in this order: <see cref="Log"/> and <see cref="Disk"/> as one sequence,
-/// the output and closes of <see cref="Dirty"/> links, <see cref="Transfers"/>, and <see cref="Network"/>. It must not drop any. Each kind
-/// of order names the input that completes it, if there is one.
+/// The commands that consensus produces in one loop iteration. The host must run all of them, in this order: <see cref="Log"/> and
+/// <see cref="Disk"/> as one sequence, the sends and closes of <see cref="Dirty"/> links, <see cref="Transfers"/>, and
+/// <see cref="Network"/>. Each command kind documents the method that reports its completion, if there is one.
 /// </summary>
 internal sealed class ZabOutbox
 {
     public LogBatch Log { get; } = new();
 
-    /// <summary>Disk orders, each positioned between the entries of <see cref="Log"/>.</summary>
+    /// <summary>Disk commands. Each runs at a given position among the entries of <see cref="Log"/>.</summary>
     public List<DiskCommand> Disk { get; } = [];
 
     /// <summary>Long-running transfers of history and snapshots.</summary>
@@ -94,13 +94,9 @@ internal enum DiskCommandKind
 }
 
 /// <summary>A disk operation with its arguments.</summary>
-/// <param name="Kind">The operation.</param>
-/// <param name="AfterEntries">How many entries of <see cref="ZabOutbox.Log"/> precede it.</param>
+/// <param name="AfterEntries">How many entries of <see cref="ZabOutbox.Log"/> precede the operation.</param>
 /// <param name="Zxid">The truncation point, or the last zxid of the installed snapshot.</param>
-/// <param name="AcceptedEpoch">The accepted epoch to save.</param>
-/// <param name="CurrentEpoch">The current epoch to save.</param>
 /// <param name="Entries">The entries to apply to the snapshot.</param>
-/// <param name="Configuration">The configuration to save.</param>
 /// <param name="Reason">Why the files are unusable.</param>
 internal readonly record struct DiskCommand(
     DiskCommandKind Kind,
@@ -112,7 +108,7 @@ internal readonly record struct DiskCommand(
     QuorumConfiguration? Configuration = null,
     string? Reason = null)
 {
-    /// <summary>Whether consensus waits for the order's completion.</summary>
+    /// <summary>Whether consensus waits for the command to complete.</summary>
     public bool IsAnswered => !IsConfigurationCommand && Kind != DiskCommandKind.Suspect;
 
     public bool IsConfigurationCommand => Kind is DiskCommandKind.KeepProposed or DiskCommandKind.KeepCommitted or DiskCommandKind.ForgetProposed;
@@ -145,9 +141,7 @@ internal enum TransferKind
     DiscardSnapshot,
 }
 
-/// <summary>A transfer over one link. If the link closes, the transfer ends without a completion.</summary>
-/// <param name="Kind">The operation.</param>
-/// <param name="Link">The link.</param>
+/// <summary>A transfer over one link. If the link closes, the transfer ends and its completion is not reported.</summary>
 /// <param name="After">The zxid before the first entry.</param>
 /// <param name="UpTo">The last zxid.</param>
 internal readonly record struct TransferCommand(TransferKind Kind, PeerLink Link, Zxid After = default, Zxid UpTo = default);
@@ -170,10 +164,9 @@ internal enum NetworkCommandKind
 internal readonly record struct NetworkCommand(NetworkCommandKind Kind, long Sid, ElectionNotification Notification = default);
 
 /// <summary>An event to log.</summary>
-/// <param name="Kind">The kind of event.</param>
-/// <param name="Sid">The server that it concerns, or -1.</param>
+/// <param name="Sid">The server that the event concerns, or -1.</param>
 /// <param name="Detail">The text for the operator.</param>
-/// <param name="Reason">Why the link was closed, if the event is about that.</param>
+/// <param name="Reason">Why the link was closed, if the event is about a closed link.</param>
 internal readonly record struct PeerTrace(PeerTraceKind Kind, long Sid, string Detail, LinkCloseReason Reason = LinkCloseReason.None)
 {
     /// <summary>Names servers in a message: "server 2" or "servers 2, 3".</summary>

@@ -8,13 +8,13 @@ using Coordination.Server.Consensus.Roles;
 namespace Coordination.Server.Consensus;
 
 /// <summary>
-/// One ensemble member as a deterministic state machine that speaks ZAB as Apache ZooKeeper does. In each loop iteration the host calls
-/// <see cref="BeginIteration"/>, the inputs, <see cref="CompleteIteration"/> and <see cref="TryDeliver"/>, and then carries out the
-/// <see cref="Outbox"/>. The current <see cref="Role"/> handles most inputs. Only roles take the peer; other classes take its parts.
+/// One ensemble member, as a deterministic state machine that implements Apache ZooKeeper's ZAB protocol. In each loop iteration the host
+/// calls <see cref="BeginIteration"/>, the input methods, <see cref="CompleteIteration"/> and <see cref="TryDeliver"/>, and then runs the
+/// commands in <see cref="Outbox"/>. The current <see cref="Role"/> handles most inputs. Only roles reference this class.
 /// </summary>
 internal sealed class ZabPeer : IPeer
 {
-    // A first or second failure is common while members start or fail over, and needs no operator.
+    // One or two failed attempts to follow a leader are common during startup and failover, and do not deserve a warning.
     private const int FailuresBeforeWarning = 3;
 
     private readonly MemberListGuard _lists;
@@ -54,7 +54,9 @@ internal sealed class ZabPeer : IPeer
 
     public bool IsTrusted => Guard.IsTrusted;
 
-    /// <summary>Whether this member's tree may not be the ensemble's. No client may read it, not even in read-only mode.</summary>
+    /// <summary>
+    /// Whether this member's tree may differ from the ensemble's. No client may read it then, not even in read-only mode.
+    /// </summary>
     public bool IsKeptOut => !IsTrusted || Guard.Has(HistoryTraits.KeptOut);
 
     public HistoryGuard Guard { get; }
@@ -71,7 +73,6 @@ internal sealed class ZabPeer : IPeer
 
     public PeerStatus Status => Context.Status;
 
-    /// <summary>Whether this server leads and accepts proposals.</summary>
     public bool MayPropose => _role is LeadingRole { MayPropose: true };
 
     /// <summary>Whether this server still leads, but too few followers are connected to commit anything.</summary>
@@ -87,13 +88,11 @@ internal sealed class ZabPeer : IPeer
     /// <summary>The learners of this leader or observer master.</summary>
     public IReadOnlyList<LearnerProgress> Learners => (_role as LeadingRole)?.Learners ?? ObserverMaster?.Observers ?? [];
 
-    /// <summary>The observer master of a follower, or null.</summary>
     public ObserverMaster? ObserverMaster => (_role as FollowingRole)?.Observers;
 
     /// <summary>Whether this server leads and a follower could take over without an election.</summary>
     public bool HasSuccessor => _role is LeadingRole leading && leading.HasSuccessor;
 
-    /// <summary>Whether a leadership transfer is pending.</summary>
     public bool IsTransferringLeadership => _role is LeadingRole { IsTransferringLeadership: true };
 
     /// <summary>Why this leader's last transfer failed, or null.</summary>
@@ -140,7 +139,6 @@ internal sealed class ZabPeer : IPeer
     /// <inheritdoc cref="ReplicationLag.IsDiskBehind"/>
     public bool IsDiskBehind(PeerLink link) => ReplicationLag.IsDiskBehind(Context, Log, link);
 
-    /// <summary>Takes the next entry that is committed and persisted, in zxid order.</summary>
     public bool TryDeliver(out Zxid zxid, out ReadOnlySpan<byte> entry) => History.TryDeliver(out zxid, out entry);
 
     /// <summary>Closes the link of a peer that has broken the protocol.</summary>
@@ -171,7 +169,6 @@ internal sealed class ZabPeer : IPeer
         Context.Events.StatusChanged(status);
     }
 
-    /// <summary>Starts a loop iteration at a time in monotonic milliseconds.</summary>
     public void BeginIteration(long now)
     {
         Context.Now = now;
@@ -183,14 +180,15 @@ internal sealed class ZabPeer : IPeer
         AdvanceElection();
     }
 
-    /// <summary>Commits and sends what follows from the iteration's inputs. Call <see cref="TryDeliver"/> afterward.</summary>
+    /// <summary>
+    /// Makes the commits and writes the packets that result from this iteration's inputs. Call <see cref="TryDeliver"/> next.
+    /// </summary>
     public void CompleteIteration()
     {
         _role.CompleteIteration();
         AdvanceElection();
     }
 
-    /// <summary>Runs the timers that are due.</summary>
     public void Tick()
     {
         _role.Tick();
@@ -198,8 +196,8 @@ internal sealed class ZabPeer : IPeer
     }
 
     /// <summary>
-    /// Replaces <see cref="Tick"/> after a pause of this server. The learners were not pinged during the pause, so neither they nor their
-    /// sessions may be timed out yet.
+    /// Call this instead of <see cref="Tick"/> after the server process has been paused. The learners were not pinged during the pause, so
+    /// they and their sessions must not be timed out yet.
     /// </summary>
     public void ResumeAfterPause() => (_role as LeadingRole)?.ResumeAfterPause();
 
@@ -258,8 +256,8 @@ internal sealed class ZabPeer : IPeer
         }
         catch (QuorumConfigurationException unsupported) when (!link.IsIncoming)
         {
-            // Apache can commit a configuration that is unsupported here. That leader would be found again at once and send the same, so
-            // wait a tick.
+            // An Apache leader can commit a configuration that this server does not support. Wait a tick, or rejoining would fail in a
+            // tight loop.
             Attempts.NextElectionAt = Now + Options.Tick;
             Violation(link, $"malformed {packet.Type} packet: {unsupported.Message}");
         }
@@ -320,8 +318,8 @@ internal sealed class ZabPeer : IPeer
     }
 
     /// <summary>
-    /// Reports bytes that may be only part of a packet or a snapshot. They show that the peer is alive, but may have been sent long ago, so
-    /// they only restart the timers for silence. A learner that does not serve yet sends only small packets, and must complete them.
+    /// Reports that bytes have arrived, which may be only part of a packet or a snapshot. They may have been sent long ago, so they only
+    /// restart the inactivity timers. For a learner that is not serving yet, only complete packets count, because its packets are small.
     /// </summary>
     public void BytesArrived(PeerLink link)
     {
@@ -366,7 +364,6 @@ internal sealed class ZabPeer : IPeer
             RequireLeading().Propose(zxid, entry);
     }
 
-    /// <summary>Proposes an entry that changes the configuration.</summary>
     public void ProposeConfiguration(Zxid zxid, ReadOnlySpan<byte> entry, QuorumConfiguration next) =>
         RequireLeading().ProposeConfiguration(zxid, entry, next);
 
@@ -381,7 +378,7 @@ internal sealed class ZabPeer : IPeer
     /// </summary>
     public void ConfirmSync(PeerLink? link) => RequireLeading().ConfirmSync(link);
 
-    /// <summary>Leader: disconnects a learner whose requests cannot be queued any longer.</summary>
+    /// <summary>Leader: disconnects a learner whose request does not fit into the queue of held requests.</summary>
     public void DisconnectLearner(PeerLink learner, string why)
     {
         if (learner.IsClosed)
@@ -430,7 +427,7 @@ internal sealed class ZabPeer : IPeer
         return true;
     }
 
-    /// <summary>The role that forwards the requests of this member's observers.</summary>
+    /// <summary>Returns the following role, which forwards the requests of this member's observers.</summary>
     public FollowingRole RequireMaster() =>
         _role as FollowingRole ?? throw new InvariantException($"The operation requires a follower, but this server is {_role.State}.");
 
@@ -472,12 +469,11 @@ internal sealed class ZabPeer : IPeer
         Become(new LookingRole(this, outcome), -1, isGraceful);
     }
 
-    /// <summary>Handles an election notification.</summary>
     public void Receive(long sid, in ElectionNotification notification)
     {
         if (!_lists.Admits(sid, notification) || !Votes.Admits(sid, notification))
         {
-            // The sender may still change its vote to this server, but only if this server is a candidate.
+            // Record the sender even so. That can make this server a candidate again, and the sender may then vote for it.
             Election.NoteSender(sid, Now);
             AdvanceElection();
             return;
@@ -559,8 +555,8 @@ internal sealed class ZabPeer : IPeer
         Attempts.Begin(leader, Now);
         Statistics.ElectionTime.Add(Now - _roleSince);
 
-        // The host repeats each link's last notification as a heartbeat while the event loop is busy, so it must show the new role.
-        // It also repeats it to a voter that returns without its disk, which must not take this member for an empty one.
+        // Announce the new role, because the host resends each link's last notification: as a heartbeat while the event loop is busy, and
+        // to a voter that returns without its disk. That voter must not conclude from an old notification that this member has no data.
         foreach (long voter in Election.Electorate.Voters)
         {
             if (voter != Options.Sid && !IsObserver && (Options.StoresMembers || Heartbeats.WantsAnnouncements(voter)))

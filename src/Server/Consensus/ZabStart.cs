@@ -15,19 +15,21 @@ internal sealed record ZabStart(
     Zxid Last, int AcceptedEpoch, int CurrentEpoch, QuorumConfiguration Configuration, QuorumConfiguration? Proposed = null,
     RecentEntries? Recent = null, bool IsTrusted = true)
 {
-    /// <summary>What the member knew to be committed; null if nothing.</summary>
+    /// <summary>The saved commit record, or null if there is none.</summary>
     public CommitRecord? Record { get; init; }
 
     /// <inheritdoc cref="HistoryGuard.Rejected"/>
     public CommitRecord? Rejected { get; init; }
 
-    /// <summary>Whether this empty member gets its vote once all other voters are known to be empty too.</summary>
+    /// <summary>Whether this member, which has no data, may vote once it knows that no other voter has data either.</summary>
     public bool MayBootstrap { get; init; }
 
     /// <summary>Whether unusable files wait on disk to be moved to the quarantine folder.</summary>
     public bool IsSuspect { get; init; }
 
-    /// <summary>Whether an operator has accepted the loss of the history. The quarantine folder has it, or will get it.</summary>
+    /// <summary>
+    /// Whether an operator has accepted the loss of the history. Its files are in the quarantine folder, or will be moved there.
+    /// </summary>
     public bool MayDiscard { get; init; }
 
     /// <summary>Whether the data is a copy of another member's restored state. See <see cref="RestoreJoin"/>.</summary>

@@ -8,8 +8,8 @@ namespace Coordination.Server.Consensus.Election;
 internal readonly record struct CastVote(Vote Vote, PeerState State, int Version)
 {
     /// <summary>
-    /// Whether two votes count together. Servers may have found the same leader in different rounds and with different zxids
-    /// (ZOOKEEPER-1805), so then only the leader and the epoch are compared. Format 0 has no comparable epoch.
+    /// Whether two votes count toward the same quorum. Servers may have joined the same leader in different rounds and with different zxids
+    /// (ZOOKEEPER-1805), so after an election only the leader and the epoch are compared. Notification version 0 has no comparable epoch.
     /// </summary>
     public bool Supports(in CastVote other)
     {

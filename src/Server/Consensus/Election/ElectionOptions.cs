@@ -5,18 +5,17 @@ namespace Coordination.Server.Consensus.Election;
 /// <summary>The settings of the election. Times are in milliseconds.</summary>
 internal sealed record ElectionOptions
 {
-    /// <summary>This server's id.</summary>
     public required long MyId { get; init; }
 
-    /// <summary>
-    /// Whether a newer configuration is adopted from notifications. Without reconfiguration, only the local one applies (ZOOKEEPER-2819).
-    /// </summary>
+    /// <summary>Whether to adopt a newer configuration from a notification. False if reconfiguration is off (ZOOKEEPER-2819).</summary>
     public bool AdoptsConfigurations { get; init; }
 
-    /// <summary>By how much the epoch of a newer configuration can exceed the known epochs and still be plausible.</summary>
+    /// <summary>A received configuration is ignored if its epoch exceeds this server's known epochs by more than this.</summary>
     public int MaxEpochJump { get; init; } = 1 << 20;
 
-    /// <summary>Whether a server that knows no epoch adopts a configuration of any epoch, such as that of a restored ensemble.</summary>
+    /// <summary>
+    /// Whether a server with no epoch yet skips the <see cref="MaxEpochJump"/> check, so that it can join a restored ensemble.
+    /// </summary>
     public bool AdoptsAnyFirstVersion { get; init; }
 
     /// <summary>How long an election can last before the rules of <see cref="SearchProgress"/> apply, or 0 to turn them off.</summary>
@@ -25,19 +24,19 @@ internal sealed record ElectionOptions
     /// <summary>The heartbeat timeout that this server announces in its notifications, or 0 for none.</summary>
     public int HeartbeatTimeout { get; init; }
 
-    /// <summary>How long a vote that has a quorum waits for a better one.</summary>
+    /// <summary>How long the election waits for a better vote after a quorum has agreed.</summary>
     public int FinalWait { get; init; } = 200;
 
     /// <summary>The first interval for resending votes, which then doubles (<c>fastleader.minNotificationInterval</c>).</summary>
     public int MinInterval { get; init; } = 200;
 
-    /// <summary>How long a round can last during a reconfiguration. The next round has other candidates.</summary>
+    /// <summary>How long a round can last during a reconfiguration, in which odd and even rounds have different candidates.</summary>
     public int ReconfigRoundTimeout { get; init; } = 5_000;
 
     /// <summary>The longest interval for resending votes (<c>fastleader.maxNotificationInterval</c>).</summary>
     public int MaxInterval { get; init; } = 60_000;
 
-    /// <summary>A lower maximum for a server without a vote, which learns of a new leader only by asking again.</summary>
+    /// <summary>The longest resend interval for a non-voting server, which learns of a new leader only by asking again.</summary>
     public int MaxIntervalWithoutVote { get; init; } = 5_000;
 
     public static ElectionOptions From(ZabOptions options) => new()
@@ -54,22 +53,18 @@ internal sealed record ElectionOptions
 }
 
 /// <summary>This server's input to an election.</summary>
-/// <param name="Electorate">The voters.</param>
-/// <param name="IsObserver">Whether this server is an observer.</param>
 /// <param name="LastZxid">The last durable zxid, or <see cref="Vote.Untrusted"/>.</param>
-/// <param name="CurrentEpoch">The current epoch on disk.</param>
 /// <param name="Agreed">The last zxid that this server knows to be committed, or zero.</param>
 internal sealed record Candidacy(Electorate Electorate, bool IsObserver, Zxid LastZxid, long CurrentEpoch, Zxid Agreed = default)
 {
     /// <summary>Whether this server votes for other candidates but is not a candidate itself.</summary>
     public bool OnlyVotes { get; init; }
 
-    /// <summary>
-    /// The initial vote. An observer's is empty. A participant that is not yet a member reports its history but names no candidate.
-    /// </summary>
+    /// <summary>This server's initial vote in a round. An observer's vote is empty.</summary>
     /// <remarks>
-    /// In even rounds, such a participant is a candidate if its log has the change that makes it a voter, because all old voters may be
-    /// behind it. Odd rounds let the voters that do not know the change elect a leader.
+    /// A server that a pending reconfiguration adds as a voter is a candidate only in even rounds, and only if its log has that
+    /// reconfiguration. It may have to lead because all old voters are behind it. In odd rounds it reports its history but names no
+    /// candidate, so that voters that have not seen the reconfiguration can elect a leader.
     /// </remarks>
     public Vote VoteOf(long myId, long round) => IsObserver
         ? new Vote(Vote.NoCandidate, new Zxid(Vote.NoCandidate), Vote.NoCandidate, 0)
@@ -85,5 +80,4 @@ internal sealed record Candidacy(Electorate Electorate, bool IsObserver, Zxid La
 /// <param name="NewConfiguration">The newer configuration with which to start again.</param>
 internal sealed record ElectionOutcome(PeerState State, Vote Vote, QuorumConfiguration? NewConfiguration = null);
 
-/// <summary>A notification and the id of its receiver.</summary>
 internal readonly record struct OutgoingNotification(long To, ElectionNotification Notification);

@@ -6,8 +6,8 @@ namespace Coordination.Server.Consensus.Election;
 internal static class ElectionResponse
 {
     /// <summary>
-    /// Whether a looking sender gets an answer. A non-voter always does. A voter is told of an existing leader, or that its round is
-    /// outdated. A server without a vote does not correct rounds, because the two would answer each other forever.
+    /// Whether to reply to a notification. Only LOOKING senders get a reply: a non-voter always, and a voter if there is already a leader
+    /// or its round is outdated. A non-voting server never corrects a round, because both sides would then reply to each other forever.
     /// </summary>
     public static bool IsRequired(LeaderElection mine, long sender, in ElectionNotification notification)
     {

@@ -9,7 +9,7 @@ internal sealed class Electorate
     private readonly Quorum? _proposed;
     private readonly Zxid _proposedBy;
 
-    /// <summary>Creates the electorate. <c>lastSeen</c> counts only if it is newer than <c>committed</c>.</summary>
+    /// <summary><c>lastSeen</c> is used as the proposed configuration only if it is newer than <c>committed</c>.</summary>
     public Electorate(QuorumConfiguration committed, QuorumConfiguration? lastSeen = null)
     {
         Committed = committed;
@@ -25,7 +25,7 @@ internal sealed class Electorate
 
     public QuorumConfiguration Committed { get; }
 
-    /// <summary>The committed configuration as notifications carry it.</summary>
+    /// <summary>The committed configuration in the text format of election notifications.</summary>
     public string Text { get; }
 
     /// <summary>The voters of all configurations in force, in ascending order.</summary>
@@ -38,8 +38,8 @@ internal sealed class Electorate
     public QuorumTally NewTally() => new(_committed, _proposed);
 
     /// <summary>
-    /// Creates an empty tally over the committed configuration, which is enough for joining a leader. That leader must prove its own right
-    /// to commit, and may have discarded the proposed configuration.
+    /// Creates an empty tally over the committed configuration only, which is enough for joining an existing leader. That leader needs its
+    /// own quorums to commit anything, and may have discarded the proposed configuration.
     /// </summary>
     public QuorumTally NewCommittedTally() => new(_committed);
 
@@ -49,9 +49,9 @@ internal sealed class Electorate
     /// <summary>Whether another configuration has the same voters as the committed one. The addresses can differ between members.</summary>
     public bool HasSameVoters(QuorumConfiguration other) => Quorum.Of(other).Voters.SequenceEqual(_committed.Voters);
 
-    /// <summary>Whether a server is a voter by a proposed configuration that its log contains.</summary>
+    /// <summary>Whether a server is a voter in the proposed configuration, and its log already contains that reconfiguration.</summary>
     public bool IsNext(long server, Zxid last) => _proposed is not null && _proposed.IsVoter(server) && _proposedBy <= last;
 
-    /// <summary>Whether other servers may vote for a server. A voter of weight 0 cannot win.</summary>
+    /// <summary>Whether a server is eligible to be the leader. A voter of weight 0 is not.</summary>
     public bool MayLead(long server) => (_committed.IsVoter(server) || _proposed is null ? _committed : _proposed).WeightOf(server) != 0;
 }

@@ -20,7 +20,7 @@ internal sealed class LeaderElection(ElectionOptions options, Electorate elector
     // The vote of a server that reports itself as leading, while this server has seen no quorum for it.
     private Vote? _unconfirmed;
 
-    // When each server was last sent the current vote as an answer.
+    // When this server last replied to each other server with its current vote.
     private readonly Dictionary<long, long> _answeredAt = [];
 
     private Candidacy? _candidacy;
@@ -30,7 +30,7 @@ internal sealed class LeaderElection(ElectionOptions options, Electorate elector
     private long _finalAt = Never;
     private long _renewsAt = Never;
 
-    // This server does not vote for a candidate that lacks this entry.
+    // The last zxid known to be committed. This server does not vote for a candidate that lacks it.
     private Zxid _agreed;
     private bool _isObserver;
 
@@ -41,12 +41,12 @@ internal sealed class LeaderElection(ElectionOptions options, Electorate elector
     public PeerState State { get; private set; }
 
     /// <summary>
-    /// The current vote while looking. Afterward it is the winning vote, of which only the epoch changes, in <see cref="Establish"/>
-    /// (ZOOKEEPER-1732).
+    /// This server's vote during an election, and the winning vote afterward. Only <see cref="Establish"/> then changes it, by setting its
+    /// epoch (ZOOKEEPER-1732).
     /// </summary>
     public Vote Current { get; private set; }
 
-    /// <summary>The logical clock. It never decreases while the process runs, so no round ends twice on this server.</summary>
+    /// <summary>The election round (Apache's logical clock). It never decreases while the process runs, so no round ends twice.</summary>
     public long Round { get; private set; }
 
     /// <summary>The result, or null while the election runs.</summary>
@@ -55,10 +55,10 @@ internal sealed class LeaderElection(ElectionOptions options, Electorate elector
     /// <summary>A candidate that was refused because it lacks committed entries. The caller reports and clears it.</summary>
     public long? Refused { get; set; }
 
-    /// <summary>The silent voters, set when this server finds that it cannot hear a quorum. The owner reports and clears it.</summary>
+    /// <summary>The voters that did not respond, set when this server cannot reach a quorum. The caller reports and clears it.</summary>
     public long[]? Missing { get; set; }
 
-    /// <summary>The member whose history keeps this empty voter from founding an ensemble, or null.</summary>
+    /// <summary>The member whose history prevents this voter, which has no data, from creating a new ensemble; otherwise null.</summary>
     public long? Awaited => IsRunning && HasVote ? _bootstrap.FindObstacle(Current) : null;
 
     /// <summary>When <see cref="Tick"/> is next due, or <see cref="long.MaxValue"/>.</summary>
@@ -90,7 +90,7 @@ internal sealed class LeaderElection(ElectionOptions options, Electorate elector
         _bootstrap.Begin(now);
         EnterRound(Round + 1, now);
 
-        // A server without a vote refuses no candidate.
+        // A server whose vote does not count accepts any candidate.
         _agreed = HasVote ? candidacy.Agreed : Zxid.Zero;
         _established.Clear();
         Propose(_initial, now);
@@ -115,7 +115,7 @@ internal sealed class LeaderElection(ElectionOptions options, Electorate elector
         if (!IsRunning || !Electorate.IsVoter(sender))
             return;
 
-        // Record the sender before counting, so that this server can resume its candidacy and compete with the vote.
+        // Record the sender first: that may make this server a candidate again, in time to compete with the sender's vote.
         NoteSender(sender, now);
         if (!IsRunning)
             return;
@@ -125,13 +125,13 @@ internal sealed class LeaderElection(ElectionOptions options, Electorate elector
         else if (notification.State == PeerState.Looking && notification.Leader == Vote.NoCandidate)
             CatchUp(sender, notification, now);
 
-        // Record the sender again, because the vote may have started a new round.
+        // Record the sender again, because its vote may have started a new round, which clears the recorded senders.
         _search.Observe(sender, Electorate);
         NoteUnconfirmed(sender, notification);
         FollowUnconfirmed();
     }
 
-    /// <summary>Records that a voter is reachable, whether or not its vote counts. This can end a withdrawal.</summary>
+    /// <summary>Records that a voter is reachable, even if its vote is ignored. This server may then become a candidate again.</summary>
     public void NoteSender(long sender, long now)
     {
         if (!IsRunning || !Electorate.IsVoter(sender))
@@ -150,8 +150,8 @@ internal sealed class LeaderElection(ElectionOptions options, Electorate elector
     public void FailToLead() => _search.FailToLead();
 
     /// <summary>
-    /// Records whether a server is reachable. A vote with a quorum does not wait for an unreachable voter, and a voter that returns is sent
-    /// the vote at once.
+    /// Records whether a server is reachable. Once a quorum agrees, the election does not wait for unreachable voters. A voter that becomes
+    /// reachable again is sent the current vote immediately.
     /// </summary>
     public void SetReachable(long server, bool isReachable, long now)
     {
@@ -210,10 +210,11 @@ internal sealed class LeaderElection(ElectionOptions options, Electorate elector
         Outcome = new ElectionOutcome(state, vote);
     }
 
-    /// <summary>Applies a change of the voters.</summary>
     public void Reconfigure(Electorate electorate) => Electorate = electorate;
 
-    /// <summary>Other servers keep a vote for this server until the round ends, so withdrawing it takes a new round.</summary>
+    /// <summary>
+    /// Withdraws or resumes this server's candidacy. Withdrawing starts a new round, because votes last until a round ends.
+    /// </summary>
     private void ReviewCandidacy(long now)
     {
         bool wasIsolated = _search.IsIsolated;
@@ -230,7 +231,7 @@ internal sealed class LeaderElection(ElectionOptions options, Electorate elector
             ResumeCandidacy(now);
     }
 
-    /// <summary>Ends a withdrawal. A server that supports another candidate by now stays with it for this round.</summary>
+    /// <summary>Makes this server a candidate again, unless it has already voted for another candidate in this round.</summary>
     private void ResumeCandidacy(long now)
     {
         if (Current.Leader != Vote.NoCandidate || OwnVote().Leader == Vote.NoCandidate)
@@ -262,8 +263,8 @@ internal sealed class LeaderElection(ElectionOptions options, Electorate elector
     }
 
     /// <summary>
-    /// A server that reaches the leader but not its followers never sees a quorum of votes, so it trusts the leader's own notification.
-    /// That is safe because an election only suggests a leader, which still needs ACKEPOCH from a quorum whose histories are not ahead of
+    /// Follows a server that reports itself as LEADING, if the election is stuck. A server that can reach the leader but not the followers
+    /// never sees a quorum of votes. This is safe because the leader still needs ACKEPOCH from a quorum whose histories are not ahead of
     /// its own.
     /// </summary>
     private void FollowUnconfirmed()
@@ -324,9 +325,9 @@ internal sealed class LeaderElection(ElectionOptions options, Electorate elector
     }
 
     /// <summary>
-    /// Handles a voter that names no candidate. Either it has not received the reconfiguration that makes it a voter, and then it follows
-    /// only votes of its own round, so this server moves to that round. Or it has withdrawn its candidacy, and may have missed this round's
-    /// votes while it was leading.
+    /// Handles a voter that names no candidate. A new voter that lacks its reconfiguration accepts only votes from its own round, so this
+    /// server advances to that round. A former leader that has withdrawn its candidacy may have missed this round's votes, so this server
+    /// resends its vote.
     /// </summary>
     private void CatchUp(long sender, in ElectionNotification notification, long now)
     {
@@ -347,7 +348,7 @@ internal sealed class LeaderElection(ElectionOptions options, Electorate elector
     }
 
     /// <summary>
-    /// Limits the rate of answers. Two servers with different configurations may never agree, and would answer each other forever.
+    /// Rate-limits replies. Two servers with different configurations may never agree, and would reply to each other forever.
     /// </summary>
     private bool MayRespond(long sender, long now)
     {
@@ -362,7 +363,7 @@ internal sealed class LeaderElection(ElectionOptions options, Electorate elector
     {
         if (vote.Vote.Round == Round)
         {
-            // Within one round only the leader's id is compared, as in format 0, because its epoch may be changing.
+            // Version 0 makes votes of one round match by leader id alone, because the leader's epoch may be changing.
             _round.Put(sender, vote with { Version = 0 });
             if (TryJoin(_round, vote))
                 return;
@@ -374,9 +375,9 @@ internal sealed class LeaderElection(ElectionOptions options, Electorate elector
     }
 
     /// <summary>
-    /// Joins an existing leader, if a quorum reports it and it reports itself as leading. If the reported leader is this server, it must be
-    /// in that round, which rules out most restarts. A restarted server can reach the same round again, so it must also have a vote, which
-    /// a lost disk rules out.
+    /// Joins an existing leader if a quorum names it and it reports itself as LEADING. If the quorum names this server, the votes may
+    /// predate a restart. So they must be from this server's current round, and, because a restarted server can reach the same round again,
+    /// this server must also have a vote, which it does not after losing its disk.
     /// </summary>
     private bool TryJoin(VoteTable votes, in CastVote vote)
     {
@@ -391,8 +392,8 @@ internal sealed class LeaderElection(ElectionOptions options, Electorate elector
     }
 
     /// <summary>
-    /// Whether to adopt a vote. A better candidate normally has every committed entry. The exceptions are an Apache server that saved an
-    /// epoch without its history (ZOOKEEPER-4643), and a leader elected by a member with a lost disk. Those are refused.
+    /// Whether to switch to a better vote. A candidate that lacks committed entries is refused. That happens only with an Apache server
+    /// that saved an epoch without its history (ZOOKEEPER-4643), or a leader that was elected by a member that had lost its disk.
     /// </summary>
     private bool ShouldAdopt(in Vote vote, in Vote present, long now)
     {
@@ -480,9 +481,7 @@ internal sealed class LeaderElection(ElectionOptions options, Electorate elector
         return Read(notification.Configuration) is { } newer && newer.Version > Electorate.Committed.Version && IsPlausible(newer) ? newer : null;
     }
 
-    /// <summary>
-    /// A version is a zxid, and any host can send one. A version from the last epochs would block all later configurations.
-    /// </summary>
+    /// <summary>Any host can send a configuration, and a version near the maximum epoch would block all later configurations.</summary>
     private bool IsPlausible(QuorumConfiguration newer)
     {
         long known = Math.Max(new Zxid(Electorate.Committed.Version).Epoch, _candidacy?.CurrentEpoch ?? 0);
@@ -500,7 +499,9 @@ internal sealed class LeaderElection(ElectionOptions options, Electorate elector
         return true;
     }
 
-    /// <summary>Returns null for an invalid configuration or one without a quorum. The vote that carried it still counts.</summary>
+    /// <summary>
+    /// Parses a configuration. Returns null if it is invalid or allows no quorum; the notification's vote then still counts.
+    /// </summary>
     public static QuorumConfiguration? Read(string text)
     {
         try

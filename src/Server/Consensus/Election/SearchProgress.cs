@@ -1,15 +1,15 @@
 namespace Coordination.Server.Consensus.Election;
 
 /// <summary>
-/// Decides when this server withdraws its candidacy so that another member can win: after it has won and failed to establish itself, and
-/// while it cannot hear a quorum. A withdrawn server still votes, but only for a history that is at least as new as its own.
+/// Decides when this server withdraws its candidacy so that another member can win: after it has won but failed to establish itself, and
+/// while it cannot reach a quorum. It then still votes, but only for a candidate whose history is at least as new as its own.
 /// </summary>
 /// <param name="timeout">See <see cref="ElectionOptions.Timeout"/>.</param>
 internal sealed class SearchProgress(long myId, int timeout)
 {
     private const long Never = long.MaxValue;
 
-    // The voters that were heard from in the current round.
+    // The voters that have sent a notification in the current round.
     private readonly SortedSet<long> _responders = [];
     private long _isolatedAt = Never;
     private long _overdueAt = Never;
@@ -19,18 +19,16 @@ internal sealed class SearchProgress(long myId, int timeout)
     /// <summary>Whether this server has not heard from a quorum for the whole timeout.</summary>
     public bool IsIsolated { get; private set; }
 
-    /// <summary>Whether this server is a candidate.</summary>
     public bool MayBeCandidate => !_hasFailedToLead && !IsIsolated;
 
-    /// <summary>Whether the ordinary rules have found no leader in time.</summary>
+    /// <summary>Whether the election has timed out, or this server cannot reach a quorum.</summary>
     public bool IsStuck => _isOverdue || IsIsolated;
 
-    /// <summary>When <see cref="Tick"/> is next due.</summary>
     public long NextTickAt => Math.Min(_isolatedAt, _overdueAt);
 
     public void Begin(long now) => (_isOverdue, _isolatedAt, _overdueAt) = (false, Never, timeout > 0 ? now + timeout : Never);
 
-    /// <summary>Starts a round. Every reachable voter sends a notification in each round.</summary>
+    /// <summary>Starts a round and forgets the responders, because every reachable voter sends a new notification in each round.</summary>
     public void EnterRound(long now)
     {
         _responders.Clear();
@@ -50,17 +48,16 @@ internal sealed class SearchProgress(long myId, int timeout)
     /// <summary>Records that this server has joined an established ensemble.</summary>
     public void Succeed() => (_hasFailedToLead, IsIsolated) = (false, false);
 
-    /// <summary>Applies the timeouts that have expired.</summary>
     public void Tick(long now, Electorate electorate)
     {
-        // No other member could win, for example because this server alone has the newest transactions.
+        // Become a candidate again, because no other member has won in time. This server alone may have the newest transactions.
         if (now >= _overdueAt)
             (_isOverdue, _hasFailedToLead, _overdueAt) = (true, false, Never);
         if (now >= _isolatedAt)
             (IsIsolated, _isolatedAt) = (!HasQuorumContact(electorate), Never);
     }
 
-    /// <summary>The other voters that were not heard from in the current round.</summary>
+    /// <summary>The other voters that have sent no notification in the current round.</summary>
     public long[] Missing(Electorate electorate) => [.. electorate.Voters.Where(voter => voter != myId && !_responders.Contains(voter))];
 
     private bool HasQuorumContact(Electorate electorate)

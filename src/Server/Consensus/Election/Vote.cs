@@ -8,10 +8,10 @@ namespace Coordination.Server.Consensus.Election;
 /// <param name="PeerEpoch">The candidate's current epoch, and later the epoch that it leads.</param>
 internal readonly record struct Vote(long Leader, Zxid Zxid, long PeerEpoch, long Round)
 {
-    /// <summary>The candidate of a server that cannot lead, such as an observer.</summary>
+    /// <summary>The candidate id in a vote that names no candidate, such as an observer's vote.</summary>
     public const long NoCandidate = ElectionNotification.NoVote;
 
-    /// <summary>The zxid of a server whose history may have been lost. Votes with it do not count.</summary>
+    /// <summary>The zxid that a server reports if it may have lost history. Votes with this zxid do not count.</summary>
     public static readonly Zxid Untrusted = new(-1);
 
     /// <summary>Compares candidates by epoch, then by zxid, and then by id.</summary>
@@ -22,7 +22,6 @@ internal readonly record struct Vote(long Leader, Zxid Zxid, long PeerEpoch, lon
         return Zxid != other.Zxid ? Zxid > other.Zxid : Leader > other.Leader;
     }
 
-    /// <summary>Whether two votes are equal apart from their rounds.</summary>
     public bool EqualsIgnoringRound(in Vote other) => Leader == other.Leader && Zxid == other.Zxid && PeerEpoch == other.PeerEpoch;
 
     public override string ToString() => $"{(Leader == NoCandidate ? "none" : Leader)} ({Zxid}, epoch {PeerEpoch}) in round {Round}";

@@ -21,7 +21,7 @@ internal sealed class VoteTable
     /// <summary>Whether a quorum of every configuration in force supports a vote.</summary>
     public bool HasQuorum(in CastVote tested, Electorate electorate) => HasQuorum(tested, electorate.NewTally());
 
-    /// <summary>Whether the supporters of a vote decide a tally.</summary>
+    /// <summary>Adds a vote's supporters to a tally, and returns whether they form a quorum.</summary>
     public bool HasQuorum(in CastVote tested, QuorumTally supporters)
     {
         foreach ((long sender, CastVote vote) in _votes)
@@ -33,6 +33,5 @@ internal sealed class VoteTable
         return supporters.IsDecided;
     }
 
-    /// <summary>Whether a server reports itself as leading.</summary>
     public bool IsLeading(long server) => _votes.TryGetValue(server, out CastVote vote) && vote.State == PeerState.Leading;
 }

@@ -5,9 +5,9 @@ using Coordination.Server.Consensus.Leading;
 namespace Coordination.Server.Consensus.Integrity;
 
 /// <summary>
-/// The leader's comparison of all trees at one zxid, held when a member joins or sees a mismatch. A member that differs from a quorum must
-/// resynchronize. Without a quorum for one digest, no member does. A tree that was copied from another member's snapshot does not count
-/// toward that quorum.
+/// Compares the tree digests of all members at one zxid. The leader runs it when a member joins or reports a mismatch. If a quorum agrees
+/// on a digest, every member with a different digest must resynchronize; otherwise none does. A tree that was copied from another member's
+/// snapshot does not count toward that quorum.
 /// </summary>
 internal sealed class DigestAudit(
     PeerContext context, History history, Membership membership, HistoryGuard guard, LeaderElection election, DigestProbe digests,
@@ -51,7 +51,7 @@ internal sealed class DigestAudit(
         if (_isRunning && Evaluate() is { } verdict)
             return verdict;
 
-        // A lasting mismatch is reported after every comparison.
+        // Start at most one comparison per tick for mismatches, because a persistent mismatch is reported again after each one.
         if (_hasNewcomer || (!_isRunning && (_hasMismatch || digests.HasMismatch) && context.Now - _startedAt >= context.Options.Tick))
             Start();
         return null;
@@ -115,7 +115,9 @@ internal sealed class DigestAudit(
         return true;
     }
 
-    /// <summary>If all voters have the same tree, the copies are confirmed and count in later comparisons.</summary>
+    /// <summary>
+    /// If all voters have the same digest, clears <see cref="HistoryTraits.Copy"/>, so that copied trees count from then on.
+    /// </summary>
     private void ConfirmCopies()
     {
         if (_copies.Count == 0 || !election.Electorate.Voters.All(_responses.ContainsKey))
@@ -150,8 +152,8 @@ internal sealed class DigestAudit(
         return null;
     }
 
-    /// <summary>Tells the learners with another digest to resynchronize.</summary>
-    /// <returns>Whether the leader's own tree differs.</returns>
+    /// <summary>Instructs each learner whose digest differs from the quorum's to resynchronize.</summary>
+    /// <returns>Whether the leader's own digest differs.</returns>
     private bool ResynchronizeOutliers(ulong agreed)
     {
         bool isOwnWrong = false;

@@ -3,7 +3,7 @@ using Coordination.Protocol;
 
 namespace Coordination.Server.Consensus.Integrity;
 
-/// <summary>Takes the digest of this member's tree at the zxid that the leader asks for, and passes mismatches on to the leader.</summary>
+/// <summary>Captures this member's tree digest at the zxid that the leader requests, and reports digest mismatches to the leader.</summary>
 internal sealed class DigestProbe(ZabOutbox outbox, HistoryGuard guard)
 {
     private static readonly Zxid Never = new(long.MaxValue);
@@ -13,10 +13,10 @@ internal sealed class DigestProbe(ZabOutbox outbox, HistoryGuard guard)
     private PeerLink? _leader;
     private bool _hasReported;
 
-    /// <summary>The digest that was asked for last; null until the tree has reached that zxid.</summary>
+    /// <summary>The digest at the requested zxid, or null until the tree has reached that zxid.</summary>
     public ulong? ReportedDigest { get; private set; }
 
-    /// <summary>Whether a mismatch was seen since a digest was last asked for.</summary>
+    /// <summary>Whether a digest mismatch has occurred since the last call to <see cref="Ask"/>.</summary>
     public bool HasMismatch { get; private set; }
 
     /// <summary>Records the tree's digest after it has applied a zxid.</summary>
@@ -38,8 +38,8 @@ internal sealed class DigestProbe(ZabOutbox outbox, HistoryGuard guard)
         IntegrityPackets.Send(outbox, link, IntegrityPackets.Mismatch, QuorumPacketWriter.NoZxid);
     }
 
-    /// <summary>Asks for the digest at a zxid that the tree has not passed.</summary>
-    /// <param name="leader">Where to send the answer; null if this member leads.</param>
+    /// <summary>Requests the tree's digest at its current zxid or a future one.</summary>
+    /// <param name="leader">The link on which to send the digest; null if this member is the leader.</param>
     public void Ask(Zxid zxid, PeerLink? leader)
     {
         (_wantedAt, _leader, ReportedDigest, HasMismatch, _hasReported) = (zxid, leader, null, false, false);

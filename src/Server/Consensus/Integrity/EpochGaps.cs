@@ -3,8 +3,8 @@ using Coordination.Protocol;
 namespace Coordination.Server.Consensus.Integrity;
 
 /// <summary>
-/// The places where the committed history moves on to a later epoch. No zxid between the two sides of such a gap is part of it. With
-/// these, a member can tell that a leader lacks its transactions even after the leader has purged its logs. Immutable.
+/// An immutable list of the epoch changes in the committed history. A gap is the zxid range between one epoch's last transaction and the
+/// start of the next epoch. A member can use a leader's gaps to detect missing transactions even after that leader has purged its logs.
 /// </summary>
 internal sealed class EpochGaps
 {
@@ -18,7 +18,6 @@ internal sealed class EpochGaps
     private EpochGaps(IEnumerable<Gap> gaps) =>
         _gaps = [.. gaps.DistinctBy(static gap => gap.Epoch).OrderBy(static gap => gap.Epoch).TakeLast(Limit)];
 
-    /// <summary>No gap is known.</summary>
     public static EpochGaps None { get; } = new([]);
 
     /// <summary>Reads the result of <see cref="Write"/>.</summary>
@@ -31,7 +30,6 @@ internal sealed class EpochGaps
         return new EpochGaps(gaps);
     }
 
-    /// <summary>Writes the count and then each gap.</summary>
     public void Write(ref JuteWriter writer)
     {
         writer.WriteInt32(_gaps.Length);
@@ -51,10 +49,10 @@ internal sealed class EpochGaps
     /// <summary>Adds the gaps that another member has recorded for the same history.</summary>
     public EpochGaps With(EpochGaps other) => new(other._gaps.Concat(_gaps));
 
-    /// <summary>The gaps of a history that was shortened to end in an epoch.</summary>
+    /// <summary>The gaps that remain if the history is cut back to the given epoch.</summary>
     public EpochGaps UpTo(int epoch) => new(_gaps.Where(gap => gap.Epoch <= epoch));
 
-    /// <summary>If the history skips a zxid, returns its last transaction before that; otherwise null.</summary>
+    /// <summary>If a zxid lies in a gap, returns the last transaction before that gap; otherwise null.</summary>
     public Zxid? FindSkip(Zxid zxid)
     {
         foreach ((Zxid after, int epoch, _) in _gaps)
@@ -67,15 +65,15 @@ internal sealed class EpochGaps
     }
 
     /// <summary>
-    /// If two histories leave or begin an epoch with different transactions, returns the last one that they share; otherwise null. Members
-    /// that lost their data can use an epoch number again, and then equal zxids name different transactions.
+    /// Returns the last common transaction of two histories that end or begin an epoch differently; otherwise null. Members that lost their
+    /// data can reuse an epoch number, so equal zxids can refer to different transactions.
     /// </summary>
     public Zxid? FindFork(EpochGaps other) => FindSkipOfAny(other) ?? other.FindSkipOfAny(this) ?? FindOtherStart(other);
 
     /// <summary>Whether the history is known to contain a zxid, because a later gap shows where that epoch ends.</summary>
     public bool Contains(Zxid zxid) => Array.Exists(_gaps, gap => gap.After.Epoch == zxid.Epoch && gap.After >= zxid);
 
-    // A zxid with the counter 0 is the start of an epoch, and no transaction.
+    // Skip zxids with counter 0, which mark the start of an epoch and are not transactions.
     private Zxid? FindSkipOfAny(EpochGaps other) =>
         other._gaps.Where(static gap => gap.After.Counter > 0).Select(gap => FindSkip(gap.After)).FirstOrDefault(static end => end is not null);
 

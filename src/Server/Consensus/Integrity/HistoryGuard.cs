@@ -12,8 +12,8 @@ internal sealed class HistoryGuard(PeerContext context, History history, CommitR
         saved.Id == Guid.Empty ? default : new IdentityView(IsKnown: true, saved.Id, saved.ChosenAt, saved.Committed, IsCommitted: true);
 
     /// <summary>
-    /// Whether the history is complete. A lost disk leaves an empty history, without the entries that this server acknowledged. Such a
-    /// member could elect a leader that lacks them, so it has no vote until it has a leader's snapshot.
+    /// Whether the history has every entry that this member has acknowledged. After a disk loss it does not, and the member could help to
+    /// elect a leader that lacks those entries. So the member cannot vote until it has installed a leader's snapshot.
     /// </summary>
     public bool IsTrusted { get; set; } = start.IsTrusted;
 
@@ -26,7 +26,6 @@ internal sealed class HistoryGuard(PeerContext context, History history, CommitR
     /// <summary>The ensemble identity in this member's tree.</summary>
     public IdentityView Identity => _identity with { IsCommitted = _identity.Id != Guid.Empty && _identity.ChosenAt <= history.Agreed };
 
-    /// <summary>Where the committed history changes its epoch.</summary>
     public EpochGaps Gaps { get; private set; } = saved.Gaps;
 
     /// <summary>Whether the local files go to the quarantine folder when a snapshot replaces them.</summary>
@@ -63,14 +62,12 @@ internal sealed class HistoryGuard(PeerContext context, History history, CommitR
         }
     }
 
-    /// <summary>Whether the history has a trait.</summary>
     public bool Has(HistoryTraits trait) => (_traits & trait) != HistoryTraits.None;
 
-    /// <summary>Adds or removes a trait.</summary>
     public void Set(HistoryTraits trait, bool isSet) => _traits = isSet ? _traits | trait : _traits & ~trait;
 
     /// <summary>
-    /// Records the tree's identity. A damaged member starts with an empty tree, so it keeps the identity from its commit record.
+    /// Records the ensemble identity found in the tree. A damaged member has an empty tree, and keeps the identity on record.
     /// </summary>
     public void See(in IdentityView tree)
     {
@@ -89,7 +86,9 @@ internal sealed class HistoryGuard(PeerContext context, History history, CommitR
     /// <summary>Adds the epoch gaps of the leader with which this member has synchronized.</summary>
     public void Adopt(EpochGaps gaps) => Gaps = Gaps.With(gaps);
 
-    /// <summary>Orders the local files to be kept when they are replaced. If the member restarts before that, it has no vote.</summary>
+    /// <summary>
+    /// Marks the local files to be quarantined when a snapshot replaces them. If the member restarts first, it cannot vote.
+    /// </summary>
     public void Suspect(string reason)
     {
         IsSuspect = true;
@@ -97,8 +96,8 @@ internal sealed class HistoryGuard(PeerContext context, History history, CommitR
     }
 
     /// <summary>
-    /// Records that a leader's snapshot has replaced the local files. The snapshot file contains its tree's digest, so it counts as a
-    /// match.
+    /// Records that a leader's snapshot has replaced the local files. This also sets <see cref="MatchedAt"/>, because a snapshot file
+    /// contains its tree's digest.
     /// </summary>
     public void Replaced(Zxid snapshot)
     {
@@ -108,7 +107,7 @@ internal sealed class HistoryGuard(PeerContext context, History history, CommitR
         (_traits, MatchedAt, Rejected) = (HistoryTraits.Copy, snapshot, null);
     }
 
-    /// <summary>Reports and returns true if another server's tree comes from a different history.</summary>
+    /// <summary>Whether another server's tree belongs to a different ensemble. If so, this is also reported to the operator.</summary>
     public bool IsForeign(long sid, in IdentityView other)
     {
         if (!Identity.Contradicts(other))

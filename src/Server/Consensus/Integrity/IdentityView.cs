@@ -13,7 +13,7 @@ internal readonly record struct IdentityView(bool IsKnown, Guid Id, Zxid ChosenA
 {
     private const string Prefix = "ensemble";
 
-    /// <summary>Names the ensemble in a message.</summary>
+    /// <summary>The ensemble's name for log messages.</summary>
     public string Name => Id == Guid.Empty ? "an ensemble without an identity" : $"ensemble {Id:N}";
 
     /// <summary>Reads the result of <see cref="Format"/>. Any other text is read as an unknown identity.</summary>
@@ -32,7 +32,7 @@ internal readonly record struct IdentityView(bool IsKnown, Guid Id, Zxid ChosenA
     /// <summary>Whether the two trees cannot come from the same history.</summary>
     public bool Contradicts(in IdentityView other) => Excludes(other) || other.Excludes(this);
 
-    // A tree may lack the identity only if it has not yet applied the transaction that chose it.
+    // The other tree may have a different or no identity only if it has not yet reached the transaction that assigned this one.
     private bool Excludes(in IdentityView other) =>
         IsCommitted && other.IsKnown && other.Id != Id && (other.IsCommitted || other.TreeAt >= ChosenAt);
 

@@ -2,18 +2,18 @@ using Coordination.Protocol;
 
 namespace Coordination.Server.Consensus.Integrity;
 
-/// <summary>The packets that compare histories and trees. Only members with <see cref="LearnerInfo.ExtendedVersion"/> get them.</summary>
+/// <summary>The packets for comparing histories and trees. They require <see cref="LearnerInfo.ExtendedVersion"/>.</summary>
 internal static class IntegrityPackets
 {
     /// <summary>Leader to learner, before LEADERINFO. The data is a <see cref="LeaderHistory"/>.</summary>
     public const QuorumPacketType History = (QuorumPacketType)0x110;
 
     /// <summary>
-    /// Learner to leader: it refuses the history, because it would lose its committed transactions up to the packet's zxid.
+    /// Learner to leader: the learner refuses the leader's history, to keep its committed transactions up to the packet's zxid.
     /// </summary>
     public const QuorumPacketType RefusesHistory = (QuorumPacketType)0x111;
 
-    /// <summary>Learner to leader: its tree does not match the digest in a transaction.</summary>
+    /// <summary>Learner to leader: the learner's tree does not match the digest in a transaction.</summary>
     public const QuorumPacketType Mismatch = (QuorumPacketType)0x112;
 
     /// <summary>Leader to learner: report the tree's digest when the tree is at the packet's zxid.</summary>
@@ -25,13 +25,12 @@ internal static class IntegrityPackets
     /// </summary>
     public const QuorumPacketType Digest = (QuorumPacketType)0x114;
 
-    /// <summary>Leader to learner: a quorum has another digest at the packet's zxid.</summary>
+    /// <summary>Leader to learner: resynchronize, because a quorum has a different digest at the packet's zxid.</summary>
     public const QuorumPacketType Diverged = (QuorumPacketType)0x115;
 
-    /// <summary>Leader to a learner that has reported a copy: all voters have its digest at the packet's zxid.</summary>
+    /// <summary>Leader to learner: clear <see cref="HistoryTraits.Copy"/>, because all voters have the learner's digest.</summary>
     public const QuorumPacketType Confirmed = (QuorumPacketType)0x116;
 
-    /// <summary>Appends a packet to the output of a link.</summary>
     public static void Send(ZabOutbox outbox, PeerLink link, QuorumPacketType type, Zxid zxid, byte[]? data = null)
     {
         var writer = new JuteWriter(link.Output);
@@ -42,10 +41,8 @@ internal static class IntegrityPackets
 }
 
 /// <summary>A leader's summary of its history, which lets a learner refuse the leader before changing any local data.</summary>
-/// <param name="Epoch">The leader's epoch once it is established; 0 before.</param>
-/// <param name="Last">The end of its history.</param>
-/// <param name="Identity">The ensemble identity in the leader's tree.</param>
-/// <param name="Gaps">Where its history changes the epoch.</param>
+/// <param name="Epoch">The leader's epoch, or 0 until the leader is established.</param>
+/// <param name="Last">The last zxid in the leader's history.</param>
 internal sealed record LeaderHistory(int Epoch, Zxid Last, IdentityView Identity, EpochGaps Gaps)
 {
     /// <summary>Reads the data of a packet.</summary>
@@ -56,7 +53,6 @@ internal sealed record LeaderHistory(int Epoch, Zxid Last, IdentityView Identity
         return new(reader.ReadInt32(), new Zxid(reader.ReadInt64()), IdentityView.Parse(reader.ReadString()), EpochGaps.Read(ref reader));
     }
 
-    /// <summary>The data of a packet.</summary>
     public byte[] ToBytes()
     {
         using FrameBuffer bytes = new(1024);

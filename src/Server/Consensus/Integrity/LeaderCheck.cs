@@ -4,10 +4,10 @@ using Coordination.Server.Consensus.Election;
 namespace Coordination.Server.Consensus.Integrity;
 
 /// <summary>
-/// Decides, step by step, whether a learner may take a leader's history. It may not if that would lose a transaction that it knows to be
-/// committed. Each check reports its finding and returns why the learner refuses, or null.
+/// Checks at each synchronization step that accepting a leader's history would lose no transaction that the learner knows to be committed.
+/// Each check reports any problem to the operator, and returns the reason for refusing the leader, or null.
 /// </summary>
-/// <param name="leader">The leader or observer master.</param>
+/// <param name="leader">The id of the leader or observer master.</param>
 internal sealed class LeaderCheck(
     PeerContext context, PeerLog log, HistoryGuard guard, LeaderElection election, VoteFilter votes, long leader)
 {
@@ -25,7 +25,7 @@ internal sealed class LeaderCheck(
         if (guard.IsForeign(leader, history.Identity))
             return RefuseToJoin(Foreign);
 
-        // After a fork, equal zxids can name different transactions, so only a snapshot is safe. This leader has a quorum without the member.
+        // The operator accepts data loss, and this leader has a quorum. Force a snapshot: after a fork, equal zxids can differ in content.
         if (guard.MayDiscard && history.Epoch > 0)
         {
             guard.IsTrusted = false;
@@ -35,28 +35,30 @@ internal sealed class LeaderCheck(
         if ((Gaps.FindFork(guard.Gaps) ?? Gaps.FindSkip(Agreed)) is { } end)
             return Lacks(end);
 
-        // An election winner that is behind and not yet established needs no refusal, because it will not get a quorum.
+        // There is no need to refuse a prospective leader that is behind, because it will not get a quorum.
         if (history.Epoch == 0)
             return null;
         if (history.Epoch >= log.Epochs.Current)
         {
-            // An established leader that has this member's history ends an earlier refusal, even if the synchronization then fails.
+            // Clear an earlier refusal now, even if synchronization fails later. It is set again below if this leader is behind too.
             guard.Set(HistoryTraits.RefusedLeader, isSet: false);
             return history.Last < Agreed ? Lacks(history.Last) : null;
         }
 
-        // The leader may only have been deposed a moment ago, so this is no reason to refuse it in later elections.
+        // Do not ignore later votes for this leader: it may simply have been deposed a moment ago.
         return ReportRejection(
             $"it leads epoch {history.Epoch} and lacks the later epoch {log.Epochs.Current}, with transactions up to {log.History.Last}");
     }
 
-    /// <summary>Checks that the quarantine folder can take suspect files, before the learner requests the history.</summary>
+    /// <summary>
+    /// If the local files must be quarantined, checks that the quarantine folder has space before synchronization starts.
+    /// </summary>
     public string? CheckQuarantineSpace() => guard.IsSuspect ? RequireQuarantine() : null;
 
-    /// <summary>Checks the start of the leader's snapshot, which will replace all local files.</summary>
+    /// <summary>Checks the zxid of the leader's SNAP packet, because the snapshot will replace all local files.</summary>
     public string? CheckSnapshot(Zxid zxid)
     {
-        // Only a standalone server writes in epoch 0, and no other member has that data unless the ensemble has grown from it.
+        // Only a standalone server writes in epoch 0. The leader has that data only if its ensemble was grown from that server.
         if (Agreed > Zxid.Zero && Agreed.Epoch == 0 && zxid.Epoch > 0 && !Gaps.Contains(Agreed))
             return Refuse($"its history does not show that it continues this member's standalone data, which ends at {Agreed}");
         return MayHoldOnlyCopy ? RequireQuarantine() : null;
@@ -72,8 +74,8 @@ internal sealed class LeaderCheck(
         return RefuseToJoin(Foreign);
     }
 
-    /// <summary>Checks the leader's complete history.</summary>
-    /// <param name="end">The last committed transaction in it.</param>
+    /// <summary>Checks that the history received from the leader includes every transaction known to be committed.</summary>
+    /// <param name="end">The last committed transaction that was received.</param>
     /// <param name="openCut">The requested truncation point, if the leader has not resent the committed transactions after it.</param>
     public string? CheckEnd(Zxid end, Zxid? openCut) => openCut is { } cut ? Lacks(cut) : end < Agreed ? Lacks(end) : null;
 
@@ -87,7 +89,8 @@ internal sealed class LeaderCheck(
     }
 
     /// <summary>
-    /// Whether the leader lacks the end of a history that has no record of what was committed, as Apache ZooKeeper and release 0.1.0 leave it.
+    /// Whether this member may have the only copy of a committed transaction: the leader lacks its last entry, and no commit record says
+    /// whether that entry was committed. Apache ZooKeeper and release 0.1.0 write no commit record.
     /// </summary>
     public bool MayHoldOnlyCopy =>
         guard.IsTrusted && guard is { IsSuspect: false, MayDiscard: false } && Agreed == Zxid.Zero
@@ -111,7 +114,7 @@ internal sealed class LeaderCheck(
         return ReportRejection(why);
     }
 
-    // Only this report warns the operator that accept-data-loss discards the history, so only this path enables that effect.
+    // RefusedLeader lets accept-data-loss discard the history. Set it only here, because only this report warns the operator of that.
     private string ReportRejection(string why)
     {
         context.Report(PeerTraceKind.LeaderRefused, leader, why);

@@ -4,20 +4,21 @@ using Coordination.Server.Consensus.Election;
 namespace Coordination.Server.Consensus.Integrity;
 
 /// <summary>
-/// Protects a member whose settings can name other voters at each start (<see cref="ZabOptions.StoresMembers"/>). The first leader versions
-/// the list, and from then on only a reconfiguration changes it. Before that, nothing orders two lists, so their members ignore each other.
+/// Guards against voter lists that change between starts (<see cref="ZabOptions.StoresMembers"/>). Once the first leader has given the list
+/// a version, only a reconfiguration can change it. Until then, neither of two different lists is newer, so members with different lists
+/// ignore each other.
 /// </summary>
 /// <param name="mayBootstrap">See <see cref="ZabStart.MayBootstrap"/>.</param>
 internal sealed class MemberListGuard(
     PeerContext context, PeerLog log, Membership membership, HistoryGuard guard, LeaderElection election, bool mayBootstrap,
     Action<string> becomeLooking)
 {
-    // The servers whose last notification showed an election with this member's list, and no history.
+    // The voters that, according to their last notification, are LOOKING, have the same voter list, and have no history.
     private readonly HashSet<long> _empty = [];
 
     /// <summary>
-    /// Whether this empty member is part of a new ensemble. A quorum is not enough to prove that: the one voter that is silent may have the
-    /// only copy of a write that this member acknowledged before it lost its disk.
+    /// Whether all voters, including this one, have no data. A quorum of empty voters is not enough: the remaining voter may have the only
+    /// copy of a write that this member acknowledged before it lost its disk.
     /// </summary>
     public bool IsEnsembleNew =>
         mayBootstrap && log.Epochs.Current == 0 && log.History.Last == Zxid.Zero && IsUnversioned
@@ -25,7 +26,7 @@ internal sealed class MemberListGuard(
 
     private bool IsUnversioned => membership.Committed.Version == 0;
 
-    /// <summary>Whether a notification may be counted and answered as usual.</summary>
+    /// <summary>Whether to process a notification. False if both voter lists are unversioned and they differ.</summary>
     public bool Admits(long sid, in ElectionNotification notification)
     {
         if (!context.Options.StoresMembers || !IsUnversioned)
@@ -49,8 +50,8 @@ internal sealed class MemberListGuard(
     }
 
     /// <summary>
-    /// Handles a server with the data of another ensemble. If that server is one of this member's voters and has a leader, that ensemble
-    /// was founded at these addresses while this one was down. Only one ensemble may serve, so this member stops using its history.
+    /// Handles a server that belongs to another ensemble. If it is in this member's voter list and has a leader, a new ensemble was created
+    /// at these addresses while this member was down. Only one ensemble may serve, so this member stops trusting its own history.
     /// </summary>
     public void HandleForeign(long sid, bool hasLeader)
     {

@@ -3,7 +3,7 @@ using Coordination.Server.Consensus.Election;
 
 namespace Coordination.Server.Consensus.Integrity;
 
-/// <summary>Keeps votes from and for members with the wrong history out of the election.</summary>
+/// <summary>Filters out votes from members of another ensemble, and votes for such members or for members that lack commits.</summary>
 internal sealed class VoteFilter(
     PeerContext context, History history, Membership membership, HistoryGuard guard, LeaderElection election, MemberListGuard lists,
     RestoreJoin join)
@@ -11,37 +11,38 @@ internal sealed class VoteFilter(
     private const int ResponseInterval = 1000;
     private const int MaxUnanswered = 64;
 
-    // In milliseconds. A new member normally finds the leader, or the candidate with history, much sooner.
+    // In milliseconds. A new member normally finds a leader, or a candidate that has data, much sooner.
     private const int BootstrapDelayBeforeWarning = 1000;
 
-    // Servers of another ensemble that count this member as a voter. They must learn that this ensemble serves here.
+    // Servers of another ensemble that list this member as a voter, and must be notified that this ensemble now uses the address.
     private readonly SortedSet<long> _unanswered = [];
 
     // Voters with the data of another ensemble, and when each may be answered again.
     private readonly Dictionary<long, long> _foreign = [];
 
-    // The end of each voter's history that was found to lack committed transactions.
+    // The last zxid of each voter whose history was found to lack committed transactions.
     private readonly Dictionary<long, Zxid> _lacking = [];
 
-    // The current epoch with which each voter last voted for itself.
+    // The epoch in each voter's latest vote for itself.
     private readonly Dictionary<long, long> _epochs = [];
 
     /// <inheritdoc cref="RestoreJoin"/>
     public RestoreJoin Join => join;
 
-    /// <summary>Adds this member's identity to a notification. Apache ZooKeeper and release 0.1.0 ignore it.</summary>
+    /// <summary>Adds the ensemble identity to an outgoing notification. Apache ZooKeeper and release 0.1.0 ignore that field.</summary>
     public ElectionNotification Stamp(in ElectionNotification notification)
     {
         if (context.Options.ProtocolVersion < LearnerInfo.ExtendedVersion)
             return notification;
 
-        // Without a vote, only the epoch shows empty members that this one has history, and a former standalone server is in epoch 0.
+        // An untrusted member reports no zxid, so only its epoch shows that it has history. A former standalone server must report 1, not
+        // 0.
         bool hidesHistory = notification.Zxid == Vote.Untrusted && notification.PeerEpoch == 0
             && (guard.IsSuspect || history.Agreed > Zxid.Zero);
         return notification with { Extension = guard.Identity.Format(), PeerEpoch = hidesHistory ? 1 : notification.PeerEpoch };
     }
 
-    /// <summary>Whether a notification may be counted and answered as usual.</summary>
+    /// <summary>Whether the election should process a notification.</summary>
     public bool Admits(long sid, in ElectionNotification notification)
     {
         bool isLooking = notification.State == PeerState.Looking;
@@ -57,7 +58,7 @@ internal sealed class VoteFilter(
         if (isLooking && notification.Leader == sid && membership.IsVoter(sid))
             _epochs[sid] = notification.Zxid == Vote.Untrusted ? 0 : notification.PeerEpoch;
 
-        // A member without data repeats any vote. It still needs an answer once there is a leader.
+        // A member without data can repeat a vote for an unfit candidate. Once there is a leader, that member still needs a reply.
         return !isLooking || election.State != PeerState.Looking || !IsUnfit(notification.Leader, notification.Zxid);
     }
 
@@ -85,7 +86,7 @@ internal sealed class VoteFilter(
         }
     }
 
-    /// <summary>Answers the unlisted servers of another ensemble, once this member has a leader.</summary>
+    /// <summary>Once this member has a leader, replies to the servers of another ensemble that are not in its member list.</summary>
     public void RespondToOtherEnsemble()
     {
         if (_unanswered.Count == 0 || election.State == PeerState.Looking)
@@ -99,9 +100,7 @@ internal sealed class VoteFilter(
     /// <summary>Ignores votes for the election winner until its history changes.</summary>
     public void IgnoreVotesFor(in Vote winner) => _lacking[winner.Leader] = winner.Zxid;
 
-    /// <summary>
-    /// The current epoch with which a voter last voted for itself; 0 if it has sent no such vote or has no trusted history.
-    /// </summary>
+    /// <summary>The epoch in a voter's latest vote for itself, or 0 if it has sent no such vote or its history is untrusted.</summary>
     public long EpochOf(long sid) => _epochs.GetValueOrDefault(sid);
 
     private bool IsUnfit(long candidate, Zxid last) =>
@@ -110,19 +109,19 @@ internal sealed class VoteFilter(
     private bool ListsThisVoter(in ElectionNotification notification) =>
         notification.Configuration is { } text && LeaderElection.Read(text)?.Find(context.Options.Sid) is { IsParticipant: true };
 
-    // The answer lets the other side report the mismatch too. The interval stops two members from answering each other forever.
+    // Replies to a server of another ensemble so that it can report the conflict too. The rate limit prevents an endless exchange.
     private void Refuse(long sid, in ElectionNotification notification)
     {
         bool isLooking = notification.State == PeerState.Looking;
         if (membership.LastSeen.Find(sid) is null && !membership.IsVoter(sid))
         {
-            // A sender that lists this member does not reply to the answer.
+            // A sender that lists this member as a voter does not respond to the reply, so no endless exchange can start.
             if (context.Options.StoresMembers && _unanswered.Count < MaxUnanswered && (isLooking || ListsThisVoter(notification)))
                 _unanswered.Add(sid);
             return;
         }
 
-        // If the other ensemble has a leader and this member has none, this member is the one that is kept out.
+        // If the other ensemble has a leader and this member has none, this member must not serve its data.
         if (!isLooking && !context.Status.IsEstablished)
             guard.Set(HistoryTraits.KeptOut, isSet: true);
         election.SetReachable(sid, isReachable: false, context.Now);

@@ -76,8 +76,8 @@ internal sealed class Broadcaster(PeerContext context, History history, LearnerS
     }
 
     /// <summary>
-    /// Links are flushed one at a time. The requester's link goes first, because that follower answers its client only after its own fsync
-    /// and the commit, whereas any follower can complete the quorum.
+    /// Flushes the link of the follower that forwarded the request first. That follower needs both its own fsync and the commit before it
+    /// can reply to its client, whereas any follower can complete the quorum.
     /// </summary>
     private void SendToRequesterFirst()
     {

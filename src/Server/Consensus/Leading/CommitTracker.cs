@@ -32,7 +32,7 @@ internal sealed class CommitTracker(long me, History history, Epochs epochs, Mem
     public bool IsDurable(Zxid zxid) => _acknowledged.HasReached(membership.CommittedQuorum, zxid.Value)
         && (zxid != ReconfigurationZxid || _acknowledged.HasReached(membership.ProposedQuorum!, zxid.Value));
 
-    /// <summary>Counts what the leader's own disk has fsynced.</summary>
+    /// <summary>Counts the leader's own fsync as an acknowledgement.</summary>
     public void AcknowledgeOwn(Zxid persisted)
     {
         InvariantException.Require(persisted <= history.Persisted, "The leader counted an entry before its own fsync.");
@@ -47,13 +47,13 @@ internal sealed class CommitTracker(long me, History history, Epochs epochs, Mem
             _acknowledged.Set(learner.Link.Sid, learner.SentTo.Value);
     }
 
-    /// <summary>Handles an ACK. Those for UPTODATE and for entries before NEWLEADER are ignored.</summary>
+    /// <summary>Handles an ACK. The ACK of UPTODATE and the ACKs of entries sent before NEWLEADER are ignored.</summary>
     public void Acknowledge(LearnerProgress learner, Zxid zxid, long now)
     {
         if (learner.IsObserver || zxid.Counter == 0 || zxid <= learner.Acknowledged || zxid > history.Last)
             return;
 
-        // The leader has proposed every zxid of its own epoch up to the last, but earlier epochs end in gaps, which must not be committed.
+        // Ignore an ACK for a zxid of an earlier epoch that is not in this history, because such a zxid must not be committed.
         if (zxid.Epoch < epochs.Current && zxid > history.Committed && !history.Contains(zxid))
             return;
 
@@ -73,8 +73,8 @@ internal sealed class CommitTracker(long me, History history, Epochs epochs, Mem
         && membership.Committed.Find(me) is { } present && mine.Addresses.SequenceEqual(present.Addresses);
 
     /// <summary>
-    /// Chooses the leader of the proposed configuration. If this server cannot lead it, the choice is among the new voters that have the
-    /// change: first those with free disk space, then the one that has acknowledged most.
+    /// Chooses the leader for the proposed configuration. If this server cannot stay the leader, it picks a voter that has acknowledged the
+    /// reconfiguration, preferring free disk space and then the highest acknowledged zxid.
     /// </summary>
     public long DesignateLeader()
     {

@@ -2,11 +2,11 @@ using Coordination.Protocol;
 
 namespace Coordination.Server.Consensus.Leading;
 
-/// <summary>Decides what a leader does about nearly full disks, and times the leader's own disk.</summary>
+/// <summary>Decides how a leader handles members with nearly full disks, and times the writes to the leader's own disk.</summary>
 /// <remarks>
-/// While the members with free space form a quorum, one of them leads and the others pause. Otherwise all members reject writes, and keep
-/// their disk reserve for sessions. If a member that may have free space is only disconnected, writes can use a limited part of the reserve
-/// for as long as a restart takes.
+/// If the members with free space form a quorum, one of them leads and the full members pause. Otherwise all members reject writes, and
+/// keep their disk reserve for session changes. If the quorum lacks only disconnected members that may have free space, writes can use a
+/// limited part of the reserve for about as long as a restart takes.
 /// </remarks>
 internal sealed class DiskPolicy(
     PeerContext context, History history, Membership membership, FullDisks disks, LeaderPhase phase, LearnerSet learners,
@@ -17,12 +17,12 @@ internal sealed class DiskPolicy(
     /// <summary>Whether all members reject clients' writes.</summary>
     public bool RefusesWrites { get; private set; }
 
-    /// <summary>The timed write to the leader's disk, and for how many milliseconds it has been pending.</summary>
+    /// <summary>The entry whose write to the leader's disk is being timed, and how many milliseconds it has been pending.</summary>
     public (Zxid Entry, long Age) PendingWrite => (_ownWrite.Entry, _ownWrite.Age(context.Now));
 
     private bool IsDiskFull => disks.Contains(context.Options.Sid);
 
-    /// <summary>Whether the stage began so recently that more followers may be about to reach it.</summary>
+    /// <summary>Whether the leader entered its current stage less than a tick ago, so that more followers may still be joining.</summary>
     private bool IsSettling => context.Now < phase.Since + context.Options.Tick;
 
     public void Proposed(Zxid zxid, int bytes)
@@ -37,9 +37,9 @@ internal sealed class DiskPolicy(
 
     public void Persisted() => _ownWrite.Reach(history.Persisted, history.Last, context.Now);
 
-    /// <summary>Applies the policy after a disk or a connection may have changed.</summary>
+    /// <summary>Applies the policy after a member's disk state or connection may have changed.</summary>
     /// <param name="hasSuccessor">
-    /// Whether a follower with free space can take over without an election. An election could choose this server again and again.
+    /// Whether a follower with free space can take over directly. An election could keep choosing this server.
     /// </param>
     /// <returns>Whether the leader should transfer leadership.</returns>
     public bool Apply(bool hasSuccessor)
@@ -57,8 +57,8 @@ internal sealed class DiskPolicy(
     }
 
     /// <summary>
-    /// Decides whether a learner with a full disk gets no history for now. An established leader that has a quorum without the learner tells
-    /// it to pause. A prospective leader that expects such a quorum lets it wait for up to a tick.
+    /// Whether to postpone synchronizing a learner whose disk is full. If the other members form a quorum, an established leader suspends
+    /// the learner, and a prospective leader makes it wait for up to a tick.
     /// </summary>
     public bool DefersSynchronization(LearnerProgress learner)
     {
@@ -78,7 +78,10 @@ internal sealed class DiskPolicy(
     private bool HasQuorumWithSpace(LearnerStage from) =>
         learners.FormQuorum(learner => !learner.HasFullDisk && learner.Stage >= from, withLeader: !IsDiskFull);
 
-    /// <summary>Whether the shortage is recent, has used little of the reserve, and would end if the disconnected voters returned.</summary>
+    /// <summary>
+    /// Whether writes may use the disk reserve: the quorum with free space was lost only recently, the byte allowance is not used up, and
+    /// the disconnected voters would restore that quorum if they returned.
+    /// </summary>
     private bool MayUseReserve() =>
         context.Now < disks.NoQuorumWithSpaceSince + context.Options.InitMilliseconds && disks.Used < context.Options.MaxBytesOfReserve
         && membership.IsQuorum(voter => !disks.Contains(voter));

@@ -3,7 +3,8 @@ using Coordination.Protocol;
 namespace Coordination.Server.Consensus.Leading;
 
 /// <summary>
-/// Measures how long a disk or a follower takes to confirm entries. It times one entry, and after that the newest outstanding one.
+/// Measures how long a disk or a follower takes to acknowledge entries. It times one entry at a time, and moves on to the newest
+/// outstanding entry when that one is acknowledged.
 /// </summary>
 internal sealed class EntryTimer
 {
@@ -19,10 +20,9 @@ internal sealed class EntryTimer
             (Entry, _since) = (entry, now);
     }
 
-    /// <summary>Records a confirmation.</summary>
-    /// <param name="entry">The last confirmed entry.</param>
-    /// <param name="last">The last entry that was sent.</param>
-    /// <param name="now">Monotonic milliseconds.</param>
+    /// <summary>
+    /// Records that all entries up to <paramref name="entry"/> are acknowledged. <paramref name="last"/> is the last one sent.
+    /// </summary>
     public void Reach(Zxid entry, Zxid last, long now)
     {
         if (entry < Entry)

@@ -8,17 +8,17 @@ internal enum PromiseVerdict
     Counted,
 
     /// <summary>
-    /// The learner may join but does not count: it had accepted the epoch before, has no trusted history, or is no voter.
+    /// The learner may join, but does not count toward the quorum: it had already accepted the epoch, is untrusted, or is not a voter.
     /// </summary>
     NotCounted,
 
-    /// <summary>The learner's history is ahead of the leader's, so it must neither follow nor count.</summary>
+    /// <summary>The learner's history is ahead of the leader's, so the learner may not follow this leader.</summary>
     Ahead,
 }
 
 /// <summary>
-/// The two quorums of discovery. The first reports its accepted epochs, and the new epoch is one above their maximum. The second accepts
-/// that epoch, with no history ahead of the leader's.
+/// Tracks the two quorums of the discovery phase. The first quorum reports its accepted epochs, whose maximum plus one becomes the new
+/// epoch. The second quorum accepts the new epoch, and none of its members may have a history ahead of the leader's.
 /// </summary>
 internal sealed class EpochAgreement
 {
@@ -45,8 +45,8 @@ internal sealed class EpochAgreement
     /// <summary>Whether a quorum has accepted the epoch.</summary>
     public bool IsPromised => Epoch > 0 && _promised.IsDecided;
 
-    /// <summary>Counts a learner's accepted epoch. Until the epoch is chosen, a non-voter can raise it too.</summary>
-    /// <returns>Whether this report has completed the quorum.</returns>
+    /// <summary>Records a learner's accepted epoch. Until the new epoch is chosen, even a non-voter's epoch can raise it.</summary>
+    /// <returns>Whether this learner has completed the first quorum.</returns>
     public bool Observe(long sid, int accepted)
     {
         if (Epoch > 0)
@@ -61,7 +61,6 @@ internal sealed class EpochAgreement
         return true;
     }
 
-    /// <summary>Counts an ACKEPOCH.</summary>
     public PromiseVerdict Promise(long sid, EpochPromise promise, Zxid last)
     {
         if (promise == EpochPromise.MadeBefore)

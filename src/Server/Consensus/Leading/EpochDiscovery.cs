@@ -15,7 +15,7 @@ internal sealed class EpochDiscovery(
 
     private int Epoch => master.Epoch;
 
-    /// <summary>Starts at once if the leader is a quorum by itself.</summary>
+    /// <summary>Saves the new epoch immediately if the leader alone is a quorum.</summary>
     public void Begin()
     {
         if (_agreement.Epoch > 0)
@@ -66,8 +66,8 @@ internal sealed class EpochDiscovery(
     }
 
     /// <summary>
-    /// Sends a pending reconfiguration to a learner that lacks it. The new voters may be ahead of this server, so that one of them must
-    /// lead, and the learner votes for a new voter only if it knows the change.
+    /// Sends a pending reconfiguration to a learner that lacks it. A newly added voter may have to lead because it is ahead of this server,
+    /// and the learner can vote for that voter only if it has seen the reconfiguration.
     /// </summary>
     public void SharePendingConfiguration(LearnerProgress learner)
     {
@@ -120,15 +120,15 @@ internal sealed class EpochDiscovery(
     }
 
     /// <summary>
-    /// The learner has accepted a higher epoch and cannot follow this one. If it is a voter, the leader saves that epoch and then steps
-    /// down, so that the next leader chooses an epoch that the voter can join.
+    /// Drops a learner that has accepted a higher epoch than this leader's. If the learner is a voter, the leader also saves that epoch and
+    /// steps down, so that the next leader chooses an epoch that the voter can join.
     /// </summary>
     private void HandleHigherEpoch(LearnerProgress learner)
     {
         int accepted = learner.AcceptedEpoch;
         long sid = learner.Link.Sid;
 
-        // A higher current epoch was accepted by a quorum. Either it belongs to another ensemble, or this leader is about to lose its own.
+        // A quorum has accepted the learner's higher epoch. So the learner is from another ensemble, or this leader is about to be deposed.
         if (phase.IsEstablished && votes.EpochOf(sid) is var current && current > Epoch)
         {
             Reject(learner, $"it has data of epoch {current}, but this leader has a quorum in epoch {Epoch}");

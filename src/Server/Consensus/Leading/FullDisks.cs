@@ -1,24 +1,25 @@
 namespace Coordination.Server.Consensus.Leading;
 
 /// <summary>
-/// Records which members' disks are nearly full, and how much of their reserve writes have used. It outlives links and leaderships, so that
-/// a reconnect or an election does not renew the allowance.
+/// Records which members' disks are nearly full, and how much of the disk reserve writes have used. The state survives reconnects and
+/// elections, so that neither resets <see cref="Used"/>.
 /// </summary>
 internal sealed class FullDisks
 {
     private readonly SortedSet<long> _members = [];
 
-    /// <summary>Since when the members with free space have not been a quorum, or null.</summary>
+    /// <summary>When the members with free disk space stopped forming a quorum, or null while they form one.</summary>
     public long? NoQuorumWithSpaceSince { get; set; }
 
-    /// <summary>The bytes proposed during the shortage.</summary>
+    /// <summary>The bytes proposed while the members with free disk space did not form a quorum.</summary>
     public long Used { get; set; }
 
-    /// <summary>Whether a member's last report was a full disk.</summary>
+    /// <summary>Whether a member last reported that its disk is full.</summary>
     public bool Contains(long sid) => _members.Contains(sid);
 
     /// <summary>
-    /// Records a member's report. A disk is reported free only with a margin that covers the allowance, so that report renews it.
+    /// Records a member's disk state. A full disk reports free space only after it has regained more than writes may take from the reserve,
+    /// so that report resets <see cref="Used"/>.
     /// </summary>
     public void Observe(long sid, bool isFull)
     {

@@ -19,7 +19,7 @@ internal sealed class JointMatchIndex
     /// <summary>The highest value that a quorum of the committed configuration has reached.</summary>
     public long ReachedByCommitted => _committed.Reached;
 
-    /// <summary>Whether a quorum has reached a value. It counts the voters directly, as a check on <see cref="Reached"/>.</summary>
+    /// <summary>Whether a quorum has reached a value. It counts the voters directly, to cross-check <see cref="Reached"/>.</summary>
     public bool HasReached(Quorum quorum, long mark)
     {
         QuorumTally tally = new(quorum);
@@ -32,10 +32,10 @@ internal sealed class JointMatchIndex
         return tally.IsDecided;
     }
 
-    /// <summary>Sets a server's value, which counts wherever it votes. <see cref="long.MinValue"/> removes the value.</summary>
+    /// <summary>Sets a server's value in each configuration in which it votes. <see cref="long.MinValue"/> removes the value.</summary>
     public void Set(long sid, long mark)
     {
-        // A learner can claim any id, so entries must not accumulate.
+        // Remove the entry instead of storing MinValue: a learner can claim any id, so the dictionary could grow without limit.
         if (mark == long.MinValue)
             _matches.Remove(sid);
         else

@@ -25,7 +25,7 @@ internal enum LeadingStage
     Established,
 }
 
-/// <summary>The stage of a leadership, and the conditions that stop proposals.</summary>
+/// <summary>The leader's current stage, and the conditions that block new proposals.</summary>
 internal sealed class LeaderPhase(PeerContext context, Membership membership, LeaderElection election, RoleAttempts attempts)
 {
     public LeadingStage Stage { get; private set; }
@@ -35,10 +35,12 @@ internal sealed class LeaderPhase(PeerContext context, Membership membership, Le
 
     public bool IsEstablished => Stage == LeadingStage.Established;
 
-    /// <summary>Whether the server has left the role. Code that is still on the stack must change nothing more.</summary>
+    /// <summary>Whether the server has stopped leading. Leader methods that are still running must then change no more state.</summary>
     public bool HasEnded { get; set; }
 
-    /// <summary>Whether a proposed configuration needs another leader. Later proposals would have an unknown outcome.</summary>
+    /// <summary>
+    /// Whether the proposed configuration needs a different leader. Proposals stop, because their outcome would be unknown.
+    /// </summary>
     public bool IsLeaving { get; set; }
 
     /// <summary>Whether proposals are paused so that a successor can catch up.</summary>
@@ -49,8 +51,8 @@ internal sealed class LeaderPhase(PeerContext context, Membership membership, Le
     public long Deadline => IsEstablished ? long.MaxValue : Since + Timeout;
 
     /// <summary>
-    /// The short timeout applies to the steps that another winner could do better: accepting connections, and writing to the local disk if
-    /// the others are a quorum. The other steps wait for followers, which can take as long as a snapshot transfer.
+    /// The current stage's timeout. It is short where another leader could do better: accepting connections, and saving an epoch if the
+    /// other voters form a quorum. The remaining stages wait for followers, which can take as long as a snapshot transfer.
     /// </summary>
     private long Timeout => Stage switch
     {

@@ -16,13 +16,13 @@ internal sealed class LeaderTransfer(
 
     public bool IsPending => _request is not null;
 
-    /// <summary>When the pending transfer is abandoned.</summary>
+    /// <summary>The time at which the pending transfer times out.</summary>
     public long Deadline { get; private set; } = long.MaxValue;
 
     /// <summary>Why the last transfer failed, or null.</summary>
     public string? Failure { get; private set; }
 
-    /// <summary>Whether a follower is an Apache server, which knows no transfer packet.</summary>
+    /// <summary>Whether any follower is an Apache server, which does not support leadership transfer.</summary>
     public bool NeedsElection => learners.Exists(static learner => !learner.IsOwn && !learner.IsObserver);
 
     private long MySid => context.Options.Sid;
@@ -31,9 +31,9 @@ internal sealed class LeaderTransfer(
     public bool HasSuccessor(bool withFreeSpace) =>
         phase.MayPropose && !NeedsElection && FindSuccessor(new Request(null, withFreeSpace), Zxid.Zero) is not null;
 
-    /// <summary>Starts a transfer.</summary>
+    /// <summary>Starts a leadership transfer.</summary>
     /// <param name="successor">The successor, or null for the first follower that is ready. The leader's own id starts a new epoch.</param>
-    /// <param name="skipsProbe">Whether the successor is known to work.</param>
+    /// <param name="skipsProbe">Whether the successor is already known to be responsive.</param>
     /// <returns>False if there is no candidate, or if another transfer is pending.</returns>
     public bool TryBegin(long? successor, bool skipsProbe)
     {
@@ -60,7 +60,7 @@ internal sealed class LeaderTransfer(
         if (_request is not { } request)
             return null;
 
-        // Later proposals wait in the same queues as the probe did, and may take as long.
+        // Base the catch-up time on the probe's round trip, because later proposals wait in the same queues.
         if (!phase.IsPaused && FindSuccessor(request, request.Probe) is not null)
         {
             long estimate = Math.Min(2 * (context.Now - request.StartedAt), context.Options.SilenceMilliseconds);
@@ -90,7 +90,7 @@ internal sealed class LeaderTransfer(
         (_request, Failure, Deadline, phase.IsPaused) = (null, reason, long.MaxValue, false);
     }
 
-    /// <summary>Finds the most recently active candidate that has acknowledged a zxid.</summary>
+    /// <summary>Finds the eligible follower that has acknowledged a zxid and has sent a packet most recently.</summary>
     private long? FindSuccessor(in Request request, Zxid acknowledged)
     {
         if (request.Successor == MySid)

@@ -16,7 +16,6 @@ internal sealed class LearnerMaster(PeerContext context, History history, Member
     /// <summary>The zxid of a leader's last proposal, or counter 0 of its epoch before the first one.</summary>
     public Zxid LastProposed => history.Last > Zxid.Create(Epoch, 0) ? history.Last : Zxid.Create(Epoch, 0);
 
-    /// <summary>Writes a packet without data.</summary>
     public void Write(LearnerProgress learner, QuorumPacketType type, Zxid zxid)
     {
         var writer = new JuteWriter(learner.Link.Output);
@@ -33,10 +32,9 @@ internal sealed class LearnerMaster(PeerContext context, History history, Member
         Send(learner, ref writer);
     }
 
-    /// <summary>Chooses how to synchronize a learner, and starts.</summary>
-    /// <param name="learner">A learner that has sent ACKEPOCH.</param>
+    /// <summary>Chooses DIFF, TRUNC or SNAP for a learner that has sent ACKEPOCH, and starts sending it.</summary>
     /// <param name="target">The last entry to send before NEWLEADER.</param>
-    /// <param name="files">The result of a search in the log files, if one was made.</param>
+    /// <param name="files">The result of searching the log files, if they were searched.</param>
     /// <returns>False if an empty entry must be proposed first.</returns>
     public bool TryPlan(LearnerProgress learner, Zxid target, LocatedHistory? files = null)
     {
@@ -68,7 +66,7 @@ internal sealed class LearnerMaster(PeerContext context, History history, Member
                 Transfer(learner, TransferKind.LocateHistory, learner.Last, history.Base);
                 break;
             default:
-                // The caller plans again after the next commit.
+                // AwaitCommit: the caller calls this method again after the next commit.
                 break;
         }
 
@@ -76,22 +74,23 @@ internal sealed class LearnerMaster(PeerContext context, History history, Member
     }
 
     /// <summary>
-    /// Sends missing entries from the log files until memory reaches back far enough. Then it sends the rest up to <c>target</c> and
-    /// NEWLEADER in one step, and the learner joins the broadcast, so no entry can be skipped (ZOOKEEPER-2418).
+    /// Sends entries from the log files until the learner's remaining entries are all in memory. Then it sends those up to <c>target</c>,
+    /// sends NEWLEADER and adds the learner to the broadcast, all in one step, so that no entry can be skipped (ZOOKEEPER-2418).
     /// </summary>
     public void Continue(LearnerProgress learner, Zxid target)
     {
         InvariantException.Require(!learner.IsLive, "A learner was synchronized twice on one connection.");
 
-        // A learner that missed the last reconfiguration would count the old members for the pending one, which could split the ensemble.
+        // Send the committed members: a learner that missed the last reconfiguration would use an old quorum, and could split the ensemble.
         var writer = new JuteWriter(learner.Link.Output);
         if (learner.IsOwn && membership.Proposed is not null && membership.Committed.Version > 0)
             ExtensionPackets.WriteMembers(ref writer, ExtensionPackets.CommittedMembers, membership.Committed);
         Send(learner, ref writer);
         if (learner.SentTo < history.Base)
         {
-            // The first transfer covers the range that was located. If writes have moved the base since, a transfer up to the new base
-            // would end behind it again. One up to the newest entry in the files leaves all of the memory for the writes in between.
+            // The first transfer ends at Base. If new writes have advanced Base meanwhile, another transfer up to Base could fall behind
+            // again. So later transfers go up to Delivered, which leaves the whole in-memory history for writes that arrive during the
+            // transfer.
             Zxid upTo = learner.Stage == LearnerStage.Transferring ? history.Delivered : history.Base;
             Transfer(learner, TransferKind.SendHistory, learner.SentTo, upTo);
             return;
@@ -102,7 +101,7 @@ internal sealed class LearnerMaster(PeerContext context, History history, Member
         WriteHistory(learner, target);
         learner.SentTo = target;
 
-        // Outstanding proposals follow NEWLEADER, because Apache mishandles the commit of one that precedes it (ZOOKEEPER-4394).
+        // Send uncommitted proposals after NEWLEADER, because Apache mishandles their commits if they come before it (ZOOKEEPER-4394).
         writer = new JuteWriter(learner.Link.Output);
         QuorumPacketWriter.WriteNewLeader(ref writer, Epoch, membership.LastSeen.ToString());
         if (!learner.IsObserver)
@@ -172,7 +171,7 @@ internal sealed class LearnerMaster(PeerContext context, History history, Member
         {
             RevalidateRequest revalidation = packet.ReadData<RevalidateRequest>();
 
-            // The session stays alive while its revalidation is queued. A revalidation has the same format as a touch.
+            // Keep the session alive while its revalidation is queued. The packet's data has the same format as a session touch.
             if (learner.TryHold(revalidation))
                 context.Events.Touched(learner.Link, packet.Data);
             else
@@ -180,7 +179,7 @@ internal sealed class LearnerMaster(PeerContext context, History history, Member
         }
         else
         {
-            // Validate now. If a queued request failed later, the error would be attributed to the link whose packet released it.
+            // Parse the header now. If parsing failed after the request was dequeued, a different link would be blamed for the error.
             _ = packet.ReadData<ForwardedRequestHeader>();
             if (!learner.TryHold(packet.Data, packet.AuthInfo))
                 context.Events.Requested(learner.Link, packet);
@@ -202,7 +201,9 @@ internal sealed class LearnerMaster(PeerContext context, History history, Member
         }
     }
 
-    /// <summary>Tells an active Coordination learner whether to reject writes, and whether to pause if its disk is full.</summary>
+    /// <summary>
+    /// Notifies an active Coordination learner whether it must reject writes, and suspends it if its full disk requires that.
+    /// </summary>
     public void SendDiskPolicy(LearnerProgress learner, bool refusesWrites, bool pausesFullDisks)
     {
         if (learner is not { IsOwn: true, Stage: LearnerStage.Active })
@@ -215,7 +216,7 @@ internal sealed class LearnerMaster(PeerContext context, History history, Member
             Write(learner, ExtensionPackets.SuspendLearner, QuorumPacketWriter.NoZxid);
     }
 
-    /// <summary>Returns why a learner is too slow, or null.</summary>
+    /// <summary>Returns the reason for dropping a learner that is too slow, or null if it keeps up.</summary>
     public string? FindReasonToDrop(LearnerProgress learner)
     {
         if (learner.Link.Output.Length > context.Options.MaxBacklogBytes)

@@ -37,7 +37,7 @@ internal sealed class LearnerProgress(PeerLink link, long now)
     private readonly Queue<long> _rounds = new();
     private readonly Queue<byte[]> _held = new();
 
-    // The revalidations that must be answered in order, and the answers that are ready out of order.
+    // The sessions whose revalidations must be answered in order, and (_early) the responses that are waiting for earlier ones.
     private readonly Queue<long> _revalidations = new();
     private readonly Dictionary<long, Queue<RevalidateResponse>> _early = [];
 
@@ -45,7 +45,7 @@ internal sealed class LearnerProgress(PeerLink link, long now)
 
     public LearnerStage Stage { get; set; }
 
-    /// <summary>When the learner's last packet arrived, or for an active learner, its last bytes.</summary>
+    /// <summary>When the learner's last packet arrived. For an active learner, part of a packet counts too.</summary>
     public long LastReceivedAt { get; set; } = now;
 
     /// <summary>When UPTODATE was sent. Silence before that does not count, because the learner was waiting for a quorum.</summary>
@@ -111,7 +111,7 @@ internal sealed class LearnerProgress(PeerLink link, long now)
         return true;
     }
 
-    /// <summary>Queues a revalidation under the same condition as a request.</summary>
+    /// <summary>Queues a revalidation, if the learner is an Apache server with a pending <c>sync</c>.</summary>
     public bool TryHold(RevalidateRequest revalidation)
     {
         if (!MustQueue)
@@ -135,8 +135,8 @@ internal sealed class LearnerProgress(PeerLink link, long now)
     }
 
     /// <summary>
-    /// Records a revalidation that must be answered in order. An Apache observer master discards an answer that is not for its oldest
-    /// revalidation, and once that revalidation is the oldest, it discards all answers.
+    /// Records a revalidation that must be answered in order. An Apache observer master discards a response that arrives out of order, and
+    /// then waits for it forever, discarding all later responses too.
     /// </summary>
     public void ExpectOrderedResponse(long session) => _revalidations.Enqueue(session);
 

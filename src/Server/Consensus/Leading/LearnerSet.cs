@@ -56,7 +56,6 @@ internal sealed class LearnerSet(PeerContext context, Membership membership)
         return true;
     }
 
-    /// <summary>Disconnects a learner.</summary>
     public void Drop(LearnerProgress learner, LinkCloseReason reason, string detail)
     {
         context.Close(learner.Link, reason, detail);
@@ -84,7 +83,7 @@ internal sealed class LearnerSet(PeerContext context, Membership membership)
 
     /// <summary>
     /// Whether the leader and its active followers form a quorum of a proposed configuration. A member that has just become an observer
-    /// does not count: it may still be connected as a follower, but it is about to reconnect.
+    /// does not count, even if it is still connected as a follower, because it is about to reconnect.
     /// </summary>
     public bool FormQuorumOf(QuorumConfiguration configuration) => FormQuorum(
         new QuorumTally(Quorum.Of(configuration)),

@@ -14,8 +14,8 @@ internal sealed class LearnerSynchronizer(
     public bool HasQuorum => phase.Stage == LeadingStage.Synchronizing && _newLeaderAcks.IsDecided;
 
     /// <summary>
-    /// The last entry to send before NEWLEADER. A prospective leader sends its whole history, which establishing it commits. An established
-    /// leader sends only committed entries.
+    /// The last entry to send before NEWLEADER. A prospective leader sends its whole history, which is committed once the leader is
+    /// established. An established leader sends only committed entries.
     /// </summary>
     private Zxid Target => phase.IsEstablished ? history.Committed : history.Last;
 
@@ -43,7 +43,7 @@ internal sealed class LearnerSynchronizer(
 
     public void PlanWaiting()
     {
-        // Backward, because planning can drop a learner.
+        // Iterate backward, because Plan can remove a learner from the list.
         for (int i = learners.Count - 1; i >= 0; i--)
         {
             if (learners[i].Stage == LearnerStage.AwaitingPlan)
@@ -51,7 +51,7 @@ internal sealed class LearnerSynchronizer(
         }
     }
 
-    /// <summary>Continues from memory after a snapshot or log files were sent.</summary>
+    /// <summary>Continues synchronizing a learner after a snapshot or entries from the log files were sent to it.</summary>
     public void Continue(LearnerProgress learner, Zxid sentTo)
     {
         learner.LastReceivedAt = context.Now;
@@ -69,17 +69,20 @@ internal sealed class LearnerSynchronizer(
             _newLeaderAcks.Add(learner.Link.Sid);
     }
 
-    /// <summary>Continues with the learners that waited for a commit.</summary>
+    /// <summary>Resumes synchronizing the learners that were waiting for a commit.</summary>
     public void Resume()
     {
         ActivateSynchronized();
         PlanWaiting();
     }
 
-    /// <summary>Extends the history past the learner's. An established leader plans again when that entry is committed.</summary>
+    /// <summary>
+    /// Proposes an empty entry, so that the leader's history ends after the learner's. An established leader retries the synchronization
+    /// when that entry is committed.
+    /// </summary>
     private void PlanAfterEmptyEntry(LearnerProgress learner)
     {
-        // No correct learner has more of this epoch than its leader, and one entry could not overtake such a history.
+        // A correct learner is never ahead of the leader in the leader's own epoch, and one empty entry would not be enough to pass it.
         if (learner.Last > master.LastProposed)
         {
             learners.Drop(learner, LinkCloseReason.Violation,
@@ -93,7 +96,7 @@ internal sealed class LearnerSynchronizer(
             Plan(learner);
     }
 
-    /// <summary>UPTODATE tells a learner that everything before NEWLEADER is committed, so it waits for an uncommitted empty entry.</summary>
+    /// <summary>Sends UPTODATE to each synchronized learner, but only once every entry sent to it before NEWLEADER is committed.</summary>
     private void ActivateSynchronized()
     {
         InvariantException.Require(phase.IsEstablished, "Only an established leader can send UPTODATE.");

@@ -1,6 +1,6 @@
 namespace Coordination.Server.Consensus.Leading;
 
-/// <summary>Limits the total of unsent bytes for learners without a vote.</summary>
+/// <summary>Limits the total send backlog of all non-voting learners.</summary>
 internal sealed class ObserverBacklog(PeerContext context, Membership membership)
 {
     private long? _excessSince;
@@ -10,8 +10,8 @@ internal sealed class ObserverBacklog(PeerContext context, Membership membership
         !HasVote(learner) && NonVotingBacklog(learners) > context.Options.MaxObserversBytes / 2;
 
     /// <summary>
-    /// Returns the non-voting learner with the largest backlog, if their total exceeds the limit. Any host can connect as such a learner,
-    /// many times. A moderate excess is tolerated for a tick, because one batch of commits can exceed the limit.
+    /// Returns the non-voting learner with the largest backlog, if their total exceeds the limit. The total matters because any host can
+    /// open many such connections. A moderate excess is tolerated for a tick, because one batch of commits can cause it.
     /// </summary>
     public LearnerProgress? FindExcessive(LearnerSet learners)
     {

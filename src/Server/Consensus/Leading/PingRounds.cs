@@ -2,7 +2,9 @@ using Coordination.Protocol;
 
 namespace Coordination.Server.Consensus.Leading;
 
-/// <summary>Sends a leader's pings in numbered rounds, and answers <c>sync</c> requests when a quorum has replied to a later round.</summary>
+/// <summary>
+/// Sends the leader's pings in numbered rounds, and answers each <c>sync</c> once a quorum has replied to a round that started after it.
+/// </summary>
 internal sealed class PingRounds(PeerContext context, History history, Membership membership, LearnerSet learners, LearnerMaster master)
 {
     private readonly JointMatchIndex _answered = new(membership);
@@ -70,7 +72,7 @@ internal sealed class PingRounds(PeerContext context, History history, Membershi
             context.Events.Touched(learner.Link, touches);
     }
 
-    /// <summary>Starts a round for new <c>sync</c> requests, and answers those that are confirmed.</summary>
+    /// <summary>Starts a ping round for new <c>sync</c> requests, and answers the requests that a quorum has confirmed.</summary>
     public void ServeSyncs()
     {
         if (_syncs.NeedsRound)

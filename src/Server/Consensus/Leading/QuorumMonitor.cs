@@ -16,8 +16,7 @@ internal sealed class QuorumMonitor(
     /// <summary>Whether the leader and its synchronized followers form a quorum.</summary>
     public bool HasQuorum => learners.FormQuorum(static learner => learner.Stage >= LearnerStage.Synchronized);
 
-    /// <summary>Checks the connections of an established leader.</summary>
-    /// <returns>Whether they have not formed a quorum for a tick.</returns>
+    /// <summary>Whether an established leader's synchronized followers have failed to form a quorum for a whole tick.</summary>
     public bool HasTimedOut()
     {
         if (HasQuorum)
@@ -37,10 +36,10 @@ internal sealed class QuorumMonitor(
     }
 
     /// <summary>
-    /// Handles a notification. An unconnected voter will not follow if it is in a later election or supports a better candidate. If the
-    /// other voters are no quorum, waiting for a timeout is pointless (ZOOKEEPER-3109).
+    /// Whether a notification shows that no quorum will follow this leader. An unconnected voter will not follow if it is in a later
+    /// election or supports a better candidate. If the remaining voters cannot form a quorum, there is no point in waiting for a timeout
+    /// (ZOOKEEPER-3109).
     /// </summary>
-    /// <returns>Whether this notification shows that no quorum will follow.</returns>
     public bool RulesOutQuorum(long sid, in ElectionNotification notification)
     {
         if (!membership.IsVoter(sid) || learners.Find(sid) is not null)
@@ -61,13 +60,15 @@ internal sealed class QuorumMonitor(
             && election.Electorate.MayLead(vote.Leader) && vote.IsBetterThan(election.Current);
     }
 
-    /// <summary>A prospective leader expects no unreachable voter to connect. An established leader relies on its pings instead.</summary>
+    /// <summary>
+    /// Whether a voter may still follow. A prospective leader rules out unreachable voters; an established one relies on pings.
+    /// </summary>
     private bool MayFollow(long voter) =>
         !_defected.Contains(voter) && (phase.IsEstablished || learners.Find(voter) is not null || election.MayBeReached(voter));
 
     /// <summary>
-    /// A voter in the same or an earlier round may still be counting votes. If it keeps looking for a tick beyond the final wait, it has
-    /// restarted its rounds, and it cannot join until a quorum follows.
+    /// Whether a voter has been LOOKING for a tick longer than the election's final wait. Until then it may still be counting votes. After
+    /// that it must have restarted its rounds, and cannot join this leader until a quorum already follows.
     /// </summary>
     private bool IsLookingTooLong(long sid)
     {

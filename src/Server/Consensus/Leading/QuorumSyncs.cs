@@ -16,9 +16,9 @@ internal sealed class QuorumSyncs
 
     public int Count => _waiting.Count;
 
-    /// <summary>Queues a request for the next ping round.</summary>
-    /// <param name="learner">Its learner, or null for a client of the leader.</param>
-    /// <param name="after">The last proposal before it.</param>
+    /// <summary>Queues a <c>sync</c> request for the next ping round.</summary>
+    /// <param name="learner">The learner that forwarded the request, or null for a client of the leader.</param>
+    /// <param name="after">The last proposal before the request.</param>
     public void Add(LearnerProgress? learner, Zxid after)
     {
         _waiting.Enqueue(new Waiting(learner, after, _round + 1));

@@ -24,11 +24,10 @@ internal enum SyncMethod
 /// <summary>The extent of the leader's history.</summary>
 /// <param name="Base">The zxid before the first entry in memory.</param>
 /// <param name="Target">The last entry to send before NEWLEADER.</param>
-/// <param name="Last">The end of the history.</param>
 internal readonly record struct HistoryBounds(Zxid Base, Zxid Target, Zxid Last);
 
 /// <summary>The result of a search in the log files.</summary>
-/// <param name="Start">The last entry at or before the learner's, or null if a snapshot is better.</param>
+/// <param name="Start">The leader's last entry at or before the learner's last zxid, or null if a snapshot is better.</param>
 internal readonly record struct LocatedHistory(Zxid? Start);
 
 /// <summary>The plan for synchronizing one learner.</summary>
@@ -39,12 +38,11 @@ internal readonly record struct LocatedHistory(Zxid? Start);
 /// </param>
 internal readonly record struct SyncPlan(SyncMethod Method, Zxid From = default, bool NeedsEmptyEntry = false)
 {
-    /// <summary>Chooses the plan.</summary>
+    /// <summary>Chooses how to synchronize a learner.</summary>
     /// <param name="learner">The learner's last zxid.</param>
-    /// <param name="isCoordination">Whether it is a Coordination server, which also deletes later snapshots when it truncates.</param>
-    /// <param name="bounds">The leader's history.</param>
-    /// <param name="floor">The leader's last entry at or before the learner's, if that is in memory.</param>
-    /// <param name="files">The result of a search in the log files, if one was made.</param>
+    /// <param name="isCoordination">Whether the learner runs Coordination, which also deletes later snapshots when it truncates.</param>
+    /// <param name="floor">The leader's last entry at or before <paramref name="learner"/>, if that entry is in memory.</param>
+    /// <param name="files">The result of searching the log files, if they were searched.</param>
     public static SyncPlan Make(Zxid learner, bool isCoordination, in HistoryBounds bounds, Zxid floor, LocatedHistory? files = null)
     {
         if (learner == bounds.Target)
@@ -76,11 +74,11 @@ internal readonly record struct SyncPlan(SyncMethod Method, Zxid From = default,
 
     private static SyncPlan MakeFrom(Zxid floor, Zxid learner, bool isCoordination)
     {
-        // Apache uses counter 0 for the state at the start of an epoch, which is exactly the history before that epoch.
+        // An Apache zxid with counter 0 marks the start of an epoch, so the learner has exactly the history before that epoch.
         if (floor == learner || learner.Counter == 0)
             return new(SyncMethod.Diff, floor);
 
-        // A log that has an entry has all earlier entries of the same epoch. Across epochs, the histories may have forked.
+        // TRUNC is safe only within one epoch, where two logs agree up to any shared zxid. Across epochs, the histories may have forked.
         return isCoordination && IsWithin(floor, learner) ? new(SyncMethod.Truncate, floor) : new(SyncMethod.Snapshot);
     }
 

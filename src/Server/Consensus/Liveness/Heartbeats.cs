@@ -14,7 +14,6 @@ internal sealed class Heartbeats(int timeout)
 
     private readonly Dictionary<long, (int Timeout, long LastReceivedAt)> _voters = [];
 
-    /// <summary>Whether this server sends and expects heartbeats.</summary>
     public bool IsEnabled => timeout > 0;
 
     /// <summary>The time between two heartbeats, in milliseconds.</summary>
@@ -27,12 +26,14 @@ internal sealed class Heartbeats(int timeout)
             _voters[sid] = (notification.HeartbeatTimeout, now);
     }
 
-    /// <summary>How long a voter can be silent: the longer of its timeout and this server's, or 0 if either has none.</summary>
+    /// <summary>A voter's heartbeat timeout: the longer of its own and this server's, or 0 if either has heartbeats turned off.</summary>
     public int TimeoutFor(long sid) => _voters.GetValueOrDefault(sid).Timeout is > 0 and var other ? Math.Max(timeout, other) : 0;
 
     /// <summary>When the voter's latest notification arrived, or 0 if none has.</summary>
     public long LastReceivedAt(long sid) => _voters.GetValueOrDefault(sid).LastReceivedAt;
 
-    /// <summary>Whether a voter is to be told of each new role without asking. That includes a voter that is not known yet.</summary>
+    /// <summary>
+    /// Whether to notify a voter whenever this server's role changes. True if it uses heartbeats or has sent nothing yet.
+    /// </summary>
     public bool WantsAnnouncements(long sid) => IsEnabled && (TimeoutFor(sid) > 0 || !_voters.ContainsKey(sid));
 }

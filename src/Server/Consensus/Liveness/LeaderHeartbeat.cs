@@ -5,8 +5,8 @@ using Coordination.Server.Consensus.Leading;
 namespace Coordination.Server.Consensus.Liveness;
 
 /// <summary>
-/// Sends a leader's heartbeats and detects a silent majority. A learner that serves gets a ping. Other learners get an election
-/// notification, because their quorum connection is not open yet or is carrying a snapshot.
+/// Sends the leader's heartbeats and detects when a quorum no longer responds. The heartbeat is a ping for a serving learner, and an
+/// election notification for any other learner, whose quorum connection is not open yet or is busy with a snapshot.
 /// </summary>
 /// <remarks>A silent follower stays connected until <c>syncLimit</c>: it delays nothing while the others form a quorum.</remarks>
 internal sealed class LeaderHeartbeat(
@@ -20,9 +20,8 @@ internal sealed class LeaderHeartbeat(
     /// <summary>When the next heartbeat is due.</summary>
     public long NextTickAt { get; private set; } = heartbeats.IsEnabled ? context.Now : long.MaxValue;
 
-    /// <summary>Sends the heartbeats, if they are due.</summary>
-    /// <param name="pingRound">The latest round of pings. A reply to this later ping confirms that round too.</param>
-    /// <returns>Whether they were due.</returns>
+    /// <summary>Sends the heartbeats and returns true, if they are due.</summary>
+    /// <param name="pingRound">The latest ping round. A reply to the heartbeat also counts as a reply to that round.</param>
     public bool SendIfDue(long pingRound)
     {
         if (context.Now < NextTickAt)
@@ -54,7 +53,9 @@ internal sealed class LeaderHeartbeat(
         return true;
     }
 
-    /// <summary>Counts a check, and returns whether the voters that may be alive have not been a quorum for several checks.</summary>
+    /// <summary>
+    /// Runs one check, and returns true if the responsive voters have failed to form a quorum in several consecutive checks.
+    /// </summary>
     public bool HasLostQuorum()
     {
         QuorumTally tally = membership.NewTally();

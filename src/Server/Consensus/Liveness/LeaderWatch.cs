@@ -3,8 +3,8 @@ using Coordination.Protocol;
 namespace Coordination.Server.Consensus.Liveness;
 
 /// <summary>
-/// Detects a silent leader on a learner. The second half of the timeout is counted in separate checks. If this server pauses, it misses
-/// only one check, and it reads its sockets before the next one.
+/// Lets a learner detect that the leader's heartbeats have stopped. The second half of the timeout is counted in separate checks instead of
+/// time, so a pause of this server uses up only one check, and the server reads its sockets before the next.
 /// </summary>
 /// <param name="timeout">The heartbeat timeout in milliseconds, or 0 if the leader sends no heartbeats.</param>
 internal sealed class LeaderWatch(long leader, int timeout)
@@ -30,7 +30,9 @@ internal sealed class LeaderWatch(long leader, int timeout)
     /// <summary>Records that this server has answered a ping.</summary>
     public void NoteResponse(long now) => _answeredAt = now;
 
-    /// <summary>Whether the leader has had no answer for two heartbeats. If so, the caller must send one in another way.</summary>
+    /// <summary>
+    /// Whether this server has not replied to a ping for two heartbeat intervals. If so, the caller must send a notification.
+    /// </summary>
     public bool TakeOverdueResponse(long now)
     {
         _answeredAt ??= now;
@@ -43,7 +45,6 @@ internal sealed class LeaderWatch(long leader, int timeout)
 
     /// <summary>Handles a notification from the leader.</summary>
     /// <param name="round">The round in which the leader was elected.</param>
-    /// <param name="now">Monotonic milliseconds.</param>
     /// <returns>False if the leader has voted for another server or has started another election.</returns>
     public bool Observe(in ElectionNotification notification, long round, long now)
     {
@@ -54,7 +55,7 @@ internal sealed class LeaderWatch(long leader, int timeout)
         return true;
     }
 
-    /// <summary>Counts a check, if one is due, and returns whether the leader has been silent for the whole timeout.</summary>
+    /// <summary>Runs a check if one is due, and returns whether the leader has been silent for the whole timeout.</summary>
     public bool HasExpired(long now)
     {
         if (now < NextTickAt)

@@ -4,7 +4,9 @@ namespace Coordination.Server.Consensus.Liveness;
 /// <param name="options">The settings. Nothing is tracked if <see cref="ZabOptions.ElectionTimeout"/> is 0.</param>
 internal sealed class RoleAttempts(ZabOptions options)
 {
-    /// <summary>The longest pause, in milliseconds. A failover can take this much longer if it needs this server's vote.</summary>
+    /// <summary>
+    /// The longest delay before an election, in milliseconds. A failover that needs this server's vote is delayed as much.
+    /// </summary>
     public const int LongestPause = 1000;
 
     private const int ShortestPause = 50;
@@ -24,7 +26,7 @@ internal sealed class RoleAttempts(ZabOptions options)
     public int Failures { get; private set; }
 
     /// <summary>
-    /// How long an election winner can take for one step, in milliseconds. The limit grows with the time that failed attempts took, up to
+    /// How many milliseconds a prospective leader can spend in one stage. The limit grows with the duration of failed attempts, up to
     /// <c>initLimit</c>, so that an ensemble in which every disk is slow still gets a leader.
     /// </summary>
     public long StepLimit => options.ElectionTimeout == 0
@@ -41,7 +43,6 @@ internal sealed class RoleAttempts(ZabOptions options)
         (_leader, _since) = (leader, now);
     }
 
-    /// <summary>Records that the role is established.</summary>
     public void Establish(long now)
     {
         _rejections = 0;
@@ -50,7 +51,7 @@ internal sealed class RoleAttempts(ZabOptions options)
     }
 
     /// <summary>
-    /// Records a refused leader. After the first refusal the next election starts at once; after later ones it waits 1 to 16 seconds.
+    /// Records that this member has refused a leader. From the second refusal on, the next election waits 1 to 16 seconds.
     /// </summary>
     public void RefuseLeader(long now)
     {

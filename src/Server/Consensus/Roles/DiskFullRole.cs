@@ -3,12 +3,12 @@ using Coordination.Protocol;
 namespace Coordination.Server.Consensus.Roles;
 
 /// <summary>
-/// Pauses a member whose disk is nearly full while the others form a quorum. Their commits would fill the disk, and a failed log write
-/// stops the server. The member returns when it has free space, when its leader is lost, or when another voter cannot rejoin that leader.
+/// Suspends a member whose disk is nearly full while the others form a quorum. Their commits would fill the disk, and a failed log write
+/// stops the server. The member resumes when it has free space, its leader is lost, or another voter cannot rejoin that leader.
 /// </summary>
 /// <remarks>
-/// In elections it still reports that it follows. With that report and the leader's own, a follower that has only lost its link finds a
-/// quorum to join. Otherwise two looking members would depose the leader of three.
+/// Its notifications still report FOLLOWING, so that a follower that has only lost its link sees a quorum for the leader and rejoins.
+/// Otherwise, in an ensemble of three, the two LOOKING members would depose the leader.
 /// </remarks>
 internal sealed class DiskFullRole(ZabPeer peer) : Role(peer)
 {
@@ -38,7 +38,6 @@ internal sealed class DiskFullRole(ZabPeer peer) : Role(peer)
     {
     }
 
-    /// <summary>Handles an election notification.</summary>
     public void Observe(long sid, in ElectionNotification notification)
     {
         if (Peer.Election.FindNewer(notification) is { } newer)
@@ -47,10 +46,9 @@ internal sealed class DiskFullRole(ZabPeer peer) : Role(peer)
             Peer.BecomeLooking($"server {sid} started an election");
     }
 
-    /// <summary>Handles an unreachable election port.</summary>
     public void HandleUnreachable(long sid)
     {
-        // A restarted voter counts its rounds from the beginning.
+        // Forget the voter's round, because its round numbers start over if it has restarted.
         _looking.Remove(sid);
         if (sid == Leader)
             Peer.BecomeLooking($"leader {sid} is unreachable");
@@ -58,7 +56,9 @@ internal sealed class DiskFullRole(ZabPeer peer) : Role(peer)
 
     private long Leader => Peer.Election.Current.Leader;
 
-    /// <summary>Whether the looking voter is the leader, or keeps sending its vote although it was told of the leader.</summary>
+    /// <summary>
+    /// Whether a LOOKING voter needs this member in an election: it is the leader, or it has failed to rejoin the leader.
+    /// </summary>
     private bool IsNeededBy(long sid, long round)
     {
         if (sid == Leader)

@@ -29,14 +29,13 @@ internal sealed class HistoryReceiver(
     private Zxid _snapshotAt;
     private long _receivedBytes;
 
-    // A truncation point below the known commits. It is deferred until the leader has shown that it has those commits.
+    // A requested truncation point that would remove committed entries. Truncation waits until the leader has resent those entries.
     private Zxid? _deferredTruncation;
     private bool _isTruncating;
     private bool _hasSnapshot;
     private bool _hasNewLeader;
     private bool _isComplete;
 
-    /// <summary>Whether the leader has sent SNAP.</summary>
     public bool IsSnapshot { get; private set; }
 
     /// <summary>The last entry that the acknowledgement of NEWLEADER covers.</summary>
@@ -47,7 +46,7 @@ internal sealed class HistoryReceiver(
 
     private History History => log.History;
 
-    /// <summary>Handles the first packet, which names the method.</summary>
+    /// <summary>Handles the first packet of synchronization: DIFF, TRUNC or SNAP.</summary>
     public (SyncFailure, string)? Begin(PeerLink link, in QuorumPacketView packet)
     {
         link.Pending = _pending;
@@ -73,7 +72,7 @@ internal sealed class HistoryReceiver(
         }
     }
 
-    /// <summary>Handles a proposal or a commit. Other packets, such as pings, mean nothing before UPTODATE.</summary>
+    /// <summary>Handles a proposal or a commit. Other packets, such as pings, are ignored before UPTODATE.</summary>
     public (SyncFailure, string)? Receive(in QuorumPacketView packet)
     {
         switch (packet.Type)
@@ -102,7 +101,7 @@ internal sealed class HistoryReceiver(
         if (!isFromObserverMaster && check.CheckEnd(end, _deferredTruncation) is { } rejection)
             return (SyncFailure.Refused, rejection);
 
-        // An observer master may only be lagging, and the observer can try another one.
+        // This is not a refusal: an observer master may just be lagging, and the observer can try another master.
         if (isFromObserverMaster && (_deferredTruncation is not null || end < History.Agreed))
             return (SyncFailure.Violation, $"its history ends at {end}, although transactions up to {History.Agreed} were committed");
 
@@ -121,8 +120,8 @@ internal sealed class HistoryReceiver(
         LogCommitted();
     }
 
-    /// <summary>Hands the rest of the history to the disk, if all of it has arrived.</summary>
-    /// <returns>True, once, when that is done.</returns>
+    /// <summary>Completes the history once all of it has arrived, and requests the installation of a received snapshot.</summary>
+    /// <returns>True only for the call that completes it.</returns>
     public bool TryComplete()
     {
         if (_isComplete || !_hasNewLeader || _isTruncating || (IsSnapshot && !_hasSnapshot))
@@ -142,8 +141,8 @@ internal sealed class HistoryReceiver(
     }
 
     /// <summary>
-    /// Logs and commits the entries that the leader has committed since NEWLEADER, because UPTODATE waits behind a backlog that need not
-    /// fit in memory. Such a commit in the leader's own epoch proves that it is established. Call it only when that epoch is on disk.
+    /// Logs and commits the entries that the leader has committed since NEWLEADER, because the backlog before UPTODATE may not fit in
+    /// memory. A commit in the leader's own epoch proves that the leader is established. Call this only after that epoch is saved.
     /// </summary>
     public void TakeLaterCommits()
     {
@@ -228,8 +227,8 @@ internal sealed class HistoryReceiver(
         if (_isComplete)
             return null;
 
-        // An Apache leader truncates to its last applied zxid, which trails its commits, and then resends the rest. Once it has resent the
-        // last known commit, both histories are equal up to that entry, and only the entries after it are truncated.
+        // An Apache leader requests truncation at its last applied zxid, which can be behind its commits, and then resends the rest. Once
+        // it has resent this member's last known commit, both histories match up to that entry, so truncate there instead.
         if (_deferredTruncation is not null && zxid == History.Agreed)
         {
             _pending.SkipCommitted();
@@ -238,7 +237,7 @@ internal sealed class HistoryReceiver(
 
         LogCommitted();
 
-        // Logged entries stay in memory until the leader is known to be established, whereas a snapshot absorbs them at once.
+        // The entries of a DIFF or TRUNC stay in memory until the leader is established. After a SNAP, they are applied to the snapshot.
         if (IsSnapshot || _receivedBytes <= options.MaxBacklogBytes)
             return null;
         RequestSnapshot();

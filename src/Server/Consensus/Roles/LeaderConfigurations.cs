@@ -29,7 +29,7 @@ internal sealed class LeaderConfigurations(
             changes.Withdraw();
     }
 
-    /// <summary>Forgets a proposed change that a snapshot up to this zxid does not contain.</summary>
+    /// <summary>Discards a proposed configuration that is missing from a snapshot that ends at the given zxid.</summary>
     public void ForgetChangeBefore(Zxid last)
     {
         if (_announced is not null)
@@ -37,8 +37,8 @@ internal sealed class LeaderConfigurations(
     }
 
     /// <summary>
-    /// Discards a proposed configuration whose entry the leader's history skips. This cannot wait for UPTODATE: once the log extends past
-    /// that zxid, this server would treat the change as part of its history if it became the leader.
+    /// Discards a proposed configuration if the leader's history skips its zxid. This cannot wait for UPTODATE: once the log extends past
+    /// that zxid, this server would treat the configuration as part of its history if it became the leader.
     /// </summary>
     public void ForgetChangeBetween(long known, Zxid later)
     {
@@ -77,8 +77,8 @@ internal sealed class LeaderConfigurations(
     }
 
     /// <summary>
-    /// Activates the leader's configuration at UPTODATE, if it is committed. An uncommitted one stays proposed, or elections would spread
-    /// it and bypass the old quorum. A proposed configuration that the established leader lacks is discarded.
+    /// At UPTODATE, activates the configuration from NEWLEADER if it is committed. Activating an uncommitted one would let elections spread
+    /// it without the old quorum's agreement. Also discards a proposed configuration that the leader does not have.
     /// </summary>
     public void ActivateAnnounced()
     {
@@ -96,7 +96,7 @@ internal sealed class LeaderConfigurations(
             changes.Activate(proposed);
     }
 
-    // The initial version is committed when its leader is established, and every later one with its transaction.
+    // The first configuration (counter 0) is committed when its leader is established. Each later one is committed with its transaction.
     private bool IsAgreed(QuorumConfiguration configuration) =>
         new Zxid(configuration.Version).Counter == 0 || configuration.Version <= history.Committed.Value;
 
@@ -111,8 +111,8 @@ internal sealed class LeaderConfigurations(
     }
 
     /// <summary>
-    /// Only one reconfiguration is in flight at a time, so a newer configuration proves that the previous one is committed. That one is
-    /// activated first, because its quorum must agree to the newer one.
+    /// Records a configuration from the leader. Only one reconfiguration is in flight at a time, so the previous configuration must be
+    /// committed. It is activated first, because the new configuration needs its quorum.
     /// </summary>
     private void See(QuorumConfiguration configuration)
     {

@@ -6,8 +6,8 @@ using Coordination.Server.Consensus.Liveness;
 namespace Coordination.Server.Consensus.Roles;
 
 /// <summary>
-/// The leader of one epoch. It dispatches packets and timers to the classes in <c>Leading</c>, moves through ZAB's phases (discovery,
-/// synchronization, broadcast), and is the only one of them that ends the role.
+/// The leader of one epoch. It dispatches packets and timers to the helper classes in <c>Leading</c>, and moves through ZAB's phases
+/// (discovery, synchronization, broadcast). The helper classes never end the role themselves.
 /// </summary>
 internal sealed class LeadingRole : Role
 {
@@ -25,7 +25,7 @@ internal sealed class LeadingRole : Role
     private readonly DiskPolicy _disks;
     private readonly DigestAudit _audit;
 
-    // The end of the history at the election. Establishing the leader commits everything up to it.
+    // The last zxid when this server was elected. All entries up to it are committed when the leader is established.
     private readonly Zxid _initialLast;
 
     public LeadingRole(ZabPeer peer)
@@ -165,7 +165,7 @@ internal sealed class LeadingRole : Role
                 BeginSynchronization();
                 break;
             default:
-                // In any other stage, the saved epoch is the higher one of a voter.
+                // In other stages, the leader saves an epoch only when a voter has accepted a higher one.
                 StepDown("a voter has accepted a higher epoch");
                 break;
         }
@@ -254,7 +254,7 @@ internal sealed class LeadingRole : Role
         Peer.SetStatus(new PeerStatus(PeerState.Leading, MySid, _master.Epoch, true, _initialLast));
         _synchronizer.Resume();
 
-        // A follower has just acknowledged NEWLEADER, which replaces the probe. The epoch then ends without a proposal.
+        // A follower has just acknowledged NEWLEADER, so no probe is needed, and this epoch can end without any proposal.
         TransferIfRemoved(skipsProbe: true);
     }
 
@@ -391,7 +391,6 @@ internal sealed class LeadingRole : Role
         _heartbeat.SendIfDue(_pings.Round);
     }
 
-    /// <summary>Handles an election notification.</summary>
     public void Observe(long sid, in ElectionNotification notification)
     {
         if (!_quorum.RulesOutQuorum(sid, notification))
@@ -404,8 +403,7 @@ internal sealed class LeadingRole : Role
     }
 
     /// <summary>
-    /// Commits the entries that a quorum has fsynced. After a reconfiguration it repeats, because the new quorum may have fsynced later
-    /// entries.
+    /// Commits the entries that a quorum has fsynced. It loops after a reconfiguration, because the new quorum may have fsynced more.
     /// </summary>
     private void CommitAcknowledged()
     {
@@ -465,7 +463,7 @@ internal sealed class LeadingRole : Role
         }
     }
 
-    /// <summary>Transfers leadership if an inherited reconfiguration has removed this leader from the voters.</summary>
+    /// <summary>Transfers leadership if a reconfiguration from an earlier epoch has removed this leader from the voters.</summary>
     private void TransferIfRemoved(bool skipsProbe)
     {
         if (!Peer.Membership.Committed.IsParticipant(MySid) && _commits.ReconfigurationZxid == Zxid.Zero)
@@ -473,8 +471,8 @@ internal sealed class LeadingRole : Role
     }
 
     /// <summary>
-    /// Followers can commit without the leader's disk, but the leader then applies nothing and answers no client. It transfers leadership
-    /// after <c>syncLimit</c> and steps down after twice that time, unless every quorum needs this disk anyway.
+    /// Gives up leadership if the leader's disk stalls, because the leader then applies nothing and replies to no client. It starts a
+    /// transfer after <c>syncLimit</c> and steps down after twice that time, unless the other voters cannot form a quorum.
     /// </summary>
     private void YieldIfDiskStalls()
     {

@@ -59,7 +59,7 @@ internal abstract class LearnerRole : Role
         if (Link is null)
             return;
 
-        // Until its installation is ordered, only this role can release the received snapshot, which is a whole second tree.
+        // Until the snapshot's installation is requested, only this role can discard it. It takes as much memory as a second tree.
         if (_receiver.IsSnapshot && Stage == LearningStage.Synchronizing)
             Peer.Outbox.Transfers.Add(new TransferCommand(TransferKind.DiscardSnapshot, Link));
         Context.Close(Link, LinkCloseReason.RoleChanged);
@@ -106,18 +106,20 @@ internal abstract class LearnerRole : Role
         if (!isSilent && Peer.Now < _deadline)
             return;
 
-        // The leader's host may still accept connections, so only this timeout tells the election not to wait for its vote.
+        // The leader's machine may still accept connections, so mark it unreachable here, or the election would wait for its vote.
         Peer.Election.SetReachable(Source, isReachable: false, Peer.Now);
         Lose(isSilent ? $"no heartbeat for {_watch.Timeout} ms" : $"timed out waiting for a packet in stage {Stage}");
     }
 
-    /// <summary>Handles a notification. An election winner that has given up cannot close a connection that it never received.</summary>
+    /// <summary>
+    /// Detects from a notification that the elected leader has given up. It cannot close a connection that it never accepted.
+    /// </summary>
     public void Observe(long sid, in ElectionNotification notification)
     {
         if (sid != _leader)
             return;
 
-        // The election can end on the votes of others, before the winner has announced its timeout.
+        // Other servers' votes can end the election before the winner has announced its heartbeat timeout.
         if (_master is null && _watch.Timeout != Peer.Heartbeats.TimeoutFor(_leader))
             _watch = new LeaderWatch(_leader, Peer.Heartbeats.TimeoutFor(_leader));
         if (!_watch.Observe(notification, Peer.Election.Current.Round, Peer.Now) && Stage <= LearningStage.AwaitingEpoch)
@@ -210,8 +212,8 @@ internal abstract class LearnerRole : Role
     }
 
     /// <summary>
-    /// Switches to the leader that a reconfiguration names. An observer with a master does not compare leaders, because the one from its
-    /// election may be outdated. Its master closes the link if the leader changes.
+    /// Switches to the leader that a reconfiguration names. An observer that is connected to an observer master ignores that name, because
+    /// its own idea of the leader may be outdated. The master closes the link if the leader changes.
     /// </summary>
     protected void Follow(long designated, string reason)
     {
@@ -220,8 +222,8 @@ internal abstract class LearnerRole : Role
             Peer.BecomeAppointed(designated, reason, isGraceful: isAnother && _leaderIsCoordination);
     }
 
-    // Whether the member list assigns this server another role, so that it must reconnect. A removed observer becomes a follower without a
-    // vote, as in Apache.
+    // Whether the member list now gives this server a different role, so that it must reconnect. As in Apache, a removed observer becomes a
+    // non-voting follower.
     private bool IsMisplaced => Peer.IsObserver != (State == PeerState.Observing);
 
     private void RestartDeadline() => _deadline = Peer.Now + (IsServing ? Peer.Options.SilenceMilliseconds : Peer.Options.InitMilliseconds);
@@ -258,12 +260,12 @@ internal abstract class LearnerRole : Role
         InvariantException.Require(Peer.Epochs.Accepted >= _epoch, "An epoch was acknowledged before it was saved.");
         Stage = LearningStage.AwaitingPlan;
 
-        // The leader must know this before ACKEPOCH, which it answers with the history.
+        // Report a full disk before ACKEPOCH, because the leader responds to ACKEPOCH by sending its history.
         if (Peer.IsDiskFull)
             ReportDisk();
 
-        // After a failed DIFF or TRUNC, report an empty log to get a snapshot. That holds for the same leader in any epoch, because it may
-        // have no quorum without this server. Another leader is told the real end of the log.
+        // After a failed DIFF or TRUNC, report an empty log to get a snapshot. Do so even if the same leader has started a new epoch,
+        // because it may have no quorum without this server. Report the real last zxid to any other leader.
         bool wantsSnapshot = Peer.Guard.SnapshotWantedIn != 0 && Peer.Epochs.PromisedTo == _leader;
         if (!wantsSnapshot)
             Peer.Guard.SnapshotWantedIn = 0;
@@ -302,7 +304,7 @@ internal abstract class LearnerRole : Role
     {
         Stage = LearningStage.Synchronizing;
 
-        // The transport times a snapshot until its first bytes arrive.
+        // Suspend the deadline: until the snapshot's first bytes arrive, the transport enforces the timeout.
         if (!LeaveIfFailed(_receiver.Begin(Link!, packet)) && _receiver.IsSnapshot)
             _deadline = long.MaxValue;
     }
@@ -375,7 +377,7 @@ internal abstract class LearnerRole : Role
         return true;
     }
 
-    /// <summary>Leaves the leader if a check of its history has returned a reason.</summary>
+    /// <summary>Leaves the leader if <see cref="LeaderCheck"/> has returned a reason to refuse it.</summary>
     private bool LeaveIfRefused(string? reason, bool notifiesLeader = false)
     {
         if (reason is null)
@@ -391,7 +393,6 @@ internal abstract class LearnerRole : Role
     /// <summary>Whether UPTODATE has arrived.</summary>
     public bool IsServing => Stage == LearningStage.Serving;
 
-    /// <summary>Forwards a client's request to the leader.</summary>
     public virtual void Forward(in ForwardedRequestHeader header, ReadOnlySpan<byte> record, IReadOnlyList<AuthId>? identities, Zxid? asOf)
     {
         FrameBuffer output = Link!.Output;
@@ -441,8 +442,8 @@ internal abstract class LearnerRole : Role
     }
 
     /// <summary>
-    /// The leader's pings can wait behind a large proposal. A follower then shows that it is alive with an election notification, because
-    /// the leader would take a ping reply for the answer to one of those pings, and confirm a <c>sync</c> with it.
+    /// The leader's pings can be queued behind a large proposal. The follower then shows that it is alive with an election notification. It
+    /// must not send a ping reply, because the leader would match that reply to a queued ping and wrongly confirm a <c>sync</c>.
     /// </summary>
     public override void BytesArrived(PeerLink link)
     {
@@ -496,13 +497,13 @@ internal abstract class LearnerRole : Role
         }
     }
 
-    /// <summary>Whether the heartbeat has timed out. Silence proves nothing while this server cannot receive heartbeats.</summary>
+    /// <summary>Whether the leader's heartbeats have timed out. The timer restarts while this server is unable to receive them.</summary>
     private bool IsLeaderSilent()
     {
         if (Peer.Now < _watch.NextTickAt)
             return false;
 
-        // Connecting can be slow, for example with a dead name server. Each failed attempt allows the next one more time.
+        // Connecting can be slow, for example if a DNS server is down. So each failed attempt gives the next attempt more time.
         bool isConnecting = Link is null && Peer.Attempts.Failures > 0
             && Peer.Now < _deadline - Peer.Options.InitMilliseconds + Peer.Attempts.StepLimit;
         bool isNotReading = Link is not null && Peer.IsDiskBehind(Link);
@@ -515,7 +516,7 @@ internal abstract class LearnerRole : Role
         return false;
     }
 
-    /// <summary>Pauses, because the leader has a quorum without this server's full disk.</summary>
+    /// <summary>Suspends this member, because its disk is full and the leader has a quorum without it.</summary>
     private void SuspendLearner()
     {
         // The disk has free space again. The leader either learns that soon, or closes the link, and then this server reconnects.

@@ -1,9 +1,8 @@
 namespace Coordination.Server.Consensus.Roles;
 
-/// <summary>A learner's own stages, in order.</summary>
+/// <summary>The stages through which a learner passes, in order.</summary>
 internal enum LearningStage
 {
-    /// <summary>Connecting to the leader.</summary>
     Connecting,
 
     /// <summary>FOLLOWERINFO or OBSERVERINFO is sent, and LEADERINFO is expected.</summary>

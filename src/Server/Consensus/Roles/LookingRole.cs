@@ -4,12 +4,12 @@ using Coordination.Server.Consensus.Election;
 namespace Coordination.Server.Consensus.Roles;
 
 /// <summary>
-/// Waits until no disk operation is in flight, and then runs an election. A vote names the end of the history, which must survive a crash
-/// (ZOOKEEPER-2845, 4712, 4882).
+/// Waits until no disk operation is in flight, and then runs an election. The wait ensures that the zxid in this server's vote survives a
+/// crash (ZOOKEEPER-2845, 4712, 4882).
 /// </summary>
 internal sealed class LookingRole(ZabPeer peer, ElectionOutcome? appointed = null) : Role(peer)
 {
-    // Each voter's latest notification from before this server had a vote to compare it with.
+    // Each voter's latest notification that arrived before this server started its election.
     private readonly SortedDictionary<long, ElectionNotification> _early = [];
     private bool _isElecting;
 
@@ -54,7 +54,6 @@ internal sealed class LookingRole(ZabPeer peer, ElectionOutcome? appointed = nul
             ElectWhenDiskIsIdle();
     }
 
-    /// <summary>Whether the election has started.</summary>
     public bool IsElecting => _isElecting;
 
     public void Receive(long sid, in ElectionNotification notification)
@@ -74,8 +73,8 @@ internal sealed class LookingRole(ZabPeer peer, ElectionOutcome? appointed = nul
         if (_beginsAt != long.MaxValue)
             return;
 
-        // A log with an entry of an epoch has that epoch's whole initial history. This repairs a crash between writing the log and the
-        // current epoch (ZOOKEEPER-1653).
+        // If the log has an entry of a later epoch, the server crashed before saving that epoch as current (ZOOKEEPER-1653). Saving it now
+        // is safe, because the log also has all history before that epoch.
         int epoch = Peer.History.Last.Epoch;
         if (epoch > Peer.Epochs.Current)
         {

@@ -15,19 +15,17 @@ internal sealed class ObserverMaster(PeerContext context, History history, Membe
     private Zxid _informedUpTo;
     private long _nextPingAt = long.MaxValue;
 
-    // The sender of each unanswered sync, in order. Null is this server.
+    // The sender of each unanswered sync request, in order. Null means a client of this server.
     private readonly Queue<LearnerProgress?> _syncs = new();
 
-    // The senders of revalidations, per session. The leader answers for a live session at once, but consults a quorum before a rejection.
+    // The senders of pending revalidations. They are queued per session, because the leader's responses can arrive out of order.
     private readonly Dictionary<long, Queue<LearnerProgress?>> _revalidations = [];
     private bool _refusesWrites;
 
     public long NextTickAt => _nextPingAt;
 
-    /// <summary>The number of connected observers, in any stage.</summary>
     public int Count => _observers.Count;
 
-    /// <summary>The number of synchronized observers.</summary>
     public int SyncedCount => _observers.All.Count(static observer => observer.Stage >= LearnerStage.Synchronized);
 
     public IReadOnlyList<LearnerProgress> Observers => _observers.All;
@@ -44,7 +42,7 @@ internal sealed class ObserverMaster(PeerContext context, History history, Membe
             return;
         }
 
-        // With other observers connected, the position must stay, because they may not have the latest commits yet.
+        // Do not advance _informedUpTo while other observers are connected, because they may not have the latest commits yet.
         if (_observers.Count == 0)
             _informedUpTo = history.Committed;
         _observers.Add(observer);
@@ -77,7 +75,7 @@ internal sealed class ObserverMaster(PeerContext context, History history, Membe
                 SendDiskPolicy(observer);
                 break;
             case QuorumPacketType.Ack when observer.Stage >= LearnerStage.AwaitingPlan:
-                // These acknowledge UPTODATE or come from Apache's log thread. An observer's acknowledgements do not count.
+                // Ignore the ACK of UPTODATE and the ACKs from Apache's log thread. An observer is not part of any quorum.
                 break;
             case QuorumPacketType.Ping when observer.Stage == LearnerStage.Active:
                 if (packet.Data.Length > 0)
@@ -163,7 +161,7 @@ internal sealed class ObserverMaster(PeerContext context, History history, Membe
     }
 
     /// <summary>
-    /// Schedules a ping halfway to the leader's next one, so that the observers' session reports are recent when the leader asks.
+    /// Pings the observers halfway between two of the leader's pings, so that their session activity is fresh for the next one.
     /// </summary>
     private void PingSoon()
     {
@@ -172,8 +170,8 @@ internal sealed class ObserverMaster(PeerContext context, History history, Membe
     }
 
     /// <summary>
-    /// An observer that is ahead in the current epoch got committed entries from another master, so it waits until this server catches up.
-    /// Extra entries of earlier epochs were never committed, and are discarded.
+    /// Starts synchronizing an observer. If the observer is ahead in the current epoch, it has committed entries from another master, and
+    /// waits until this server catches up. Its extra entries from earlier epochs were never committed, and are discarded.
     /// </summary>
     private void Plan(LearnerProgress observer, LocatedHistory? files = null)
     {
@@ -189,7 +187,7 @@ internal sealed class ObserverMaster(PeerContext context, History history, Membe
         if (_master.Backlog.MustDeferSynchronization(observer, _observers))
             return;
 
-        // Apache uses counter 0 for the state at the start of an epoch. That is not an entry, and there may never be one to wait for.
+        // An Apache zxid with counter 0 marks the start of an epoch. It is not an entry, so waiting for its commit might never end.
         Zxid committed = history.Committed;
         if (observer.Last > committed && observer.Last == Zxid.Create(_master.Epoch, 0))
             observer.Last = committed;
@@ -201,7 +199,7 @@ internal sealed class ObserverMaster(PeerContext context, History history, Membe
 
     private void PlanWaiting()
     {
-        // Backward, because planning can drop an observer.
+        // Iterate backward, because Plan can remove an observer from the list.
         for (int i = _observers.Count - 1; i >= 0; i--)
         {
             if (_observers[i].Stage == LearnerStage.AwaitingPlan)
@@ -229,7 +227,7 @@ internal sealed class ObserverMaster(PeerContext context, History history, Membe
     {
         _observers.Drop(observer, reason, detail);
 
-        // The backlog of an observer that does not read would stay in memory until its connection is closed.
+        // Release the backlog now. If the observer does not read, the backlog would stay in memory until the connection closes.
         if (reason == LinkCloseReason.TooSlow)
             observer.Link.Output.Shrink(1024);
     }

@@ -5,7 +5,7 @@ namespace Coordination.Server.Consensus.Roles;
 /// <summary>The entries that a learner receives during synchronization, and how many of them are committed and logged.</summary>
 internal sealed class PendingEntries
 {
-    /// <summary>How many bytes of taken entries may stay in memory, because later entries share their buffer.</summary>
+    /// <summary>How many bytes of already taken entries can stay in the buffer before <see cref="Shrink"/> compacts it.</summary>
     public const int MaxTakenBytes = 32 << 10;
 
     private LogBatch _entries = new();
@@ -74,7 +74,9 @@ internal sealed class PendingEntries
     /// <summary>Skips the committed entries, which are already in the log.</summary>
     public void SkipCommitted() => _taken = _committed;
 
-    /// <summary>Releases the memory of the taken entries. The rest is copied only if it is smaller, so the cost stays linear.</summary>
+    /// <summary>
+    /// Frees the taken entries. The remaining entries are copied only if they are the smaller part, so the cost stays linear.
+    /// </summary>
     public void Shrink()
     {
         if (_taken == _entries.Entries.Count)
@@ -95,7 +97,7 @@ internal sealed class PendingEntries
         return RemoveFirst(_committed);
     }
 
-    /// <summary>Returns the first entries in their buffer, and keeps a copy of the rest.</summary>
+    /// <summary>Returns the first <paramref name="count"/> entries in the old buffer, and copies the rest to a new buffer.</summary>
     private LogBatch RemoveFirst(int count)
     {
         LogBatch first = _entries;

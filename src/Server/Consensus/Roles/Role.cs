@@ -4,15 +4,14 @@ using Coordination.Server.Consensus.Integrity;
 namespace Coordination.Server.Consensus.Roles;
 
 /// <summary>
-/// A member's current role. Only <see cref="ZabPeer"/> enters and leaves roles, and it documents the inputs. A role that has asked for
-/// another role must change nothing afterward.
+/// A member's current role. Only <see cref="ZabPeer"/> switches roles, and its methods document the inputs that it passes on. After a role
+/// has requested a switch, it must change no more state.
 /// </summary>
 internal abstract class Role(ZabPeer peer)
 {
     /// <summary>The state that election notifications report.</summary>
     public abstract PeerState State { get; }
 
-    /// <summary>When <see cref="Tick"/> is next due.</summary>
     public abstract long NextTickAt { get; }
 
     protected ZabPeer Peer { get; } = peer;
@@ -28,7 +27,6 @@ internal abstract class Role(ZabPeer peer)
     /// <exception cref="JuteFormatException">The packet's data is malformed.</exception>
     public abstract void Receive(PeerLink link, in QuorumPacketView packet);
 
-    /// <summary>Forgets a closed link.</summary>
     public abstract void Lost(PeerLink link);
 
     public abstract void Tick();
@@ -73,7 +71,7 @@ internal abstract class Role(ZabPeer peer)
     {
     }
 
-    /// <summary>Continues with a learner to which log files or a snapshot were sent.</summary>
+    /// <summary>Continues synchronizing a learner after a snapshot or entries from the log files were sent to it.</summary>
     public virtual void TransferDone(PeerLink link, Zxid upTo)
     {
     }
@@ -83,7 +81,7 @@ internal abstract class Role(ZabPeer peer)
     }
 
     /// <summary>
-    /// Whether a peer's epoch is plausible. Epochs end at 2^31, so accepting an arbitrary one could leave none for later leaders.
+    /// Whether a peer's epoch is plausible. The maximum epoch is 2^31 - 1, so accepting any value could exhaust the epochs.
     /// </summary>
     protected bool IsPlausible(long sid, int epoch)
     {
