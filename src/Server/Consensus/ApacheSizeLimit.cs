@@ -17,9 +17,7 @@ internal sealed class ApacheSizeLimit(PeerContext context, Membership membership
     /// <summary>The largest transaction that this server may propose as the leader.</summary>
     public int MaxEntryBytes { get; private set; } = int.MaxValue;
 
-    /// <summary>
-    /// Records whether a member runs Coordination. The latest report wins, because an operator may have replaced the server.
-    /// </summary>
+    /// <summary>Records whether a member runs Coordination. The latest report wins, because a server can be replaced.</summary>
     public void Identify(long sid, bool isCoordination)
     {
         if (!context.Options.LimitsSizeForApache || !IsMember(sid))

@@ -153,9 +153,7 @@ internal sealed class EntryRing(int maxBytes)
         MoveTo(new byte[(int)Math.Min(Array.MaxLength, Math.Max(_bytes.Length + step, Bytes + space))]);
     }
 
-    /// <summary>
-    /// Shrinks the array after a burst of writes. It waits first, so that repeated bursts do not copy the ring each time.
-    /// </summary>
+    /// <summary>Shrinks the array some time after a burst of writes, so that repeated bursts do not copy it each time.</summary>
     private void ShrinkAfterBurst(int length)
     {
         _bytesSinceBurst = Bytes + length > maxBytes ? 0 : _bytesSinceBurst + length;

@@ -26,9 +26,7 @@ internal sealed class MasterChoice(long own)
     /// <summary>Records that the master has synchronized this observer.</summary>
     public void Succeed() => _failures = 0;
 
-    /// <summary>
-    /// Moves on from a master that was working. This does not count as a failure, because the usual cause is a lost leader.
-    /// </summary>
+    /// <summary>Moves to the next master after losing a working one. That is not a failure: usually the leader was lost.</summary>
     public void RotateMaster() => _rotation++;
 
     /// <summary>Records that the master was unreachable or did not synchronize this observer.</summary>

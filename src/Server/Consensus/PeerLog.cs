@@ -35,9 +35,7 @@ internal sealed class PeerLog
 
     public void RequestTruncation(Zxid last) => RequestRewrite(DiskCommandKind.Truncate, last, entries: null);
 
-    /// <summary>
-    /// Queues a disk command that applies entries to the received snapshot and replaces the tree and the log with the result.
-    /// </summary>
+    /// <summary>Queues a disk command that replaces the tree and the log with the received snapshot plus later entries.</summary>
     public void RequestInstallation(Zxid last, LogBatch entries) => RequestRewrite(DiskCommandKind.InstallSnapshot, last, entries);
 
     /// <summary>Records that a truncation or an installation has ended.</summary>

@@ -54,9 +54,7 @@ internal sealed class ZabPeer : IPeer
 
     public bool IsTrusted => Guard.IsTrusted;
 
-    /// <summary>
-    /// Whether this member's tree may differ from the ensemble's. No client may read it then, not even in read-only mode.
-    /// </summary>
+    /// <summary>Whether this member's tree may differ from the ensemble's. If so, not even read-only clients may read it.</summary>
     public bool IsKeptOut => !IsTrusted || Guard.Has(HistoryTraits.KeptOut);
 
     public HistoryGuard Guard { get; }
@@ -180,9 +178,7 @@ internal sealed class ZabPeer : IPeer
         AdvanceElection();
     }
 
-    /// <summary>
-    /// Makes the commits and writes the packets that result from this iteration's inputs. Call <see cref="TryDeliver"/> next.
-    /// </summary>
+    /// <summary>Commits entries and sends packets in response to this iteration's inputs. Call <see cref="TryDeliver"/> next.</summary>
     public void CompleteIteration()
     {
         _role.CompleteIteration();

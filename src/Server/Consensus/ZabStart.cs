@@ -27,9 +27,7 @@ internal sealed record ZabStart(
     /// <summary>Whether unusable files wait on disk to be moved to the quarantine folder.</summary>
     public bool IsSuspect { get; init; }
 
-    /// <summary>
-    /// Whether an operator has accepted the loss of the history. Its files are in the quarantine folder, or will be moved there.
-    /// </summary>
+    /// <summary>Whether an operator has accepted the loss of the history, whose files are or will be quarantined.</summary>
     public bool MayDiscard { get; init; }
 
     /// <summary>Whether the data is a copy of another member's restored state. See <see cref="RestoreJoin"/>.</summary>

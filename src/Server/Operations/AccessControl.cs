@@ -9,13 +9,11 @@ internal static class AccessControl
     /// <summary>The scheme of an identity that passes every check.</summary>
     public const string SuperScheme = "super";
 
-    /// <summary>The scheme that identifies a client by its IP address.</summary>
     public const string IpScheme = "ip";
 
     /// <summary>The scheme that identifies a client by the subject of its certificate.</summary>
     public const string X509Scheme = "x509";
 
-    /// <summary>The scheme of users who authenticated with SASL.</summary>
     public const string SaslScheme = "sasl";
 
     private const string World = "world";
@@ -47,7 +45,6 @@ internal static class AccessControl
     }
 
     /// <summary>Converts an ACL to its stored form: removes duplicates and replaces <c>auth</c> with the caller's identities.</summary>
-    /// <param name="requested">The ACL in the request.</param>
     /// <param name="space">The space left in the log entry. <c>auth</c> can expand a short request into a long ACL.</param>
     /// <returns>The ACL, or null if the requested ACL is invalid or does not fit in the log entry.</returns>
     public static Acl[]? Normalize(IReadOnlyList<Acl>? requested, Identities identities, EntryBudget space)
@@ -118,7 +115,7 @@ internal static class AccessControl
         return fits && identities.Add(new Identity(Digest, id));
     }
 
-    /// <summary>Whether an entry matches one of the identities. For an ip entry, checks all ip entries of the ACL at once.</summary>
+    /// <summary>Whether an ACL entry matches one of the identities. For an ip entry, checks all ip entries of the ACL at once.</summary>
     private static bool Names(Acl[] list, Acl entry, Permissions wanted, Identities identities)
     {
         if (entry.Scheme == IpScheme)
@@ -126,7 +123,7 @@ internal static class AccessControl
         if (entry is not { Scheme: { } scheme, Id: { } id })
             return false;
 
-        // As in Apache, the SASL user "super" matches every entry of that scheme.
+        // As in Apache, the SASL user "super" matches every sasl entry.
         return identities.Contains(new Identity(scheme, id))
             || (scheme == SaslScheme && (id == identities.Rules.AnySaslUserId ? identities.HasScheme(SaslScheme) : identities.Contains(SaslSuper)));
     }

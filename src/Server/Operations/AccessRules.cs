@@ -5,7 +5,6 @@ namespace Coordination.Server.Operations;
 /// <summary>The authentication and ACL settings, shared by all connections of a server.</summary>
 internal sealed record AccessRules
 {
-    /// <summary>The rules that apply when nothing is configured.</summary>
     public static readonly AccessRules Default = new();
 
     /// <summary>Whether ACLs are stored and returned but not enforced (<c>skipACL</c>).</summary>
@@ -38,10 +37,10 @@ internal sealed record AccessRules
     /// <summary>The certificate subject that bypasses all ACLs (<c>X509AuthenticationProvider.superUser</c>), or null for none.</summary>
     public string? SuperSubject { get; init; }
 
-    /// <summary>A client must authenticate with one of these schemes first (<c>enforce.auth.schemes</c>). Empty if optional.</summary>
+    /// <summary>If not empty, a client must first authenticate with one of these schemes (<c>enforce.auth.schemes</c>).</summary>
     public IReadOnlyList<string> RequiredSchemes { get; init; } = [];
 
-    /// <summary>Whether a digest identity is the super user's. Compares in constant time, so that timing does not reveal it.</summary>
+    /// <summary>Whether a digest identity is the super user's. Compares in constant time to prevent timing attacks.</summary>
     public bool IsSuperDigest(string id) => SuperDigest is not null && CryptographicOperations.FixedTimeEquals(
         System.Text.Encoding.UTF8.GetBytes(SuperDigest), System.Text.Encoding.UTF8.GetBytes(id));
 

@@ -5,8 +5,8 @@ using System.Net.Sockets;
 namespace Coordination.Server.Operations;
 
 /// <summary>
-/// Parses ids of the <c>ip</c> scheme: an IPv4 or IPv6 address, or a prefix written as <c>address/bits</c>. It follows Apache's rules so
-/// that an ACL means the same on both servers. The .NET parser would read 010.0.0.1 as octal and accept 10.1.
+/// Parses ids of the <c>ip</c> scheme: an IPv4 or IPv6 address, or a prefix written as <c>address/bits</c>. It follows Apache's rules, so
+/// that an ACL means the same here as on an Apache server. The .NET parser would read 010.0.0.1 as octal and accept 10.1.
 /// </summary>
 internal static class AddressRange
 {
@@ -37,12 +37,9 @@ internal static class AddressRange
         return TryParseAddress(address, bytes, out int length) ? bytes[..length].ToArray() : [];
     }
 
-    /// <summary>Whether a range covers an address.</summary>
     public static bool Contains(string? range, string address) => Contains(range, BytesOf(address));
 
-    /// <summary>Whether a range covers an address.</summary>
-    /// <param name="range">An address or a prefix of one.</param>
-    /// <param name="right">The address, from <see cref="BytesOf"/>.</param>
+    /// <summary>Whether an address or prefix covers <paramref name="right"/>, an address from <see cref="BytesOf"/>.</summary>
     public static bool Contains(string? range, ReadOnlySpan<byte> right)
     {
         Span<byte> left = stackalloc byte[LongestAddress];

@@ -104,10 +104,8 @@ internal sealed class CreateOperation(OpCode code) : WriteOperation(code)
             result.Stat.Write(ref reply);
     }
 
-    /// <summary>Whether the value is a defined create mode.</summary>
     public static bool IsKnown(CreateMode mode) => mode is >= CreateMode.Persistent and <= CreateMode.PersistentSequentialWithTtl;
 
-    /// <summary>Whether the mode asks for a time to live.</summary>
     public static bool HasTimeToLive(CreateMode mode) => mode is CreateMode.PersistentWithTtl or CreateMode.PersistentSequentialWithTtl;
 
     /// <summary>Whether a request creates an ephemeral znode. False if it is malformed: that error is reported elsewhere.</summary>
@@ -133,8 +131,8 @@ internal sealed class CreateOperation(OpCode code) : WriteOperation(code)
         mode is CreateMode.PersistentSequential or CreateMode.EphemeralSequential or CreateMode.PersistentSequentialWithTtl;
 
     /// <summary>
-    /// Whether the request has a TTL exactly when its mode needs one. A mismatch must never reach the log: Apache accepts createTTL with a
-    /// plain mode and no TTL, and then fails to apply it at every start.
+    /// Whether the request has a TTL if and only if its mode needs one. A mismatch must never reach the log: Apache accepts a createTTL
+    /// request with a non-TTL mode and no TTL, and then fails to replay it at every start.
     /// </summary>
     private static bool IsTimeToLiveValid(OpCode type, in MultiOperation request) => type == OpCode.CreateTtl
         ? HasTimeToLive(request.Mode) && request.TimeToLive is > 0 and <= ZnodeOwner.MaxTimeToLive

@@ -15,8 +15,8 @@ internal sealed class AuthOperation() : Operation(OpCode.Auth)
 }
 
 /// <summary>
-/// Handles one step of a SASL exchange immediately, like an auth request. If no users are configured, the response is a null token without
-/// an error, and the client continues without an identity.
+/// Handles one step of a SASL exchange, ahead of queued requests. If no SASL users are configured, the response is a null token without an
+/// error, and the client continues unauthenticated.
 /// </summary>
 internal sealed class SaslOperation() : Operation(OpCode.Sasl)
 {

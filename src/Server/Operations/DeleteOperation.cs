@@ -4,8 +4,8 @@ using Coordination.Server.Tree;
 namespace Coordination.Server.Operations;
 
 /// <summary>
-/// Handles delete requests and the server's own deletion of empty containers and expired TTL znodes. A deleteContainer request from a
-/// client is rejected. Apache executes it without checking permissions.
+/// Handles delete requests and the server's own deletion of empty containers and expired TTL znodes. A client's deleteContainer request is
+/// rejected, whereas Apache executes it without checking permissions.
 /// </summary>
 internal sealed class DeleteOperation(OpCode code)
     : WriteOperation(code, code == OpCode.DeleteContainer ? SupportLevel.Refused : SupportLevel.Served)
@@ -47,7 +47,6 @@ internal sealed class DeleteOperation(OpCode code)
     /// Whether an empty container or TTL znode is due for deletion. The check is repeated when the deletion is proposed, because by then
     /// the path may hold a persistent znode or a new container that has not had a child yet.
     /// </summary>
-    /// <param name="stat">The stored stat.</param>
     /// <param name="now">The wall clock, in milliseconds.</param>
     /// <param name="maxNeverUsed">How long a container that never had a child is kept, in milliseconds; 0 for no limit.</param>
     public static bool IsDue(in PersistedStat stat, long now, long maxNeverUsed)
@@ -58,7 +57,7 @@ internal sealed class DeleteOperation(OpCode code)
         return stat.EphemeralOwner == ZnodeOwner.Container && (stat.Cversion > 0 || (maxNeverUsed > 0 && age > maxNeverUsed));
     }
 
-    /// <summary>Validates a deletion by the reaper. The znode may have changed since the reaper selected it.</summary>
+    /// <summary>Validates the server's deletion of a container or TTL znode, which may have changed since the scan selected it.</summary>
     public static TransactionRecord PrepareReaping(string path, PendingChanges pending, long maxNeverUsed)
     {
         if (!IsDeletable(path))
@@ -79,7 +78,7 @@ internal sealed class DeleteOperation(OpCode code)
     /// <summary>Deletes a committed znode and notifies its watchers.</summary>
     public static bool Remove(string path, Zxid zxid, CommittedState state)
     {
-        // Read the ACL first: deleting the last znode that uses it removes it from the table.
+        // Read the ACL before the delete, because the ACL table drops an ACL when its last znode is deleted.
         Acl[] acl = AclTable.OpenList;
         int length = 0;
         if (state.Tree.Find(path) is { } znode)

@@ -4,14 +4,16 @@ using Coordination.Protocol;
 namespace Coordination.Server.Operations;
 
 /// <summary>
-/// The server's side of a DIGEST-MD5 exchange (RFC 2831): an empty token, the challenge, the client's response and the server's proof.
+/// The server's side of a DIGEST-MD5 exchange (RFC 2831). The client sends an empty token, the server sends a challenge, the client
+/// responds, and the server replies with its own proof.
 /// </summary>
-/// <param name="users">The accepted users.</param>
 /// <param name="nonce">A value that no other exchange uses.</param>
-/// <param name="service">The digest URI, as <c>protocol/realm</c>. ZooKeeper fixes one for clients and one for members.</param>
+/// <param name="service">
+/// The digest URI, as <c>protocol/realm</c>. ZooKeeper uses one fixed URI for clients and another for members.
+/// </param>
 internal sealed class DigestExchange(SaslUsers users, string nonce, string service = "zookeeper/zk-sasl-md5") : SaslExchange
 {
-    /// <summary>RFC 2831 limits a response to fewer bytes than this.</summary>
+    /// <summary>RFC 2831 requires the client's response to be shorter than this many bytes.</summary>
     private const int MaxToken = 4096;
 
     private Stage _stage;

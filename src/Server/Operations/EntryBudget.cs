@@ -5,26 +5,26 @@ using Coordination.Server.Consensus;
 namespace Coordination.Server.Operations;
 
 /// <summary>
-/// Tracks the space left in the log entry of the request being validated. Members and log readers limit the size of an entry. A longer
-/// entry would disconnect every follower. Its leader would then have the longest history, be elected again and resend it. The request size
-/// limit is not enough: <c>auth</c> in an ACL expands to the caller's identities, and each reconfig can add members.
+/// Tracks the space left in the log entry of the request being validated. An oversized entry would disconnect every follower, and its
+/// leader would then have the longest history, be elected again and resend it. Limiting the request size is not enough, because <c>auth</c>
+/// in an ACL expands to the caller's identities, and each reconfig can add members.
 /// </summary>
-/// <param name="longest">The largest entry that every reader accepts, in bytes.</param>
+/// <param name="longest">The largest entry that all members and log readers accept, in bytes.</param>
 /// <param name="apache">The lower limit that applies while an ensemble may have an Apache member.</param>
 internal sealed class EntryBudget(long longest, ApacheSizeLimit? apache = null)
 {
-    /// <summary>The minimum size of a part of a multi: the type, length and code of an error.</summary>
+    /// <summary>The minimum encoded size of one operation in a multi, which is that of an error: its type, length and error code.</summary>
     private const int Part = 3 * sizeof(int);
 
     /// <summary>
-    /// The fixed size of an entry: the header, the digest, the part count and the activation header of a reconfiguration. A request that is
-    /// not a multi counts as one part.
+    /// The fixed overhead of a log entry: the header, the digest, a multi's operation count, a reconfiguration's activation header, and one
+    /// <c>Part</c> for a request that is not a multi.
     /// </summary>
     private const int Around = 32 + 12 + sizeof(int) + ActivationHeader.Size + Part;
 
     /// <summary>
-    /// The maximum size of a change without its path, data and ACL entries: the data length, the ACL length, a version and a TTL. Four
-    /// bytes are subtracted because <c>Part</c> already reserves them for an error code.
+    /// The maximum size of an operation's fixed fields: the data length, the ACL length, a version and a TTL. Four bytes are subtracted
+    /// because <c>Part</c> already reserves them for an error code.
     /// </summary>
     private const int Fields = (3 * sizeof(int)) + sizeof(long) - sizeof(int);
 
@@ -39,8 +39,8 @@ internal sealed class EntryBudget(long longest, ApacheSizeLimit? apache = null)
     }
 
     /// <summary>
-    /// Reserves the minimum size of every part of a multi. As in Apache, a failed multi is logged with the changes before the failure and
-    /// an error for each later part, so those errors must always fit.
+    /// Reserves the minimum size for every operation of a multi. As in Apache, a failed multi is logged with the operations before the
+    /// failure and an error for each remaining one, so those errors must always fit.
     /// </summary>
     public void TakeParts(int count) => _left -= (long)Part * count;
 
@@ -55,8 +55,7 @@ internal sealed class EntryBudget(long longest, ApacheSizeLimit? apache = null)
         return _left + _lists >= 0 ? ErrorCode.InvalidAcl : ErrorCode.BadArguments;
     }
 
-    /// <summary>Reserves space for one ACL entry.</summary>
-    /// <returns>False if the ACL entry does not fit.</returns>
+    /// <summary>Reserves space for one ACL entry, and returns whether it fits.</summary>
     public bool TakeEntry(Acl entry)
     {
         long size = sizeof(int) + SizeOf(entry.Scheme) + SizeOf(entry.Id);
@@ -64,13 +63,12 @@ internal sealed class EntryBudget(long longest, ApacheSizeLimit? apache = null)
         return Take(size);
     }
 
-    /// <summary>Reserves space for one path in a closeSession transaction.</summary>
-    /// <returns>False if the path does not fit.</returns>
+    /// <summary>Reserves space for one path in a closeSession transaction, and returns whether it fits.</summary>
     public bool TakePath(string path) => Take(SizeOf(path));
 
     /// <summary>
-    /// Returns the encoded size of a string, including its length prefix. Apache re-encodes the entries that it reads and writes three
-    /// bytes for each half of a surrogate pair. The result can therefore exceed what this server writes, but is never less.
+    /// Returns an upper bound on a string's encoded size, including its length prefix. It counts three bytes for each half of a surrogate
+    /// pair, because Apache writes that many when it re-encodes a log entry.
     /// </summary>
     public static long SizeOf(string? text)
     {

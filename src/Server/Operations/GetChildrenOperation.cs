@@ -28,7 +28,7 @@ internal sealed class GetChildrenOperation(OpCode code) : ReadOperation(code)
     }
 
     /// <summary>Writes the child names directly from the tree, without allocating strings.</summary>
-    /// <returns>The approximate size in bytes. If it exceeds <c>room</c>, the reply is incomplete and must be discarded.</returns>
+    /// <returns>The approximate size in bytes. If it exceeds <c>space</c>, the reply is incomplete and must be discarded.</returns>
     public static long WriteNames(Znode znode, long space, ref JuteWriter reply)
     {
         long size = sizeof(int);
@@ -57,8 +57,8 @@ internal sealed class GetAllChildrenNumberOperation() : ReadOperation(OpCode.Get
         if (error != ErrorCode.Ok)
             return error;
 
-        // Apache counts the keys of its map that start with the path and a slash. For the empty path, that includes the root's second key,
-        // "/". Apache subtracts the root's two keys only for the path "/".
+        // Match Apache, which returns one more for the empty path than for "/". Its map stores the root under both keys, and it counts the
+        // key "/" as a descendant of the empty path.
         int descendants = state.Tree.CountDescendants(znode);
         reply.WriteInt32(get.Path.Length == 0 ? descendants + 1 : descendants);
         return ErrorCode.Ok;

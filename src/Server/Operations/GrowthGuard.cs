@@ -4,10 +4,9 @@ using Coordination.Server.Tree;
 namespace Coordination.Server.Operations;
 
 /// <summary>
-/// Rejects writes that would grow the tree beyond its share of the memory. It counts proposals that are not applied yet, so pipelined
-/// writes cannot overshoot. Only validation uses it: a committed transaction is always applied.
+/// Rejects writes that would grow the tree beyond its memory limit. It also counts proposals that are not applied yet, so pipelined writes
+/// cannot overshoot. The limit applies only during validation: a committed transaction is always applied.
 /// </summary>
-/// <param name="tree">The committed tree.</param>
 /// <param name="limit">The limit for <see cref="DataTree.MemoryBytes"/>.</param>
 internal sealed class GrowthGuard(DataTree tree, long limit)
 {
@@ -65,10 +64,10 @@ internal sealed class GrowthGuard(DataTree tree, long limit)
         Reserve.Release(path);
     }
 
-    /// <summary>A multi is checked by its net growth, so every part is accepted until <see cref="TryKeepMulti"/>.</summary>
+    /// <summary>Starts a multi. Only its net growth is checked, so every operation is accepted until <see cref="TryKeepMulti"/>.</summary>
     public void BeginMulti() => _inMulti = true;
 
-    /// <summary>Ends a multi whose parts are all valid. If it does not fit, the caller must roll it back.</summary>
+    /// <summary>Ends a valid multi. Returns false if its growth exceeds the limit, and the caller must then roll it back.</summary>
     public bool TryKeepMulti()
     {
         _inMulti = false;

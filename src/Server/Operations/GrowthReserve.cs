@@ -8,7 +8,7 @@ namespace Coordination.Server.Operations;
 /// <param name="size">How far the tree may exceed its limit, in bytes.</param>
 internal sealed class GrowthReserve(long size)
 {
-    /// <summary>The most that one znode may take from the reserve.</summary>
+    /// <summary>The maximum number of bytes that one znode may take from the reserve.</summary>
     public const int MaxZnodeBytes = 4096;
 
     private const int Shares = 16;
@@ -16,8 +16,7 @@ internal sealed class GrowthReserve(long size)
     private readonly Dictionary<string, (long Session, long Bytes)> _znodes = new(StringComparer.Ordinal);
     private readonly Dictionary<long, long> _used = [];
 
-    // <summary>The current request's creates and deletes (0 bytes), in order. They are charged only after the request, because a multi can
-    // still fail.</summary>
+    // The current request's creates and deletes (0 bytes), in order. They are charged only after the request, because a multi can fail.
     private readonly List<(string Path, long Bytes)> _changes = [];
     private long _session;
     private long _requested;
@@ -48,7 +47,7 @@ internal sealed class GrowthReserve(long size)
     /// <summary>Notes that the request creates an ephemeral znode or a container. Returns false if it is too large for the reserve.</summary>
     public bool TryRequest(long session, string path, long bytes)
     {
-        // Charge the full path too, because this class stores it.
+        // Add the path's length, because this class keeps the full path in memory.
         bytes += path.Length;
         if (bytes > MaxZnodeBytes)
             return false;

@@ -18,7 +18,7 @@ internal interface ICaller
     ErrorCode OwnershipError { get; }
 
     /// <summary>
-    /// The maximum size of a reply body in bytes, given the connection's unsent output. One buffer holds all of that output, and
+    /// The maximum size of a reply body in bytes, given the connection's unsent output. A single buffer holds all of that output, and
     /// overflowing it would stop the server.
     /// </summary>
     long MaxReplyBytes { get; }

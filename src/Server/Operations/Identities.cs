@@ -3,9 +3,7 @@ using Coordination.Protocol;
 
 namespace Coordination.Server.Operations;
 
-/// <summary>One identity of a connection.</summary>
-/// <param name="Scheme">For example <c>digest</c>.</param>
-/// <param name="Id">The id, in the scheme's format.</param>
+/// <summary>One identity of a connection: a scheme such as <c>digest</c>, and an id in that scheme's format.</summary>
 internal readonly record struct Identity(string Scheme, string Id);
 
 /// <summary>The identities of a connection, including its IP address, and the access rules that apply to them.</summary>
@@ -17,7 +15,7 @@ internal sealed class Identities
     /// <summary>The maximum size of the identities when forwarded to a leader: three bytes per character, plus framing.</summary>
     public const int MaxBytes = 4 * MaxCharacters;
 
-    /// <summary>Above this count, lookups use a hash set, because every read compares a possibly long ACL with the identities.</summary>
+    /// <summary>With more identities than this, lookups use a hash set, because every read checks a possibly long ACL.</summary>
     private const int FewEnoughToCompare = 8;
 
     private Identity[] _list;
@@ -27,7 +25,6 @@ internal sealed class Identities
     private Permissions _granted;
 
     /// <summary>Creates the identities of a new connection.</summary>
-    /// <param name="address">The client's IP address.</param>
     /// <param name="certificateSubject">The verified client certificate's subject in RFC 2253 format, or null.</param>
     public Identities(AccessRules rules, IPAddress address, string? certificateSubject = null)
     {
@@ -81,7 +78,7 @@ internal sealed class Identities
 
     public bool HasScheme(string scheme)
     {
-        // An ACL check can call this for every request, so it must not allocate a closure.
+        // Use a loop instead of a lambda, which would allocate a closure for every ACL check.
         foreach (Identity identity in _list)
         {
             if (identity.Scheme == scheme)
@@ -102,7 +99,7 @@ internal sealed class Identities
         if (ReferenceEquals(list, _askedList))
             return _granted;
 
-        // The address may not be first: Apache servers forward a client's identities in hash table order.
+        // The ip identity may not be the first in the list, because Apache servers forward identities in hash table order.
         _address ??= Array.Find(_list, static identity => identity.Scheme == AccessControl.IpScheme) is { Id: { } address }
             ? AddressRange.BytesOf(address)
             : [];

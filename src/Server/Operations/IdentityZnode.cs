@@ -8,9 +8,9 @@ using Coordination.Server.Tree;
 namespace Coordination.Server.Operations;
 
 /// <summary>
-/// Stores the ensemble's identity in the data of <c>/zookeeper</c>. The data counts as an identity only if it is the znode's first value or
-/// contains the zxid that wrote it, so data that a tool copied from another ensemble is ignored. Release 0.1.1 recognizes only the first
-/// form.
+/// Stores the ensemble's identity in the data of <c>/zookeeper</c>. The data is a valid identity only if it was the znode's first write or
+/// contains the zxid that wrote it, so data that a tool copied from another ensemble is ignored. Release 0.1.1 recognizes only a first
+/// write.
 /// </summary>
 internal static class IdentityZnode
 {
@@ -18,10 +18,10 @@ internal static class IdentityZnode
 
     private static ReadOnlySpan<byte> Prefix => "ensemble="u8;
 
-    /// <summary>Formats an identity as the znode's first value.</summary>
+    /// <summary>Formats an identity for the first write to the znode.</summary>
     public static byte[] FirstValue(Guid id) => [.. Prefix, .. Encoding.ASCII.GetBytes(id.ToString("N"))];
 
-    /// <summary>Formats an identity as a later value, which the transaction <paramref name="zxid"/> writes.</summary>
+    /// <summary>Formats an identity for a later write to the znode, which must have the given zxid.</summary>
     public static byte[] LaterValue(Guid id, Zxid zxid) =>
         [.. FirstValue(id), .. Encoding.ASCII.GetBytes(string.Create(CultureInfo.InvariantCulture, $" zxid={zxid.Value:x}"))];
 
@@ -47,8 +47,8 @@ internal static class IdentityZnode
     }
 
     /// <summary>
-    /// Whether a client may set the data of <c>/zookeeper</c>. Only a standalone server allows it, as Apache does, and not if the write
-    /// would create or overwrite an identity.
+    /// Whether a client may set the data of <c>/zookeeper</c>. A standalone server allows it, as Apache does, unless the write would create
+    /// or overwrite an identity. An ensemble never allows it.
     /// </summary>
     public static bool MaySet(in ZnodeView znode, ReadOnlySpan<byte> data, PendingChanges pending) =>
         pending.Ensemble is null && !znode.Data.Span.StartsWith(Prefix) && !data.StartsWith(Prefix);

@@ -14,7 +14,7 @@ internal sealed class GetEphemeralsOperation() : ReadOperation(OpCode.GetEphemer
         byte[] start = IsEverything(prefix) ? [] : Encoding.UTF8.GetBytes(prefix!);
         ZnodeSet ephemerals = state.Tree.Indexes.EphemeralsOf(caller.SessionId);
 
-        // The count precedes the paths, so iterate twice. That is cheaper than building a list, and nearly free if no path matches.
+        // The reply needs the count before the paths, so iterate twice. That is cheaper than building a list.
         int count = start.Length == 0 ? ephemerals.Count : 0;
         if (start.Length > 0)
         {

@@ -3,7 +3,7 @@ using Coordination.Server.Tree;
 
 namespace Coordination.Server.Operations;
 
-/// <summary>Applies writes and checks atomically under one zxid. Each part is validated against the effects of earlier ones.</summary>
+/// <summary>Applies writes and checks atomically under one zxid. Each operation is validated against the effects of earlier ones.</summary>
 internal sealed class MultiWriteOperation() : WriteOperation(OpCode.Multi)
 {
     /// <inheritdoc/>
@@ -86,7 +86,7 @@ internal sealed class MultiWriteOperation() : WriteOperation(OpCode.Multi)
         return operations;
     }
 
-    /// <summary>Whether Apache can decode the operation. An error that it finds while decoding fails the whole request.</summary>
+    /// <summary>Whether Apache would decode the operation without an error. A decoding error fails the whole multi request.</summary>
     private static bool IsPossible(in MultiOperation operation) => operation.Type switch
     {
         OpCode.Create or OpCode.Create2 or OpCode.CreateContainer => CreateOperation.IsKnown(operation.Mode)
@@ -103,7 +103,7 @@ internal sealed class MultiWriteOperation() : WriteOperation(OpCode.Multi)
         _ => CreateOperation.Prepare(EffectiveType(operation), operation, pending, caller),
     };
 
-    /// <summary>Returns the type of a create in a multi, where the mode overrides the requested type. An unused TTL is dropped.</summary>
+    /// <summary>Returns the opcode of a create in a multi, where the mode overrides the opcode. An unused TTL is dropped.</summary>
     private static OpCode EffectiveType(in MultiOperation create) => create.Mode switch
     {
         CreateMode.PersistentWithTtl or CreateMode.PersistentSequentialWithTtl => OpCode.CreateTtl,
@@ -132,7 +132,6 @@ internal sealed class CheckOperation() : WriteOperation(OpCode.Check, SupportLev
         return Prepare(check.Path, check.Version, pending, caller);
     }
 
-    /// <summary>Validates a version check.</summary>
     public static TransactionRecord Prepare(string path, int version, PendingChanges pending, ICaller caller)
     {
         if (ZnodePath.Violation(path) is not null)
@@ -159,7 +158,7 @@ internal sealed class CheckOperation() : WriteOperation(OpCode.Check, SupportLev
 /// <summary>Runs several reads against the same state. Each succeeds or fails independently, and none sets a watch.</summary>
 internal sealed class MultiReadOperation() : ReadOperation(OpCode.MultiRead)
 {
-    /// <summary>The limit on data and names in one reply, in bytes. A small request can name a large znode thousands of times.</summary>
+    /// <summary>The size limit for one reply, in bytes. A small request can read a large znode thousands of times.</summary>
     public const int MaxReply = 64 << 20;
 
     /// <inheritdoc/>
@@ -188,7 +187,7 @@ internal sealed class MultiReadOperation() : ReadOperation(OpCode.MultiRead)
         return ErrorCode.Ok;
     }
 
-    /// <returns>The approximate size in bytes, which exceeds <c>room</c> if the result does not fit.</returns>
+    /// <summary>Runs one read, and returns the approximate size of its result, which exceeds <c>space</c> if it does not fit.</summary>
     private static long ExecuteOne(in MultiOperation operation, CommittedState state, ICaller caller, long space, bool omitsValue, ref JuteWriter reply)
     {
         ErrorCode error = GetDataOperation.Find(operation.Path, state, caller, out Znode znode);

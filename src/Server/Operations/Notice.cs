@@ -2,10 +2,8 @@ namespace Coordination.Server.Operations;
 
 internal enum NoticeKind
 {
-    /// <summary>A write exceeds a quota.</summary>
     QuotaExceeded,
 
-    /// <summary>A parent's sequence counter is nearly exhausted.</summary>
     SequenceNearlyExhausted,
 
     /// <summary>A parent's sequence counter is exhausted, so sequential creates are rejected.</summary>

@@ -32,15 +32,14 @@ internal sealed class CommittedState(DataTree tree, SessionTable sessions, Quota
     /// <summary>The watches, or null during log replay, when no client is connected.</summary>
     public WatchTable? Watches { get; } = watches;
 
-    /// <summary>The last identity that a transaction overwrote. Apache ZooKeeper and releases up to 0.1.1 commit such writes.</summary>
+    /// <summary>The last ensemble identity that a client overwrote, which Apache ZooKeeper and releases up to 0.1.1 allow.</summary>
     public IdentityView FormerIdentity { get; set; }
 
-    /// <summary>The results of the parts of the most recently applied multi.</summary>
+    /// <summary>The result of each operation in the most recently applied multi.</summary>
     public List<MultiResult> MultiResults { get; } = [];
 }
 
 /// <summary>The result of applying a transaction, from which the reply is built.</summary>
-/// <param name="Error">The outcome.</param>
 /// <param name="Path">The path, for creates.</param>
 /// <param name="Stat">The stat right after the change.</param>
 internal readonly record struct OperationResult(ErrorCode Error, string? Path = null, ZnodeStat Stat = default);
@@ -51,7 +50,6 @@ internal abstract class Operation(OpCode code, SupportLevel supportLevel = Suppo
     /// <summary>The opcode, which is also the type of the operation's transactions.</summary>
     public OpCode Code { get; } = code;
 
-    /// <summary>Whether clients may request the operation.</summary>
     public SupportLevel SupportLevel { get; } = supportLevel;
 }
 

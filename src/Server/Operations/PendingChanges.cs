@@ -5,7 +5,7 @@ namespace Coordination.Server.Operations;
 
 /// <summary>
 /// The tree as it will be once all proposals are committed. Requests are validated against it, so a write need not wait for the previous
-/// one. It follows the same rules as <see cref="DataTree"/>. A record is removed when its last proposal is applied.
+/// one. It follows the same rules as <see cref="DataTree"/>. A znode's record is removed when its last proposal is applied.
 /// </summary>
 internal sealed class PendingChanges
 {
@@ -19,8 +19,8 @@ internal sealed class PendingChanges
     private ulong _undoDigest;
     private bool _inMulti;
 
-    // Tracks the size of the paths that each session's closeSession transaction will list. Apache cannot read back a transaction that is
-    // longer than a frame, and would fail at every start. An ephemeral create that would exceed the limit is therefore rejected.
+    // The total size of each session's ephemeral paths, which its closeSession transaction will list. The size is limited because Apache
+    // cannot read back a transaction that is longer than a frame, and would fail at every start.
     private readonly Dictionary<long, long> _ephemeralBytes = [];
     private readonly List<(long Owner, long Size)> _undoBytes = [];
 
@@ -53,7 +53,7 @@ internal sealed class PendingChanges
     /// <summary>Checks a sequential create against its parent's sequence counter.</summary>
     public SequenceWatch Sequences { get; }
 
-    /// <summary>The warnings raised during validation. The consumer must clear the list.</summary>
+    /// <summary>The warnings raised during validation. The caller must clear the list after reading it.</summary>
     public List<Notice> Notices { get; } = [];
 
     /// <summary>The zxid of the request being validated.</summary>
@@ -178,7 +178,7 @@ internal sealed class PendingChanges
         return record;
     }
 
-    /// <summary>Assigns a record to the current zxid before it changes. In a multi, also saves its state for rollback.</summary>
+    /// <summary>Call before changing a record. It stores the current zxid and, in a multi, saves the state for rollback.</summary>
     private void Claim(PendingZnode record, long ephemeralOwner)
     {
         bool isNew = _records.TryAdd(record.Path, record);
@@ -223,7 +223,7 @@ internal sealed class PendingChanges
             }
             else
             {
-                // The list of ephemerals references the record until its proposal is applied, so mark it as absent.
+                // _ephemerals still references the record until its proposal is applied, so mark the record as deleted.
                 undo.Record.Exists = false;
                 _records.Remove(undo.Record.Path);
             }
@@ -288,7 +288,7 @@ internal sealed class PendingChanges
         list.AddLast(znode);
     }
 
-    /// <summary>Proposals are applied in order, so the oldest entry of the session is the one that was just applied.</summary>
+    /// <summary>Drops a session's oldest pending ephemeral create. Proposals are applied in order, so that one was just applied.</summary>
     private void ForgetOldestEphemeral(long owner)
     {
         if (!_ephemerals.TryGetValue(owner, out LinkedList<PendingZnode>? list))
@@ -306,7 +306,7 @@ internal sealed class PendingChanges
     public bool CanOwnEphemeral(long session, string path) =>
         _ephemeralBytes.GetValueOrDefault(session) + EntryBudget.SizeOf(path) <= MaxEphemeralBytes;
 
-    /// <summary>Counts the ephemerals that are already in the tree. The order of the sessions does not affect the result.</summary>
+    /// <summary>Adds up the path sizes of the ephemerals already in the tree. The order of the sessions does not matter.</summary>
     private void CountEphemerals()
     {
         foreach (long session in _tree.Indexes.SessionsWithEphemerals())

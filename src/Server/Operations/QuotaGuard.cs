@@ -3,22 +3,17 @@ using Coordination.Server.Tree;
 namespace Coordination.Server.Operations;
 
 /// <summary>
-/// Checks writes against the nearest quota. An enforced hard limit rejects the write. Every exceeded limit is reported, at most once a
-/// minute per quota. As in Apache, only committed usage counts, so pipelined writes can exceed a limit.
+/// Checks a write against the quota of its path or nearest ancestor. Exceeding an enforced hard limit rejects the write. Any exceeded limit
+/// is reported, at most once a minute per quota. As in Apache, only committed usage counts, so pipelined writes can exceed a limit.
 /// </summary>
 internal sealed class QuotaGuard(DataTree tree, QuotaTable quotas, bool enforce, List<Notice> notices)
 {
     private const long ReportInterval = 60_000;
 
-    /// <summary>Whether a znode may be created.</summary>
-    /// <param name="length">The data length in bytes.</param>
-    /// <param name="now">The time of the transaction, in milliseconds.</param>
+    /// <summary>Whether a znode of <c>length</c> bytes may be created. <c>now</c> is the transaction time in milliseconds.</summary>
     public bool AllowsCreate(string path, int length, long now) => quotas.IsEmpty || Allows(path, length, 1, now);
 
-    /// <summary>Whether the data of a znode may be replaced.</summary>
-    /// <param name="znode">The znode, including pending changes.</param>
-    /// <param name="length">The new data length in bytes.</param>
-    /// <param name="now">The time of the transaction, in milliseconds.</param>
+    /// <summary>Whether a znode may be set to <c>length</c> bytes. <c>now</c> is the transaction time in milliseconds.</summary>
     public bool AllowsSet(string path, in ZnodeView znode, int length, long now) =>
         quotas.IsEmpty || Allows(path, length - znode.DataLength, 0, now);
 

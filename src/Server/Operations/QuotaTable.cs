@@ -20,8 +20,8 @@ internal sealed class Quota(string path)
 
 /// <summary>
 /// Tracks a tree's quotas and updates their usage. Creating <c>/zookeeper/quota/PATH/zookeeper_limits</c> puts a quota on PATH, and its
-/// sibling <c>zookeeper_stats</c> holds the usage. Only the nearest quota above a znode applies. The table follows committed transactions
-/// only, so it is identical on every replica. A usage update changes no version or timestamp and fires no watch.
+/// sibling <c>zookeeper_stats</c> holds the usage. Only the nearest quota above a znode applies. Only committed transactions change the
+/// table, so it is identical on every replica. A usage update changes no version or timestamp and fires no watch.
 /// </summary>
 internal sealed class QuotaTable
 {
@@ -56,7 +56,7 @@ internal sealed class QuotaTable
             CountTogether(_quotas.Keys);
     }
 
-    /// <summary>The number of znodes visited to count usage, as when a usage znode is created. The consumer resets it.</summary>
+    /// <summary>The number of znodes visited to count usage, such as after a <c>zookeeper_stats</c> create. The caller resets it.</summary>
     public long Walked
     {
         get => _walked;
@@ -65,10 +65,10 @@ internal sealed class QuotaTable
 
     public bool IsEmpty => _quotas.Count == 0;
 
-    /// <summary>The path of the znode with the limits of a subtree.</summary>
+    /// <summary>The path of the znode that stores a subtree's limits.</summary>
     public static string LimitsOf(string path) => Root + path + LimitsName;
 
-    /// <summary>The path of the znode with the usage of a subtree.</summary>
+    /// <summary>The path of the znode that stores a subtree's usage.</summary>
     public static string UsageOf(string path) => Root + path + UsageName;
 
     /// <summary>Returns the quota that applies to a path: its own, or that of its nearest ancestor with a quota.</summary>
@@ -95,8 +95,8 @@ internal sealed class QuotaTable
     }
 
     /// <summary>
-    /// Defers usage counting until the multi ends. A multi is applied without interruption, and can create many usage znodes that each
-    /// cover a million znodes.
+    /// Defers usage counting until the multi ends, so that each znode is visited only once. A multi blocks the server while it is applied,
+    /// and can create many <c>zookeeper_stats</c> znodes that each cover a million znodes.
     /// </summary>
     public void BeginMulti() => _isGathering = true;
 
@@ -141,14 +141,14 @@ internal sealed class QuotaTable
     /// <param name="difference">The change in data length, in bytes.</param>
     public void DataSet(string path, int difference)
     {
-        // A write to a usage znode cancels its deferred count, because the write would have overwritten an immediate count.
+        // A write to zookeeper_stats cancels its deferred count. Without deferral, the write would have overwritten the count.
         if (_uncounted.Count > 0 && path.StartsWith(Below, StringComparison.Ordinal) && LimitedBy(path, UsageName) is { } counted)
             _uncounted.Remove(counted);
         if (_quotas.Count > 0)
             Change(path, difference, 0);
     }
 
-    /// <summary>Returns the subtree that a znode under /zookeeper/quota refers to, or null. The root cannot have a quota.</summary>
+    /// <summary>Returns the subtree that a limits or stats znode applies to, or null. The root cannot have a quota.</summary>
     private static string? LimitedBy(string path, string name) =>
         path.EndsWith(name, StringComparison.Ordinal) && path.Length > Root.Length + name.Length ? path[Root.Length..^name.Length] : null;
 

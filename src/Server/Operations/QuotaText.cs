@@ -5,17 +5,16 @@ using System.Text;
 namespace Coordination.Server.Operations;
 
 /// <summary>
-/// The limits or usage stored in a quota znode, such as <c>count=4,bytes=20</c>. Other values follow as <c>;key=value</c> after an extra
-/// equals sign, which hides them from readers older than 3.5. A missing key means -1, or no limit.
+/// The limits or usage stored in a quota znode, such as <c>count=4,bytes=20</c>. Other keys follow as <c>;key=value</c> after an extra
+/// equals sign, which hides them from ZooKeeper versions before 3.5. A missing key means -1, or no limit.
 /// </summary>
 internal struct QuotaText
 {
-    /// <summary>Longer text is ignored, because it is parsed on every write under the quota. Clients write much shorter text.</summary>
+    /// <summary>Longer quota text is ignored, because it is parsed on every write under the quota. Real text is far shorter.</summary>
     private const int MaxLength = 1024;
 
     private SortedDictionary<string, long>? _others;
 
-    /// <summary>Creates a value with no keys set.</summary>
     public QuotaText()
     {
     }
@@ -33,7 +32,7 @@ internal struct QuotaText
     public long? ByteHardLimit { get; set; }
 
     /// <summary>
-    /// Parses quota text. Clients can write any text, so a malformed pair counts as missing. Apache fails the write or exits.
+    /// Parses quota text. Clients can write any text, so a malformed pair is ignored, whereas Apache fails the write or exits.
     /// </summary>
     public static QuotaText Read(ReadOnlySpan<byte> text)
     {

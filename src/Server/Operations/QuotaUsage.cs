@@ -7,8 +7,7 @@ namespace Coordination.Server.Operations;
 /// <param name="Bytes">The total data size in bytes.</param>
 internal readonly record struct QuotaUsage(long Count, long Bytes)
 {
-    /// <summary>Measures a subtree.</summary>
-    /// <param name="top">The root of the subtree.</param>
+    /// <summary>Measures the subtree under <paramref name="top"/>.</summary>
     /// <param name="known">The subtrees that are already measured, or null for none.</param>
     /// <param name="walked">Incremented for each znode visited.</param>
     public static QuotaUsage Measure(Znode top, Dictionary<Znode, QuotaUsage>? known, ref long walked)

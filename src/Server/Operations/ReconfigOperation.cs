@@ -11,10 +11,9 @@ namespace Coordination.Server.Operations;
 /// </summary>
 internal sealed class ReconfigOperation() : WriteOperation(OpCode.Reconfig)
 {
-    /// <summary>The znode that holds the configuration.</summary>
     public const string ConfigPath = "/zookeeper/config";
 
-    /// <summary>The znode's version after every reconfiguration. It is the wildcard, so a write cannot be conditional on it.</summary>
+    /// <summary>The znode's version after every reconfiguration. -1 means "any version", so a write cannot be conditional on it.</summary>
     public const int ConfigVersion = -1;
 
     private const long AnyVersion = -1;
@@ -93,7 +92,7 @@ internal sealed class ReconfigOperation() : WriteOperation(OpCode.Reconfig)
         {
             QuorumConfiguration next = QuorumReconfiguration.Apply(current, request, pending.Zxid.Value);
 
-            // The log stores text, whose parser interprets escapes. If that text did not parse, no member could follow this leader.
+            // Check that the logged text parses again, because the parser interprets escapes. Otherwise no member could follow this leader.
             _ = QuorumConfiguration.Parse(next.ToString());
             int voters = next.Members.Count(static member => member.IsParticipant);
             return voters < pending.Rules.MinVoters || voters > pending.Rules.MaxVoters ? null : next;

@@ -10,7 +10,7 @@ internal readonly record struct SaslStep(bool Accepted, byte[]? Reply = null, st
 /// <summary>A SASL mechanism. The host supplies it, because a mechanism can need files or system libraries.</summary>
 internal interface ISaslMechanism
 {
-    /// <summary>Starts the only exchange of a connection.</summary>
+    /// <summary>Starts a connection's SASL exchange. Each connection has at most one.</summary>
     SaslExchange Begin(long connection);
 }
 

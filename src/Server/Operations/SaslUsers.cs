@@ -18,6 +18,6 @@ internal sealed class SaslUsers(IEnumerable<KeyValuePair<string, string>> passwo
         return new DigestExchange(this, Convert.ToBase64String(HMACSHA256.HashData(seed, number)));
     }
 
-    /// <summary>Returns a user's password, or null. The caller must do the same work for null, so that timing reveals no names.</summary>
+    /// <summary>Returns a user's password, or null. The caller must take as long for null, so that timing reveals no users.</summary>
     public string? PasswordOf(string user) => _passwords.GetValueOrDefault(user);
 }

@@ -6,7 +6,7 @@ namespace Coordination.Server.Operations;
 /// <summary>Warns once per parent before its sequence counter runs out, because moving to a new parent takes planning.</summary>
 internal sealed class SequenceWatch(List<Notice> notices)
 {
-    /// <summary>The number of sequence numbers left when a parent is first reported.</summary>
+    /// <summary>A parent is first reported when only this many sequence numbers are left.</summary>
     public const int NearExhaustion = 10_000_000;
 
     /// <summary>The limit on remembered warnings. When it is reached, all are forgotten and may be reported again.</summary>

@@ -17,7 +17,7 @@ internal sealed class CreateSessionOperation() : WriteOperation(OpCode.CreateSes
     }
 }
 
-/// <summary>Closes a session at its client's request, on expiry or on command, and deletes its ephemerals under the same zxid.</summary>
+/// <summary>Closes a session, whether on request or on expiry, and deletes its ephemerals under the same zxid.</summary>
 internal sealed class CloseSessionOperation() : WriteOperation(OpCode.CloseSession)
 {
     /// <inheritdoc/>
@@ -31,7 +31,7 @@ internal sealed class CloseSessionOperation() : WriteOperation(OpCode.CloseSessi
         foreach (string path in paths)
             pending.Delete(path);
 
-        // The list may be truncated, because only log readers need it. Applying the transaction also deletes unlisted ephemerals.
+        // List only the paths that fit. Only log readers need the list: applying the transaction also deletes unlisted ephemerals.
         int listed = 0;
         while (listed < paths.Length && pending.Budget.TakePath(paths[listed]))
             listed++;

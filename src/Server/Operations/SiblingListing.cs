@@ -7,7 +7,7 @@ namespace Coordination.Server.Operations;
 /// <summary>Appends the listing of siblings to a watch event. See <see cref="SiblingEvents"/>.</summary>
 internal static class SiblingListing
 {
-    /// <summary>The most children that are listed. With longer listings, the traffic of a queue would grow with the square of its length.</summary>
+    /// <summary>The maximum number of siblings to list, which keeps a long lock queue's traffic from growing quadratically.</summary>
     public const int MaxChildren = 64;
 
     private const int MaxNameBytes = 8192;
@@ -16,7 +16,7 @@ internal static class SiblingListing
 
     public static bool IsOptIn(ReadOnlySpan<byte> path) => path.SequenceEqual(OptInPath);
 
-    /// <summary>Lists the parent of a deleted znode if the caller may read it and owns one of its children, as a waiter for a lock does.</summary>
+    /// <summary>Lists a deleted znode's siblings if the caller may read their parent and owns one of them, as a lock waiter does.</summary>
     public static void TryWrite(string deleted, DataTree tree, ICaller caller, ref JuteWriter writer)
     {
         if (tree.Find(deleted.AsSpan(0, deleted.LastIndexOf('/'))) is not { ChildCount: <= MaxChildren } parent

@@ -5,17 +5,14 @@ namespace Coordination.Server.Operations;
 /// <summary>The header that precedes every transaction record.</summary>
 /// <param name="SessionId">The requesting session, or 0 for the server's own transactions.</param>
 /// <param name="Cxid">The client's xid for the request.</param>
-/// <param name="Zxid">The transaction's position in the history.</param>
-/// <param name="Time">The leader's clock, milliseconds since the Unix epoch.</param>
+/// <param name="Time">The leader's clock, in milliseconds since the Unix epoch.</param>
 internal readonly record struct TransactionHeader(long SessionId, int Cxid, Zxid Zxid, long Time);
 
 /// <summary>A validated write with its zxid. It is identical on every replica.</summary>
-/// <param name="Header">The session, zxid and time.</param>
-/// <param name="Record">The change.</param>
 /// <param name="Digest">The tree digest after the transaction, or null if the writer recorded none.</param>
 internal readonly record struct Transaction(TransactionHeader Header, TransactionRecord Record, ulong? Digest);
 
-/// <summary>The change that a transaction makes. Its fields are final: names are complete, ACLs expanded and versions absolute.</summary>
+/// <summary>The change that a transaction makes. Paths include sequence numbers, ACLs are expanded and versions are absolute.</summary>
 internal abstract class TransactionRecord
 {
     /// <summary>The type code in the log.</summary>
@@ -95,7 +92,6 @@ internal sealed class SetDataTransaction(OpCode type, string path, byte[]? data,
     }
 }
 
-/// <summary>An ACL is replaced.</summary>
 internal sealed class SetAclTransaction(string path, Acl[] acl, int version) : TransactionRecord
 {
     /// <inheritdoc/>
@@ -147,7 +143,6 @@ internal sealed class ErrorTransaction(ErrorCode code) : TransactionRecord
     public override void Write(ref JuteWriter writer) => writer.WriteInt32((int)Code);
 }
 
-/// <summary>A session is created.</summary>
 internal sealed class CreateSessionTransaction(int timeoutMilliseconds) : TransactionRecord
 {
     /// <inheritdoc/>
@@ -184,7 +179,7 @@ internal sealed class MultiTransaction(IReadOnlyList<TransactionRecord> records)
 
     public IReadOnlyList<TransactionRecord> Records { get; } = records;
 
-    /// <summary>Whether a part is an error, in which case no part takes effect.</summary>
+    /// <summary>Whether any operation is an error, in which case none takes effect.</summary>
     public bool Failed { get; } = ContainsError(records);
 
     /// <inheritdoc/>

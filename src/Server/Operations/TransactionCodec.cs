@@ -8,7 +8,6 @@ internal static class TransactionCodec
 {
     private const int DigestSize = sizeof(int) + sizeof(long);
 
-    /// <summary>Appends a transaction.</summary>
     public static void Write(in Transaction transaction, ref JuteWriter writer)
     {
         TransactionHeader header = transaction.Header;
@@ -25,8 +24,7 @@ internal static class TransactionCodec
         writer.WriteInt64((long)digest);
     }
 
-    /// <summary>Reads a transaction.</summary>
-    /// <param name="entry">One entry of a log.</param>
+    /// <summary>Reads a transaction from one log entry.</summary>
     /// <exception cref="JuteFormatException">The bytes are not a valid transaction.</exception>
     public static Transaction Read(ReadOnlySpan<byte> entry)
     {
@@ -62,8 +60,9 @@ internal static class TransactionCodec
     };
 
     /// <summary>
-    /// Whether a closeSession record lists paths. Servers before 3.6 list none. Later ones with <c>closeSessionTxn.enabled=false</c> log
-    /// only a digest, of any version, because they misread a path list as one. So 12 bytes are a digest unless they encode one 4-byte path.
+    /// Whether a closeSession record lists paths. Apache servers before 3.6 list none. Later ones with <c>closeSessionTxn.enabled=false</c>
+    /// log only a 12-byte digest, whose version can be arbitrary because they misread a path list as a digest. So 12 remaining bytes are
+    /// treated as a digest unless they encode one 4-byte path.
     /// </summary>
     private static bool HasPaths(JuteReader reader) => reader.Remaining == DigestSize
         ? reader.ReadInt32() == 1 && reader.ReadInt32() == 4

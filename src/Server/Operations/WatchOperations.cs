@@ -66,8 +66,8 @@ internal sealed class RemoveWatchesOperation() : ReadOperation(OpCode.RemoveWatc
 
 /// <summary>
 /// Restores watches after a reconnect. A watch whose znode changed after the client's last zxid fires before the reply, and the others are
-/// registered. Persistent watches do not receive missed events. If the connection may no longer read the znode, the watch is consumed
-/// without an event, as when it fires normally.
+/// registered. Persistent watches do not receive missed events. As with any watch, one that fires on a znode that the client may no longer
+/// read is removed without an event.
 /// </summary>
 internal sealed class SetWatchesOperation(OpCode code) : ReadOperation(code)
 {
@@ -81,7 +81,7 @@ internal sealed class SetWatchesOperation(OpCode code) : ReadOperation(code)
     {
         SetWatches2 set = Read(ref request);
 
-        // Check the limit for all watches first, so that this error means that none was registered.
+        // Check the limit for all watches up front, so that no watch has been registered if the request fails with BadArguments.
         long wanted = Cost(set.Data) + Cost(set.Exist) + Cost(set.Child) + (2 * Cost(set.Persistent)) + Cost(set.PersistentRecursive);
         if (!state.Watches!.HasCapacity(caller.Watcher, wanted))
             return ErrorCode.BadArguments;
@@ -104,7 +104,7 @@ internal sealed class SetWatchesOperation(OpCode code) : ReadOperation(code)
         return cost;
     }
 
-    /// <returns>False for a null list. As in Apache, earlier lists take effect and later lists are skipped.</returns>
+    /// <summary>Visits each path. Returns false for a null list; as in Apache, the caller then skips the remaining lists.</summary>
     private static bool ForEach(IReadOnlyList<string>? paths, Action<string> leave)
     {
         for (int i = 0; i < Count(paths); i++)

@@ -7,7 +7,7 @@ using Coordination.Server.Watches;
 
 namespace Coordination.Server.Replication;
 
-/// <summary>The tree, sessions and watches, and the position in the history that they reflect.</summary>
+/// <summary>The tree, sessions and watches, and the zxid up to which transactions have been applied to them.</summary>
 internal sealed class AppliedState
 {
     private readonly ReplicaOptions _options;
@@ -19,15 +19,15 @@ internal sealed class AppliedState
         Replace(recovered);
     }
 
-    /// <summary>The committed state. Code outside the replica may read it only between turns.</summary>
+    /// <summary>The committed state. Code outside the replica may read it only between loop iterations.</summary>
     public CommittedState State { get; private set; }
 
     /// <summary>The last transaction applied to the tree.</summary>
     public Zxid LastProcessed { get; private set; }
 
     /// <summary>
-    /// The zxid that responses carry, and the highest that a connecting client may have seen. It is at least the start of the epoch: a
-    /// serving member has all earlier transactions, and Apache leaders report that zxid while the epoch is empty.
+    /// The zxid in responses, and the highest zxid that a connecting client may have seen. It is at least counter 0 of the current epoch: a
+    /// serving member has all earlier transactions, and an Apache leader reports that zxid until the epoch's first write.
     /// </summary>
     public Zxid LastSeen => LastProcessed > _epochStart ? LastProcessed : _epochStart;
 
@@ -63,7 +63,7 @@ internal sealed class AppliedState
     public bool TryGetLiveSession(long id, [NotNullWhen(true)] out Session? session) =>
         State.Sessions.TryGet(id, out session) && !session.IsClosing;
 
-    /// <summary>Begins a snapshot as of <see cref="LastProcessed"/>. Its slices may be written during or between later turns.</summary>
+    /// <summary>Begins a snapshot as of <see cref="LastProcessed"/>. It can be written in slices while the tree changes.</summary>
     public TreeSnapshot BeginSnapshot() => State.Tree.BeginSnapshot(
         LastProcessed,
         Array.ConvertAll(State.Sessions.Ordered(), static session => new PersistedSession(session.Id, session.TimeoutMilliseconds)));

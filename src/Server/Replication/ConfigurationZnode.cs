@@ -6,8 +6,8 @@ using Coordination.Server.Operations;
 namespace Coordination.Server.Replication;
 
 /// <summary>
-/// Keeps <c>/zookeeper/config</c> current. A reconfig transaction sets it, but the first configuration, and one learned from a file or an
-/// election, come without a transaction.
+/// Updates <c>/zookeeper/config</c> for configurations that arrive without a reconfig transaction: the first configuration, and those
+/// learned from a file or an election.
 /// </summary>
 internal static class ConfigurationZnode
 {
@@ -29,7 +29,7 @@ internal static class ConfigurationZnode
         if (state.Tree.Find(ReconfigOperation.ConfigPath) is not { } znode)
             return;
 
-        // A stored list takes its addresses from zoo.cfg, so they can change within one version.
+        // A stored member list takes its addresses from zoo.cfg, so the text can change while the version stays the same.
         bool isNewer = configuration.Version > znode.Stat.Mzxid || znode.Data.Length == 0
             || (context.Ensemble.Options.StoresMembers && configuration.Version == znode.Stat.Mzxid);
         if (context.Ensemble.Options.ReconfigEnabled && !isNewer)

@@ -6,8 +6,8 @@ using Coordination.Server.Tree;
 namespace Coordination.Server.Replication;
 
 /// <summary>
-/// The identity of an ensemble is the value of <c>/zookeeper</c>. Every kind of member replicates that value and keeps it in its snapshots,
-/// so it is chosen only once, also in a mixed ensemble.
+/// Reads and assigns the ensemble identity, which is stored as the data of <c>/zookeeper</c>. Apache servers replicate that data and keep
+/// it in their snapshots too, so the identity is assigned only once, even in a mixed ensemble.
 /// </summary>
 internal static class EnsembleIdentity
 {
@@ -17,25 +17,24 @@ internal static class EnsembleIdentity
     /// <inheritdoc cref="IdentityZnode.Read"/>
     public static IdentityView Read(DataTree tree, Zxid treeAt) => IdentityZnode.Read(tree, treeAt);
 
-    /// <summary>Reads the identity from the tree, or returns the one that a client has overwritten.</summary>
+    /// <summary>Reads the identity from the tree. If a client has overwritten it, returns the identity that was there before.</summary>
     public static IdentityView Recall(CommittedState state, Zxid treeAt) =>
         Read(state.Tree, treeAt) is var tree && (tree.IsKnown || !state.FormerIdentity.IsKnown)
             ? tree
             : state.FormerIdentity with { TreeAt = treeAt };
 
-    /// <summary>Prepares the transaction that chooses an identity; null if the znode has been written before.</summary>
+    /// <summary>Prepares the transaction that assigns the first identity. Returns null if the znode has ever been written.</summary>
     public static TransactionRecord? TryChoose(Guid id, PendingChanges pending) =>
         pending.Find(Path) is { Exists: true, Stat.Version: 0 } ? Set(IdentityZnode.FirstValue(id), ChosenVersion, pending) : null;
 
     /// <summary>
-    /// Prepares the transaction that replaces a client's value with the identity. The version goes up, because a client would take a new
-    /// first value for a restore.
+    /// Prepares the transaction that puts the identity back after a client has overwritten it. The znode's version is incremented, because
+    /// clients would interpret a reset version as a restore.
     /// </summary>
     /// <param name="former">The identity that was overwritten, or <see cref="Guid.Empty"/> if this member does not know one.</param>
-    /// <param name="pending">The leader's tree.</param>
     /// <returns>
-    /// Null if no identity is known to have been there. The value is then the user's data, and a new identity would also lock out any
-    /// member that still has an earlier one.
+    /// Null if no earlier identity is known. The znode then holds user data, and a new identity would also lock out any member that still
+    /// has an earlier one.
     /// </returns>
     public static TransactionRecord? TryRecover(Guid former, PendingChanges pending) =>
         former != Guid.Empty && pending.Find(Path) is { Exists: true, Stat.Version: > ChosenVersion and var version }

@@ -3,24 +3,23 @@ using Coordination.Server.Consensus;
 namespace Coordination.Server.Replication;
 
 /// <summary>
-/// Divides a memory limit between the tree and the buffers. The tree gets a third, because a snapshot can double it: a learner loads the
-/// leader's tree next to its own, and a snapshot in progress keeps the old value of each znode that changes. The buffer limits are small
-/// parts of the rest, because a buffer takes several times its content: it grows in powers of two, and the pool keeps its earlier arrays.
+/// Divides a memory limit between the tree and the buffers. The tree gets a third, because snapshots can double its memory: a learner loads
+/// the leader's tree next to its own, and a running snapshot keeps the old value of each changed znode. Each buffer gets a small fraction,
+/// because it uses several times the size of its content: it grows by doubling, and the pool keeps its old arrays.
 /// </summary>
 /// <param name="Limit">The memory limit in bytes; <see cref="long.MaxValue"/> for none.</param>
-/// <param name="MaxRequest">The largest request in bytes. No buffer limit is too small for it.</param>
+/// <param name="MaxRequest">The largest request in bytes. Every buffer limit is at least this large.</param>
 internal sealed record MemoryBudget(long Limit, int MaxRequest)
 {
-    /// <summary>The memory that the runtime and the buffers need while a busy member loads a snapshot, at any limit.</summary>
+    /// <summary>The memory that the runtime and the buffers need while a busy member loads a snapshot, regardless of the limit.</summary>
     private const long FixedBytes = 64 << 20;
 
-    /// <summary>The limit for the tree.</summary>
     public long TreeBytes => Limit == long.MaxValue ? Limit : Math.Max((Limit - FixedBytes) / 3, Limit / 8);
 
-    /// <summary>The bytes that locks, elections and registrations may add to a full tree.</summary>
+    /// <summary>How far the znodes of locks, elections and service registrations may exceed <see cref="TreeBytes"/>.</summary>
     public long ReserveBytes => Limit == long.MaxValue ? 0 : Math.Max(TreeBytes / 32, 256 << 10);
 
-    /// <summary>The limit for <see cref="Replica.BytesInFlight"/>. The leader holds this much for each member that has writers.</summary>
+    /// <summary>The limit for <see cref="Replica.BytesInFlight"/>. The leader may hold this much for every member.</summary>
     public long InFlightBytes => Math.Min(Unit / 2, 128 << 20);
 
     /// <summary>The limit for large requests that have partly arrived, over all connections.</summary>
@@ -29,15 +28,14 @@ internal sealed record MemoryBudget(long Limit, int MaxRequest)
     /// <summary>The limit for responses and events that clients have not read, over all connections.</summary>
     public long UnreadBytes => 12 * Unit;
 
-    /// <summary>The limit for responses that are produced at once.</summary>
+    /// <summary>The limit for the responses that are produced in one burst.</summary>
     public long BurstBytes => Unit;
 
     private long Unit => Math.Max(Limit / 64, 2L * MaxRequest);
 
-    /// <summary>Lowers a limit to a part of the budget.</summary>
     public static int Lower(int limit, long part) => (int)Math.Min(limit, part);
 
-    /// <summary>Limits the tree and the responses.</summary>
+    /// <summary>Returns the options with this budget's limits for the tree and the responses.</summary>
     public ReplicaOptions Apply(ReplicaOptions options) => options with
     {
         MaxTreeBytes = TreeBytes,

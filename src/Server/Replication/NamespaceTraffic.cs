@@ -12,7 +12,7 @@ namespace Coordination.Server.Replication;
 /// </summary>
 internal sealed class NamespaceTraffic
 {
-    /// <summary>The key of all namespaces that did not fit. No znode can have this name.</summary>
+    /// <summary>The shared key of all namespaces that do not fit into the table. No znode can have this name.</summary>
     public const string OtherKey = ".";
 
     /// <summary>The number of namespaces that get a key of their own.</summary>
@@ -105,7 +105,7 @@ internal sealed class NamespaceTraffic
         return _usage.TryGetValue(key, out usage) ? usage : _usage[key] = new Usage();
     }
 
-    /// <summary>The bytes per request in one namespace.</summary>
+    /// <summary>The sizes of the reads and writes in one namespace.</summary>
     internal sealed class Usage
     {
         private Summary _reads;

@@ -11,7 +11,6 @@ internal sealed class RecoveredState
 {
     private readonly CommittedState _state;
 
-    /// <summary>Starts with an empty history.</summary>
     public RecoveredState()
         : this(new DataTree(), [], Zxid.Zero)
     {
@@ -50,25 +49,24 @@ internal sealed class RecoveredState
     /// <summary>The tree's digests at selected replayed transactions.</summary>
     public DigestHistory Digests { get; } = new();
 
-    /// <summary>The number of replayed entries.</summary>
     public int Replayed { get; private set; }
 
     /// <summary>The number of replayed entries that had a digest.</summary>
     public int DigestsChecked { get; private set; }
 
     /// <summary>
-    /// The number of replayed entries whose digest differed from the tree's. Some are expected after an Apache snapshot, which can contain
-    /// effects of later transactions, so only the last digest decides.
+    /// The number of replayed entries whose digest differed from the tree's. An Apache snapshot can contain effects of later transactions,
+    /// so some mismatches are expected and only the last digest matters.
     /// </summary>
     public int DigestMismatches { get; private set; }
 
-    /// <summary>Whether the last digest matched the tree: that of a replayed entry, or else that of the snapshot.</summary>
+    /// <summary>Whether the tree matched the digest of the last replayed entry that had one, or else the snapshot's digest.</summary>
     public bool LastDigestMatched => MismatchSince is null;
 
-    /// <summary>The zxid from which no digest has matched the tree, or null if the last one did.</summary>
+    /// <summary>The zxid since which every digest has differed from the tree's, or null if the last digest matched.</summary>
     public Zxid? MismatchSince { get; set; }
 
-    /// <summary>Reads the snapshot taken at <paramref name="zxid"/>, from after its file header up to its first seal.</summary>
+    /// <summary>Reads the snapshot taken at <paramref name="zxid"/>, from the end of its file header to its first checksum.</summary>
     public static RecoveredState Load(ISnapshotInput input, Zxid zxid)
     {
         LoadedTree loaded = TreeSnapshotLoader.Load(input);

@@ -7,13 +7,13 @@ using Coordination.Server.Tree;
 namespace Coordination.Server.Replication;
 
 /// <summary>
-/// The whole server as a deterministic state machine: it takes one input at a time and writes the effects to its outbox. It uses no
-/// clock, thread, lock, file or socket. A turn is <see cref="BeginIteration"/>, any number of inputs and <see cref="CompleteIteration"/>. Then the
-/// runtime carries out the <see cref="Outbox"/>.
+/// The whole server as a deterministic state machine, which uses no clock, thread, lock, file or socket. In each loop iteration the runtime
+/// calls <see cref="BeginIteration"/>, any number of input methods and <see cref="CompleteIteration"/>, and then carries out the effects in
+/// <see cref="Outbox"/>.
 /// </summary>
 /// <remarks>
-/// This class decides only which parts handle an input, and in which order. Each part owns its state and uses only parts that the
-/// constructor creates before it.
+/// This class only decides which components handle an input, and in which order. Each component owns its state, and depends only on
+/// components that the constructor creates before it.
 /// </remarks>
 internal sealed class Replica : IPeerEvents
 {
@@ -35,8 +35,7 @@ internal sealed class Replica : IPeerEvents
     private readonly Housekeeping _housekeeping;
     private bool _started;
 
-    /// <summary>Starts from recovered state. Sessions get their full timeout from the first turn.</summary>
-    /// <param name="options">Validated settings.</param>
+    /// <summary>Starts from recovered state. Every session's timeout restarts in the first loop iteration.</summary>
     /// <param name="state">The snapshot and the replayed log. The replica takes ownership of it.</param>
     /// <param name="membership">The server's ensemble membership; null for a standalone server.</param>
     public Replica(ReplicaOptions options, RecoveredState state, EnsembleMembership? membership = null)
@@ -74,10 +73,9 @@ internal sealed class Replica : IPeerEvents
         _delivery.DescribeTree();
     }
 
-    /// <summary>The effects of the current turn.</summary>
+    /// <summary>The effects of the current loop iteration.</summary>
     public ReplicaOutbox Outbox => _context.Outbox;
 
-    /// <summary>Counters for monitoring.</summary>
     public ReplicaStatistics Statistics => _context.Statistics;
 
     /// <inheritdoc cref="AppliedState.State"/>
@@ -107,7 +105,7 @@ internal sealed class Replica : IPeerEvents
     /// <inheritdoc cref="ServingState.IsReadOnly"/>
     public bool IsReadOnly => _serving.IsReadOnly;
 
-    /// <summary>Whether clients can get responses now, possibly only to reads.</summary>
+    /// <summary>Whether this server answers clients now, even if only in read-only mode.</summary>
     public bool ServesClients => _serving.IsReadOnly || (_serving.IsServing && _serving.MayServe);
 
     /// <inheritdoc cref="ServingState.RefusesWrites"/>
@@ -131,8 +129,8 @@ internal sealed class Replica : IPeerEvents
     public bool HasWaitingResponses => _dispatcher.HasDeferred || _delivery.IsOverBudget;
 
     /// <summary>
-    /// The size of this server's own clients' unanswered requests. The runtime stops reading above a limit, so a slow disk or quorum slows
-    /// the writers.
+    /// The total size of the unanswered requests from this server's own clients. Above a limit the runtime stops reading, so a slow disk or
+    /// quorum applies backpressure to the clients.
     /// </summary>
     public long BytesInFlight => _context.InFlight.ProposedBytes + _context.InFlight.Forwarded.Bytes + Statistics.WaitingBytes;
 
@@ -160,7 +158,6 @@ internal sealed class Replica : IPeerEvents
     }
 
     /// <summary>Input: a connection was accepted.</summary>
-    /// <param name="link">The connection.</param>
     /// <param name="certificateSubject">The RFC 2253 subject of its verified client certificate, if it has one.</param>
     public void Accept(ClientLink link, string? certificateSubject = null)
     {
@@ -168,7 +165,7 @@ internal sealed class Replica : IPeerEvents
         _connections.Add(link);
     }
 
-    /// <summary>Input: a frame arrived, here without its length prefix. The first frame of a connection is the handshake.</summary>
+    /// <summary>Input: a frame arrived. Pass it without its length prefix. The first frame of a connection is the handshake.</summary>
     public void Receive(ClientLink link, ReadOnlySpan<byte> frame)
     {
         if (link.Stage == LinkStage.Closed)
@@ -187,7 +184,7 @@ internal sealed class Replica : IPeerEvents
             _dispatcher.Receive(link, frame);
     }
 
-    /// <summary>Input: a connection is gone. Its watches are removed, but its session stays until it expires.</summary>
+    /// <summary>Input: a connection has closed. Its watches are removed, but its session stays until it expires.</summary>
     public void Disconnected(ClientLink link) => _connections.Remove(link);
 
     /// <summary>Input: the server has stopped reading from a client, so the missing pings must not expire its session.</summary>
@@ -203,7 +200,7 @@ internal sealed class Replica : IPeerEvents
         DeliverIfStandalone();
     }
 
-    /// <summary>Input: continues with the reads and transactions that did not fit into earlier turns.</summary>
+    /// <summary>Input: continues with the reads and transactions that did not fit into earlier loop iterations.</summary>
     public void ProcessWaiting()
     {
         _dispatcher.ProcessDeferred();
@@ -231,7 +228,7 @@ internal sealed class Replica : IPeerEvents
     public void SetDiskReserve(bool isReached) => _context.Peer.SetDiskFull(isReached);
 
     /// <summary>
-    /// Input, standalone only: continues from restored data that is already on disk. Everything in flight is dropped, and session ids keep
+    /// Input, standalone only: switches to restored data that is already on disk. All requests in flight are dropped, and session ids keep
     /// increasing.
     /// </summary>
     public void Restore(RecoveredState state)
@@ -284,7 +281,7 @@ internal sealed class Replica : IPeerEvents
         _pendingHandshakes.AdmitReturning();
     }
 
-    /// <summary>The consensus layer; null for a standalone server. The runtime passes its inputs to it directly, during turns.</summary>
+    /// <summary>The consensus layer, or null on a standalone server. The runtime calls its input methods directly.</summary>
     public ZabPeer? Ensemble => _context.Peer as ZabPeer;
 
     /// <inheritdoc cref="ServingState.Status"/>
@@ -298,23 +295,23 @@ internal sealed class Replica : IPeerEvents
         IsServing && !_context.IsStandalone && (_context.InFlight.HasWrites || _context.InFlight.Syncs.Count > 0);
 
     /// <summary>
-    /// Whether a delay in reading from the leader could be noticed: by a client that has a watch or waits for a write, a sync or its
-    /// session, or by an observer that this member serves.
+    /// Whether anything is waiting for data from the leader, so that reading it must not be delayed: a client that has a watch or a pending
+    /// write, sync or handshake, or an observer that this member serves.
     /// </summary>
     public bool IsAwaitingCommits =>
         !IsServing || _serving.IsLeading || _gate.AreClientsHeld || HasRequestsInFlight || State.Watches!.Count > 0
         || !_context.InFlight.Reconnects.IsEmpty || _context.Ensemble.ObserverMaster is { Count: > 0 };
 
     /// <summary>
-    /// Ends the inputs of a turn: consensus advances, committed transactions are applied, and whatever waited for them continues. It may
-    /// be called again in the same turn. It does nothing on a standalone server.
+    /// Ends a loop iteration: advances consensus, applies committed transactions, and continues the requests that waited for them. It can
+    /// be called more than once per iteration, and does nothing on a standalone server.
     /// </summary>
     public void CompleteIteration()
     {
         if (Ensemble is not { } ensemble)
             return;
 
-        // A sync that begins during a pass needs another pass, in which consensus asks the quorum.
+        // If a sync starts during a pass, loop again so that consensus sends the pings that confirm it.
         do
         {
             _syncs.HasNew = false;
@@ -331,11 +328,11 @@ internal sealed class Replica : IPeerEvents
 
     /// <summary>
     /// Input, only while clients are not served: the data on disk was replaced by the leader's snapshot, or was truncated. Call this before
-    /// consensus learns of it.
+    /// reporting the change to consensus.
     /// </summary>
     /// <remarks>
-    /// Clients are disconnected, because the changes between the two trees are not known as events. When a client reconnects, each of its
-    /// watches is checked against its last zxid, so no event is lost or repeated.
+    /// Clients are disconnected, because no watch events exist for the differences between the two trees. When a client reconnects, each of
+    /// its watches is checked against its last zxid, so no event is lost or repeated.
     /// </remarks>
     public void ReplaceState(RecoveredState state)
     {
@@ -361,7 +358,7 @@ internal sealed class Replica : IPeerEvents
         _unfinished.RoleEnded(_context.Peer.LastCommitted, status.IsGraceful);
         _delivery.Deliver();
 
-        // An Apache leader moves sessions without a log entry, so any client may have continued elsewhere. Local sessions never move.
+        // An Apache leader does not log session moves, so any global session may have moved to another server unnoticed.
         if (!previous.LeaderIsCoordination)
             _connections.CloseAll(static link => link is { Stage: LinkStage.Serving, Session.IsLocal: false }, CloseReason.NotServing);
         if (wasServing)

@@ -10,24 +10,23 @@ internal sealed class ReplicaContext(ReplicaOptions options, IPeer peer, Replica
 
     public IPeer Peer { get; } = peer;
 
-    /// <summary>Test this only where a standalone server treats clients differently. <see cref="Peer"/> covers the rest.</summary>
+    /// <summary>Check this only where a standalone server treats clients differently. Otherwise use <see cref="Peer"/>.</summary>
     public bool IsStandalone => Peer is StandalonePeer;
 
     /// <summary><see cref="Peer"/>, for code that only an ensemble member runs. Throws on a standalone server.</summary>
     public ZabPeer Ensemble => (ZabPeer)Peer;
 
-    /// <summary>A member shares its log batch with consensus, so that the entries of both stay in order.</summary>
+    /// <summary>An ensemble member's outbox shares its log batch with consensus, so that the entries from both stay in order.</summary>
     public ReplicaOutbox Outbox { get; } = new((peer as ZabPeer)?.Outbox.Log ?? new LogBatch());
 
     public ReplicaStatistics Statistics { get; } = statistics;
 
-    /// <summary>Replaced after each role, so do not keep a reference to it or to its collections.</summary>
+    /// <summary>Replaced whenever a role ends, so do not keep a reference to this object or to its collections.</summary>
     public RequestsInFlight InFlight { get; set; } = new();
 
-    /// <summary>The time of the current turn.</summary>
     public ReplicaTime Time { get; set; }
 
-    /// <summary>The time of the current turn in monotonic milliseconds.</summary>
+    /// <summary>The time of the current loop iteration in monotonic milliseconds.</summary>
     public long Now => Time.MonotonicMilliseconds;
 
     /// <summary>This member's server id; 0 on a standalone server.</summary>

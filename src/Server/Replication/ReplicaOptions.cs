@@ -31,7 +31,6 @@ internal sealed record ReplicaOptions
     /// <summary>How long a container that never had a child is kept; 0 for no limit.</summary>
     public long ContainerMaxNeverUsedMilliseconds { get; init; }
 
-    /// <summary>The rules by which writes are validated.</summary>
     public WriteRules Rules { get; init; } = new();
 
     /// <summary>Whether transactions carry the digest of the tree.</summary>
@@ -41,24 +40,24 @@ internal sealed record ReplicaOptions
     public int MaxBufferBytes { get; init; } = 2 * 0xfffff;
 
     /// <summary>
-    /// The limit for one connection's unsent output. A read whose response would exceed it is rejected. Small responses and events are not
-    /// checked, so the limit must stay well below the maximum size of a buffer.
+    /// The limit for one connection's unsent output. A read whose response would exceed it is rejected. Small responses and events bypass
+    /// this check, so the limit must stay well below the largest possible buffer.
     /// </summary>
     public long MaxOutputBytes { get; init; } = 1 << 30;
 
     /// <summary>
-    /// The unsent output above which a connection is closed instead of having a queued read answered. Those responses must be buffered,
-    /// because other clients' writes cannot wait for a slow reader. The runtime stops reading much earlier, based on
-    /// <see cref="ClientLink.WaitingResponseBytes"/>, so this limit is reached only if other clients enlarged the responses.
+    /// A connection with queued reads is closed if its unsent output exceeds this. Their responses must be buffered, because other clients'
+    /// writes cannot wait for a slow reader. The runtime stops reading much earlier (see <see cref="ClientLink.WaitingResponseBytes"/>), so
+    /// the limit is reached only if other clients' writes enlarge the responses.
     /// </summary>
     public int MaxQueuedOutputBytes { get; init; } = 256 << 20;
 
-    /// <summary>The output to all clients after which no more transactions are applied in a turn.</summary>
+    /// <summary>Once a loop iteration has produced this much client output, further transactions wait for the next iteration.</summary>
     public long MaxIterationOutputBytes { get; init; } = 64 << 20;
 
     /// <summary>
-    /// The limit for the events of one transaction. Clients whose events exceed it are disconnected, and their watches are checked when
-    /// they reconnect.
+    /// The limit for the total size of one transaction's watch events. The clients whose events exceed it are disconnected, and receive the
+    /// missed events when they reconnect.
     /// </summary>
     public long MaxEventBytes { get; init; } = 512 << 20;
 
@@ -70,24 +69,23 @@ internal sealed record ReplicaOptions
     /// <summary>How far small ephemeral znodes and containers may exceed <see cref="MaxTreeBytes"/>.</summary>
     public long TreeReserveBytes { get; init; }
 
-    /// <summary>The limit for the paths of a session's ephemeral znodes, which its closeSession transaction lists.</summary>
+    /// <summary>The limit for the total size of a session's ephemeral paths, which must fit into its closeSession transaction.</summary>
     public long MaxEphemeralBytes { get; init; } = 0xfffff;
 
     public WatchLimits Watches { get; init; } = new(PerWatcher: 100_000, Total: 10_000_000);
 
-    /// <summary>The latency from which a request is reported in <see cref="ReplicaOutbox.SlowRequests"/>.</summary>
+    /// <summary>Requests that take at least this long are reported in <see cref="ReplicaOutbox.SlowRequests"/>.</summary>
     public long SlowRequestMilliseconds { get; init; } = long.MaxValue;
 
     /// <summary>Whether writes are reported in <see cref="ReplicaOutbox.Audit"/>.</summary>
     public bool Audits { get; init; }
 
-    /// <summary>The rules for authentication and ACL checks.</summary>
     public AccessRules Access { get; init; } = AccessRules.Default;
 
     /// <summary>For tests: whether a wrong digest stops the server. Otherwise the leader compares the members' trees.</summary>
     public bool StopOnDigestMismatch { get; init; }
 
-    /// <summary>The identity that this member proposes if it leads an ensemble that has none; null to propose none.</summary>
+    /// <summary>The ensemble identity that this member proposes if it leads an ensemble without one; null to propose none.</summary>
     public Guid? NewEnsembleId { get; init; }
 
     /// <summary>Whether a new session is local to the member that opens it.</summary>
@@ -105,8 +103,8 @@ internal sealed record ReplicaOptions
     public SessionPasswords Passwords { get; init; } = SessionPasswords.ApacheCompatible;
 
     /// <summary>
-    /// Whether an id has the time at which its session opens, instead of the server's start time. Members that got the secret at different
-    /// times need that to tell which sessions are older than the secret.
+    /// Whether a session id contains the session's opening time instead of the server's start time. Members that received the session
+    /// secret at different times need this to determine which sessions predate the secret.
     /// </summary>
     public bool SessionIdsFollowClock { get; init; }
 

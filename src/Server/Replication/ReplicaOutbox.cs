@@ -3,12 +3,12 @@ using Coordination.Server.Consensus;
 namespace Coordination.Server.Replication;
 
 /// <summary>
-/// The effects of one turn. The runtime must carry out all of them, in this order: log entries, output of dirty links, closes. Then it
-/// clears the outbox.
+/// The effects of one loop iteration. The runtime must write the log entries, send the dirty links' output and close links, in that order,
+/// and then clear the outbox.
 /// </summary>
 internal sealed class ReplicaOutbox(LogBatch log)
 {
-    /// <summary>The turn's serialized transactions.</summary>
+    /// <summary>The serialized transactions to append to the log.</summary>
     public LogBatch Log { get; } = log;
 
     /// <summary>The links that have new output or must be closed, each listed once.</summary>
@@ -25,7 +25,7 @@ internal sealed class ReplicaOutbox(LogBatch log)
 
     public List<ClosedSession> ClosedSessions { get; } = [];
 
-    /// <summary>Whether the last entry of <see cref="Log"/> queues for a lock that has just changed hands. Only a standalone server sets it.</summary>
+    /// <summary>Standalone only: whether the last entry of <see cref="Log"/> adds a waiter to a lock that has just been released.</summary>
     public bool JoinsQueue { get; set; }
 
     public void MarkDirty(ClientLink link)
@@ -51,7 +51,6 @@ internal sealed class ReplicaOutbox(LogBatch log)
     }
 }
 
-/// <summary>The subject of a <see cref="TraceEvent"/>.</summary>
 internal enum TraceKind
 {
     SessionOpened,
@@ -69,13 +68,13 @@ internal enum TraceKind
     /// <summary>A transaction's digest differs from the tree's, so this member's tree or the leader's is damaged.</summary>
     DigestMismatch,
 
-    /// <summary>The leader has replaced a client's value in <c>/zookeeper</c> with the identity. The id is that value's zxid.</summary>
+    /// <summary>The leader has put back an overwritten ensemble identity. The id is the zxid of the write that overwrote it.</summary>
     IdentityRecovered,
 
-    /// <summary><c>/zookeeper</c> has a client's value, and the leader knows no earlier identity. The id is that value's zxid.</summary>
+    /// <summary>A client has written to <c>/zookeeper</c>, and the leader knows no earlier identity. The id is that write's zxid.</summary>
     IdentityLost,
 
-    /// <summary>The wait for new sessions after a restore has begun. The id is its length in milliseconds.</summary>
+    /// <summary>New sessions are blocked for a while after a restore. The id is the duration in milliseconds.</summary>
     RestoreHold,
 
     /// <summary>The server has started or stopped serving clients.</summary>
@@ -83,8 +82,6 @@ internal enum TraceKind
     Note,
 }
 
-/// <summary>An event that the core reports.</summary>
-/// <param name="Kind">The subject.</param>
-/// <param name="Id">The session, connection, server or transaction concerned.</param>
-/// <param name="Detail">Text for the log.</param>
+/// <summary>An event that the replica reports for logging.</summary>
+/// <param name="Id">The session, connection, server or transaction that the event concerns.</param>
 internal readonly record struct TraceEvent(TraceKind Kind, long Id, string Detail);

@@ -3,7 +3,7 @@ using Coordination.Server.Statistics;
 
 namespace Coordination.Server.Replication;
 
-/// <summary>The server's counters and gauges. Read them only between turns.</summary>
+/// <summary>The server's counters and gauges. Read them only between loop iterations.</summary>
 internal sealed class ReplicaStatistics(AppliedState applied, LocalSessions? localSessions, ReplicaOptions options)
 {
     private Summary _latency;
@@ -52,7 +52,7 @@ internal sealed class ReplicaStatistics(AppliedState applied, LocalSessions? loc
 
     public int EphemeralCount => applied.State.Tree.Indexes.EphemeralCount;
 
-    /// <summary>The characters of all paths plus the bytes of all data.</summary>
+    /// <summary>The total length of all paths, in characters, plus the total size of all data.</summary>
     public long ApproximateDataSize => applied.State.Tree.ApproximateDataSize;
 
     /// <summary>The number of global sessions.</summary>
@@ -81,7 +81,7 @@ internal sealed class ReplicaStatistics(AppliedState applied, LocalSessions? loc
     /// <summary>Bytes of frames from clients, with their length prefixes.</summary>
     public long BytesReceived { get; internal set; }
 
-    /// <summary>Bytes of all responses and events. <see cref="Reset"/> keeps this, because the limit per turn depends on it.</summary>
+    /// <summary>Bytes of all responses and events. <see cref="Reset"/> keeps it, because the output limit depends on it.</summary>
     public long OutputBytes { get; private set; }
 
     /// <summary>Bytes of watch events.</summary>

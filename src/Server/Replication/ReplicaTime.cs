@@ -1,15 +1,15 @@
 namespace Coordination.Server.Replication;
 
-/// <summary>The time of a turn, which the core takes as an input.</summary>
+/// <summary>The time of a loop iteration, which the replica takes as an input.</summary>
 /// <param name="MonotonicMilliseconds">Used for timeouts. It never decreases within a process.</param>
 /// <param name="WallMilliseconds">Unix time, used for the ctime and mtime that clients see.</param>
 /// <param name="PeerOffset">
-/// How far the clock of the consensus protocol is ahead of the monotonic time. It is 0 unless the server has a manual clock. Elections must
-/// proceed while such a clock is paused, so the protocol then runs in real time.
+/// How far the consensus clock is ahead of the monotonic time. It is 0 unless the server has a manual clock. Consensus then runs in real
+/// time, because elections must proceed while the manual clock is paused.
 /// </param>
 internal readonly record struct ReplicaTime(long MonotonicMilliseconds, long WallMilliseconds, long PeerOffset = 0)
 {
-    /// <summary>The time of the consensus protocol.</summary>
+    /// <summary>The current time on the consensus clock.</summary>
     public long PeerMilliseconds => MonotonicMilliseconds + PeerOffset;
 
     /// <summary>Converts a deadline of the consensus protocol to monotonic milliseconds.</summary>

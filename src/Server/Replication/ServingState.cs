@@ -30,11 +30,11 @@ internal sealed class ServingState(ReplicaContext context)
 
     /// <summary>
     /// Whether writes are rejected to keep the disk reserve for opening and closing sessions. In an ensemble this happens when the members
-    /// with free space are not a quorum. A rejected write takes no zxid, because logging the rejections would use up the reserve.
+    /// with free space do not form a quorum. A rejected write takes no zxid, because logging it would use up the reserve.
     /// </summary>
     public bool RefusesWrites => context.Peer.RefusesWrites;
 
-    /// <summary>Whether the disk has more free space than closing the existing sessions needs. Set it before a turn's inputs.</summary>
+    /// <summary>Whether the disk has more free space than closing all sessions would need. Set it at the start of an iteration.</summary>
     public bool HasSpaceForSessions { get; set; } = true;
 
     /// <summary>Starts serving in the role of <see cref="Status"/>.</summary>

@@ -13,9 +13,7 @@ internal sealed record ElectionOptions
     /// <summary>A received configuration is ignored if its epoch exceeds this server's known epochs by more than this.</summary>
     public int MaxEpochJump { get; init; } = 1 << 20;
 
-    /// <summary>
-    /// Whether a server with no epoch yet skips the <see cref="MaxEpochJump"/> check, so that it can join a restored ensemble.
-    /// </summary>
+    /// <summary>Whether a server with no epoch yet ignores <see cref="MaxEpochJump"/>, so that it can join a restored ensemble.</summary>
     public bool AdoptsAnyFirstVersion { get; init; }
 
     /// <summary>How long an election can last before the rules of <see cref="SearchProgress"/> apply, or 0 to turn them off.</summary>

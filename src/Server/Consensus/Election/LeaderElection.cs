@@ -212,9 +212,7 @@ internal sealed class LeaderElection(ElectionOptions options, Electorate elector
 
     public void Reconfigure(Electorate electorate) => Electorate = electorate;
 
-    /// <summary>
-    /// Withdraws or resumes this server's candidacy. Withdrawing starts a new round, because votes last until a round ends.
-    /// </summary>
+    /// <summary>Withdraws or resumes this server's candidacy. Withdrawing starts a new round, which voids earlier votes.</summary>
     private void ReviewCandidacy(long now)
     {
         bool wasIsolated = _search.IsIsolated;
@@ -499,9 +497,7 @@ internal sealed class LeaderElection(ElectionOptions options, Electorate elector
         return true;
     }
 
-    /// <summary>
-    /// Parses a configuration. Returns null if it is invalid or allows no quorum; the notification's vote then still counts.
-    /// </summary>
+    /// <summary>Returns null if the configuration is invalid or allows no quorum. The notification's vote still counts.</summary>
     public static QuorumConfiguration? Read(string text)
     {
         try

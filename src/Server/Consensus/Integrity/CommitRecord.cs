@@ -32,13 +32,9 @@ internal enum HistoryTraits
     /// <summary>The member has refused a leader that lacks its history, and has accepted no leader since.</summary>
     RefusedLeader = 1,
 
-    /// <summary>
-    /// The tree was copied from another member's snapshot, and no comparison has yet shown that all voters have the same tree.
-    /// </summary>
+    /// <summary>The tree came from another member's snapshot, and has not yet been confirmed to match all voters' trees.</summary>
     Copy = 2,
 
-    /// <summary>
-    /// The member has refused a leader that lacked its history or belonged to another ensemble, and has not served since.
-    /// </summary>
+    /// <summary>The member has not served since it refused a leader that lacked its history or was from another ensemble.</summary>
     KeptOut = 4,
 }

@@ -115,9 +115,7 @@ internal sealed class DigestAudit(
         return true;
     }
 
-    /// <summary>
-    /// If all voters have the same digest, clears <see cref="HistoryTraits.Copy"/>, so that copied trees count from then on.
-    /// </summary>
+    /// <summary>If all voters have the same digest, clears each member's <see cref="HistoryTraits.Copy"/> flag.</summary>
     private void ConfirmCopies()
     {
         if (_copies.Count == 0 || !election.Electorate.Voters.All(_responses.ContainsKey))

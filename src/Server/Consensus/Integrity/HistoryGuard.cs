@@ -86,9 +86,7 @@ internal sealed class HistoryGuard(PeerContext context, History history, CommitR
     /// <summary>Adds the epoch gaps of the leader with which this member has synchronized.</summary>
     public void Adopt(EpochGaps gaps) => Gaps = Gaps.With(gaps);
 
-    /// <summary>
-    /// Marks the local files to be quarantined when a snapshot replaces them. If the member restarts first, it cannot vote.
-    /// </summary>
+    /// <summary>Marks the local files for quarantine. If the member restarts before they are replaced, it cannot vote.</summary>
     public void Suspect(string reason)
     {
         IsSuspect = true;

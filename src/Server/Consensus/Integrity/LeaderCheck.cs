@@ -50,9 +50,7 @@ internal sealed class LeaderCheck(
             $"it leads epoch {history.Epoch} and lacks the later epoch {log.Epochs.Current}, with transactions up to {log.History.Last}");
     }
 
-    /// <summary>
-    /// If the local files must be quarantined, checks that the quarantine folder has space before synchronization starts.
-    /// </summary>
+    /// <summary>Before synchronization, checks that the quarantine folder has space if the local files must be moved there.</summary>
     public string? CheckQuarantineSpace() => guard.IsSuspect ? RequireQuarantine() : null;
 
     /// <summary>Checks the zxid of the leader's SNAP packet, because the snapshot will replace all local files.</summary>

@@ -24,9 +24,7 @@ internal sealed class RestoreJoin(
         IsPending && guard is { IsTrusted: false, IsSuspect: false } && !membership.IsObserver(context.Options)
         && context.Status is { State: PeerState.Looking, IsSuspendedForDisk: false };
 
-    /// <summary>
-    /// Lets this member vote if the notification shows that the restored member is still a candidate in the restore's epoch.
-    /// </summary>
+    /// <summary>Lets this member vote once it sees that the restored member is still a candidate in the restore's epoch.</summary>
     public void Observe(long sid, in ElectionNotification notification)
     {
         if (IsWaiting && notification.State == PeerState.Looking && notification.Leader == sid && notification.PeerEpoch == epoch

@@ -20,9 +20,7 @@ internal sealed class EntryTimer
             (Entry, _since) = (entry, now);
     }
 
-    /// <summary>
-    /// Records that all entries up to <paramref name="entry"/> are acknowledged. <paramref name="last"/> is the last one sent.
-    /// </summary>
+    /// <summary>Records that all entries up to <c>entry</c> are acknowledged. <c>last</c> is the last entry that was sent.</summary>
     public void Reach(Zxid entry, Zxid last, long now)
     {
         if (entry < Entry)

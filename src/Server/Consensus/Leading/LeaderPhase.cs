@@ -38,9 +38,7 @@ internal sealed class LeaderPhase(PeerContext context, Membership membership, Le
     /// <summary>Whether the server has stopped leading. Leader methods that are still running must then change no more state.</summary>
     public bool HasEnded { get; set; }
 
-    /// <summary>
-    /// Whether the proposed configuration needs a different leader. Proposals stop, because their outcome would be unknown.
-    /// </summary>
+    /// <summary>Whether a pending reconfiguration replaces this leader, so that later proposals would have no known outcome.</summary>
     public bool IsLeaving { get; set; }
 
     /// <summary>Whether proposals are paused so that a successor can catch up.</summary>

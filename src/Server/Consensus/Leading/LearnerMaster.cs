@@ -201,9 +201,7 @@ internal sealed class LearnerMaster(PeerContext context, History history, Member
         }
     }
 
-    /// <summary>
-    /// Notifies an active Coordination learner whether it must reject writes, and suspends it if its full disk requires that.
-    /// </summary>
+    /// <summary>Notifies an active Coordination learner whether to reject writes, and whether to pause for its full disk.</summary>
     public void SendDiskPolicy(LearnerProgress learner, bool refusesWrites, bool pausesFullDisks)
     {
         if (learner is not { IsOwn: true, Stage: LearnerStage.Active })

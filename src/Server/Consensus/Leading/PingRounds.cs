@@ -2,9 +2,7 @@ using Coordination.Protocol;
 
 namespace Coordination.Server.Consensus.Leading;
 
-/// <summary>
-/// Sends the leader's pings in numbered rounds, and answers each <c>sync</c> once a quorum has replied to a round that started after it.
-/// </summary>
+/// <summary>Sends the leader's pings in numbered rounds, and answers a <c>sync</c> once a quorum has replied to a later round.</summary>
 internal sealed class PingRounds(PeerContext context, History history, Membership membership, LearnerSet learners, LearnerMaster master)
 {
     private readonly JointMatchIndex _answered = new(membership);

@@ -60,9 +60,7 @@ internal sealed class QuorumMonitor(
             && election.Electorate.MayLead(vote.Leader) && vote.IsBetterThan(election.Current);
     }
 
-    /// <summary>
-    /// Whether a voter may still follow. A prospective leader rules out unreachable voters; an established one relies on pings.
-    /// </summary>
+    /// <summary>Whether a voter may still follow. Only a prospective leader rules out unreachable voters; later, pings decide.</summary>
     private bool MayFollow(long voter) =>
         !_defected.Contains(voter) && (phase.IsEstablished || learners.Find(voter) is not null || election.MayBeReached(voter));
 

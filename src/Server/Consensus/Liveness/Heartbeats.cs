@@ -32,8 +32,6 @@ internal sealed class Heartbeats(int timeout)
     /// <summary>When the voter's latest notification arrived, or 0 if none has.</summary>
     public long LastReceivedAt(long sid) => _voters.GetValueOrDefault(sid).LastReceivedAt;
 
-    /// <summary>
-    /// Whether to notify a voter whenever this server's role changes. True if it uses heartbeats or has sent nothing yet.
-    /// </summary>
+    /// <summary>Whether to notify a voter of each role change. True if the voter uses heartbeats or has sent nothing yet.</summary>
     public bool WantsAnnouncements(long sid) => IsEnabled && (TimeoutFor(sid) > 0 || !_voters.ContainsKey(sid));
 }

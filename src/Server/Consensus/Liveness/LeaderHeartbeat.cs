@@ -53,9 +53,7 @@ internal sealed class LeaderHeartbeat(
         return true;
     }
 
-    /// <summary>
-    /// Runs one check, and returns true if the responsive voters have failed to form a quorum in several consecutive checks.
-    /// </summary>
+    /// <summary>Runs one check. Returns true if the responsive voters were not a quorum in several consecutive checks.</summary>
     public bool HasLostQuorum()
     {
         QuorumTally tally = membership.NewTally();

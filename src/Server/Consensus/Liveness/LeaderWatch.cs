@@ -30,9 +30,7 @@ internal sealed class LeaderWatch(long leader, int timeout)
     /// <summary>Records that this server has answered a ping.</summary>
     public void NoteResponse(long now) => _answeredAt = now;
 
-    /// <summary>
-    /// Whether this server has not replied to a ping for two heartbeat intervals. If so, the caller must send a notification.
-    /// </summary>
+    /// <summary>Whether no ping reply was sent for two heartbeat intervals. If so, the caller must send a notification.</summary>
     public bool TakeOverdueResponse(long now)
     {
         _answeredAt ??= now;

@@ -4,9 +4,7 @@ namespace Coordination.Server.Consensus.Liveness;
 /// <param name="options">The settings. Nothing is tracked if <see cref="ZabOptions.ElectionTimeout"/> is 0.</param>
 internal sealed class RoleAttempts(ZabOptions options)
 {
-    /// <summary>
-    /// The longest delay before an election, in milliseconds. A failover that needs this server's vote is delayed as much.
-    /// </summary>
+    /// <summary>The longest delay before an election, in milliseconds. It can slow a failover that needs this server's vote.</summary>
     public const int LongestPause = 1000;
 
     private const int ShortestPause = 50;

@@ -56,9 +56,7 @@ internal sealed class DiskFullRole(ZabPeer peer) : Role(peer)
 
     private long Leader => Peer.Election.Current.Leader;
 
-    /// <summary>
-    /// Whether a LOOKING voter needs this member in an election: it is the leader, or it has failed to rejoin the leader.
-    /// </summary>
+    /// <summary>Whether a LOOKING voter is the leader or has failed to rejoin the leader, so that it needs this member's vote.</summary>
     private bool IsNeededBy(long sid, long round)
     {
         if (sid == Leader)

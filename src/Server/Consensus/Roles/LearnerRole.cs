@@ -111,9 +111,7 @@ internal abstract class LearnerRole : Role
         Lose(isSilent ? $"no heartbeat for {_watch.Timeout} ms" : $"timed out waiting for a packet in stage {Stage}");
     }
 
-    /// <summary>
-    /// Detects from a notification that the elected leader has given up. It cannot close a connection that it never accepted.
-    /// </summary>
+    /// <summary>Leaves an elected leader that has started another election. It may not have accepted the connection yet.</summary>
     public void Observe(long sid, in ElectionNotification notification)
     {
         if (sid != _leader)

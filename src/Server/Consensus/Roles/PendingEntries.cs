@@ -74,9 +74,7 @@ internal sealed class PendingEntries
     /// <summary>Skips the committed entries, which are already in the log.</summary>
     public void SkipCommitted() => _taken = _committed;
 
-    /// <summary>
-    /// Frees the taken entries. The remaining entries are copied only if they are the smaller part, so the cost stays linear.
-    /// </summary>
+    /// <summary>Frees the taken entries. To keep the cost linear, the rest is copied only if it is the smaller part.</summary>
     public void Shrink()
     {
         if (_taken == _entries.Entries.Count)

@@ -4,7 +4,6 @@ using Coordination.Server.Sessions;
 
 namespace Coordination.Server.Replication;
 
-/// <summary>The operation of an audit record.</summary>
 internal enum AuditOperation
 {
     Create,
@@ -22,7 +21,6 @@ internal enum AuditOperation
     ServerStop,
 }
 
-/// <summary>The outcome of an audited operation.</summary>
 internal enum AuditResult
 {
     Success,
@@ -32,7 +30,7 @@ internal enum AuditResult
     Invoked,
 }
 
-/// <summary>One line of the audit log, before it is formatted. Its texts come from clients and are not escaped or masked yet.</summary>
+/// <summary>One line of the audit log, before it is formatted. Its strings come from clients and are not yet escaped or masked.</summary>
 internal sealed record AuditRecord(AuditOperation Operation, AuditResult Result)
 {
     public long? Session { get; init; }

@@ -5,8 +5,8 @@ using Coordination.Server.Sessions;
 namespace Coordination.Server.Replication;
 
 /// <summary>
-/// The audit log's description of a write in flight. It is taken from the request, because a failed transaction has no path and no
-/// transaction has the create mode. It does not refer to the connection, so a client cannot avoid the log by disconnecting.
+/// The audit data of a write in flight. It comes from the request, because transactions lack the create mode and failed ones lack the path.
+/// It does not reference the connection, so a client cannot avoid the audit log by disconnecting.
 /// </summary>
 internal sealed class AuditedWrite
 {
@@ -15,7 +15,7 @@ internal sealed class AuditedWrite
 
     private AuditedWrite(AuditRecord request, CreateMode[] partModes) => (_request, _partModes) = (request, partModes);
 
-    /// <summary>Describes a request; null if its type is not audited.</summary>
+    /// <summary>Captures a request's audit data, or returns null if its type is not audited.</summary>
     public static AuditedWrite? Describe(ClientLink link, OpCode type, JuteReader record)
     {
         if (OperationOf(type) is not { } operation)
@@ -35,10 +35,10 @@ internal sealed class AuditedWrite
         }
     }
 
-    /// <summary>Adds the record of a write that has no transaction here.</summary>
+    /// <summary>Audits a write for which this server applies no transaction.</summary>
     public void Report(AuditResult result, ReplicaOutbox outbox) => outbox.Audit.Add(_request with { Result = result });
 
-    /// <summary>Adds the records of an applied write.</summary>
+    /// <summary>Audits a write whose transaction was applied.</summary>
     public void Report(TransactionRecord transaction, ErrorCode error, ReplicaOutbox outbox)
     {
         if (error != ErrorCode.Ok || transaction is MultiTransaction { Failed: true })
@@ -74,7 +74,7 @@ internal sealed class AuditedWrite
         switch (request.Operation)
         {
             case AuditOperation.Create:
-                // A request with a TTL starts with the same fields. The container operation ignores the mode.
+                // A createTTL request starts with the same fields as a create. A createContainer request ignores the mode.
                 CreateRequest create = CreateRequest.Read(ref record);
                 return request with { Path = create.Path, Mode = type == OpCode.CreateContainer ? CreateMode.Container : create.Mode };
             case AuditOperation.SetAcl:

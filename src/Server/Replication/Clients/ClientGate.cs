@@ -5,11 +5,11 @@ using Coordination.Server.Sessions;
 namespace Coordination.Server.Replication;
 
 /// <summary>
-/// Decides what happens to clients while there is no leader to take their requests. They are held first: they stay connected and their
-/// requests stay unread. If no leader is found in time, they are disconnected, or are served in read-only mode.
+/// Decides what happens to clients while there is no leader. At first they are held: they stay connected, and their requests are not read.
+/// If no leader is found in time, they are disconnected, or are served in read-only mode.
 /// </summary>
 /// <remarks>
-/// Read-only mode serves the transactions known to be committed, which after a start is the whole log. It does not affect the
+/// Read-only mode serves the transactions known to be committed, which after a restart means the whole log. It does not affect the
 /// election, and ends when the election does.
 /// </remarks>
 internal sealed class ClientGate(
@@ -17,12 +17,12 @@ internal sealed class ClientGate(
     HandshakeHandler handshakes, RequestDispatcher dispatcher, UnfinishedRequests unfinished)
 {
     /// <summary>
-    /// How long a new connection waits for a leader, in milliseconds. That outlasts an ordinary election, and leaves the client most of
-    /// its session timeout to try other members.
+    /// How long a new connection waits for a leader, in milliseconds. This is longer than a normal election, and still leaves the client
+    /// most of its session timeout to try other members.
     /// </summary>
     private const int HandshakeHold = 700;
 
-    /// <summary>The shortest election after which read-only mode begins, in milliseconds.</summary>
+    /// <summary>The minimum time that an election must last before read-only mode begins, in milliseconds.</summary>
     private const int MinReadOnlyWait = 2000;
 
     private long _holdUntil = long.MaxValue;
@@ -36,8 +36,8 @@ internal sealed class ClientGate(
     public long NextTickAt => serving.IsServing ? long.MaxValue : Math.Min(_holdHandshakesUntil, Math.Min(_holdUntil, _readOnlyFrom));
 
     /// <summary>
-    /// How long clients stay connected without a leader, which is longer than a failover. The total must not exceed <c>syncLimit</c>
-    /// ticks, and a leader needs one tick to notice that it has lost its quorum.
+    /// How long clients stay connected without a leader. This is longer than a failover, but one tick less than <c>syncLimit</c>, because a
+    /// leader needs that tick to notice that it has lost its quorum.
     /// </summary>
     private long HoldMilliseconds
     {
@@ -88,7 +88,7 @@ internal sealed class ClientGate(
         }
     }
 
-    /// <summary>The member has started serving in a new role.</summary>
+    /// <summary>Resumes the held clients, because the member has started serving in a new role.</summary>
     public void Open()
     {
         if (!serving.MayServe)
@@ -97,7 +97,7 @@ internal sealed class ClientGate(
             Resume();
     }
 
-    /// <summary>The member has lost its role.</summary>
+    /// <summary>Holds the clients, because the member has lost its role.</summary>
     public void Pause(in PeerStatus status)
     {
         _holdUntil = context.Now + HoldMilliseconds;
@@ -109,7 +109,8 @@ internal sealed class ClientGate(
     }
 
     /// <summary>
-    /// Holds clients during a leadership transfer, and resumes them if it fails. Ends read-only mode if the member's data is rejected.
+    /// Holds clients during a leadership transfer, and resumes them if the transfer fails. Also ends read-only mode if this member's data
+    /// may differ from the ensemble's.
     /// </summary>
     public void HoldOrResume()
     {
@@ -124,7 +125,7 @@ internal sealed class ClientGate(
             Resume();
     }
 
-    /// <summary>Ends read-only mode, and restarts its timer if an election has begun. A full disk prevents elections.</summary>
+    /// <summary>Ends read-only mode, and restarts its timer if the member is in an election and not suspended for a full disk.</summary>
     public void RescheduleReadOnly()
     {
         if (serving.IsReadOnly)
@@ -165,7 +166,7 @@ internal sealed class ClientGate(
         unfinished.ResendParked();
         foreach (ClientLink link in connections.All.Where(static link => link.IsHeld && link.Stage != LinkStage.Closed))
         {
-            // An earlier handshake may have taken the last zxid of the epoch. The others then wait for the next epoch.
+            // An earlier handshake in this loop may have used the epoch's last zxid. The remaining ones then wait for the next epoch.
             if (!serving.CanAcceptWrites && link.HeldHandshake is not null)
                 _holdHandshakesUntil = context.Now + HandshakeHold;
             else
@@ -211,7 +212,7 @@ internal sealed class ClientGate(
     {
         _readOnlyFrom = long.MaxValue;
 
-        // A member must not serve reads from an empty tree or from another ensemble's.
+        // A member must not serve reads from an empty tree or from another ensemble's tree.
         if (context.Ensemble.IsKeptOut)
             return;
 

@@ -18,15 +18,15 @@ internal enum LinkStage
 
     Serving,
 
-    /// <summary>The connection is closing or gone. It gets no more responses, and its requests are ignored.</summary>
+    /// <summary>The connection is closing or closed. It gets no more responses, and its requests are ignored.</summary>
     Closed,
 }
 
 /// <summary>
-/// A client connection as the replica sees it. The runtime sends <see cref="Output"/> between turns, and only the thread that runs a turn
-/// may use the link during it.
+/// A client connection as the replica sees it. During a loop iteration, only the thread that runs the iteration may use it. The runtime
+/// sends <see cref="Output"/> between iterations.
 /// </summary>
-/// <param name="id">Unique within the process, and increasing.</param>
+/// <param name="id">An increasing number that is unique within the process.</param>
 /// <param name="remoteAddress">The client's address, which is also its identity in the <c>ip</c> scheme.</param>
 internal sealed class ClientLink(long id, IPEndPoint remoteAddress) : Watcher, ICaller
 {
@@ -44,8 +44,8 @@ internal sealed class ClientLink(long id, IPEndPoint remoteAddress) : Watcher, I
     public FrameBuffer Output { get; } = new(256);
 
     /// <summary>
-    /// The bytes of <see cref="Output"/> that are events. They grow even when no requests are read, so they have their own limit. The
-    /// runtime resets the count when it empties the output.
+    /// How many bytes of <see cref="Output"/> are watch events. Events accumulate even when the server stops reading requests, so they have
+    /// their own limit. The runtime resets the count when it empties the output.
     /// </summary>
     public long EventBytes { get; set; }
 
@@ -55,7 +55,7 @@ internal sealed class ClientLink(long id, IPEndPoint remoteAddress) : Watcher, I
     /// <summary>Whether the link is in <see cref="ReplicaOutbox.Dirty"/>.</summary>
     public bool IsDirty { get; set; }
 
-    /// <summary>The number of unanswered requests. The runtime stops reading above a limit.</summary>
+    /// <summary>The number of unanswered requests. Above a limit, the runtime stops reading from the connection.</summary>
     public int Outstanding => Queue.Count;
 
     /// <summary>Whether the handshake is still unanswered. The runtime must not submit frames meanwhile.</summary>
@@ -83,7 +83,7 @@ internal sealed class ClientLink(long id, IPEndPoint remoteAddress) : Watcher, I
     /// <summary>The earliest time for the next <see cref="QuorumProbe"/> while writes are rejected, in monotonic milliseconds.</summary>
     internal long NextProbeAt { get; set; }
 
-    /// <summary>Whether some of the connection's queued reads were deferred to a later turn.</summary>
+    /// <summary>Whether some of the connection's queued reads were deferred to a later loop iteration.</summary>
     internal bool HasDeferredReads { get; set; }
 
     /// <summary>The number of requests that wait for an earlier write or sync.</summary>
@@ -95,10 +95,10 @@ internal sealed class ClientLink(long id, IPEndPoint remoteAddress) : Watcher, I
     /// <summary>The estimated size of the responses to the waiting requests.</summary>
     public long WaitingResponseBytes => Queue.WaitingResponseBytes;
 
-    /// <summary>Whether the current transaction's events exceeded the limit. The connection is closed once it is applied.</summary>
+    /// <summary>Whether the current transaction's watch events exceeded the limit, so that this connection must be closed.</summary>
     internal bool IsFlooded { get; set; }
 
-    /// <summary>Whether the handshake had the read-only flag, which old clients omit. The response has it only in that case.</summary>
+    /// <summary>Whether the handshake included the read-only field. Old clients omit it, and their response must omit it too.</summary>
     internal bool KnowsReadOnly { get; set; }
 
     /// <summary>Whether the connection was admitted in read-only mode.</summary>
@@ -106,7 +106,7 @@ internal sealed class ClientLink(long id, IPEndPoint remoteAddress) : Watcher, I
 
     public LinkStatistics Statistics { get; } = new();
 
-    /// <summary>The session; 0 before the handshake is done.</summary>
+    /// <summary>The session id, or 0 before the handshake is done.</summary>
     public long SessionId => Session?.Id ?? 0;
 
     /// <summary>The negotiated timeout; 0 before the handshake is done.</summary>
@@ -125,7 +125,7 @@ internal sealed class ClientLink(long id, IPEndPoint remoteAddress) : Watcher, I
 
     long ICaller.MaxReplyBytes => _maxOutputBytes - Output.Length;
 
-    /// <summary>The identities in the form that is forwarded to the leader. They only grow, so the count validates the cache.</summary>
+    /// <summary>The identities to forward to the leader. None is ever removed, so the cache is valid if the count matches.</summary>
     internal AuthId[] AuthIds => _authIds is { } known && known.Length == Identities.Count ? known : _authIds = Identities.ToAuthIds();
 
     /// <inheritdoc/>
@@ -167,14 +167,14 @@ internal sealed class ClientLink(long id, IPEndPoint remoteAddress) : Watcher, I
         (Stage, IsReadOnly) = (LinkStage.Serving, isReadOnly);
     }
 
-    /// <summary>Stops the connection's requests until there is a leader.</summary>
+    /// <summary>Stops reading the connection's requests until there is a leader.</summary>
     internal void Hold()
     {
         Debug.Assert(Stage == LinkStage.Serving, "Only an admitted connection has requests to hold.");
         IsHeld = true;
     }
 
-    /// <summary>Ends the hold. Returns the handshake if that was held, which the caller must now process.</summary>
+    /// <summary>Ends the hold. If a handshake was held, returns it for the caller to process.</summary>
     internal ConnectRequest? Release()
     {
         Debug.Assert(IsHeld && Stage == (HeldHandshake is null ? LinkStage.Serving : LinkStage.Connecting), "The connection is not held.");

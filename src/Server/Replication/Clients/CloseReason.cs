@@ -3,7 +3,6 @@ namespace Coordination.Server.Replication;
 /// <summary>Why the server closes a connection.</summary>
 internal enum CloseReason
 {
-    /// <summary>The connection stays open.</summary>
     None,
 
     /// <summary>The client closed its session.</summary>
@@ -45,12 +44,12 @@ internal enum CloseReason
     /// <summary>The session moved to another server.</summary>
     SessionMovedAway,
 
-    /// <summary>The tree was replaced. The client's watches are checked when it reconnects.</summary>
+    /// <summary>The tree was replaced. The client receives its missed watch events when it reconnects.</summary>
     StateReplaced,
 
     /// <summary>The responses to queued reads exceeded the limit for one connection.</summary>
     RepliesPiledUp,
 
-    /// <summary>The events of one transaction exceeded the limit. The client's watches are checked when it reconnects.</summary>
+    /// <summary>One transaction's watch events exceeded the limit. The client receives the missed events when it reconnects.</summary>
     Flooded,
 }

@@ -3,7 +3,7 @@ using Coordination.Server.Sessions;
 
 namespace Coordination.Server.Replication;
 
-/// <summary>The client connections, by id and by session. Every close that the replica decides goes through this class.</summary>
+/// <summary>The client connections, by id and by session. The replica closes connections only through this class.</summary>
 internal sealed class ConnectionTable(ReplicaContext context, AppliedState applied)
 {
     private readonly SortedDictionary<long, ClientLink> _links = [];
@@ -36,8 +36,8 @@ internal sealed class ConnectionTable(ReplicaContext context, AppliedState appli
     public bool TryGet(long session, [NotNullWhen(true)] out ClientLink? link) => _bySession.TryGetValue(session, out link);
 
     /// <summary>
-    /// Whether the session's client cannot ping because of this server: its handshake is not answered yet, or it is held during a change of
-    /// leader. Such a session must not expire.
+    /// Whether this server is keeping a session's client from pinging, because its handshake is unanswered or it is held during a leader
+    /// change. Such a session must not expire.
     /// </summary>
     public bool IsKeptWaiting(Session session) => TryGet(session.Id, out ClientLink? link) && (link.AwaitsSession || link.IsHeld);
 
@@ -62,7 +62,7 @@ internal sealed class ConnectionTable(ReplicaContext context, AppliedState appli
     public void CloseMoved(ClientLink link, string destination = "another server") =>
         Close(link, CloseReason.SessionMovedAway, TraceKind.SessionRefused, $"the session moved to {destination}");
 
-    /// <returns>Whether any connection matched.</returns>
+    /// <summary>Closes the connections that match a predicate, and returns whether there were any.</summary>
     public bool CloseAll(Func<ClientLink, bool> matches, CloseReason reason)
     {
         bool any = false;

@@ -1,12 +1,12 @@
 namespace Coordination.Server.Replication;
 
 /// <summary>
-/// Limits the queued reads that one connection gets answered in a turn. The runtime decides, because the core has no clock and a small
-/// request can walk a million znodes.
+/// Limits how many of one connection's queued reads are answered per loop iteration. The runtime implements it, because a small request can
+/// traverse a million znodes and the replica has no clock to measure that.
 /// </summary>
 internal interface IResponseBudget
 {
-    /// <summary>Charges a request of <paramref name="length"/> bytes to the connection's share.</summary>
-    /// <returns>False, without charging, if the share is used up.</returns>
+    /// <summary>Charges a request of <paramref name="length"/> bytes to the connection's budget.</summary>
+    /// <returns>False, without charging, if the budget is used up.</returns>
     bool TryTake(ClientLink link, int length);
 }

@@ -18,7 +18,7 @@ internal sealed class LinkStatistics
     /// <summary>The last answered operation; null before the first.</summary>
     public OpCode? LastOperation { get; set; }
 
-    /// <summary>The last answered xid, without reserved ones such as a ping's; -1 before the first.</summary>
+    /// <summary>The xid of the last answered request, ignoring reserved xids such as a ping's; -1 before the first response.</summary>
     public int LastXid { get; set; } = -1;
 
     /// <summary>The zxid of the last reply; -1 before the first.</summary>

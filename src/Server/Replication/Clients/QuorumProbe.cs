@@ -4,12 +4,12 @@ using Coordination.Server.Operations;
 namespace Coordination.Server.Replication;
 
 /// <summary>
-/// A probe is a small multi that contains only checks. Its response proves to the SDK that a quorum knows the session, and without that
-/// proof the SDK gives up its locks. So probes are accepted, at a limited rate, even while a full disk causes other writes to be rejected.
+/// Recognizes and rate-limits probes: small multis that contain only checks. The SDK uses a probe's response as proof that a quorum knows
+/// its session, and gives up its locks without that proof. So probes are accepted even while a full disk blocks other writes.
 /// </summary>
 internal static class QuorumProbe
 {
-    /// <summary>The largest record of a probe. The SDK's has 27 bytes.</summary>
+    /// <summary>The maximum size of a probe's request body. The SDK's probe has 27 bytes.</summary>
     private const int MaxBytes = 64;
 
     /// <summary>How many probes a connection may send per session timeout. The SDK sends five.</summary>
@@ -30,13 +30,13 @@ internal static class QuorumProbe
         }
     }
 
-    /// <summary>Counts a write against the connection's rate limit, if it is a probe and the limit allows it.</summary>
+    /// <summary>Whether a write is a probe that the connection's rate limit allows. If so, it counts against that limit.</summary>
     public static bool TryAccept(ClientLink link, WriteOperation operation, JuteReader request, long now)
     {
         if (now < link.NextProbeAt || !Matches(operation, request))
             return false;
 
-        // If a session was resumed with a longer timeout, the SDK still probes by the shorter one.
+        // If a session was resumed with a longer timeout, the SDK still derives its probe interval from the shorter one.
         int timeout = Math.Min(link.Session!.TimeoutMilliseconds, link.SessionTimeoutMilliseconds);
         link.NextProbeAt = now + (timeout / PerTimeout);
         return true;

@@ -10,14 +10,16 @@ internal static class ReplySize
     /// <summary>The assumed size of a child's name in a list.</summary>
     private const int NameBytes = 64;
 
-    /// <summary>Estimates the size of the response to a request; 0 unless it reads data or children.</summary>
-    /// <remarks>The growth is what the session's earlier writes may add to the znode. Other clients' writes cannot be predicted.</remarks>
+    /// <summary>Estimates the size of the response to a request, or returns 0 if the request reads neither data nor children.</summary>
+    /// <remarks>
+    /// <c>growth</c> is what the session's earlier writes may add to the znode. Other clients' writes cannot be predicted.
+    /// </remarks>
     /// <returns>Null if the path cannot be decoded.</returns>
     public static long? Estimate(ClientLink link, JuteReader request, CommittedState state, long growth)
     {
         OpCode type = RequestHeader.Read(ref request).Type;
 
-        // A count is short but may walk the whole tree, so it is paced like the largest responses.
+        // getAllChildrenNumber has a small response but may traverse the whole tree, so it is throttled like the largest responses.
         if (type is OpCode.MultiRead or OpCode.GetAllChildrenNumber)
             return MultiReadOperation.MaxReply;
         if (type is not (OpCode.GetData or OpCode.GetChildren or OpCode.GetChildren2))

@@ -9,7 +9,7 @@ internal sealed class ReplyWriter(ReplicaContext context, AppliedState applied, 
     /// <summary>The position of the error code in a reply header.</summary>
     private const int ErrorOffset = sizeof(int) + sizeof(long);
 
-    /// <summary>The buffer size that a flooded connection keeps until it is closed.</summary>
+    /// <summary>The output buffer size that a connection keeps after its events exceed the limit, until it is closed.</summary>
     private const int FloodedOutputBytes = 256;
 
     private readonly ReplicaStatistics _statistics = context.Statistics;
@@ -120,12 +120,15 @@ internal sealed class ReplyWriter(ReplicaContext context, AppliedState applied, 
     }
 
     /// <summary>
-    /// Starts counting the events of one transaction. A transaction can delete thousands of znodes that thousands of clients watch and
-    /// cannot stop halfway, so the runtime would see the output too late.
+    /// Starts counting one transaction's watch events. The limit is enforced here because one transaction can delete thousands of znodes
+    /// that thousands of clients watch, and the runtime checks the output only after the whole transaction.
     /// </summary>
     public void BeginEvents(TransactionRecord record) => (_eventBudget, _isLoneDelete) = (context.Options.MaxEventBytes, record is DeleteTransaction);
 
-    /// <summary>Extends a delete event as <see cref="SiblingEvents"/> describes. Inside a larger transaction the tree is half changed, so it does not.</summary>
+    /// <summary>
+    /// Appends the siblings to a delete event (see <see cref="SiblingEvents"/>), but only for a single delete. In the middle of a larger
+    /// transaction, the listing would show a half-changed tree.
+    /// </summary>
     public void AppendSiblings(ClientLink link, string path, ref JuteWriter writer)
     {
         if (_isLoneDelete)
@@ -164,7 +167,7 @@ internal sealed class ReplyWriter(ReplicaContext context, AppliedState applied, 
         _flooded.Clear();
     }
 
-    /// <returns>The size of the frame without its length prefix.</returns>
+    /// <summary>Ends a frame, and returns its size without the length prefix.</summary>
     private static int EndFrame(FrameBuffer output, ref JuteWriter writer, int mark)
     {
         writer.Flush();

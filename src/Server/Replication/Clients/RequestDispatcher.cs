@@ -7,12 +7,12 @@ using Coordination.Server.Sessions;
 namespace Coordination.Server.Replication;
 
 /// <summary>
-/// Keeps each connection's requests in order. A request is answered at once, starts as a write or a sync, or is queued after the
+/// Keeps each connection's requests in order. A request is answered immediately, is started as a write or a sync, or is queued after the
 /// connection's requests in flight.
 /// </summary>
 /// <remarks>
-/// Queued reads are answered when the write before them is applied, up to the connection's share of the turn. The rest are deferred to
-/// later turns. Until they are answered, the session's next write is not applied, because they must not see it.
+/// Queued reads are answered when the write before them is applied. Reads that exceed the connection's budget are deferred to later loop
+/// iterations. The session's next write is not applied until then, because those reads must not see it.
 /// </remarks>
 internal sealed class RequestDispatcher(
     ReplicaContext context, AppliedState applied, ServingState serving, ConnectionTable connections, ReplyWriter replies,
@@ -21,7 +21,7 @@ internal sealed class RequestDispatcher(
     private readonly Authenticator _authenticator = new(context, connections, replies);
     private readonly Queue<ClientLink> _deferred = new();
 
-    /// <summary>Limits the queued reads that one connection gets answered per turn; null for no limit.</summary>
+    /// <summary>Limits how many of one connection's queued reads are answered per loop iteration; null for no limit.</summary>
     public IResponseBudget? ResponseBudget { get; set; }
 
     public bool HasDeferred => _deferred.Count > 0;
@@ -85,7 +85,7 @@ internal sealed class RequestDispatcher(
         link.Queue.CompleteWrite();
         ErrorCode error = result.Error == ErrorCode.Ok || proposal.Rejection == ErrorCode.Ok ? result.Error : proposal.Rejection;
 
-        // As in Apache, clients never see this error code.
+        // As in Apache, close the connection instead of returning SessionMoved to the client.
         if (error == ErrorCode.SessionMoved)
             connections.CloseMoved(link);
         else
@@ -99,7 +99,7 @@ internal sealed class RequestDispatcher(
         ProcessQueued(link);
     }
 
-    /// <summary>Gives each connection with deferred reads another share.</summary>
+    /// <summary>Answers more of each connection's deferred reads, up to its budget.</summary>
     public void ProcessDeferred()
     {
         for (int count = _deferred.Count; count > 0; count--)
@@ -140,7 +140,7 @@ internal sealed class RequestDispatcher(
         }
     }
 
-    /// <summary>A check outside a multi is not listed, because it is rejected as unimplemented in every mode.</summary>
+    /// <summary>Whether a request needs a leader. A check outside a multi does not, because it is always rejected.</summary>
     private static bool NeedsLeader(OpCode type) => type is OpCode.Sync or OpCode.Create or OpCode.Create2 or OpCode.CreateTtl
         or OpCode.CreateContainer or OpCode.Delete or OpCode.DeleteContainer or OpCode.SetData or OpCode.Reconfig or OpCode.SetAcl
         or OpCode.Multi;
@@ -171,7 +171,7 @@ internal sealed class RequestDispatcher(
     }
 
     /// <summary>Starts the write or sync at the head of the queue, if it can start now.</summary>
-    /// <returns>False if it never becomes a transaction, so that it has to be answered like a read.</returns>
+    /// <returns>True if the request has started or must keep waiting. False if the caller must answer it like a read.</returns>
     private bool StartQueued(ClientLink link, ReadOnlySpan<byte> frame)
     {
         if (!serving.CanAcceptWrites || link.Session!.IsClosing)
@@ -218,7 +218,7 @@ internal sealed class RequestDispatcher(
         link.Queue.AddWaiting(frame, context.Now, rejection, isChange, responseBytes);
     }
 
-    /// <summary>Answers a request that takes no zxid. A write that gets here was rejected or is malformed.</summary>
+    /// <summary>Answers a request that takes no zxid: a read, or a write that was rejected or is malformed.</summary>
     private void Respond(ClientLink link, ReadOnlySpan<byte> frame, long receivedAt, ErrorCode rejection)
     {
         JuteReader reader = context.ReaderOf(frame);

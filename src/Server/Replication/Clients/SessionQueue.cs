@@ -5,7 +5,7 @@ using Coordination.Protocol;
 namespace Coordination.Server.Replication;
 
 /// <summary>
-/// One connection's unanswered requests in order: writes and syncs in flight, and the requests that wait after them. A read never
+/// One connection's unanswered requests in order: the writes and syncs in flight, and the requests that wait for them. A read never
 /// overtakes a write of its session. A write never overtakes a sync, because the zxids in the responses could then decrease.
 /// </summary>
 internal sealed class SessionQueue
@@ -25,7 +25,7 @@ internal sealed class SessionQueue
         WaitingChange,
     }
 
-    /// <summary>The server's statistics. Only this class changes their counts of outstanding requests and waiting bytes.</summary>
+    /// <summary>The server-wide statistics. Only this class updates their counts of outstanding requests and waiting bytes.</summary>
     public ReplicaStatistics? Totals { private get; set; }
 
     public bool IsEmpty => Count == 0;
@@ -63,7 +63,6 @@ internal sealed class SessionQueue
         Add(new Entry(EntryKind.Write, null, length, 0, ErrorCode.Ok, 0));
     }
 
-    /// <summary>Adds a sync that has started.</summary>
     public void AddSync()
     {
         Debug.Assert(!HoldsSyncs, "A sync never overtakes a queued write.");
@@ -73,9 +72,8 @@ internal sealed class SessionQueue
     }
 
     /// <summary>Adds a copy of a request that has to wait.</summary>
-    /// <param name="rejection">The error with which it will be rejected, or Ok.</param>
-    /// <param name="isChange">Whether it is a write or a sync that cannot start yet.</param>
-    /// <param name="responseBytes">The estimated size of its response.</param>
+    /// <param name="rejection">The error with which the request will be rejected, or Ok.</param>
+    /// <param name="isChange">Whether the request is a write or a sync that cannot start yet.</param>
     public void AddWaiting(ReadOnlySpan<byte> frame, long receivedAt, ErrorCode rejection = ErrorCode.Ok, bool isChange = false, long responseBytes = 0)
     {
         byte[] copy = ArrayPool<byte>.Shared.Rent(frame.Length);

@@ -3,9 +3,9 @@ using Coordination.Server.Operations;
 
 namespace Coordination.Server.Replication;
 
-/// <summary>A request that took long to answer.</summary>
-/// <param name="Path">Its path, as the client sent it; null if it has none or was a failed write.</param>
-/// <param name="Milliseconds">The time from its arrival to its response.</param>
+/// <summary>A request that took a long time to answer.</summary>
+/// <param name="Path">The path that the client sent; null if the request has none or was a failed write.</param>
+/// <param name="Milliseconds">The time from the request's arrival to its response.</param>
 internal readonly record struct SlowRequest(ClientLink Link, long SessionId, OpCode Operation, string? Path, long Milliseconds)
 {
     /// <summary>Returns the path of a write, or the first path of a multi.</summary>

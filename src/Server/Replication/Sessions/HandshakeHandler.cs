@@ -23,7 +23,7 @@ internal sealed class HandshakeHandler(
             return;
         }
 
-        // A handshake can have waited while the restored state arrived from a leader. No client may resume or close the hold itself.
+        // Reject new sessions during the wait after a restore, even for a held handshake. No client may resume the wait's own session.
         if (request.SessionId is 0 or RestoreHold.SessionId && RestoreHold.Find(applied.State.Sessions) is not null)
         {
             connections.Close(link, CloseReason.NotServing, TraceKind.SessionRefused, "the sessions from before a restore have not timed out yet");
@@ -54,7 +54,7 @@ internal sealed class HandshakeHandler(
         }
     }
 
-    /// <summary>Completes the handshake whose createSession transaction has been applied. It counts as a request.</summary>
+    /// <summary>Completes the handshake whose createSession transaction was applied, and counts it as a request.</summary>
     public void SessionOpened(in Proposal proposal)
     {
         owners.OpeningApplied(proposal.Transaction.Header.SessionId);
@@ -81,7 +81,7 @@ internal sealed class HandshakeHandler(
         if (!serving.IsLeading || !link.AwaitsSession)
             return;
 
-        // A leader that is stepping down cannot log the move any more.
+        // A leader that is stepping down can no longer log that the session has moved here.
         if (serving.MayPropose)
             Reattach(link, query.Request.SessionId, query.Password, query.Request.TimeoutMilliseconds);
         else
@@ -131,8 +131,8 @@ internal sealed class HandshakeHandler(
     }
 
     /// <summary>
-    /// Checks the password and closes the session's previous connection. Apache closes it even for a wrong password. With keyed passwords
-    /// this server does not, because anyone could then disconnect any client.
+    /// Checks the password and closes the session's previous connection. Apache closes that connection even if the password is wrong. With
+    /// keyed passwords this server does not, because anyone could then disconnect any client.
     /// </summary>
     private bool CheckPassword(long id, byte[]? password)
     {
@@ -143,8 +143,8 @@ internal sealed class HandshakeHandler(
     }
 
     /// <summary>
-    /// A member added after the secret cannot tell which sessions predate it, but another member may accept Apache's password. While
-    /// the session is live, the connection is closed without a reply, so that the client tries that member instead of giving up.
+    /// Rejects a wrong password. A member added after the session secret cannot tell which sessions predate the secret, so another member
+    /// may still accept an Apache-style password. In that case, close without a reply, so that the client tries another member.
     /// </summary>
     private void RejectPassword(ClientLink link, long id, byte[]? password)
     {
@@ -174,7 +174,7 @@ internal sealed class HandshakeHandler(
             pending.AdmitAfter(link, session, until);
     }
 
-    /// <returns>False if the session is not local to this member, or if only the leader knows how its upgrade ended.</returns>
+    /// <summary>Resumes a local session. False if it is not local here, or if only the leader knows how its upgrade ended.</summary>
     private bool TryReattachLocal(ClientLink link, long id, int timeout)
     {
         if (!sessions.Local.TryGet(id, out Session? session) || session.IsClosing)
@@ -201,9 +201,9 @@ internal sealed class HandshakeHandler(
     }
 
     /// <summary>
-    /// Without a leader, only a local session can be resumed. A rejection ends the session for its client, so it needs proof: the client
-    /// has seen a zxid, which is after the session's opening and within this tree, and the tree lacks the session. In every other case
-    /// the connection is just closed, because an opening or an upgrade may have been committed without this member.
+    /// Handles a handshake in read-only mode, where only local sessions can resume. A rejection makes the client give up its session, so it
+    /// needs proof that the session has ended: the tree lacks the session but contains a zxid that the client has seen. Otherwise the
+    /// connection is just closed, because the session may have been created or upgraded without this member's knowledge.
     /// </summary>
     private void ReattachReadOnly(ClientLink link, in ConnectRequest request, int timeout)
     {

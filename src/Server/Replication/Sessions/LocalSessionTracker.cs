@@ -4,15 +4,15 @@ using Coordination.Server.Sessions;
 namespace Coordination.Server.Replication;
 
 /// <summary>
-/// Manages the sessions that only this member knows. Unlike Apache's, they survive a change of leader, because no other server can have
-/// ended them. The table is null when local sessions are disabled.
+/// Manages the sessions that only this member knows. Unlike in Apache, they survive a leader change, because no other server can have ended
+/// them. <c>table</c> is null if local sessions are disabled.
 /// </summary>
 internal sealed class LocalSessionTracker(ReplicaContext context, ConnectionTable connections, LocalSessions? table)
 {
     private readonly EndedSessions? _ended =
         table is null ? null : new(context.Ensemble.Options.InitMilliseconds + context.Ensemble.Options.SyncMilliseconds);
 
-    /// <summary>Sessions that ended here during their upgrade, and may exist globally. Kept until there is a leader to ask.</summary>
+    /// <summary>Local sessions that ended during their upgrade and may exist as global sessions. Kept until there is a leader.</summary>
     private readonly HashSet<long> _uncertain = [];
 
     public bool IsEnabled => table is not null;
@@ -34,8 +34,8 @@ internal sealed class LocalSessionTracker(ReplicaContext context, ConnectionTabl
     public bool MayBeAlive(long id) => TryGet(id, out _) || _uncertain.Contains(id);
 
     /// <summary>
-    /// Leader: whether an unknown session may be a local session of the server that sent its write. Other servers are trusted about
-    /// their own sessions, except for a global session that has just ended.
+    /// Leader: whether an unknown session may be a local session of the server that sent its write. The leader cannot verify another
+    /// server's local sessions, so it assumes so, unless a global session with that id has just ended.
     /// </summary>
     public bool MayBeLocalTo(long id, long sid) =>
         _ended is not null && !_ended.Contains(id, context.Now)
@@ -70,7 +70,6 @@ internal sealed class LocalSessionTracker(ReplicaContext context, ConnectionTabl
         return true;
     }
 
-    /// <summary>Closes a session at its client's request.</summary>
     public void Close(ClientLink link)
     {
         table!.Remove(link.SessionId);
@@ -88,7 +87,6 @@ internal sealed class LocalSessionTracker(ReplicaContext context, ConnectionTabl
             connections.Close(link, CloseReason.SessionExpired);
     }
 
-    /// <summary>Expires the sessions whose deadline has passed.</summary>
     public void Expire()
     {
         while (table?.TakeExpired(context.Now) is { } session)
@@ -105,8 +103,8 @@ internal sealed class LocalSessionTracker(ReplicaContext context, ConnectionTabl
     }
 
     /// <summary>
-    /// Ends the sessions whose writes were abandoned at an observer master. Those writes can still reach the leader after newer ones, and
-    /// the leader cannot recognize a late write of a session that it does not know.
+    /// Expires the local sessions that had writes in flight when the observer master was lost. Those writes can still reach the leader
+    /// after newer ones, and the leader cannot detect a stale write for a session that it does not know.
     /// </summary>
     public void WritesAbandoned(long[] writers)
     {

@@ -26,7 +26,7 @@ internal sealed class PendingHandshakes(
         Respond(link, session.NegotiatedMilliseconds, session.Id, context.Options.Passwords.For(session.Id));
     }
 
-    /// <summary>Tells the client that its session has expired.</summary>
+    /// <summary>Responds to the handshake that the session has expired, and closes the connection.</summary>
     public void Reject(ClientLink link, long id)
     {
         Respond(link, 0, 0, NoPassword);
@@ -48,7 +48,7 @@ internal sealed class PendingHandshakes(
         Waiting.ReturningLocal.Enqueue((context.InFlight.Forwarded.Sent, link));
     }
 
-    /// <summary>Leader: holds the client of an unknown session until a quorum has confirmed this leader.</summary>
+    /// <summary>Leader: delays rejecting an unknown session until a quorum has confirmed that this server still leads.</summary>
     public void ConfirmBeforeRejecting(ClientLink link, long id, byte[]? password, int timeout)
     {
         link.AwaitSession();
@@ -73,8 +73,8 @@ internal sealed class PendingHandshakes(
         if (!Waiting.Validating.TryGetValue(response.SessionId, out (Reconnect Client, int Queries) asked))
             return;
 
-        // Each query may log a move. A client admitted by an earlier answer would be treated as gone when the last move is applied.
-        // Apache leaders log no moves, and Apache observer masters may lose an answer.
+        // Wait for the last query's answer: each query may log a session move, and applying a later move would disconnect the client. This
+        // does not apply to Apache, whose leaders log no moves and whose observer masters may lose an answer.
         if (asked.Queries > 1 && serving.Status.LeaderIsCoordination)
         {
             Waiting.Validating[response.SessionId] = (asked.Client, asked.Queries - 1);
@@ -85,14 +85,14 @@ internal sealed class PendingHandshakes(
         if (!asked.Client.Link.AwaitsSession)
             return;
 
-        // The session's opening may be committed but not yet applied here.
+        // The session's createSession transaction may be committed but not yet applied here.
         if (response.IsValid)
             Waiting.Validated.Enqueue((context.Peer.LastCommitted, asked.Client));
         else
             Reject(asked.Client.Link, response.SessionId);
     }
 
-    /// <summary>A reconnecting client cannot ping until its handshake completes. Reports its session so that it does not expire.</summary>
+    /// <summary>Reports the sessions of waiting handshakes to the leader as active, because their clients cannot ping yet.</summary>
     public void KeepAlive()
     {
         if (Waiting.IsEmpty)
@@ -145,7 +145,7 @@ internal sealed class PendingHandshakes(
             return;
         }
 
-        // Another connection of the session may have been admitted meanwhile. This one may be bound already, if this member led before.
+        // Close any other connection of this session. This link may already be the bound one, if this member was the leader before.
         if (connections.TryGet(session.Id, out ClientLink? other) && !ReferenceEquals(other, client.Link))
             connections.Close(other, CloseReason.SessionMovedHere);
         context.Statistics.Reattached++;

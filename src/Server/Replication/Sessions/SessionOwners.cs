@@ -5,25 +5,25 @@ using Coordination.Server.Sessions;
 namespace Coordination.Server.Replication;
 
 /// <summary>
-/// The leader's record of the server to which each session is connected. A late request from a client's old connection must not be applied
-/// after the client's newer requests.
+/// The leader's record of the server to which each session is connected. It prevents a delayed request from a client's old connection from
+/// being applied after the client's newer requests.
 /// </summary>
 /// <remarks>
-/// Connections outlive their leader, and the next leader starts without this record. So a move is logged before the client is admitted at
-/// its new server. Each forwarded request carries the last zxid that its server had applied, or <see cref="Left"/> once that server has
-/// applied the move. A server that serves under a later leader has applied all earlier moves.
+/// Connections outlive a leader, but this record does not. So the leader logs a move transaction before it admits a client at a new server.
+/// Each forwarded request carries its server's last applied zxid, or <see cref="Left"/> once that server has applied the move. A server
+/// that serves under a later leader has applied all earlier moves.
 /// </remarks>
 internal sealed class SessionOwners(ReplicaContext context, AppliedState applied, Proposer proposer, LocalSessionTracker local)
 {
     /// <summary>The xid of a move transaction, which no request uses. Apache servers see the transaction as a failed request.</summary>
     public const int MoveXid = WellKnownXid.Notification;
 
-    /// <summary>Sent instead of the last applied zxid once the session has moved. Not 0, which means an empty log.</summary>
+    /// <summary>Sent instead of the last applied zxid once the session has moved away. It cannot be 0, which means an empty log.</summary>
     public static readonly Zxid Left = new(long.MinValue);
 
     private Dictionary<long, (long Sid, Zxid MovedAt)> Openings => context.InFlight.Openings;
 
-    /// <summary>Returns the zxid that accompanies a connection's requests.</summary>
+    /// <summary>Returns the zxid to forward with a connection's requests: the last applied zxid, or <see cref="Left"/>.</summary>
     public static Zxid AsOf(ClientLink link, AppliedState state) => link.HasMoved ? Left : state.LastProcessed;
 
     public bool IsGlobal(long id) => applied.State.Sessions.TryGet(id, out _) || Openings.ContainsKey(id);
@@ -46,7 +46,7 @@ internal sealed class SessionOwners(ReplicaContext context, AppliedState applied
             return session.MovedAt;
         }
 
-        // The followers have committed the opening, but the leader's own disk is behind.
+        // The followers have already applied the session's creation, but the leader has not, because its own disk is behind.
         if (Openings.TryGetValue(id, out (long Sid, Zxid MovedAt) owner))
             return (Openings[id] = Move(id, sid, owner)).MovedAt;
         return context.Peer.LastProposed;
@@ -76,7 +76,7 @@ internal sealed class SessionOwners(ReplicaContext context, AppliedState applied
         return CheckMove(asOf, sid, (session.Owner, session.MovedAt));
     }
 
-    /// <summary>Apache servers send no zxid with a request, so only the sender can be checked for them.</summary>
+    /// <summary>Detects a request from an old connection. Apache servers send no zxid, so for them only the sender is compared.</summary>
     private static ErrorCode CheckMove(Zxid asOf, long sid, in (long Sid, Zxid MovedAt) owner)
     {
         bool isLate = asOf == QuorumPacketWriter.NoZxid ? sid != owner.Sid : asOf == Left || asOf < owner.MovedAt;
@@ -84,8 +84,8 @@ internal sealed class SessionOwners(ReplicaContext context, AppliedState applied
     }
 
     /// <summary>
-    /// Reuses a move to the same server that is still in flight. It has admitted no connection yet, so no request can be late. With one
-    /// entry per attempt, a client whose connect timeout is shorter than an fsync would never be admitted.
+    /// Proposes a move transaction, or reuses one to the same server that is still in flight and so has admitted no connection. If each
+    /// attempt logged a new move, a client whose connect timeout is shorter than an fsync would never be admitted.
     /// </summary>
     private (long Sid, Zxid MovedAt) Move(long id, long sid, in (long Sid, Zxid MovedAt) owner)
     {

@@ -4,8 +4,8 @@ using Coordination.Server.Sessions;
 namespace Coordination.Server.Replication;
 
 /// <summary>
-/// Assigns session ids and records which sessions are alive. The leader keeps the deadlines of global sessions. A learner collects the
-/// active ones and reports them in its ping replies.
+/// Assigns session ids and tracks session activity. The leader keeps the deadlines of global sessions. A learner collects the active
+/// sessions and reports them in its ping replies.
 /// </summary>
 internal sealed class SessionTracker(ReplicaContext context, AppliedState applied, ServingState serving, LocalSessionTracker local)
 {
@@ -20,8 +20,8 @@ internal sealed class SessionTracker(ReplicaContext context, AppliedState applie
     public long NextDeadline => _expiry.NextDeadline;
 
     /// <summary>
-    /// The rest of the <see cref="RestoreHold"/>, or null if there is none. A learner counts from when it began to serve, so one that joined
-    /// late reports more than the leader.
+    /// The remaining time of the <see cref="RestoreHold"/>, or null if there is none. A learner counts from when it began to serve, so a
+    /// learner that joined late reports more time than the leader.
     /// </summary>
     public TimeSpan? HoldRemaining => RestoreHold.Find(applied.State.Sessions) is { } hold
         ? TimeSpan.FromMilliseconds(serving.IsServing ? Math.Max(0, _holdEndsAt - context.Now) : LengthOf(hold))
@@ -35,8 +35,8 @@ internal sealed class SessionTracker(ReplicaContext context, AppliedState applie
     }
 
     /// <summary>
-    /// Protects against a clock that was set back. A new id must not be in use. Nor may it look older than the session secret, because it
-    /// would then accept Apache's predictable password.
+    /// Advances the next session id, in case the clock was set back. A new id must not be in use, and must not appear to predate the
+    /// session secret, because that session would accept Apache's predictable password.
     /// </summary>
     public void SkipUsedIds()
     {
@@ -46,7 +46,6 @@ internal sealed class SessionTracker(ReplicaContext context, AppliedState applie
             _ids.SkipPast(session.Id);
     }
 
-    /// <summary>Records activity of a session.</summary>
     public void Touch(Session session)
     {
         if (session.IsLocal)
@@ -65,7 +64,7 @@ internal sealed class SessionTracker(ReplicaContext context, AppliedState applie
             _expiry.Touch(session, context.Now);
     }
 
-    /// <summary>Starts to time and reports the <see cref="RestoreHold"/>, if there is one.</summary>
+    /// <summary>Starts the timer of the <see cref="RestoreHold"/>, if there is one, and logs its duration.</summary>
     public void BeginHold()
     {
         if (RestoreHold.Find(applied.State.Sessions) is not { } hold)
@@ -77,8 +76,8 @@ internal sealed class SessionTracker(ReplicaContext context, AppliedState applie
     }
 
     /// <summary>
-    /// Lets the <see cref="RestoreHold"/> expire soon. It works on any member, because a learner reports the new timeout to the leader
-    /// like that of any session.
+    /// Shortens the <see cref="RestoreHold"/> to its minimum. This works on a learner too, because the hold is a session whose new timeout
+    /// the learner reports to the leader.
     /// </summary>
     /// <returns>False if there is no hold.</returns>
     public bool ShortenHold()
@@ -96,8 +95,8 @@ internal sealed class SessionTracker(ReplicaContext context, AppliedState applie
     }
 
     /// <summary>
-    /// Records activity for a client that is not being read. A new leader adopts the first timeout that is reported to it, so a global
-    /// session is not reported while moves from the previous epoch may still arrive, nor after it has moved.
+    /// Keeps a session alive while the server is not reading from its client. A global session is not reported if it has moved, or if a
+    /// move from the previous epoch may still arrive, because a new leader adopts the first timeout that is reported for a session.
     /// </summary>
     public void KeepAlive(ClientLink link)
     {
@@ -139,7 +138,7 @@ internal sealed class SessionTracker(ReplicaContext context, AppliedState applie
         Touch(session);
     }
 
-    /// <summary>Learner: reports a session whose opening may not have been applied here yet.</summary>
+    /// <summary>Learner: reports a session as active, even if its createSession transaction has not been applied here yet.</summary>
     public void ReportToLeader(SessionTouch touch) => _touched.AddUnknown(touch);
 
     /// <inheritdoc cref="TouchedSessions.Take"/>
@@ -153,7 +152,7 @@ internal sealed class SessionTracker(ReplicaContext context, AppliedState applie
         _expiry.Remove(session);
     }
 
-    /// <summary>Starts tracking a global session whose opening has been applied. It replaces a local session with the same id.</summary>
+    /// <summary>Starts tracking a newly created global session. It replaces a local session with the same id.</summary>
     public void Opened(Session session)
     {
         if (Local.TryReplace(session) || serving.IsLeading)
@@ -187,6 +186,6 @@ internal sealed class SessionTracker(ReplicaContext context, AppliedState applie
         applied.State.Sessions.ForgetLeadership();
     }
 
-    // A backup does not know the sessions that opened after it. They can have had any timeout up to the maximum.
+    // Sessions that opened after the backup are unknown, and may have had any timeout up to the maximum.
     private int LengthOf(Session hold) => Math.Max(hold.TimeoutMilliseconds, context.Options.EffectiveMaxSessionTimeout);
 }

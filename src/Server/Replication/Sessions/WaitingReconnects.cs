@@ -2,7 +2,7 @@ using Coordination.Protocol;
 
 namespace Coordination.Server.Replication;
 
-/// <summary>A connection that asks to resume a session with a timeout in milliseconds.</summary>
+/// <summary>A connection's request to resume a session. <c>Timeout</c> is in milliseconds.</summary>
 internal readonly record struct Reconnect(long Session, ClientLink Link, int Timeout);
 
 /// <summary>The reconnecting clients that <see cref="PendingHandshakes"/> has not answered yet.</summary>
@@ -11,18 +11,18 @@ internal sealed class WaitingReconnects
     /// <summary>Leader: clients that wait for a zxid to be applied.</summary>
     public PriorityQueue<ClientLink, Zxid> Returning { get; } = new();
 
-    /// <summary>Learner: clients of local sessions that wait for a number of forwarded writes to be settled.</summary>
+    /// <summary>Learner: clients of local sessions that wait until <see cref="ForwardedRequests.Settled"/> reaches <c>Until</c>.</summary>
     public Queue<(long Until, ClientLink Link)> ReturningLocal { get; } = new();
 
     /// <summary>Learner: clients that wait for the leader's validation, with the number of unanswered queries for their session.</summary>
     public Dictionary<long, (Reconnect Client, int Queries)> Validating { get; } = [];
 
-    /// <summary>Learner: validated clients that wait for the zxid that was committed when the leader answered.</summary>
+    /// <summary>Learner: validated clients that wait until all commits from before the leader's answer are applied here.</summary>
     public Queue<(Zxid Until, Reconnect Client)> Validated { get; } = new();
 
     public bool IsEmpty => Returning.Count == 0 && ReturningLocal.Count == 0 && Validating.Count == 0 && Validated.Count == 0;
 
-    /// <summary>Validated clients come first, so that a later reconnect of the same session wins.</summary>
+    /// <summary>A learner's waiting clients. Validated clients come first, so that a later reconnect of the same session wins.</summary>
     public IEnumerable<Reconnect> LearnersClients() => Validated.Select(static entry => entry.Client)
         .Concat(Validating.Values.Select(static entry => entry.Client).OrderBy(static client => client.Session));
 

@@ -3,7 +3,7 @@ namespace Coordination.Server.Replication;
 /// <summary>A FIFO queue of bytes in one reused array.</summary>
 internal sealed class ByteQueue
 {
-    /// <summary>A larger array is released when the queue becomes empty.</summary>
+    /// <summary>An array larger than this is released when the queue becomes empty.</summary>
     private const int KeptBytes = 1 << 20;
 
     private byte[] _bytes = [];
@@ -36,7 +36,7 @@ internal sealed class ByteQueue
     {
         int length = _end - _start;
 
-        // The array is reused only if at most half of it is moved, which keeps the amortized cost constant.
+        // Compact in place only if the content fills at most half of the array, which keeps the amortized cost constant.
         byte[] target = (long)(length + more) * 2 <= _bytes.Length ? _bytes : new byte[Math.Max(256, checked((length + more) * 2))];
         _bytes.AsSpan(_start, length).CopyTo(target);
         (_bytes, _start, _end) = (target, 0, length);

@@ -5,20 +5,20 @@ using Coordination.Server.Operations;
 
 namespace Coordination.Server.Replication;
 
-/// <summary>Applies committed transactions in zxid order, as many as fit into a turn, and answers the syncs between them.</summary>
+/// <summary>Applies committed transactions in zxid order, within each loop iteration's budget, and answers the waiting syncs.</summary>
 internal sealed class CommitDelivery(
     ReplicaContext context, AppliedState applied, Proposer proposer, LearnerWritePath learnerWrites, SyncResponder syncs,
     UnfinishedRequests unfinished, TransactionApplier applier)
 {
-    /// <summary>How many znodes new quotas may count in one turn. The last subtree is always counted whole, so a quota is exact.</summary>
+    /// <summary>How many znodes one loop iteration may visit to count new quotas' usage. A started count always finishes.</summary>
     private const int MaxWalk = 10_000;
 
-    /// <summary>The peer, if it checks this server's history and tree against other servers'.</summary>
+    /// <summary>The consensus peer that receives the tree's identity and digests; null on a standalone server.</summary>
     private readonly ZabPeer? _ensemble = context.Peer as ZabPeer;
 
     /// <summary>
-    /// Whether the remaining transactions were left for the next turn. Each one can count znodes and notify every client, and the runtime
-    /// checks unread output only between turns.
+    /// Whether committed transactions were left for the next loop iteration. The work is limited because each transaction can traverse a
+    /// subtree and notify every client, and the runtime checks unread output only between iterations.
     /// </summary>
     public bool IsOverBudget { get; private set; }
 

@@ -5,16 +5,16 @@ using Coordination.Server.Tree;
 namespace Coordination.Server.Replication;
 
 /// <summary>
-/// Periodically finds znodes to delete. A container is due when its last child is gone, or when it has waited too long for its
-/// first. A TTL znode is due when it has no children and was not modified within its TTL.
+/// Periodically finds containers and TTL znodes to delete. A container qualifies when its last child has been deleted, or when it has
+/// waited too long for a first child. A TTL znode qualifies when it has no children and was not modified within its TTL.
 /// </summary>
 /// <remarks>
-/// With a limit per minute, deletions follow an even pace. Without one they are immediate, and a scan also starts when many containers
-/// have been added, so that their number stays flat however fast clients create them.
+/// With a per-minute limit, deletions are spread evenly. Without one they are immediate, and a scan also starts whenever many containers
+/// have been added, so that containers do not accumulate however fast clients create them.
 /// </remarks>
 internal sealed class ContainerReaper(ReplicaOptions options)
 {
-    /// <summary>The number of znodes checked per turn, which takes at most a few milliseconds.</summary>
+    /// <summary>The number of znodes checked per loop iteration, which takes at most a few milliseconds.</summary>
     private const int Slice = 4096;
 
     /// <summary>The number of added containers that starts an early scan.</summary>
@@ -29,13 +29,13 @@ internal sealed class ContainerReaper(ReplicaOptions options)
     private int _keptContainers;
     private bool _isScanning;
 
-    /// <summary>The scan pauses while this many paths wait. Without pacing they are all deleted in one turn, so there are fewer.</summary>
+    /// <summary>The scan pauses while this many paths await deletion. Without a rate limit, one iteration deletes them all.</summary>
     private int MaxDue => _isPaced ? 10_000 : Slice;
 
-    /// <summary>The pace counts from the start of the scan, so late ticks catch up.</summary>
+    /// <summary>When the rate limit allows the next deletion. It counts from the scan's start, so a late tick can catch up.</summary>
     private long NextTake => _isPaced ? _scanStart + (_taken * 60_000 / Math.Max(1, options.ContainerMaxPerMinute)) : _scanStart;
 
-    /// <summary>When there is work next, in monotonic milliseconds.</summary>
+    /// <summary>When the next scan or deletion is due, in monotonic milliseconds.</summary>
     public long NextAt(DataTree tree, long now)
     {
         if (_isScanning)
@@ -46,8 +46,8 @@ internal sealed class ContainerReaper(ReplicaOptions options)
     }
 
     /// <summary>
-    /// How long a container may wait for its first child, in milliseconds; 0 for no limit. A full tree accepts a container and then rejects
-    /// its persistent child, so such containers would use up the reserve if they stayed. One with data is never deleted for that.
+    /// How long a container may wait for its first child, in milliseconds; 0 for no limit. A full tree accepts a container but rejects its
+    /// persistent child, so containers without data then get a short limit. Otherwise they would use up the reserve.
     /// </summary>
     public long MaxNeverUsed(DataTree tree, bool hasData)
     {
@@ -79,7 +79,7 @@ internal sealed class ContainerReaper(ReplicaOptions options)
         if (_due.Count > 0)
             return;
 
-        // The pace carries over from the previous scan, so frequent scans cannot exceed the limit.
+        // The rate limit carries over from the previous scan, so frequent scans cannot exceed it.
         _scanStart = Math.Max(now.MonotonicMilliseconds, NextTake);
         _taken = 0;
         _keptContainers = 0;
@@ -89,7 +89,7 @@ internal sealed class ContainerReaper(ReplicaOptions options)
         ScanSlice(tree, now);
     }
 
-    /// <summary>Takes the next path to delete, if the pace allows it.</summary>
+    /// <summary>Takes the next path to delete, if the rate limit allows it.</summary>
     public bool TryTake(long now, [NotNullWhen(true)] out string? path)
     {
         path = null;
@@ -100,7 +100,7 @@ internal sealed class ContainerReaper(ReplicaOptions options)
         return true;
     }
 
-    // The threshold rises with the containers that the last scan kept, so scanning costs at most nine checks per new container.
+    // The threshold is at least an eighth of the containers that the last scan kept, so scans cost at most nine checks per new container.
     private bool HasGrown(DataTree tree) => !_isPaced && _nextScan != long.MaxValue
         && tree.Indexes.Containers.Count - _keptContainers >= Math.Max(EarlyScanGrowth, _keptContainers / 8);
 

@@ -4,17 +4,16 @@ using Coordination.Server.Operations;
 
 namespace Coordination.Server.Replication;
 
-/// <summary>A write of one of this server's own clients.</summary>
-/// <param name="Session">The session's id, also for a createSession.</param>
-/// <param name="Xid">The client's request number.</param>
+/// <summary>A write from one of this server's own clients.</summary>
+/// <param name="Session">The session id. For a createSession, it is the new session's id.</param>
 /// <param name="Operation">The requested operation, which determines the form of the response.</param>
 /// <param name="Link">The connection that waits for the response; null for the upgrade of a local session.</param>
 /// <param name="ReceivedAt">When the request arrived, in monotonic milliseconds.</param>
-/// <param name="Rejection">An error that this server has found and that is more precise than the leader's.</param>
+/// <param name="Rejection">A more precise error to return to the client if the leader rejects the write.</param>
 internal readonly record struct ClientWrite(
     long Session, int Xid, WriteOperation Operation, ClientLink? Link, long ReceivedAt, ErrorCode Rejection = ErrorCode.Ok)
 {
-    /// <summary>The size of its record, once it is forwarded.</summary>
+    /// <summary>The size of the request body, set when the write is forwarded.</summary>
     public int Length { get; init; }
 
     /// <summary>The request as the audit log needs it; null if it is not audited.</summary>
@@ -22,16 +21,16 @@ internal readonly record struct ClientWrite(
 }
 
 /// <summary>
-/// The writes that were forwarded and are not applied yet, in the order they were sent. The leader creates exactly one transaction for
-/// each, in that order, so a transaction matches the oldest write by session and xid. The exception is a session expiry, whose xid 0 some
-/// clients also use for their first request.
+/// The forwarded writes that are not applied yet, in the order in which they were sent. The leader creates exactly one transaction for
+/// each, in that order, so a transaction is matched to the oldest write by session and xid. A session expiry never matches another kind of
+/// write, although its xid, 0, is also the first xid of some clients.
 /// </summary>
 internal sealed class ForwardedRequests
 {
     private readonly Queue<ClientWrite> _requests = new();
     private readonly List<ClientWrite> _skipped = [];
 
-    /// <summary>The records in the same order, kept in case they must be sent to the next leader.</summary>
+    /// <summary>The request bodies in the same order, kept in case they must be resent to the next leader.</summary>
     private readonly ByteQueue _records = new();
 
     /// <summary>The number of writes forwarded to this leader.</summary>
@@ -42,7 +41,7 @@ internal sealed class ForwardedRequests
 
     public int Count => _requests.Count;
 
-    /// <summary>The size of the records.</summary>
+    /// <summary>The total size of the request bodies.</summary>
     public int Bytes => _records.Content.Length;
 
     /// <summary>Whether the oldest write must wait, because its connection has unanswered reads before it.</summary>
@@ -59,7 +58,7 @@ internal sealed class ForwardedRequests
         _records.Add(record);
     }
 
-    /// <summary>Takes the oldest write if the transaction is its outcome.</summary>
+    /// <summary>Removes the oldest write if it is the one that caused the transaction.</summary>
     public bool TryMatch(in Transaction transaction, out ClientWrite request)
     {
         if (!_requests.TryPeek(out request) || !IsOutcome(transaction, request))
@@ -69,7 +68,7 @@ internal sealed class ForwardedRequests
         return true;
     }
 
-    /// <summary>Takes the write whose outcome the transaction is, and the earlier ones, which the leader has dropped.</summary>
+    /// <summary>Removes the write that caused the transaction, and all earlier writes, which the leader must have dropped.</summary>
     public bool TrySkipTo(in Transaction transaction, out ClientWrite request, [NotNullWhen(true)] out IReadOnlyList<ClientWrite>? skipped)
     {
         request = default;

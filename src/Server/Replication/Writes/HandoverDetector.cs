@@ -6,7 +6,7 @@ namespace Coordination.Server.Replication;
 /// <summary>Recognizes a client that queues for a lock just as the lock passes to an earlier waiter. Times are monotonic milliseconds.</summary>
 internal sealed class HandoverDetector
 {
-    // The time of a turn is taken before its fsync, so this includes one.
+    // In milliseconds. It allows for one fsync, because a loop iteration's timestamp is taken before its fsync.
     private const int MaxAge = 4;
 
     private string? _deleted;
@@ -18,7 +18,7 @@ internal sealed class HandoverDetector
             (_deleted, _deletedAt) = (delete.Path, now);
     }
 
-    /// <summary>Whether a proposal is the first since a delete, and creates an ephemeral znode beside the siblings that the delete left.</summary>
+    /// <summary>Whether a proposal directly follows a delete and creates an ephemeral znode under the same non-empty parent.</summary>
     public bool JoinsQueue(TransactionRecord record, DataTree tree, long now)
     {
         string? deleted = _deleted;

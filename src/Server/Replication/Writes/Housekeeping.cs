@@ -7,16 +7,16 @@ namespace Coordination.Server.Replication;
 /// <summary>Proposes the transactions that no client requests: session expiry, and deleting containers and TTL znodes.</summary>
 /// <remarks>
 /// After a restart, all sessions can expire in one tick, each with a transaction that lists its ephemeral znodes. So the work is done in
-/// batches, and a batch starts only when the previous one is applied. Otherwise the transactions would pile up before a slow disk.
+/// batches, and a batch starts only when the previous one is applied. Otherwise a slow disk would let the transactions pile up.
 /// </remarks>
 internal sealed class Housekeeping(
     ReplicaContext context, AppliedState applied, ServingState serving, ConnectionTable connections, SessionTracker sessions,
     Proposer proposer)
 {
-    /// <summary>The log bytes after which a batch ends. Its last transaction can have any size.</summary>
+    /// <summary>A batch ends once its transactions reach this size. The last transaction can exceed it by any amount.</summary>
     private const int MaxBatchBytes = 4 << 20;
 
-    /// <summary>How often a batch in flight is checked, in milliseconds. The runtime detects a pause only by a tick that is late.</summary>
+    /// <summary>Milliseconds between ticks while a batch is in flight. The runtime needs ticks to detect a process pause.</summary>
     private const int CheckInterval = 100;
 
     private const string OnRequest = "expired on request";
@@ -32,7 +32,7 @@ internal sealed class Housekeeping(
 
     private bool IsBatchInFlight => applied.LastProcessed < _batchEnd;
 
-    /// <summary>Proposes an identity for an ensemble that has none, or the one that a client has overwritten.</summary>
+    /// <summary>Proposes an identity for an ensemble that has none, or puts back an identity that a client has overwritten.</summary>
     public void ChooseEnsembleIdentity()
     {
         if (!serving.MayPropose || context.Options.NewEnsembleId is not { } id)
@@ -97,7 +97,7 @@ internal sealed class Housekeeping(
         bool MayContinue() => serving.MayPropose && context.Outbox.Log.Bytes.Length < bound;
     }
 
-    /// <summary>Expires a session before its deadline, if this server is the one that can.</summary>
+    /// <summary>Expires a session before its deadline, if the session is local or this server can propose its close.</summary>
     public bool TryExpire(long id)
     {
         if (sessions.Local.TryGet(id, out Session? session) && !session.IsUpgrading)

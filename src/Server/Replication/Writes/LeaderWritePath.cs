@@ -15,9 +15,11 @@ internal sealed class LeaderWritePath(
         proposer.Propose(new CreateSessionTransaction(timeout), write);
     }
 
-    /// <summary>Proposes a write. One that fails validation becomes an error transaction.</summary>
-    /// <param name="reader">Positioned at its record.</param>
-    /// <param name="isInFlight">Whether the client's queue already counts it as in flight, so that it needs a transaction.</param>
+    /// <summary>Proposes a write. A write that fails validation becomes an error transaction.</summary>
+    /// <param name="reader">A reader that is positioned at the request body.</param>
+    /// <param name="isInFlight">
+    /// Whether the client's queue already counts the write as in flight, so that it must get a transaction.
+    /// </param>
     /// <returns>False if the write is malformed and takes no zxid.</returns>
     public bool TryPropose(in ClientWrite write, ref JuteReader reader, bool isInFlight)
     {

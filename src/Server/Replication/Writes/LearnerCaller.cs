@@ -4,7 +4,7 @@ using Coordination.Server.Watches;
 
 namespace Coordination.Server.Replication;
 
-/// <summary>The client of a forwarded request, with the identities that it has proved to the learner.</summary>
+/// <summary>The client behind a forwarded request, with the identities that the learner has authenticated.</summary>
 internal sealed class LearnerCaller(long session, Identities identities) : ICaller
 {
     /// <inheritdoc/>
@@ -23,8 +23,8 @@ internal sealed class LearnerCaller(long session, Identities identities) : ICall
 }
 
 /// <summary>
-/// The leader's cache of one learner's callers, which avoids decoding the identities of every request. An entry is removed when its
-/// session ends. Identities larger than a Coordination server allows are not cached.
+/// The leader's cache of one learner's clients, which avoids decoding the identities of every request. An entry is removed when its session
+/// ends. Identities that exceed <see cref="Identities.MaxBytes"/> are not cached.
 /// </summary>
 internal sealed class LearnerRelay
 {
@@ -33,9 +33,8 @@ internal sealed class LearnerRelay
     public int Count => _callers.Count;
 
     /// <summary>Returns the caller of a forwarded request.</summary>
-    /// <param name="identities">The serialized identities.</param>
-    /// <param name="isKept">Whether the caller may be cached, which requires that the leader will see its session end.</param>
-    /// <exception cref="JuteFormatException">The identities are malformed.</exception>
+    /// <param name="isKept">Whether to cache the caller. Pass true only if the leader will be notified when the session ends.</param>
+    /// <exception cref="JuteFormatException">The serialized identities are malformed.</exception>
     public LearnerCaller CallerOf(long session, ReadOnlySpan<byte> identities, AccessRules rules, bool isKept)
     {
         if (_callers.TryGetValue(session, out (byte[] Raw, LearnerCaller Caller) known) && identities.SequenceEqual(known.Raw))

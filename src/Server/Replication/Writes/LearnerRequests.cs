@@ -10,7 +10,7 @@ internal sealed class LearnerRequests(
     ReplicaContext context, AppliedState applied, ServingState serving, SessionTracker sessions, SessionOwners owners, Proposer proposer,
     SyncTracker syncs)
 {
-    /// <summary>Validations, ordered by the transaction that must be applied before each is answered.</summary>
+    /// <summary>Pending session validations, ordered by the zxid that must be applied before each is answered.</summary>
     private readonly PriorityQueue<(PeerLink Learner, RevalidateRequest Request), Zxid> _revalidations = new();
 
     /// <summary>Requests that arrived while the leader could not propose, as during a leadership transfer.</summary>
@@ -18,7 +18,7 @@ internal sealed class LearnerRequests(
 
     private long _heldBackBytes;
 
-    /// <summary>The number of learners' clients whose identities are cached.</summary>
+    /// <summary>The number of clients of learners whose identities the leader has cached.</summary>
     public int KnownCallers => context.InFlight.Relays.Sum(static relay => relay.Count);
 
     private bool MayTakeNow => serving.MayPropose && _heldBack.Count == 0;
@@ -79,7 +79,7 @@ internal sealed class LearnerRequests(
             if (held.Learner.Close != LinkCloseReason.None)
                 continue;
 
-            // An Apache learner needs its replies in request order, so a request may have to wait again after that learner's sync.
+            // An Apache learner needs its replies in request order, so queue the request again if that learner has a pending sync.
             if (held.Revalidation is { } request)
             {
                 if (held.Learner.Learner?.TryHold(request) != true)
@@ -96,8 +96,8 @@ internal sealed class LearnerRequests(
     }
 
     /// <summary>
-    /// Drops all waiting requests as soon as the role ends. Later would be too late: learners of the next role can send requests while this
-    /// member still applies the previous role's transactions.
+    /// Drops all waiting requests. Call it as soon as the role ends, because learners of the next role can send requests while this member
+    /// is still applying the previous role's transactions.
     /// </summary>
     public void DropWaiting()
     {
@@ -125,7 +125,7 @@ internal sealed class LearnerRequests(
             request.Learner, $"{_heldBackBytes} bytes of requests are queued during a leadership transfer, which exceeds the limit");
     }
 
-    /// <summary>Moves the session. The answer waits for the session's earlier writes, which the client could otherwise repeat.</summary>
+    /// <summary>Moves a session to the learner. The answer waits for its earlier writes, so the client cannot repeat them.</summary>
     private void Take(PeerLink learner, RevalidateRequest request)
     {
         sessions.TouchRemote(request.SessionId, request.TimeoutMilliseconds);
@@ -162,7 +162,7 @@ internal sealed class LearnerRequests(
         if (header.Type == OpCode.Auth)
             return new ErrorTransaction(ErrorCode.AuthFailed);
 
-        // This includes a check outside a multi, whose transaction Apache servers could not read.
+        // A check outside a multi is rejected here too, because Apache servers could not read its transaction.
         if (OperationTable.Find(header.Type) is not WriteOperation operation
             || (operation.SupportLevel != SupportLevel.Served && operation is not CreateSessionOperation))
         {

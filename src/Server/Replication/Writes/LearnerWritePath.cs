@@ -7,12 +7,12 @@ using Coordination.Server.Operations;
 namespace Coordination.Server.Replication;
 
 /// <summary>
-/// Sends a learner's requests to the leader, and matches the transactions that come back. A follower that is an observer master also relays
+/// Sends a learner's requests to the leader, and matches committed transactions to them. A follower that is an observer master also relays
 /// the requests of its observers.
 /// </summary>
 /// <remarks>
-/// If the observer or the leader is an Apache server, the leader sees an observer's clients as the follower's. It cannot detect a session
-/// that moves between the follower and its observers, so the follower itself stops late requests from the old connection.
+/// If the observer or the leader is an Apache server, the leader sees an observer's clients as the follower's clients, and cannot detect a
+/// session that moves between them. So the follower itself blocks delayed requests from the session's old connection.
 /// </remarks>
 internal sealed class LearnerWritePath(ReplicaContext context, AppliedState applied, ServingState serving, ConnectionTable connections)
 {
@@ -28,7 +28,7 @@ internal sealed class LearnerWritePath(ReplicaContext context, AppliedState appl
         Send(new ForwardedRequestHeader(write.Session, write.Xid, write.Operation.Code), record, caller);
     }
 
-    /// <summary>Sends a request with the identities of its caller, which is null for the server's own requests.</summary>
+    /// <summary>Forwards a request with its caller's identities. <c>caller</c> is null for the server's own requests.</summary>
     public void Send(in ForwardedRequestHeader header, ReadOnlySpan<byte> record, ClientLink? caller)
     {
         bool isSent = context.Ensemble.TryForward(
@@ -95,8 +95,8 @@ internal sealed class LearnerWritePath(ReplicaContext context, AppliedState appl
     }
 
     /// <summary>
-    /// Replaces a request with a delete of the empty path, which always fails. The observer waits for a transaction at this position, and
-    /// only the leader can create one.
+    /// Forwards a delete of the empty path, which always fails, in place of an observer's request. The observer expects a transaction for
+    /// each request, and only the leader can create one.
     /// </summary>
     private void RelayAsFailure(PeerLink observer, in ForwardedRequestHeader header)
     {

@@ -17,12 +17,12 @@ internal sealed class ParkedRequests
     public IReadOnlyList<Reconnect> Reconnects => _reconnects;
 
     /// <summary>
-    /// Whether these requests were parked a second time, after earlier ones were proposed. They can be sent again only if that leader also
-    /// steps down gracefully, because the outcome of the earlier ones is otherwise unknown.
+    /// Whether these requests were parked a second time, after a leader had proposed some earlier ones. They can be resent only if that
+    /// leader also steps down gracefully, because the outcome of the earlier requests is otherwise unknown.
     /// </summary>
     public bool IsRemainder { get; init; }
 
-    /// <summary>Whether the requests that a connection waits for are parked here.</summary>
+    /// <summary>Whether a connection has a parked request.</summary>
     public bool Holds(ClientLink link) => _links.Contains(link);
 
     public void Add(in ClientWrite write, byte[] record)

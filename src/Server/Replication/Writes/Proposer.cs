@@ -7,8 +7,7 @@ namespace Coordination.Server.Replication;
 
 /// <summary>A transaction that is not applied yet, and the request that caused it.</summary>
 /// <param name="Operation">The requested operation, which determines the form of the response.</param>
-/// <param name="Link">The connection that waits for the response; null if no client of this server does.</param>
-/// <param name="Xid">The client's request number.</param>
+/// <param name="Link">The connection that waits for the response; null if the request did not come from a client of this server.</param>
 /// <param name="ReceivedAt">When the request arrived, in monotonic milliseconds.</param>
 /// <param name="Rejection">Replaces the transaction's error in the response, unless it is <see cref="ErrorCode.Ok"/>.</param>
 internal readonly record struct Proposal(
@@ -35,11 +34,11 @@ internal sealed class Proposer(ReplicaContext context, AppliedState applied)
         return _pending;
     }
 
-    /// <summary>Proposes a record, prepared since <see cref="Begin"/>, for which no client of this server waits.</summary>
+    /// <summary>Proposes a record that was prepared after <see cref="Begin"/> and did not come from a client of this server.</summary>
     public Zxid Propose(TransactionRecord record, long session = 0, int xid = 0) =>
         Propose(record, new ClientWrite(session, xid, OperationTable.ForTransaction(record.Type), Link: null, context.Now));
 
-    /// <summary>Proposes a record that was prepared since <see cref="Begin"/>.</summary>
+    /// <summary>Proposes a record that was prepared after <see cref="Begin"/>.</summary>
     public Zxid Propose(TransactionRecord record, in ClientWrite write)
     {
         if (_pending.Notices.Count > 0)
@@ -71,7 +70,7 @@ internal sealed class Proposer(ReplicaContext context, AppliedState applied)
         return zxid;
     }
 
-    /// <summary>Takes the oldest proposal if it has this zxid. A member's history also contains entries of other leaders.</summary>
+    /// <summary>Takes the oldest proposal if it has this zxid. Returns false for an entry that another leader proposed.</summary>
     public bool TryTake(Zxid zxid, out Proposal proposal)
     {
         RequestsInFlight inFlight = context.InFlight;

@@ -3,7 +3,7 @@ using Coordination.Protocol;
 namespace Coordination.Server.Replication;
 
 /// <summary>
-/// All requests that are in flight under one leader, and the records about sessions that are valid only under that leader.
+/// The requests that are in flight under one leader, and the session state that is valid only under that leader.
 /// <see cref="UnfinishedRequests"/> replaces the whole object after the role has ended, so nothing in it can leak into the next role.
 /// </summary>
 internal sealed class RequestsInFlight
@@ -29,7 +29,7 @@ internal sealed class RequestsInFlight
     /// <summary>Leader: each learner's cache of client identities.</summary>
     public List<LearnerRelay> Relays { get; } = [];
 
-    /// <summary>Observer master: the server of each session that has reconnected to this member or to one of its observers.</summary>
+    /// <summary>Observer master: the server id of each session that reconnected to this member or to one of its observers.</summary>
     public Dictionary<long, long> MovedWithin { get; } = [];
 
     public bool HasWrites => Proposals.Count > 0 || Forwarded.Count > 0;
@@ -60,7 +60,7 @@ internal sealed class RequestsInFlight
         Reconnects.Park(parked);
     }
 
-    /// <summary>Audits the writes with an unknown outcome, because a later leader may still commit them.</summary>
+    /// <summary>Audits the abandoned writes as having an unknown outcome, because a later leader may still commit them.</summary>
     public void AuditAbandoned(ReplicaOutbox outbox)
     {
         foreach (Proposal proposal in Proposals)

@@ -3,7 +3,7 @@ using Coordination.Server.Consensus;
 
 namespace Coordination.Server.Replication;
 
-/// <summary>A client's sync or, if it has a <paramref name="Query"/> instead of a link, a leader's check that it still leads.</summary>
+/// <summary>A client's sync request or, if <paramref name="Query"/> is set, the leader's check that it still has a quorum.</summary>
 internal readonly record struct PendingSync(ClientLink? Link, int Xid, string Path, long ReceivedAt, SessionQuery? Query = null);
 
 /// <summary>A request to resume a session that the leader does not know. It comes from the leader's own client or from a learner.</summary>
@@ -18,7 +18,7 @@ internal sealed class SyncTracker(ReplicaContext context, AppliedState applied, 
     /// <summary>Set whenever a sync starts.</summary>
     public bool HasNew { get; set; }
 
-    /// <returns>False if the record is malformed.</returns>
+    /// <summary>Starts a client's sync. Returns false if the request is malformed.</summary>
     public bool TryStart(ClientLink link, int xid, ReadOnlySpan<byte> record)
     {
         string path;
@@ -35,7 +35,7 @@ internal sealed class SyncTracker(ReplicaContext context, AppliedState applied, 
         return true;
     }
 
-    /// <summary>Starts a sync again that the previous leader never confirmed.</summary>
+    /// <summary>Retries a sync that the previous leader never confirmed.</summary>
     public void Restart(in PendingSync sync)
     {
         using var record = new FrameBuffer(64);
@@ -53,8 +53,8 @@ internal sealed class SyncTracker(ReplicaContext context, AppliedState applied, 
     }
 
     /// <summary>
-    /// Leader: asks a quorum before an unknown or closing session is rejected. A newer leader may have opened or kept the session, and the
-    /// client would take the rejection as its end.
+    /// Leader: confirms its leadership with a quorum before it rejects an unknown or closing session. A newer leader may have created the
+    /// session or kept it alive, and a rejection would make the client abandon it.
     /// </summary>
     public void ConfirmLeader(SessionQuery query)
     {
@@ -63,7 +63,7 @@ internal sealed class SyncTracker(ReplicaContext context, AppliedState applied, 
         context.Ensemble.ConfirmSync(null);
     }
 
-    /// <summary>Confirms the oldest unconfirmed sync. It still waits for committed transactions that are not on this disk yet.</summary>
+    /// <summary>Confirms the oldest unconfirmed sync. It is answered once everything committed so far has been applied here.</summary>
     public void Confirm() => context.InFlight.ConfirmedSyncs.Enqueue(context.Peer.LastCommitted);
 
     /// <summary>Takes the oldest sync if it can be answered now.</summary>

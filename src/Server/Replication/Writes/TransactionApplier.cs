@@ -42,10 +42,10 @@ internal sealed class TransactionApplier(
             DetectMove(transaction);
     }
 
-    /// <summary>Runs before the close is applied, while the session and its ephemeral znodes still exist.</summary>
+    /// <summary>Reports a session's end. Call it before the close is applied, while the session's ephemerals still exist.</summary>
     private void ReportEnd(ClientLink? closer, long id)
     {
-        // A client's close can arrive after its session has expired, and that end is already reported.
+        // A client's close can arrive after its session has expired. The expiry was already reported then.
         if (closer is not null && applied.State.Sessions.TryGet(id, out _))
             context.Outbox.ClosedSessions.Add(ClosedSession.By(closer));
         if (!context.Options.Audits)
@@ -66,8 +66,8 @@ internal sealed class TransactionApplier(
     }
 
     /// <summary>
-    /// A transaction that no connection here requested shows that its session has moved, because an old connection's writes are applied
-    /// before a new connection is admitted. An error proves nothing: it may belong to a late request from the old connection.
+    /// Marks a connection as moved if its session has a transaction that the connection did not request. That proves a move, because an old
+    /// connection's writes are applied before a new one is admitted. A failed request proves nothing: it may be from the old one.
     /// </summary>
     private void DetectMove(in Transaction transaction)
     {
@@ -81,8 +81,8 @@ internal sealed class TransactionApplier(
     }
 
     /// <summary>
-    /// Between Coordination servers, a wrong digest means that one tree is damaged, and the leader finds out which. Apache leaders sometimes
-    /// write wrong digests, and the leader of an earlier epoch is unknown, so only the current epoch counts.
+    /// Checks a transaction's digest. Under a Coordination leader, a mismatch means a damaged tree, so the leader compares all trees.
+    /// Apache leaders sometimes write wrong digests, and an earlier epoch may have had one, so only the current epoch triggers this.
     /// </summary>
     private void CheckDigest(in Transaction transaction)
     {

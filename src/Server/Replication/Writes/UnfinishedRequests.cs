@@ -22,13 +22,13 @@ internal sealed class UnfinishedRequests(
     private bool _wasGraceful;
     private ParkedRequests? _parked;
 
-    /// <summary>The last zxid known to be committed when the previous role ended; the highest zxid if nothing is unfinished.</summary>
+    /// <summary>The last zxid known to be committed when the previous role ended; the maximum zxid if nothing is unfinished.</summary>
     public Zxid CommittedUpTo { get; private set; } = None;
 
-    /// <summary>Whether a role has ended whose requests are not abandoned yet.</summary>
+    /// <summary>Whether a role has ended and <see cref="Abandon"/> has not been called for it yet.</summary>
     public bool Exist => CommittedUpTo != None;
 
-    /// <summary>A leader that cannot propose any more must leave the remaining requests to the next one.</summary>
+    /// <summary>Whether this leader can no longer propose, and must leave the remaining requests to the next leader.</summary>
     private bool MustParkAgain => serving.IsLeading && !serving.MayPropose;
 
     public void RoleEnded(Zxid lastCommitted, bool isGraceful)
@@ -103,7 +103,7 @@ internal sealed class UnfinishedRequests(
         }
     }
 
-    /// <summary>A write without a connection is the upgrade of a local session.</summary>
+    /// <summary>Whether to resend a parked write. A write without a connection is the upgrade of a local session.</summary>
     private bool IsStillWanted(in ClientWrite write) => write.Link is { } link
         ? link.Stage != LinkStage.Closed
         : sessions.Local.TryGet(write.Session, out Session? session) && session.IsUpgrading;

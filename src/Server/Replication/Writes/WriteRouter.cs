@@ -26,7 +26,7 @@ internal sealed class WriteRouter(
         learner.Forward(new ClientWrite(id, 0, OperationTable.ForTransaction(OpCode.CreateSession), link, context.Now), record);
     }
 
-    /// <returns>False if the write takes no zxid, because it is malformed or too large to forward.</returns>
+    /// <summary>Proposes or forwards a write. Returns false if it takes no zxid, because it is malformed or too large to forward.</summary>
     public bool TryStart(ClientLink link, RequestHeader header, WriteOperation operation, ref JuteReader reader, ReadOnlySpan<byte> frame)
     {
         Session session = link.Session!;
@@ -46,7 +46,7 @@ internal sealed class WriteRouter(
     public bool IsTooLargeToForward(ReadOnlySpan<byte> frame) =>
         !context.IsStandalone && !context.Ensemble.SizeLimit.MayForward(frame.Length);
 
-    /// <summary>Starts a write again that the previous leader never proposed. This member may be the new leader.</summary>
+    /// <summary>Retries a write that the previous leader never proposed. This member may be the new leader.</summary>
     public void Restart(in ClientWrite write, byte[] record)
     {
         JuteReader reader = context.ReaderOf(record);
@@ -58,7 +58,7 @@ internal sealed class WriteRouter(
             leader.TryPropose(write, ref reader, isInFlight: true);
     }
 
-    /// <summary>Leader: upgrades the session if the write needs it.</summary>
+    /// <summary>Leader: upgrades a local session to a global one if the write creates an ephemeral znode.</summary>
     /// <returns>True if the upgrade took the last zxid of the epoch, so that the write has to wait for the next epoch.</returns>
     public bool UpgradeEndsEpoch(ClientLink link, OpCode type, in JuteReader request)
     {
@@ -69,7 +69,7 @@ internal sealed class WriteRouter(
         return !serving.CanAcceptWrites;
     }
 
-    /// <returns>The error to report if the write fails; <see cref="ErrorCode.Ok"/> to report the leader's.</returns>
+    /// <summary>Upgrades a local session if needed. Returns the error to report if the write fails, or Ok for the leader's.</summary>
     private ErrorCode Upgrade(Session session, OpCode type, in JuteReader request)
     {
         if (session.IsUpgrading || !CreateOperation.IsEphemeralRequest(type, request))
