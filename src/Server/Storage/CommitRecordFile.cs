@@ -26,8 +26,8 @@ internal sealed class CommitRecordFile(IDisk disk, StorageOptions options)
     /// <summary>Whether the last server that used the directory was an ensemble member.</summary>
     public bool IsOfMember => EpochFiles.Exist(disk, options.SnapshotFiles) && TryRead()?.Committed != Everything;
 
-    /// <summary>Reads a starting member's record, creating the file if needed. Call it before the epoch files are created.</summary>
-    /// <param name="last">The end of the log.</param>
+    /// <summary>Reads the record when a member starts, and creates the file if needed. Call it before creating the epoch files.</summary>
+    /// <param name="last">The last zxid in the log.</param>
     public CommitRecord Open(Zxid last)
     {
         CommitRecord? found = TryRead();
@@ -40,7 +40,7 @@ internal sealed class CommitRecordFile(IDisk disk, StorageOptions options)
         return first;
     }
 
-    /// <summary>The record, or null if there is no valid one.</summary>
+    /// <summary>Reads the commit record. Returns null if the file is missing or invalid.</summary>
     public CommitRecord? TryRead()
     {
         if (!disk.Exists(_path))
@@ -72,7 +72,7 @@ internal sealed class CommitRecordFile(IDisk disk, StorageOptions options)
         }
     }
 
-    /// <summary>Overwrites the record. It survives the end of the process, and with <paramref name="sync"/> a power loss too.</summary>
+    /// <summary>Overwrites the record. The write survives a process crash, but a power loss only with <paramref name="sync"/>.</summary>
     /// <exception cref="DiskException">The file is gone, or the disk failed.</exception>
     public void Write(in CommitRecord record, bool sync = false) => Write(record, DiskOpenMode.ReadWrite, sync);
 

@@ -11,7 +11,7 @@ internal sealed class DataDirectory : IDisposable
     {
     }
 
-    /// <summary>Whether the snapshots are in a directory other than that of the log.</summary>
+    /// <summary>Whether snapshots and logs are in separate directories.</summary>
     public bool HasTwoDirectories => _logs is not null;
 
     /// <summary>Opens and locks the directories.</summary>
@@ -64,7 +64,7 @@ internal sealed class DataDirectory : IDisposable
         _locks.Clear();
     }
 
-    /// <summary>Whether the logs are in a separate directory.</summary>
+    /// <summary>Whether the options put snapshots and logs in separate directories.</summary>
     public static bool IsSplit(StorageOptions options) => Path.GetFullPath(options.SnapshotFiles) != Path.GetFullPath(options.LogFiles);
 
     /// <summary>

@@ -31,7 +31,6 @@ internal sealed class DataDirectoryLock : IDisposable
             $"The data directory '{directory}' is in use by {who}, which has locked '{path}'. Stop that server or use another directory.");
     }
 
-    /// <summary>Creates the exception for a lock file that is a symbolic link.</summary>
     public static DataDirectoryException SymbolicLinkError(string path) =>
         new($"The lock file '{path}' is a symbolic link, and the server would overwrite its target. Remove the link.");
 

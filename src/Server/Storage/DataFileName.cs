@@ -12,7 +12,6 @@ internal static class DataFileName
     /// <summary>The subdirectory for logs and snapshots, named after the Apache format version.</summary>
     public const string FormatDirectory = "version-2";
 
-    /// <summary>The prefix of a file that is still being written.</summary>
     public const string UnfinishedPrefix = "tmp-";
 
     private const string InstallingPrefix = "install-";
@@ -25,7 +24,7 @@ internal static class DataFileName
     /// <summary>The name of the snapshot of the state after <paramref name="last"/>.</summary>
     public static string Snapshot(Zxid last) => $"{SnapshotPrefix}.{last.Value:x}";
 
-    /// <summary>The temporary name of a complete snapshot from a leader, used until the files that it replaces are deleted.</summary>
+    /// <summary>The temporary name of a snapshot received from the leader, used until the old snapshots and logs are deleted.</summary>
     public static string Installing(Zxid last) => InstallingPrefix + Snapshot(last);
 
     /// <summary>Parses a name that <c>Installing</c> returned.</summary>
@@ -39,7 +38,6 @@ internal static class DataFileName
     /// <summary>The temporary name of a file while it is being written.</summary>
     public static string Unfinished(string name) => UnfinishedPrefix + name;
 
-    /// <summary>Whether the name is that of an unfinished log or snapshot.</summary>
     public static bool IsUnfinished(string name) =>
         name.StartsWith(UnfinishedPrefix + LogPrefix + ".", StringComparison.Ordinal)
         || name.StartsWith(UnfinishedPrefix + SnapshotPrefix + ".", StringComparison.Ordinal);

@@ -3,7 +3,6 @@ using Coordination.Server.Consensus;
 
 namespace Coordination.Server.Storage;
 
-/// <summary>The kind of disk operation that has completed.</summary>
 internal enum DiskCompletionKind
 {
     /// <summary>Every entry up to a zxid is durable.</summary>
@@ -15,7 +14,7 @@ internal enum DiskCompletionKind
     /// <summary>The log now ends at a zxid. If the tree is ahead of it, rebuild it from <see cref="DiskCompletion.Found"/>.</summary>
     Truncated,
 
-    /// <summary>The log cannot be truncated at that zxid. Nothing was changed.</summary>
+    /// <summary>The log cannot be truncated at the requested zxid. Nothing was changed.</summary>
     TruncationFailed,
 
     /// <summary>The received snapshot has replaced the logs and snapshots, and must now replace the tree.</summary>

@@ -3,7 +3,7 @@ using Coordination.Server.Consensus;
 namespace Coordination.Server.Storage;
 
 /// <summary>
-/// The disk work from one or more loop iterations of a member, in order: log entries, and the commands between them. Consecutive entries
+/// The log entries and disk commands from one or more iterations of a member's event loop, in their original order. Consecutive entries
 /// become durable together, even if they come from different iterations.
 /// </summary>
 internal sealed class DiskWork
@@ -19,13 +19,13 @@ internal sealed class DiskWork
 
     public int Count => _entries.Entries.Count;
 
-    /// <summary>The commands. Each records how many entries precede it.</summary>
+    /// <summary>The disk commands. Each command stores the number of log entries that precede it.</summary>
     public IReadOnlyList<(DiskCommand Command, IReceivedSnapshot? Snapshot)> Commands => _commands;
 
-    /// <summary>Appends a copy of the work from one loop iteration.</summary>
-    /// <param name="log">The iteration's log entries.</param>
-    /// <param name="commands">The iteration's disk commands.</param>
-    /// <param name="received">The snapshot for an install command. The caller transfers its ownership.</param>
+    /// <summary>
+    /// Copies in one loop iteration's log entries and disk commands. Takes ownership of <c>received</c>, the snapshot for an install
+    /// command.
+    /// </summary>
     public void Add(LogBatch log, List<DiskCommand> commands, IReceivedSnapshot? received = null)
     {
         int before = _entries.Entries.Count;
@@ -59,7 +59,6 @@ internal sealed class DiskWork
         return _part;
     }
 
-    /// <summary>Removes all work and keeps the buffers for reuse.</summary>
     public void Clear()
     {
         _entries.Clear();

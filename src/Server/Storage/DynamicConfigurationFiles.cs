@@ -14,7 +14,6 @@ internal sealed class DynamicConfigurationFiles(IDisk disk, string configuration
     /// <summary>The key in the static file that names the dynamic file.</summary>
     public const string Key = "dynamicConfigFile";
 
-    /// <summary>The suffix of a file that is still being written.</summary>
     public const string UnfinishedSuffix = ".tmp";
 
     private readonly string _static = Path.GetFullPath(configurationFile);
@@ -34,7 +33,7 @@ internal sealed class DynamicConfigurationFiles(IDisk disk, string configuration
             : 0;
     }
 
-    /// <summary>The path of a committed configuration.</summary>
+    /// <summary>The path of the dynamic file for a committed configuration version.</summary>
     public string PathOf(long version) => string.Create(CultureInfo.InvariantCulture, $"{_static}.dynamic.{version:x}");
 
     /// <summary>Reads the configuration that the static file points to.</summary>
@@ -51,7 +50,7 @@ internal sealed class DynamicConfigurationFiles(IDisk disk, string configuration
         return Parse(path, () => QuorumConfiguration.Parse(entries)).WithVersion(VersionOf(path));
     }
 
-    /// <summary>Reads the proposed configuration; null if there is none.</summary>
+    /// <summary>Reads the proposed configuration. Returns null if there is none.</summary>
     /// <exception cref="DataDirectoryException">The file is not a valid configuration.</exception>
     public QuorumConfiguration? ReadNext() => ReadWhole(disk, NextPath);
 
@@ -99,7 +98,7 @@ internal sealed class DynamicConfigurationFiles(IDisk disk, string configuration
             DeleteNext();
     }
 
-    /// <summary>Backs up a static file that still lists the members. Call it once, before the first rewrite.</summary>
+    /// <summary>Backs up the static file if it still contains the member list. Call it once, before the first rewrite.</summary>
     public void BackUp()
     {
         if (SmallFile.TryRead(disk, _static) is { } text)
@@ -107,11 +106,9 @@ internal sealed class DynamicConfigurationFiles(IDisk disk, string configuration
     }
 
     /// <summary>
-    /// Removes the members and the settings that they determine from the static file, and points it to the dynamic file. Unlike Apache,
-    /// this preserves comments and the order of the other lines.
+    /// Returns the static file's text with a pointer to the dynamic file in place of the member list and the settings derived from it.
+    /// Unlike Apache, this preserves comments and the order of the other lines.
     /// </summary>
-    /// <param name="text">The content of the static file.</param>
-    /// <param name="dynamicPath">The path of the dynamic file.</param>
     /// <param name="dropsClientPort">Whether to remove the client port and address too.</param>
     public static string Rewrite(string text, string dynamicPath, bool dropsClientPort)
     {
@@ -122,7 +119,7 @@ internal sealed class DynamicConfigurationFiles(IDisk disk, string configuration
         bool isDropped = false;
         for (int i = 0; i < lines.Length; i++)
         {
-            // A continuation line is kept or dropped with its entry. A comment or blank line is kept unless it is part of a value.
+            // Keep or drop a continuation line together with its property. Keep comments and blank lines, unless they are inside a value.
             if (entry < entries.Count && entries[entry].Line == i + 1)
                 isDropped = IsDropped(entries[entry++].Key, dropsClientPort);
             else if (i == 0 || !lines[i - 1].EndsWith('\\'))

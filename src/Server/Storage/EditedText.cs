@@ -10,7 +10,7 @@ internal static class EditedText
     /// <summary>White space, and what editors leave behind: no-break and zero-width spaces, a byte order mark and a DOS end mark.</summary>
     private static readonly char[] Invisible = [' ', '\t', '\f', '\u00a0', '\u200b', '\ufeff', '\u001a', '\0'];
 
-    /// <summary>Decodes UTF-8, UTF-16 or UTF-32 text. Other bytes are ISO 8859-1, which is how Java reads a properties file.</summary>
+    /// <summary>Decodes UTF-8, UTF-16 or UTF-32 text, and falls back to ISO 8859-1, Java's encoding for properties files.</summary>
     /// <returns>The text, with <c>\n</c> as its only line break.</returns>
     public static string Decode(ReadOnlySpan<byte> bytes)
     {
@@ -27,7 +27,7 @@ internal static class EditedText
             .Replace("\r\n", "\n", StringComparison.Ordinal).Replace('\r', '\n');
     }
 
-    /// <summary>Parses Java properties, removing invisible characters around keys and comments after member lines.</summary>
+    /// <summary>Parses Java properties. It strips invisible characters from keys, and trailing comments from member lines.</summary>
     public static List<PropertyEntry> ParseProperties(string text) =>
     [
         .. JavaProperties.Parse(string.Join('\n', text.Split('\n').Select(static line => line.TrimStart(Invisible))))

@@ -4,17 +4,15 @@ using Coordination.Protocol;
 namespace Coordination.Server.Storage;
 
 /// <summary>
-/// Stores a member's two epochs in text files beside its snapshots, as Apache does. Two invariants always hold on disk: accepted >=
-/// current, and the log has no entry from an epoch above the current one unless <c>currentEpoch.tmp</c> announces that epoch. Apache also
-/// reads that file at startup, and would otherwise reject the state after a crash between writing the log and the epoch (ZOOKEEPER-1653).
-/// Writing the epoch first would let a server win elections against more complete histories (ZOOKEEPER-4643).
+/// Stores a member's accepted and current epochs in text files beside its snapshots, as Apache does. On disk, accepted >= current always
+/// holds, and the log has entries from a later epoch than the current one only if <c>currentEpoch.tmp</c> announces that epoch. Without
+/// that file, Apache would refuse to start after a crash between writing the log and the epoch (ZOOKEEPER-1653). Writing the epoch before
+/// the log is unsafe: the server could win elections against members with more complete histories (ZOOKEEPER-4643).
 /// </summary>
 internal sealed class EpochFiles
 {
-    /// <summary>The name of the file that stores the accepted epoch.</summary>
     public const string AcceptedName = "acceptedEpoch";
 
-    /// <summary>The name of the file that stores the current epoch.</summary>
     public const string CurrentName = "currentEpoch";
 
     /// <summary>The name of the file that announces an epoch while its leader's history is being written.</summary>
@@ -43,9 +41,7 @@ internal sealed class EpochFiles
     /// <summary>Whether the snapshot directory has epoch files, which means that an ensemble member has used it.</summary>
     public static bool Exist(IDisk disk, string directory) => disk.Exists(Path.Combine(directory, CurrentName));
 
-    /// <summary>
-    /// Reads both files, creates them if a standalone server left none, and completes an update that a crash interrupted.
-    /// </summary>
+    /// <summary>Reads both epoch files, creates them if they are missing, and completes an update that a crash interrupted.</summary>
     /// <param name="last">The last transaction in the log.</param>
     /// <exception cref="DataDirectoryException">The files contradict each other or the log. Nothing was changed.</exception>
     public static EpochFiles Open(IDisk disk, string directory, Zxid last)
@@ -59,7 +55,7 @@ internal sealed class EpochFiles
             if (announced < last.Epoch)
                 throw Older(directory, current, last);
 
-            // Use the log's epoch instead of the announced one, which may be a later epoch that has no entries yet.
+            // Use the epoch of the last log entry. The announced epoch may be later and have no entries yet.
             current = last.Epoch;
         }
 

@@ -19,7 +19,7 @@ internal static class FileHeader
 
     public static void WriteSnapshot(Span<byte> destination) => Write(destination, SnapshotMagic, databaseId: -1);
 
-    /// <summary>Reads the magic number. Apache's reader checks no other field, so neither does this one.</summary>
+    /// <summary>Reads the magic number. Like Apache, this server checks no other header field.</summary>
     public static int ReadMagic(ReadOnlySpan<byte> header) => BinaryPrimitives.ReadInt32BigEndian(header);
 
     private static void Write(Span<byte> destination, int magic, long databaseId)

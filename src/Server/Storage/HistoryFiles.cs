@@ -9,12 +9,12 @@ internal sealed class HistoryPurgedException(string message) : StorageException(
 /// <summary>Decides whether a lagging member receives entries from the log files or a snapshot.</summary>
 internal static class HistoryFiles
 {
-    /// <summary>Up to this many bytes of entries are cheap enough to send regardless of the snapshot's size.</summary>
+    /// <summary>Log entries up to this total size are always sent in preference to a snapshot, however small the snapshot is.</summary>
     public const long AlwaysCheap = 256 * 1024;
 
     /// <summary>
-    /// Finds the last entry at or before a transaction, provided that the files have no gap after it. Within an epoch, the zxids reveal a
-    /// gap. Between epochs they do not, so a change of epoch is accepted only from the trusted transaction onward.
+    /// Finds the last log entry at or before <paramref name="after"/>, and checks that no entries are missing after it. Zxids reveal a gap
+    /// within an epoch but not between epochs, so a change of epoch is accepted only from <paramref name="trusted"/> onward.
     /// </summary>
     /// <param name="cursor">The logs after the member's last transaction. List them before reading <paramref name="trusted"/>.</param>
     /// <param name="after">The lagging member's last transaction.</param>
@@ -78,10 +78,8 @@ internal sealed class HistoryReader : IDisposable
     private readonly Zxid _upTo;
     private readonly Zxid _trusted;
 
-    /// <param name="cursor">A cursor over the log files.</param>
-    /// <param name="pin">Protects the files from purges.</param>
     /// <param name="upTo">The last entry to read.</param>
-    /// <param name="trusted">As in <see cref="HistoryFiles"/>. Read it after the files are listed and pinned.</param>
+    /// <param name="trusted">The zxid after which the files have no gap. Read it after the files are listed and pinned.</param>
     public HistoryReader(LogCursor cursor, LogPin pin, Zxid upTo, Zxid trusted)
     {
         _cursor = cursor;
@@ -93,11 +91,11 @@ internal sealed class HistoryReader : IDisposable
     /// <summary>The last entry returned.</summary>
     public Zxid Last => _pin.After;
 
-    /// <summary>Adds the next entries to a batch.</summary>
-    /// <param name="batch">Receives the entries.</param>
-    /// <param name="bytes">The approximate number of bytes to add. At least one entry is added.</param>
+    /// <summary>Adds about <paramref name="bytes"/> bytes of entries, and at least one entry, to the batch.</summary>
     /// <returns>Whether more entries remain.</returns>
-    /// <exception cref="HistoryPurgedException">The entries were purged because the member lagged too far, or the files changed.</exception>
+    /// <exception cref="HistoryPurgedException">
+    /// The entries were purged because the member lagged too far, or the files changed.
+    /// </exception>
     public bool Read(LogBatch batch, int bytes)
     {
         int limit = batch.Bytes.Length + bytes;

@@ -4,28 +4,26 @@ namespace Coordination.Server.Storage;
 
 /// <summary>The settings of <see cref="HistoryRetention"/>.</summary>
 /// <param name="Duration">How far back a restore must be able to go.</param>
-/// <param name="ReserveBytes">The setting for the disk reserve.</param>
+/// <param name="ReserveBytes">The configured size of the disk reserve.</param>
 /// <param name="Now">Returns the Unix time in milliseconds.</param>
-/// <param name="Shortened">Receives the length of the remaining history when the disk has no space for all of it.</param>
+/// <param name="Shortened">Called with the time span that is still retained when low disk space shortens the history.</param>
 internal sealed record HistoryPolicy(TimeSpan Duration, long? ReserveBytes, Func<long> Now, Action<TimeSpan> Shortened);
 
 /// <summary>
-/// Protects the files that a point-in-time restore needs from a purge: a snapshot from before the retention period, and every later log. A
-/// busy server writes a snapshot every few seconds, so only a few of the later snapshots are kept. Only one purge calls this class at a
-/// time.
+/// Stops a purge from deleting the files that a point-in-time restore needs: a snapshot from before the retention period, and every later
+/// log. A busy server writes a snapshot every few seconds, so only a few of the later snapshots are kept. Not thread-safe.
 /// </summary>
 internal sealed class HistoryRetention(IDisk disk, StorageOptions options, HistoryPolicy policy)
 {
     /// <summary>
-    /// The retention period is divided into this many intervals, and one snapshot is kept for each. The history exceeds the period by at
-    /// most one interval.
+    /// The retention period is divided into this many intervals, with one snapshot kept per interval. The retained history can therefore be
+    /// up to one interval longer than the period.
     /// </summary>
     private const int Parts = 8;
 
     private readonly DiskReserve _reserve = new(disk, options, policy.ReserveBytes);
 
-    /// <summary>Removes the files that must stay from the plan of a purge.</summary>
-    /// <param name="toDelete">The result of <see cref="Retention.Plan"/>.</param>
+    /// <summary>Excludes from <paramref name="toDelete"/> the files that the retention policy still needs.</summary>
     /// <param name="whole">The intact snapshots, newest first.</param>
     /// <param name="logs">The logs, oldest first.</param>
     public void Keep(List<string> toDelete, List<SnapshotFile> whole, List<(Zxid First, string Path)> logs)
@@ -33,7 +31,7 @@ internal sealed class HistoryRetention(IDisk disk, StorageOptions options, Histo
         if (toDelete.Count == 0)
             return;
 
-        // List the snapshots at which the history can start, oldest first. The newest is always kept, because of SnapRetainCount.
+        // List the snapshots at which the retained history can start, oldest first. SnapRetainCount already keeps the last in this list.
         long now = policy.Now();
         List<Start> starts = [.. whole.Skip(options.SnapRetainCount - 1).Reverse().Select(file => StartOf(file, logs, now))];
         long period = (long)policy.Duration.TotalMilliseconds;
@@ -60,8 +58,8 @@ internal sealed class HistoryRetention(IDisk disk, StorageOptions options, Histo
     }
 
     /// <summary>
-    /// Drops the oldest history until the next snapshots and logs fit well above the disk reserve. If free space got close to the reserve,
-    /// the server would delete all history at once.
+    /// Returns the index of the oldest start that leaves space for the next snapshots and logs, well above the disk reserve. If free space
+    /// got close to the reserve, the server would delete all history at once.
     /// </summary>
     private int FitOnDisk(List<Start> starts, int first, SnapshotFile newest, List<(Zxid First, string Path)> logs)
     {

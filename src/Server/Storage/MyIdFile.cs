@@ -3,20 +3,18 @@ using System.Globalization;
 namespace Coordination.Server.Storage;
 
 /// <summary>
-/// The <c>myid</c> file, which names the member that owns a data directory. The operator writes it, or the server does if its options
-/// specify an ID. No other member may ever take over the directory's votes and acknowledgements.
+/// The <c>myid</c> file, which holds the ID of the member that owns a data directory. The operator writes it, or the server does if its
+/// options specify an ID. A member must never use another member's directory, because it would inherit that member's votes and
+/// acknowledgements.
 /// </summary>
 internal static class MyIdFile
 {
-    /// <summary>The name of the file, which is directly in the data directory.</summary>
     public const string Name = "myid";
 
     /// <summary>The largest ID that fits in the top byte of a session ID without colliding with the marker of TTL znodes.</summary>
     public const long MaxWithExtendedTypes = 254;
 
-    /// <summary>
-    /// Reads the ID from the first line that is not blank or a comment. <c>extendedTypes</c> (TTL znodes) limits its range.
-    /// </summary>
+    /// <summary>Reads the ID from the first line that is not blank or a comment. <c>extendedTypes</c> lowers the maximum ID.</summary>
     /// <exception cref="DataDirectoryException">The file is missing or does not contain a valid ID.</exception>
     public static long Read(IDisk disk, string dataDirectory, bool extendedTypes)
     {
@@ -27,10 +25,9 @@ internal static class MyIdFile
         return Parse(path, text, extendedTypes);
     }
 
-    /// <summary>Returns the ID from the options, or else from the file. If both specify one, they must agree.</summary>
-    /// <param name="dataDirectory">The directory that contains the file.</param>
-    /// <param name="wanted">The ID from the options, or null.</param>
-    /// <param name="extendedTypes">Whether TTL znodes are enabled, which limits the ID.</param>
+    /// <summary>
+    /// Returns the configured ID (<paramref name="wanted"/>), or else the ID in the file. If both exist, they must match.
+    /// </summary>
     /// <exception cref="DataDirectoryException">There is no valid ID, or the directory belongs to another member.</exception>
     public static long Find(IDisk disk, string dataDirectory, long? wanted, bool extendedTypes)
     {

@@ -4,17 +4,16 @@ using Coordination.Protocol;
 namespace Coordination.Server.Storage;
 
 /// <summary>
-/// Keeps snapshots and logs that a member can no longer use, but that may hold the only copy of acknowledged writes. Each set goes to a
-/// numbered folder that has the layout of a data directory. The server never deletes one.
+/// Keeps snapshots and logs that a member can no longer use, but that may hold the only copy of acknowledged writes. Each set of files is
+/// moved to a numbered folder (a slot) with the layout of a data directory. The server never deletes these folders.
 /// </summary>
 internal sealed class Quarantine(IDisk disk, StorageOptions options)
 {
-    /// <summary>The name of the folder in the data directory and in the log directory.</summary>
     public const string Name = "quarantine";
 
     private const int CopyBytes = 1 << 20;
 
-    /// <summary>The prefix of the complete, shortened copy of a log that is about to replace the original.</summary>
+    /// <summary>The file name prefix of a fully written, truncated copy of a log that is about to replace the original.</summary>
     private const string Shortened = "shortened-";
 
     /// <summary>The number of unused quarantine folders.</summary>
@@ -23,23 +22,23 @@ internal sealed class Quarantine(IDisk disk, StorageOptions options)
     /// <summary>Whether the data directory has any snapshot or log.</summary>
     public bool HasFilesToKeep => Sources().Any(source => DataFiles(source.Directory).Count > 0);
 
-    /// <summary>The folder of a set, for messages.</summary>
     public string PathOf(int slot) => PathOf(options.DataDirectory, slot);
 
-    /// <summary>The first unused folder.</summary>
+    /// <summary>Returns the number of the first unused quarantine folder.</summary>
     /// <exception cref="DataDirectoryException">All folders are in use.</exception>
     public int NextSlot() => FreeSlots().Cast<int?>().FirstOrDefault() ?? throw new DataDirectoryException(
         $"'{Path.Combine(options.DataDirectory, Name)}' is full. Move or delete its folders, or raise coordination.quarantineLimit.");
 
-    /// <summary>Moves all snapshots and then all logs, durably. After a crash, the same call moves the rest.</summary>
+    /// <summary>
+    /// Durably moves all snapshots and then all logs to a quarantine folder. After a crash, call it again to move the rest.
+    /// </summary>
     public void MoveAll(int slot) => Keep(slot, Move);
 
     /// <summary>
-    /// Durably moves all snapshots and logs into a quarantine folder, and leaves a copy of the data in <paramref name="kept"/> in place.
-    /// The logs are moved newest first, so that a crash leaves no gap between the remaining ones.
+    /// Durably moves all snapshots and logs into a quarantine folder, and leaves full or truncated copies of some in place. The logs are
+    /// moved newest first, so that a crash leaves no gap between the remaining ones.
     /// </summary>
-    /// <param name="slot">The folder.</param>
-    /// <param name="kept">The number of bytes to leave in place, by path.</param>
+    /// <param name="kept">For each file to leave in place, the number of leading bytes to keep.</param>
     /// <exception cref="DataDirectoryException">There is too little free space. Nothing was changed.</exception>
     public void TakeAll(int slot, IReadOnlyDictionary<string, long> kept)
     {
@@ -73,7 +72,7 @@ internal sealed class Quarantine(IDisk disk, StorageOptions options)
     }
 
     /// <summary>
-    /// Gives each shortened log the name of its original. If a crash has left the original in place, the shortened copy is deleted instead.
+    /// Renames each shortened log copy to the original's name, or deletes the copy if a crash left the original in place.
     /// </summary>
     public void FinishShortening()
     {
@@ -161,7 +160,7 @@ internal sealed class Quarantine(IDisk disk, StorageOptions options)
         }
     }
 
-    /// <summary>Copies a file or its beginning. The padding of a log stays sparse.</summary>
+    /// <summary>Copies a file, or only its first <paramref name="length"/> bytes. A log's padding stays sparse in the copy.</summary>
     private void Copy(string from, string to, long? length = null)
     {
         using IDiskFile source = disk.Open(from, DiskOpenMode.Read);

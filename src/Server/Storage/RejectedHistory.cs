@@ -12,8 +12,10 @@ internal static class RejectedHistory
     /// <summary>The reason that is written to the <see cref="ResyncFile"/>, so that the decision survives restarts.</summary>
     public const string Reason = "an operator has given up its history in favor of the leader's";
 
-    /// <summary>Sets the files aside if the operator has created the permission file after a refusal, and then deletes that file.</summary>
-    /// <returns>A description of the result, or null if there is no permission file or no refusal.</returns>
+    /// <summary>
+    /// Marks the history as unusable if the member has refused a leader and <c>accept-data-loss</c> exists. Deletes that file.
+    /// </summary>
+    /// <returns>A description of the result, or null if either condition is not met.</returns>
     public static string? RunIfPermitted(IDisk disk, StorageOptions options)
     {
         string permission = Path.Combine(options.DataDirectory, Salvage.PermissionName);

@@ -11,6 +11,6 @@ internal static class RepairAdvice
         "On an ensemble member, do not restore or edit files, because the ensemble could lose acknowledged writes. While the other members "
         + "are serving, replace this member's data as described in docs/server/ensembles.md.";
 
-    /// <summary>The text to append to advice that is safe only for a standalone server.</summary>
+    /// <summary>A warning to append to any repair advice that is safe only for a standalone server.</summary>
     public const string StandaloneOnly = "This advice is for a standalone server. " + ForMember;
 }

@@ -4,33 +4,31 @@ using Coordination.Protocol;
 namespace Coordination.Server.Storage;
 
 /// <summary>
-/// The files that a restore leaves in a data directory: the replaced files, and a marker if the member copied another member's restored
-/// state.
+/// Manages what a restore leaves in a data directory: a folder with the replaced snapshots and logs, and a marker file if the member copied
+/// another member's restored state.
 /// </summary>
 internal static class RestoreFiles
 {
-    /// <summary>The name prefix of the folder with the replaced files. The restore's epoch follows it.</summary>
     public const string OldDataPrefix = "before-restore-";
 
-    /// <summary>The name prefix of the marker file for a copy of another member's restored state. The restore's epoch follows it.</summary>
     public const string JoinedPrefix = "joined.";
 
     /// <summary>The name of the folder with the files that a restore replaced.</summary>
     public static string OldDataFolder(int epoch) => string.Create(CultureInfo.InvariantCulture, $"{OldDataPrefix}{epoch}");
 
     /// <summary>
-    /// The name of the marker file. It has no effect once the member has synchronized with a leader, because the member's epoch is then
-    /// higher.
+    /// The name of the marker file for a restore's epoch. Synchronizing with a leader raises the member's epoch, after which the marker is
+    /// ignored.
     /// </summary>
     public static string JoinedName(int epoch) => string.Create(CultureInfo.InvariantCulture, $"{JoinedPrefix}{epoch}");
 
-    /// <summary>Whether a directory in this epoch is a copy of another member's restored state.</summary>
+    /// <summary>Whether the directory is marked as a copy of the state that another member restored in this epoch.</summary>
     public static bool IsJoined(IDisk disk, StorageOptions storage, int epoch) =>
         epoch >= RestoredHistory.FirstEpoch && disk.Exists(Path.Combine(storage.SnapshotFiles, JoinedName(epoch)));
 
     /// <summary>
-    /// Moves logs from before a restore to the folder of replaced files, out of reach of purges. Such logs remain if the restore command
-    /// was not given the log directory, and the replaced snapshots are incomplete without them.
+    /// Moves logs that predate a restore to the folder of replaced files, where purges cannot delete them. Such logs remain if the restore
+    /// command was not given the log directory, and the replaced snapshots are incomplete without them.
     /// </summary>
     public static void KeepOldLogs(IDisk disk, StorageOptions storage, List<string> notes)
     {
@@ -40,14 +38,14 @@ internal static class RestoreFiles
             return;
         }
 
-        // A restore records a gap from zxid 0 to its own epoch, so a log that begins in that gap predates the restore.
+        // A restore records the epochs from 0 up to its own as a gap in the history, so a log that begins in that gap predates the restore.
         bool IsOld(string name) => DataFileName.TryParseLog(name, out Zxid first) && record.Gaps.FindSkip(first) == Zxid.Zero;
         if (MoveAside(disk, storage.DataLogDirectory!, epoch, IsOld))
             notes.Add($"Moved the logs from before the restore to '{Path.Combine(storage.DataLogDirectory!, OldDataFolder(epoch))}'.");
     }
 
-    /// <summary>Durably moves files of a <c>dataDir</c> or <c>dataLogDir</c> to its folder for the restore of an epoch.</summary>
-    /// <returns>Whether there were any.</returns>
+    /// <summary>Durably moves the old files of a <c>dataDir</c> or <c>dataLogDir</c> to its <c>before-restore-EPOCH</c> folder.</summary>
+    /// <returns>Whether any file was moved.</returns>
     public static bool MoveAside(IDisk disk, string root, int epoch, Func<string, bool> isOld)
     {
         string from = Path.Combine(root, DataFileName.FormatDirectory);

@@ -15,7 +15,7 @@ internal sealed class ResyncFile(IDisk disk, StorageOptions options)
     /// <summary>Why the files are unusable; null if they are not marked.</summary>
     public string? Reason => Lines() is [var reason, ..] ? reason.Length > 0 ? reason : $"'{_path}' exists" : null;
 
-    /// <summary>The quarantine folder that was chosen; null if there is none.</summary>
+    /// <summary>The number of the quarantine folder chosen for the unusable files, or null if none was chosen yet.</summary>
     public int? Slot => Lines() is [_, var text, ..] && int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out int slot)
         ? slot
         : null;

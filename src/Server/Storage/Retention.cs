@@ -3,8 +3,8 @@ using Coordination.Protocol;
 namespace Coordination.Server.Storage;
 
 /// <summary>
-/// Selects the files to purge by Apache's rule. It keeps the newest intact snapshots, the log that continues the oldest of them, and all
-/// later logs. A snapshot can therefore be lost later without losing a transaction.
+/// Selects the files to purge by Apache's rule. It keeps the newest intact snapshots and every log needed to recover from the oldest of
+/// them. Losing one of these snapshots therefore loses no transaction.
 /// </summary>
 internal static class Retention
 {
@@ -34,12 +34,12 @@ internal static class Retention
     }
 
     /// <summary>
-    /// Decides which logs to keep for lagging members although no snapshot needs them. Logs are kept as far back as sending their entries
-    /// is cheaper than sending a snapshot. The rule does not depend on which members are down, so any future leader keeps the same logs.
-    /// Older entries never become cheap enough again, because the log grows faster than the size limit derived from the snapshot.
+    /// Decides which extra logs to keep for lagging members: as many as are cheaper to send than a snapshot. The rule ignores which members
+    /// are down, so any future leader keeps the same logs. Older logs never become useful again, because the log grows faster than
+    /// <paramref name="cheap"/> does.
     /// </summary>
     /// <param name="logs">All logs, oldest first, with their data lengths.</param>
-    /// <param name="firstKept">The index of the first log that stays regardless.</param>
+    /// <param name="firstKept">The index of the first log that the snapshots need.</param>
     /// <param name="cheap">The most bytes of entries that are sent instead of a snapshot.</param>
     /// <param name="space">The most bytes of logs to keep for lagging members.</param>
     /// <returns>The index of the first log to keep.</returns>
@@ -49,8 +49,8 @@ internal static class Retention
         for (int i = firstKept; i < logs.Count; i++)
             behind += logs[i].Length;
 
-        // Keep one log more than the cheap range covers. A lagging member's last entry may be at the end of that log, and the leader needs
-        // that entry to match the member's history.
+        // Also keep the log just before the range that is cheap to send. It may end with a lagging member's last entry, which the leader
+        // needs to match that member's history.
         int kept = firstKept;
         while (kept > 0 && behind <= cheap && logs[kept - 1].Length <= space)
         {

@@ -12,9 +12,9 @@ internal sealed class Salvage(IDisk disk, StorageOptions options)
     /// <summary>The empty file in the data directory with which an operator accepts the loss.</summary>
     public const string PermissionName = "accept-data-loss";
 
-    /// <summary>Salvages the directory if the operator has created the permission file, and then deletes that file.</summary>
+    /// <summary>Salvages the directory if the operator has created <c>accept-data-loss</c>, and then deletes that file.</summary>
     /// <param name="load">Builds the tree, and throws if a file cannot be decoded.</param>
-    /// <returns>A description of the result, or null if there is no permission file.</returns>
+    /// <returns>A description of the result, or null if the operator has not created the file.</returns>
     public string? RunIfPermitted(Action<StorageRecovery> load)
     {
         string permission = Path.Combine(options.DataDirectory, PermissionName);
@@ -47,7 +47,7 @@ internal sealed class Salvage(IDisk disk, StorageOptions options)
         return $"'{permission}' was found and removed. The member's history now ends at {last}{copy}";
     }
 
-    /// <summary>Finds the end of the readable history, and the length of each file that recovery needs to reach it. Changes nothing.</summary>
+    /// <summary>Finds the last readable zxid, and how many bytes of each file recovery needs to reach that zxid. Changes no file.</summary>
     private (Zxid Last, Dictionary<string, long> Kept) Plan(Action<StorageRecovery> load)
     {
         DryRunDisk trial = new(disk);

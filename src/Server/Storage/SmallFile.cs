@@ -8,7 +8,6 @@ namespace Coordination.Server.Storage;
 /// </summary>
 internal static class SmallFile
 {
-    /// <summary>The maximum size of such a file in bytes.</summary>
     public const int MaxLength = 1024 * 1024;
 
     /// <summary>The text of a file, or null if there is none.</summary>
@@ -27,8 +26,10 @@ internal static class SmallFile
     }
 
     /// <summary>Writes and syncs the file <c>unfinished</c>, and durably renames it to <c>path</c> in the same directory.</summary>
-    /// <remarks>The file gets the mode and owner of <c>model</c>, which is the replaced file by default. Without either, it is private.</remarks>
-    /// <exception cref="DiskException">The old content remains. After a <see cref="DiskSyncException"/>, it may be either.</exception>
+    /// <remarks>
+    /// Mode and owner are copied from <c>model</c>, or else from the replaced file. By default, only the owner has access.
+    /// </remarks>
+    /// <exception cref="DiskException">The old content remains. After a <see cref="DiskSyncException"/>, it may be old or new.</exception>
     public static void Replace(IDisk disk, string unfinished, string path, string text, string? model = null)
     {
         // Delete a temporary file left by a crash. If it were reused, it would keep its mode, which may be too permissive or read-only.

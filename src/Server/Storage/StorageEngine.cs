@@ -20,25 +20,24 @@ internal sealed class StorageEngine : ILogStore, IDisposable
     private readonly LogPins _pins;
     private long _trusted;
 
-    /// <summary>The zxid at which the closed logs end. Only the log that is being written can contain later transactions.</summary>
+    /// <summary>The last zxid in the closed log files. Only the log that is being written can contain later transactions.</summary>
     private long _ended;
 
     /// <summary>
-    /// The size of the log after the newest snapshot, as found at startup or after a truncation. It counts toward the snapshot limits until
-    /// the next roll.
+    /// The size of the log after the newest snapshot, measured at startup or after a truncation. Until the next roll, it is included in
+    /// <see cref="IsSnapshotDue"/>.
     /// </summary>
     private (long Records, long Bytes) _found;
 
-    /// <summary>The number of the current purge plan. A newer plan or a change of history cancels the earlier plans.</summary>
+    /// <summary>
+    /// A counter that identifies the current purge. A newer purge or a change of history increments it, which cancels older purges.
+    /// </summary>
     private int _plan;
     private volatile bool _hasSnapshot;
     private long _recordLimit;
     private long _byteLimit;
 
-    /// <summary>
-    /// The result of the last verification: the newest snapshot file, and the newest intact one. Any snapshot newer than the intact one is
-    /// damaged.
-    /// </summary>
+    /// <summary>The newest snapshot file and the newest intact one, as of the last checksum verification.</summary>
     private (SnapshotFile Newest, SnapshotFile Whole)? _verified;
 
     private StorageEngine(IDisk disk, StorageOptions options, DataDirectory directory, SnapshotStore snapshots, StorageRecovery recovery)
@@ -65,8 +64,8 @@ internal sealed class StorageEngine : ILogStore, IDisposable
 
     /// <summary>
     /// Whether the log has grown enough since the last roll for another snapshot. If so, call <see cref="Roll"/>, and then
-    /// <see cref="BeginSnapshot"/> unless a snapshot is in progress. Records from earlier processes count too, or a server that restarts
-    /// often would never write a snapshot or purge.
+    /// <see cref="BeginSnapshot"/> unless a snapshot is in progress. Records logged before a restart count too. Otherwise, a server that
+    /// restarts often would never write a snapshot or purge.
     /// </summary>
     public bool IsSnapshotDue =>
         _found.Records + _log.RecordsSinceRoll > _recordLimit
@@ -114,7 +113,7 @@ internal sealed class StorageEngine : ILogStore, IDisposable
         if (!_hasSnapshot)
             throw new InvalidOperationException("The first snapshot must be durable before the first transaction is logged.");
 
-        // An open log checks its own path after each fsync, which also covers the directory that contains it.
+        // Check the directories only when starting a log file. An open log checks its own path, and so its directory, after each fsync.
         bool beginsFile = _log.RecordsSinceRoll == 0;
         if (beginsFile)
             RequireDirectories();
@@ -128,7 +127,7 @@ internal sealed class StorageEngine : ILogStore, IDisposable
     /// <exception cref="DiskException">Fatal.</exception>
     public void RequireDirectories() => _directory.RequireInPlace();
 
-    /// <summary>Ends the current log file and picks random limits for the next snapshot.</summary>
+    /// <summary>Ends the current log file, and picks the random record count and size at which the next snapshot is due.</summary>
     public void Roll()
     {
         RequireDirectories();
@@ -146,10 +145,10 @@ internal sealed class StorageEngine : ILogStore, IDisposable
     }
 
     /// <summary>
-    /// Deletes obsolete snapshots and logs in small batches, the least needed first. An imported directory can have thousands of files, and
-    /// each stays open until its space is freed.
+    /// Deletes obsolete snapshots and logs, the least needed first. It works in small batches, because an imported directory can have
+    /// thousands of files, and each file stays open until its space is freed.
     /// </summary>
-    /// <param name="pause">Waits for the given time between two steps of freeing space. Null means no pauses.</param>
+    /// <param name="pause">Sleeps between two steps of freeing space. Null means no pauses.</param>
     /// <param name="forLagging">Whether to keep logs for lagging members. Pass false if disk space is low.</param>
     /// <param name="shouldAbandon">Returns true to stop early and leave the remaining files for the next purge.</param>
     /// <returns>The paths of the deleted files.</returns>
@@ -248,10 +247,11 @@ internal sealed class StorageEngine : ILogStore, IDisposable
     /// </summary>
     public Zxid Trusted => new(Volatile.Read(ref _trusted));
 
-    /// <summary>The most bytes of logs to keep for lagging members.</summary>
     public long MaxLaggingLogBytes => _options.MaxLaggingLogBytes;
 
-    /// <summary>Why the snapshots and logs are unusable, or null. They stay untouched until a leader's snapshot is durable.</summary>
+    /// <summary>
+    /// Why the snapshots and logs are unusable, or null. Unusable files stay untouched until a leader's snapshot is durable.
+    /// </summary>
     public string? Unusable { get; private set; }
 
     private LogReader Reader => new(_disk, _options.LogFiles, _options.MaxEntryLength);
@@ -267,8 +267,7 @@ internal sealed class StorageEngine : ILogStore, IDisposable
         }
     }
 
-    /// <summary>At startup, marks the files as unusable and continues as if there were none.</summary>
-    /// <param name="reason">Why the files are unusable.</param>
+    /// <summary>At startup, marks the snapshots and logs as unusable and continues as if the directory were empty.</summary>
     /// <param name="isPermanent">False if the next startup should check again, because the files may be missing only temporarily.</param>
     public void SetAside(string reason, bool isPermanent = true)
     {
@@ -288,8 +287,7 @@ internal sealed class StorageEngine : ILogStore, IDisposable
         notes.RemoveAll(Recovery.Notes.Contains);
     }
 
-    /// <summary>Removes the history after a transaction.</summary>
-    /// <param name="last">The last transaction to keep.</param>
+    /// <summary>Removes all transactions after <paramref name="last"/>.</summary>
     /// <returns>The state from which to rebuild the tree, or null if the files cannot be truncated there and are unchanged.</returns>
     /// <exception cref="StorageException">Fatal: the state on disk is unknown.</exception>
     public StorageRecovery? Truncate(Zxid last)
@@ -310,10 +308,8 @@ internal sealed class StorageEngine : ILogStore, IDisposable
         }
     }
 
-    /// <summary>Replaces the logs and snapshots with a snapshot from the leader.</summary>
-    /// <param name="last">The last transaction in the snapshot.</param>
-    /// <param name="snapshot">The completely received snapshot.</param>
-    /// <param name="isRestore">Whether the snapshot starts a restored history, which keeps the replaced files in a folder.</param>
+    /// <summary>Replaces the logs and snapshots with a snapshot from the leader, whose last zxid is <paramref name="last"/>.</summary>
+    /// <param name="isRestore">Whether the snapshot comes from a restore. The replaced files are then kept in a folder.</param>
     /// <returns>The quarantine folder to which unusable files were moved, or null.</returns>
     /// <exception cref="StorageException">Fatal: the state on disk is unknown.</exception>
     public string? Install(Zxid last, IReceivedSnapshot snapshot, bool isRestore = false)
@@ -334,8 +330,8 @@ internal sealed class StorageEngine : ILogStore, IDisposable
     }
 
     /// <summary>
-    /// Finds the last entry at or before a transaction, or null if the files have a gap after it or a snapshot is cheaper to send. Any
-    /// thread may call it. It blocks while it reads the files.
+    /// Finds the last log entry at or before <paramref name="after"/>. Returns null if later entries are missing or a snapshot is cheaper
+    /// to send. Any thread may call it. It blocks while it reads the files.
     /// </summary>
     /// <param name="after">A lagging member's last transaction.</param>
     /// <param name="upTo">The transaction at which the in-memory history begins. It must be durable.</param>
@@ -378,7 +374,7 @@ internal sealed class StorageEngine : ILogStore, IDisposable
             : throw new StorageException($"The log was truncated after {last}, but recovery would end at {found.Last}.");
     }
 
-    /// <summary>The most bytes of entries that a lagging member receives instead of the newest snapshot.</summary>
+    /// <summary>The size in bytes up to which a lagging member is sent log entries instead of a snapshot.</summary>
     private long CheaperThanSnapshot()
     {
         long snapshot = _snapshots.Files().Select(static file => file.Length).FirstOrDefault();
@@ -387,7 +383,6 @@ internal sealed class StorageEngine : ILogStore, IDisposable
 
     private void KeepForOthers(List<string> toDelete, List<(Zxid First, string Path)> logs, bool forLagging)
     {
-        // Use a set, because there can be thousands of logs.
         HashSet<string> deleting = new(toDelete, StringComparer.Ordinal);
         int firstKept = logs.FindIndex(log => !deleting.Contains(log.Path));
         if (firstKept < 0)
@@ -403,7 +398,7 @@ internal sealed class StorageEngine : ILogStore, IDisposable
 
     private int KeepForOthers(List<string> toDelete, List<(Zxid First, string Path)> logs, int firstKept, bool forLagging)
     {
-        // If the last log is kept, count it as empty. It was started with the snapshot that just finished, and is still being written.
+        // If the newest log is kept, count its size as zero. It was started along with the latest snapshot and is still being written.
         List<(Zxid First, long Length)> sizes =
             logs.ConvertAll(log => (log.First, firstKept < logs.Count && log == logs[^1] ? 0 : DataLength(log.Path)));
         int kept = _pins.Keep(sizes, firstKept);
@@ -413,7 +408,7 @@ internal sealed class StorageEngine : ILogStore, IDisposable
             kept = Math.Min(kept, Retention.KeepForLagging(sizes, firstKept, cheap, _options.MaxLaggingLogBytes));
         }
 
-        // The purge list ends with the logs, oldest first, so the logs to keep are its last entries.
+        // toDelete ends with the logs, oldest first, so the extra logs to keep are its last items.
         toDelete.RemoveRange(toDelete.Count - (firstKept - kept), firstKept - kept);
         return kept;
     }
@@ -425,10 +420,7 @@ internal sealed class StorageEngine : ILogStore, IDisposable
         return LogTail.FindDataEnd(file, 0);
     }
 
-    /// <summary>Deletes everything except the newest intact snapshot and the logs that recovery from it needs.</summary>
-    /// <param name="pause">As for <see cref="Purge"/>.</param>
-    /// <param name="shouldAbandon">As for <see cref="Purge"/>.</param>
-    /// <returns>The paths of the deleted files.</returns>
+    /// <summary>Like <see cref="Purge"/>, but keeps only the newest intact snapshot and the logs needed to recover from it.</summary>
     public IReadOnlyList<string> PurgeToNewest(Action<TimeSpan>? pause = null, Func<bool>? shouldAbandon = null)
     {
         if (_options.SnapRetainCount == 0)
@@ -464,7 +456,9 @@ internal sealed class StorageEngine : ILogStore, IDisposable
         return ExecutePurge(plan, toDelete, pause, shouldAbandon);
     }
 
-    /// <summary>The bytes that a new snapshot could free: the newest intact snapshot, any newer ones, and the logs it needs.</summary>
+    /// <summary>
+    /// The total size of the files that a new snapshot would make obsolete: the newest intact snapshot, its logs and any newer snapshots.
+    /// </summary>
     public long BytesNeeded()
     {
         List<SnapshotFile> files = _snapshots.Files();
@@ -503,7 +497,7 @@ internal sealed class StorageEngine : ILogStore, IDisposable
     /// <summary>The index of the first log that recovery from a snapshot needs, or the number of logs if it needs none.</summary>
     private int FirstNeeded(List<(Zxid First, string Path)> logs, Zxid snapshot)
     {
-        // The name of the next log usually shows where a log ends. The last log has no successor until the next write, so use _ended.
+        // The next log's name shows where a log ends. After a roll, no next log exists until the next write, so use _ended.
         Zxid ended = new(Volatile.Read(ref _ended));
         return ended <= snapshot
             ? logs.Count(log => log.First <= ended)

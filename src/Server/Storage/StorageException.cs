@@ -13,7 +13,7 @@ internal class StorageException : Exception
     {
     }
 
-    /// <summary>If a snapshot or log is damaged, what is wrong with it, without any advice; otherwise null.</summary>
+    /// <summary>A description of the damage to a snapshot or log, without repair advice. Null for other failures.</summary>
     public virtual string? Damage => null;
 }
 
@@ -43,10 +43,8 @@ internal class DiskException : StorageException
         Path = path;
     }
 
-    /// <summary>The name of the call that failed.</summary>
     public string Call { get; }
 
-    /// <summary>The file or directory.</summary>
     public string Path { get; }
 
     /// <summary>The operating system's error number. On Linux, 28 means "no space left".</summary>
@@ -97,10 +95,9 @@ internal sealed class CorruptLogException(string path, long offset, string reaso
 
     public string Path { get; } = path;
 
-    /// <summary>Where the first bad record begins.</summary>
+    /// <summary>The file offset of the first bad record.</summary>
     public long Offset { get; } = offset;
 
-    /// <summary>A description of the damage.</summary>
     public string Reason { get; } = reason;
 }
 
@@ -113,9 +110,8 @@ internal sealed class CorruptSnapshotException(string path, long offset, string 
 
     public string Path { get; } = path;
 
-    /// <summary>Where reading ended, in uncompressed bytes.</summary>
+    /// <summary>The offset in the uncompressed snapshot at which reading failed.</summary>
     public long Offset { get; } = offset;
 
-    /// <summary>A description of the damage.</summary>
     public string Reason { get; } = reason;
 }

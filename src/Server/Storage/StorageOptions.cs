@@ -13,7 +13,7 @@ internal sealed record StorageOptions
     public int PreAllocSizeKiB { get; init; } = 65536;
 
     /// <summary>
-    /// The most transactions between snapshots (<c>snapCount</c>), at least 2. The actual limit is random in the upper half.
+    /// The most transactions between snapshots (<c>snapCount</c>), at least 2. Each snapshot is taken at a random 50 to 100% of it.
     /// </summary>
     public int SnapCount { get; init; } = 100_000;
 
@@ -23,7 +23,7 @@ internal sealed record StorageOptions
     /// <summary>How many snapshots to keep, with the logs they need; 0 keeps everything.</summary>
     public int SnapRetainCount { get; init; } = 3;
 
-    /// <summary>Keeps more files for a point-in-time restore; null keeps none.</summary>
+    /// <summary>The policy for keeping extra files for point-in-time restores. Null keeps no extra files.</summary>
     public HistoryPolicy? History { get; init; }
 
     /// <summary>Whether to fsync before acknowledging a transaction. If false, a power loss can lose acknowledged writes.</summary>
@@ -33,15 +33,15 @@ internal sealed record StorageOptions
     public int MaxEntryLength { get; init; } = 64 * 1024 * 1024;
 
     /// <summary>
-    /// A lagging member receives entries from the log files if they are few, or at most this fraction of the newest snapshot's size
-    /// (<c>snapshotSizeFactor</c>). A negative value always sends a snapshot instead.
+    /// A lagging member is sent log entries instead of a snapshot if their size is at most this fraction of the newest snapshot
+    /// (<c>snapshotSizeFactor</c>), or at most <see cref="HistoryFiles.AlwaysCheap"/>. A negative value always sends a snapshot.
     /// </summary>
     public double SnapshotSizeFactor { get; init; } = 0.33;
 
     /// <summary>The most bytes of logs kept for lagging members, beyond what the snapshots need. Zero on a standalone server.</summary>
     public long MaxLaggingLogBytes { get; init; }
 
-    /// <summary>How many bytes of the newest entries are also in memory, from where they can be sent to a lagging member.</summary>
+    /// <summary>The bytes of recent log entries that the member also caches in memory for sending to lagging members.</summary>
     public long BytesInMemory { get; init; }
 
     /// <summary>The most bytes of otherwise purgeable logs that are kept for active readers.</summary>
@@ -49,7 +49,7 @@ internal sealed record StorageOptions
 
     /// <summary>
     /// Whether a member that finds no data starts a new database. If false, it assumes that it may have lost its disk and waits for a
-    /// leader's snapshot. It writes no snapshot before then, because the next startup would mistake that for valid data.
+    /// leader's snapshot. Until then it writes no snapshot of its own, which the next startup would mistake for valid data.
     /// </summary>
     public bool TrustsEmpty { get; init; } = true;
 

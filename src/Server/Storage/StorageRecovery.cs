@@ -13,7 +13,7 @@ internal sealed class StorageRecovery
     private readonly LogScan _scan;
     private readonly List<string> _notes;
 
-    /// <summary>Reads the directory again in the same way: with repairs, or without changes.</summary>
+    /// <summary>Repeats the read that produced this instance: <see cref="Run"/> or <see cref="Examine"/>.</summary>
     private Func<List<string>, StorageRecovery>? _repeat;
 
     private StorageRecovery(SnapshotStore snapshots, LogReader log, SnapshotChoice choice, LogScan scan, List<string> notes)
@@ -40,19 +40,18 @@ internal sealed class StorageRecovery
     /// <summary>The number of transactions to replay.</summary>
     public long Records { get; private set; }
 
-    /// <summary>The size of those transactions in the logs.</summary>
+    /// <summary>The size in bytes of the transactions to replay.</summary>
     public long Bytes { get; private set; }
 
     /// <summary>Descriptions of what was repaired or skipped.</summary>
     public IReadOnlyList<string> Notes => _notes;
 
-    /// <summary>Opens the snapshot at the beginning of its body.</summary>
     public SnapshotFileReader OpenSnapshot() =>
         _snapshots.Open(Snapshot ?? throw new InvalidOperationException("A new data directory has no snapshot."));
 
     /// <summary>
-    /// Passes the logged transactions up to the snapshot to the handler, in order. It reads up to two files, because the log that continues
-    /// after a snapshot usually begins at that snapshot.
+    /// Passes logged transactions that the snapshot already contains to the handler, in order. It reads up to two log files, because a new
+    /// log is usually started at each snapshot.
     /// </summary>
     /// <exception cref="CorruptLogException">One of the files is damaged. This does not affect the rest of recovery.</exception>
     public void ReadEarlier(LogEntryHandler handler)
@@ -74,7 +73,7 @@ internal sealed class StorageRecovery
     public void Replay(LogEntryHandler handler) => _log.Read(Snapshot?.Last ?? Zxid.Zero, handler);
 
     /// <summary>Falls back to an older snapshot, because the content of <see cref="Snapshot"/> cannot be loaded.</summary>
-    /// <exception cref="StorageException">The older snapshots and the logs do not contain everything.</exception>
+    /// <exception cref="StorageException">Recovering from an older snapshot would lose transactions.</exception>
     public void SkipSnapshot(CorruptSnapshotException error)
     {
         _snapshots.Reject(Snapshot!.Value, error);
@@ -111,8 +110,7 @@ internal sealed class StorageRecovery
         long bytes = 0;
         Zxid start = choice.File?.Last ?? Zxid.Zero;
 
-        // Exclude zxids with a counter of 0. Apache can name a snapshot for the start of an epoch, and the log has no transaction with that
-        // zxid.
+        // Exclude zxids with a counter of 0. Apache can name a snapshot after the start of an epoch, but no log entry has that zxid.
         HashSet<Zxid> unseen = [.. choice.Damaged.Select(static one => one.File.Last).Where(last => last > start && last.Counter > 0)];
         LogScan scan = log.Read(start, (zxid, entry) =>
         {
@@ -142,7 +140,7 @@ internal sealed class StorageRecovery
         };
     }
 
-    /// <summary>The note about a part of a log that cannot be read, but that recovery does not need.</summary>
+    /// <summary>Formats a recovery note about log damage that does not affect recovery.</summary>
     public static string UnneededDamage(StorageException error) =>
         $"Skipped log data that the newest snapshot already contains: {error.Damage ?? error.Message}. Nothing is lost, but check the disk.";
 
@@ -213,9 +211,9 @@ internal sealed class StorageRecovery
     }
 
     /// <summary>
-    /// Makes the recovered files durable, because the server reports them to others as durable. They may exist only in the page cache: the
-    /// previous process may have been killed before it synced a file or directory, or an fsync may have failed. Apache also starts a new
-    /// log before it syncs the previous one, and never syncs most snapshots.
+    /// Fsyncs the recovered files, because the server will report their transactions as durable. They may exist only in the page cache: the
+    /// previous process may have been killed before an fsync, or its fsync may have failed. Apache also starts a new log before it syncs
+    /// the previous one, and never syncs most snapshots.
     /// </summary>
     private void Settle(IDisk disk, StorageOptions options)
     {
@@ -235,8 +233,8 @@ internal sealed class StorageRecovery
     }
 
     /// <summary>
-    /// Makes one log durable. A server stops after a failed fsync, so only the end of the newest log can be affected, and that end is
-    /// always rewritten. Older logs need only an fsync, which also works if they are read-only, for example after being copied here.
+    /// Makes one log durable. A server stops after a failed fsync, so only the end of the newest log needs rewriting (see
+    /// <see cref="UncertainTail"/>). Older logs need only an fsync, which also works on read-only files, such as copies from a backup.
     /// </summary>
     private void Settle(IDisk disk, string path, long lastRecord, bool isNewest)
     {

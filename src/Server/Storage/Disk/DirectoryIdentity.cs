@@ -3,7 +3,7 @@ namespace Coordination.Server.Storage;
 /// <summary>Finds out whether two paths lead to one directory, through symbolic links or bind mounts.</summary>
 internal static class DirectoryIdentity
 {
-    /// <summary>The number of symbolic links that Linux follows in one path.</summary>
+    /// <summary>The maximum number of symbolic links that Linux follows in one path.</summary>
     private const int MaxLinks = 40;
 
     /// <summary>Compares two paths. A directory that does not exist yet is identified by its parent and its name.</summary>
@@ -16,7 +16,7 @@ internal static class DirectoryIdentity
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or DiskException)
         {
-            // Opening the directories reports the failure with better context.
+            // Ignore the error here. The server hits it again when it opens the directories, and reports it with more context.
             return false;
         }
     }

@@ -28,7 +28,6 @@ internal static class DiskErrors
     private const int Win32DiskQuotaExceeded = 1295;
     private const uint Win32Facility = 0x8007;
 
-    /// <summary>The numbering of the current operating system.</summary>
     public static ErrorNumbering Local =>
         OperatingSystem.IsWindows() ? ErrorNumbering.Windows
         : OperatingSystem.IsLinux() || OperatingSystem.IsAndroid() ? ErrorNumbering.Linux
@@ -55,7 +54,9 @@ internal static class DiskErrors
         _ => error == Posix.WouldBlock,
     };
 
-    /// <summary>Whether an exception from a .NET file API means that the operation failed. EFBIG is an argument exception.</summary>
+    /// <summary>
+    /// Whether an exception means that a file operation failed. .NET reports EFBIG (file too large) as an argument exception.
+    /// </summary>
     public static bool IsFileFailure(Exception error) => error is IOException or UnauthorizedAccessException or ArgumentOutOfRangeException;
 
     private static int Win32(int error) => (uint)error >> 16 == Win32Facility ? error & 0xFFFF : error;

@@ -16,7 +16,9 @@ internal sealed class DiskReserve(IDisk disk, StorageOptions options, long? byte
     /// <summary>Writes resume when free space exceeds the reserve by a margin of <c>reserve / MarginPart</c>.</summary>
     private const int MarginPart = 4;
 
-    /// <summary>Writes are also rejected below this many free inodes, because every start and snapshot begins a new log.</summary>
+    /// <summary>
+    /// Writes are also rejected below this many free inodes, because every startup and every snapshot creates a log file.
+    /// </summary>
     private const int MinFreeFiles = 16;
 
     /// <summary>The minimum number of bytes that a snapshot must free to be worth writing.</summary>
@@ -41,7 +43,6 @@ internal sealed class DiskReserve(IDisk disk, StorageOptions options, long? byte
     /// <summary>Whether new sessions are allowed. The last quarter of the reserve is kept for closing existing sessions.</summary>
     public bool HasSpaceForSessions { get; private set; } = true;
 
-    /// <summary>Whether too few inodes are free.</summary>
     public bool LacksFiles => FreeFiles < MinFreeFiles;
 
     /// <summary>The lowest number of free inodes among the directories, at the last check.</summary>
@@ -57,8 +58,8 @@ internal sealed class DiskReserve(IDisk disk, StorageOptions options, long? byte
     public long Available => Math.Max(0, Free - Mark);
 
     /// <summary>
-    /// How many bytes of the reserve client writes may use when the members that still have free space are down. It is at most the margin
-    /// that must be free before writes resume.
+    /// The bytes of the reserve that client writes may still use if the members with free disk space are down. It never exceeds the margin
+    /// (see <see cref="MarginPart"/>).
     /// </summary>
     public int ShareForWrites => Mark == 0 ? LargestShare : (int)Math.Min(Mark / MarginPart, LargestShare);
 
@@ -75,7 +76,7 @@ internal sealed class DiskReserve(IDisk disk, StorageOptions options, long? byte
             long mark = MarkOf(space);
             files = Math.Min(files, space.FreeFiles);
 
-            // The log directory comes last and decides this value, because sessions write only to the log.
+            // The loop checks the log directory last, so its result wins. Opening a session writes only to the log.
             HasSpaceForSessions = mark == 0 || (space.Free >= mark / MarginPart && space.FreeFiles >= MinFreeFiles / MarginPart);
             if (space.Free - mark >= tightest)
                 continue;
@@ -113,7 +114,6 @@ internal sealed class DiskReserve(IDisk disk, StorageOptions options, long? byte
     public bool IsWorthSnapshot(long length, long gain) =>
         gain >= Mark / GainPart && (gain >= Math.Max(length, MinGain) || (IsReached && !IsEnough(Free) && IsEnough(Free + gain)));
 
-    /// <summary>Whether this many free bytes are enough for writes to resume.</summary>
     private bool IsEnough(long free) => free - Mark >= Mark / MarginPart;
 
     private long MarkOf(DiskSpace space) => bytes ?? Math.Min(space.Total / ShareByDefault, LargestByDefault);

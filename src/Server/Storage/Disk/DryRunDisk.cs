@@ -64,7 +64,7 @@ internal sealed class DryRunDisk(IDisk disk) : IDisk
         return new Content(path, file.Length);
     }
 
-    /// <summary>A file's content: the first bytes of the real file, if one exists, overlaid with the writes kept in memory.</summary>
+    /// <summary>A file's simulated content: a prefix of the real file, if there is one, overlaid with the in-memory writes.</summary>
     private sealed class Content(string? source, long length)
     {
         public string? Source => source;

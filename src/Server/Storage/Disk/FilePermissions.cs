@@ -47,18 +47,18 @@ internal static class FilePermissions
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {
-            // The file to copy from does not exist, or the file system has no modes. The new file stays private.
+            // The model file does not exist, or the file system has no Unix modes. The new file stays private.
         }
     }
 
-    /// <summary>Describes which other users can access a file. Read access for one of this process's groups does not count.</summary>
+    /// <summary>Describes which other users can access a file, ignoring read access for a group that this process belongs to.</summary>
     /// <returns>Null if only the owner has access.</returns>
     public static string? FindExposure(string path)
     {
         if (OperatingSystem.IsWindows())
             return null;
 
-        // Kubernetes adds a pod's fsGroup to the supplementary groups, and makes mounted secrets readable for it.
+        // Kubernetes makes mounted secrets readable for the pod's fsGroup, and adds the process to that group.
         return (File.GetUnixFileMode(path) & (Group | Everyone)) switch
         {
             UnixFileMode.None => null,

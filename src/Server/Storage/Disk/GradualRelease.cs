@@ -24,8 +24,8 @@ internal sealed class GradualRelease : IDisposable
     }
 
     /// <summary>Frees the space. The deletions must be durable first, or a crash could bring back a truncated file.</summary>
-    /// <param name="pause">Waits for the given time. It may return immediately if the caller needs to finish.</param>
-    /// <exception cref="DiskException">A call failed. Disposal frees the remaining space at once.</exception>
+    /// <param name="pause">Sleeps between two steps. It may return early if the caller needs to finish.</param>
+    /// <exception cref="DiskException">A file operation failed. Disposal frees the remaining space at once.</exception>
     public void Run(Action<TimeSpan> pause)
     {
         foreach (IDiskFile file in _files)

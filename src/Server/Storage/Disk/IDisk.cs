@@ -1,19 +1,18 @@
 namespace Coordination.Server.Storage;
 
 /// <summary>
-/// The synchronous file operations that the server needs. Tests replace them with a simulated disk. Storage must survive what that disk may
-/// do between two calls: lose any write, size change or name change that was not synced, keep any subset of them at 512-byte granularity,
-/// or fail an fsync and drop the pending data.
+/// The synchronous file operations that the server needs. Tests use a simulated disk, and storage must survive its faults: a crash that
+/// keeps an arbitrary subset of the unsynced writes (per 512-byte sector), size changes and name changes, or a failed fsync that drops the
+/// pending data.
 /// </summary>
 internal interface IDisk
 {
-    /// <summary>Opens a file.</summary>
-    /// <exception cref="DiskException">The call failed.</exception>
+    /// <exception cref="DiskException">The file cannot be opened.</exception>
     IDiskFile Open(string path, DiskOpenMode mode);
 
     bool Exists(string path);
 
-    /// <summary>Creates a directory with its parents and makes the new names durable.</summary>
+    /// <summary>Durably creates a directory and any missing parent directories.</summary>
     void CreateDirectory(string path);
 
     /// <summary>The regular files of a directory, in no particular order.</summary>
@@ -37,18 +36,16 @@ internal interface IDisk
     /// <returns>The lock, or null if this process or another already holds it.</returns>
     IDisposable? TryLock(string path, string holder);
 
-    /// <summary>Remembers which file or directory a path names. Null on a disk that no other process can change.</summary>
-    /// <exception cref="DiskException">The call failed.</exception>
+    /// <summary>Creates a <see cref="PathAnchor"/> for a path. Returns null if no other process can change this disk.</summary>
+    /// <exception cref="DiskException">The path cannot be opened.</exception>
     PathAnchor? Anchor(string path) => null;
 }
 
 /// <summary>An open file. Not thread-safe, except that reads may overlap each other.</summary>
 internal interface IDiskFile : IDisposable
 {
-    /// <summary>The path with which the file was opened.</summary>
     string Path { get; }
 
-    /// <summary>The current size in bytes.</summary>
     long Length { get; }
 
     /// <summary>Whether the file is deleted and this is its only open handle, so nothing else can ever read it. False if unknown.</summary>
@@ -63,13 +60,13 @@ internal interface IDiskFile : IDisposable
     /// <summary>Truncates the file, or extends it with sparse zeros.</summary>
     void SetLength(long length);
 
-    /// <summary>Gives this new file the mode and owner of another file, if that exists and as far as the process is allowed to.</summary>
+    /// <summary>Copies another file's mode and owner to this new file, if the other file exists and as far as permissions allow.</summary>
     void CopyPermissionsFrom(string model)
     {
     }
 
     /// <summary>Makes the content durable, along with the metadata that is needed to read it back (the size).</summary>
-    /// <exception cref="DiskSyncException">Fatal. Never retry: the kernel may have dropped the data, and a retry succeeds.</exception>
+    /// <exception cref="DiskSyncException">Fatal. Never retry: a retry can succeed even though the kernel dropped the data.</exception>
     void SyncData();
 
     /// <summary>
@@ -108,7 +105,5 @@ internal enum DiskOpenMode
     Create,
 }
 
-/// <summary>A file in a directory.</summary>
-/// <param name="Name">The file name, without the directory.</param>
-/// <param name="Length">The size in bytes, including holes.</param>
+/// <summary>A file name, without its directory, and the file's size in bytes, including holes.</summary>
 internal readonly record struct DiskEntry(string Name, long Length);

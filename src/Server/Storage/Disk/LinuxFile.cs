@@ -42,7 +42,7 @@ internal sealed unsafe class LinuxFile : IDiskFile
         return OpenRegular(path, flags, (int)FilePermissions.Private);
     }
 
-    /// <summary>Opens in non-blocking mode, because opening a named pipe would otherwise wait for a writer.</summary>
+    /// <summary>Opens a regular file. It uses non-blocking mode, because the call would hang if the path were a named pipe.</summary>
     /// <exception cref="DataDirectoryException">The path is not a regular file.</exception>
     private static LinuxFile OpenRegular(string path, int flags, int mode)
     {
@@ -186,8 +186,8 @@ internal sealed unsafe class LinuxFile : IDiskFile
             if (Posix.WasInterrupted)
                 continue;
 
-            // If the call is unsupported or forbidden, it did nothing. Any other error comes from the disk and is reported only once, so
-            // the next fsync would succeed.
+            // An unsupported or forbidden call wrote nothing and can be ignored. Any other error is a disk error and must throw: the kernel
+            // reports it only once, so the next fsync would succeed.
             int errno = System.Runtime.InteropServices.Marshal.GetLastPInvokeError();
             if (errno is Posix.NotImplemented or Posix.InvalidArgument or Posix.NotSupported or Posix.IllegalSeek or Posix.NotPermitted)
                 return false;

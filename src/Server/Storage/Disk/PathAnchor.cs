@@ -1,8 +1,8 @@
 namespace Coordination.Server.Storage;
 
 /// <summary>
-/// Detects that a path no longer names the file or directory that it named at first. Writes and fsyncs to a deleted file succeed, so no
-/// other call reports this. The anchor keeps a descriptor open, because a new file could otherwise reuse the inode number.
+/// Detects that the file or directory at a path was deleted, moved or replaced. Writes and fsyncs to a deleted file still succeed, so they
+/// cannot reveal this. The anchor keeps a descriptor open, because a new file could otherwise reuse the inode number.
 /// </summary>
 internal sealed class PathAnchor : IDisposable
 {
@@ -25,8 +25,8 @@ internal sealed class PathAnchor : IDisposable
         _identity = Posix.IdentityOf(_descriptor);
     }
 
-    /// <summary>Checks the path with one system call, which does not access the disk.</summary>
-    /// <exception cref="DiskException">The path names something else, or nothing.</exception>
+    /// <summary>Checks that the path still refers to the original file or directory. It makes one system call and no disk access.</summary>
+    /// <exception cref="DiskException">The file or directory was deleted, moved or replaced.</exception>
     public void Require()
     {
         if (_identity is null ? !Path.Exists(_path) : !IsSame(Posix.IdentityOf(_path)))

@@ -9,10 +9,8 @@ internal sealed class PhysicalDisk(IFileSystemCalls? portable) : IDisk
     private const int Attempts = 40;
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(50);
 
-    /// <summary>The disk for the current platform. It has no state.</summary>
     public static PhysicalDisk Instance { get; } = new(NativeLinux.IsEnabled ? null : PortableCalls);
 
-    /// <summary>The portable system calls for the current operating system.</summary>
     public static IFileSystemCalls PortableCalls => OperatingSystem.IsWindows() ? new WindowsCalls() : new UnixCalls();
 
     public IDiskFile Open(string path, DiskOpenMode mode)

@@ -2,16 +2,14 @@ using System.Runtime.InteropServices;
 
 namespace Coordination.Server.Storage;
 
-/// <summary>Identifies a file among all files that exist at the same time.</summary>
-/// <param name="Device">The file system.</param>
-/// <param name="Inode">The file's number in it.</param>
+/// <summary>A device number and an inode number, which together identify a file for as long as it exists.</summary>
 [StructLayout(LayoutKind.Auto)]
 internal readonly record struct FileIdentity(ulong Device, ulong Inode);
 
 /// <summary>
 /// Linux system calls and constants, valid where <see cref="NativeLinux"/> is enabled. <see cref="UnixCalls"/> uses the few that are the
-/// same on every Unix. The server calls them directly because .NET's flush methods report success when fsync fails, and so that a fatal
-/// error can be reported with its errno.
+/// same on every Unix. The server needs them because .NET's flush methods report success when fsync fails, and because it reports fatal
+/// errors with their errno.
 /// </summary>
 internal static partial class Posix
 {
@@ -73,7 +71,9 @@ internal static partial class Posix
     [LibraryImport(Library, EntryPoint = "open", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
     public static partial int Open(string path, int flags, int mode);
 
-    /// <summary>Opens without the variadic mode argument, which Apple silicon passes differently.</summary>
+    /// <summary>
+    /// Calls open without its variadic mode argument, because variadic arguments are passed differently on Apple silicon.
+    /// </summary>
     [LibraryImport(Library, EntryPoint = "open", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
     public static partial int Open(string path, int flags);
 
@@ -190,8 +190,8 @@ internal static partial class Posix
     }
 
     /// <summary>
-    /// Returns the identity of the file that a path names, or null if there is none. Requires statx. It does not ask for timestamps,
-    /// because Linux would then update them more often.
+    /// Returns the identity of the file at a path, or null if no file is there. Requires statx. It does not request timestamps, because
+    /// Linux updates a file's timestamps more often once they have been read.
     /// </summary>
     /// <exception cref="DiskException">The call failed.</exception>
     public static unsafe FileIdentity? IdentityOf(string path)
@@ -207,8 +207,9 @@ internal static partial class Posix
     }
 
     /// <summary>
-    /// Whether this is the only open descriptor of a file, in any process: only then does the kernel grant a write lease. The lease is
-    /// released at once, because breaking it would send this process a signal. False if the file system does not support leases.
+    /// Whether this is the file's only open descriptor in any process. It tests this by requesting a write lease, which the kernel grants
+    /// only in that case. The lease is released at once, because another open would break it and signal this process. False if leases are
+    /// unsupported.
     /// </summary>
     public static bool IsOpenOnce(int descriptor)
     {

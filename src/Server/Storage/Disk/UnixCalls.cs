@@ -40,7 +40,9 @@ internal sealed class UnixCalls : IFileSystemCalls
         return new DiskSpace(drive.AvailableFreeSpace, drive.TotalSize);
     }
 
-    /// <summary>Takes the same exclusive <c>flock</c> as <see cref="LinuxFile.TryLock"/>, so the two exclude each other.</summary>
+    /// <summary>
+    /// Takes the same exclusive <c>flock</c> as <see cref="LinuxFile.TryLock"/>, so the lock works across both implementations.
+    /// </summary>
     public IDiskFile? TryLock(string path)
     {
         SafeFileHandle handle;
@@ -68,7 +70,7 @@ internal sealed class UnixCalls : IFileSystemCalls
         return new PortableFile(path, handle, this);
     }
 
-    // File.OpenHandle would try to take a shared flock, and fail.
+    // File.OpenHandle cannot be used: it takes a shared flock, which fails while a server holds the exclusive lock.
     public SafeFileHandle OpenLockFile(string path) => OpenReadOnly(path);
 
     public bool IsTransient(Exception error) => false;

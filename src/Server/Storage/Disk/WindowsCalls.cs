@@ -23,7 +23,7 @@ internal sealed partial class WindowsCalls : IFileSystemCalls
             throw Posix.SyncFailure("FlushFileBuffers", path);
     }
 
-    // NTFS journals a rename but writes the journal later. A log file whose rename is lost would be deleted as unfinished.
+    // NTFS does not flush its journal on a rename. If a crash undid the rename of a new log, recovery would delete the log as unfinished.
     public void SyncDirectory(string path)
     {
         SafeFileHandle directory;
@@ -33,7 +33,7 @@ internal sealed partial class WindowsCalls : IFileSystemCalls
         }
         catch (Exception error) when (IsTransient(error))
         {
-            // Skip the flush. A user can create the data directory in a parent, such as C:\, that the user cannot open for writing.
+            // Skip the flush. Windows lets a user create the data directory in a parent, such as C:\, without write access to that parent.
             return;
         }
 
@@ -78,7 +78,7 @@ internal sealed partial class WindowsCalls : IFileSystemCalls
     public bool IsTransient(Exception error) =>
         error is UnauthorizedAccessException || DiskErrors.IsLocked(error.HResult, ErrorNumbering.Windows);
 
-    /// <summary>Adds the prefix that lifts the limit of 260 characters. The .NET file APIs add it themselves.</summary>
+    /// <summary>Adds the <c>\\?\</c> prefix, which lifts the 260-character limit on paths. The .NET file APIs add it themselves.</summary>
     private static string Extended(string path) => path switch
     {
         { Length: < 248 } or ['\\', '\\', '?' or '.', ..] => path,

@@ -4,24 +4,20 @@ using System.Numerics;
 namespace Coordination.Server.Storage;
 
 /// <summary>
-/// Detects a record that was written completely and later had one byte changed. Zeros in a record may be a lost sector or ordinary data. If
-/// one changed byte explains the wrong checksum, the zeros are data and the record was acknowledged, so it must not be treated as a torn
-/// write. The exception is a byte in a sector that reads as zeros: it may have been the only nonzero byte of a lost sector.
+/// Detects a completely written record in which one byte was later corrupted. A run of zeros in a record may be a lost sector or ordinary
+/// data. If one changed byte explains the wrong checksum, the zeros are data and the record must not be discarded as a torn write. A
+/// changed byte in an all-zero sector does not count, because it may have been the only nonzero byte of a lost sector.
 /// </summary>
 internal static class AlteredRecord
 {
     private const int Modulus = 65521;
 
-    // In an entry longer than this, only a single changed bit counts as an alteration. In a long entry, some position nearly always fits
-    // both Adler-32 sums, and losing a sector of random bytes barely changes the first sum (mod 65521). One lost sector in ten would look
-    // like a changed byte, but only a few in a thousand look like a changed bit.
+    // In an entry longer than this, a changed byte counts only if exactly one of its bits flipped. Adler-32 is too weak for more: in a long
+    // entry, one lost sector in ten yields the same checksum as some changed byte, but only a few in a thousand as a flipped bit.
     private const int LongEntry = 4096;
 
     /// <summary>Whether the record at <paramref name="start"/> is intact except for one byte of its checksum, length or entry.</summary>
-    /// <param name="file">The log.</param>
-    /// <param name="start">The offset of the record.</param>
-    /// <param name="end">The latest offset at which the record can end: the next record, or the end of the data.</param>
-    /// <param name="maxEntryLength">The maximum length of an entry.</param>
+    /// <param name="end">The latest offset at which the record can end: the start of the next record, or the end of the data.</param>
     public static bool IsAt(IDiskFile file, long start, long end, int maxEntryLength)
     {
         Span<byte> prefix = stackalloc byte[LogRecord.PrefixLength];
@@ -73,8 +69,8 @@ internal static class AlteredRecord
     }
 
     /// <summary>
-    /// Changing a byte by d, k bytes before the end, changes Adler-32's first sum by d and its second by k times d. This method computes d
-    /// and k from the two checksums and checks that they are possible.
+    /// Whether one changed byte of the entry explains the checksum mismatch. Adding d to the k-th byte from the end adds d to Adler-32's
+    /// first sum and k * d to its second, so d and k can be computed from the two checksums and tested for plausibility.
     /// </summary>
     private static bool IsOneByteOf(IDiskFile file, long start, byte[] entry, uint expected, uint found)
     {

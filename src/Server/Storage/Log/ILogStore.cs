@@ -2,7 +2,6 @@ using Coordination.Server.Consensus;
 
 namespace Coordination.Server.Storage;
 
-/// <summary>The write operations of the transaction log.</summary>
 internal interface ILogStore
 {
     /// <summary>Whether the log has grown enough since the last <see cref="Roll"/> for another snapshot.</summary>

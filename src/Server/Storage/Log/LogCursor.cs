@@ -3,14 +3,11 @@ using Coordination.Protocol;
 namespace Coordination.Server.Storage;
 
 /// <summary>
-/// Iterates over the entries of several log files, the last of which may be growing. It never reads past a durable transaction. Damage ends
-/// a file just as a torn write does, so the caller must check the zxids for gaps.
+/// Iterates over the entries of several log files, the last of which may be growing. It reads only durable transactions. At a damaged or
+/// torn record it silently moves to the next file, so the caller must check the zxids for gaps.
 /// </summary>
-/// <param name="files">The files, in order.</param>
-/// <param name="index">Known positions in the files.</param>
-/// <param name="from">The cursor may skip entries before the last one at or before this transaction.</param>
+/// <param name="from">The cursor starts no later than the last entry at or before this zxid.</param>
 /// <param name="upTo">The last transaction to return. It must be durable, or absent from the files.</param>
-/// <param name="maxEntryLength">The maximum length of an entry.</param>
 internal sealed class LogCursor(
     IDisk disk, IReadOnlyList<(Zxid First, string Path)> files, LogIndex index, Zxid from, Zxid upTo, int maxEntryLength) : IDisposable
 {

@@ -3,8 +3,8 @@ using Coordination.Protocol;
 namespace Coordination.Server.Storage;
 
 /// <summary>
-/// Remembers where one record in each mebibyte of the log starts, so that a reader need not scan a file from its beginning. The writer and
-/// the readers add the records that they pass. A position is only a hint, because a truncation can outdate it. Thread-safe.
+/// Remembers the offset of one record per MiB of log, so that a reader need not scan a file from its beginning. The writer and the readers
+/// both add offsets. An offset is only a hint, because a truncation can invalidate it. Thread-safe.
 /// </summary>
 internal sealed class LogIndex
 {
@@ -19,10 +19,9 @@ internal sealed class LogIndex
     private readonly Lock _gate = new();
     private readonly SortedList<Zxid, (Zxid File, long Offset)> _positions = [];
 
-    /// <summary>Reports a record.</summary>
-    /// <param name="file">The first transaction of the record's file.</param>
-    /// <param name="offset">Where the record starts.</param>
-    /// <param name="end">Where the next record starts.</param>
+    /// <summary>Remembers a record's offset if the record crosses a MiB boundary.</summary>
+    /// <param name="file">The first zxid of the record's log file.</param>
+    /// <param name="end">The offset of the next record.</param>
     public void Add(Zxid file, Zxid zxid, long offset, long end)
     {
         if (offset / Spacing == end / Spacing)
@@ -36,7 +35,7 @@ internal sealed class LogIndex
         }
     }
 
-    /// <summary>Returns the last known record of a file at or before a transaction, or null.</summary>
+    /// <summary>Returns the last indexed record in a log file whose zxid is at most <paramref name="zxid"/>, or null.</summary>
     public (Zxid Zxid, long Offset)? Find(Zxid file, Zxid zxid)
     {
         lock (_gate)

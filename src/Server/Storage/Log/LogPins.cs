@@ -2,20 +2,20 @@ using Coordination.Protocol;
 
 namespace Coordination.Server.Storage;
 
-/// <summary>Protects the entries after a transaction from purges, until it is disposed or the budget for pins is exceeded.</summary>
+/// <summary>Stops purges from deleting the log entries after a zxid, until the pin is disposed or the pinned logs grow too large.</summary>
 internal sealed class LogPin(LogPins pins, Zxid after) : IDisposable
 {
     private long _after = after.Value;
     private volatile bool _isBroken;
 
-    /// <summary>The entries after this transaction are kept. The value only increases.</summary>
+    /// <summary>The zxid after which log entries are kept. It never decreases.</summary>
     public Zxid After
     {
         get => new(Volatile.Read(ref _after));
         set => Volatile.Write(ref _after, value.Value);
     }
 
-    /// <summary>Whether the entries may have been deleted. The member that needs them must then receive a snapshot.</summary>
+    /// <summary>Whether the pin was revoked, so that its entries may be deleted. The lagging member then needs a snapshot.</summary>
     public bool IsBroken => _isBroken;
 
     /// <inheritdoc/>
@@ -25,15 +25,14 @@ internal sealed class LogPin(LogPins pins, Zxid after) : IDisposable
 }
 
 /// <summary>
-/// Tracks the pins that readers hold on the log files. If the additional files that they keep exceed a budget, the pins that lag most are
-/// broken. Thread-safe.
+/// Tracks the pins that readers hold on log files. If the logs that are kept only for pins exceed <c>budget</c> bytes, the oldest pins are
+/// broken (revoked). Thread-safe.
 /// </summary>
 internal sealed class LogPins(long budget)
 {
     private readonly Lock _gate = new();
     private readonly List<LogPin> _pins = [];
 
-    /// <summary>Pins the entries after a transaction.</summary>
     public LogPin Add(Zxid after)
     {
         LogPin pin = new(this, after);

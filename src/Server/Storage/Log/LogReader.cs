@@ -31,7 +31,7 @@ internal sealed class LogScan
     /// <summary>The number of records skipped as duplicates.</summary>
     public long Repeats { get; set; }
 
-    /// <summary>The files that have records, each with the offset of its last intact record.</summary>
+    /// <summary>The non-empty log files, each with the offset of its last intact record.</summary>
     public List<(string Path, long LastRecord)> Files { get; } = [];
 
     /// <summary>The files that end in a torn write, each with the offset at which its valid data ends.</summary>
@@ -46,7 +46,6 @@ internal sealed class LogScan
     /// <summary>The damaged records that were skipped because they precede the start of the scan.</summary>
     public List<CorruptLogException> Skipped { get; } = [];
 
-    /// <summary>Records the next transaction.</summary>
     public void Advance(Zxid next)
     {
         if (next.Epoch != Last.Epoch)
@@ -56,7 +55,7 @@ internal sealed class LogScan
     }
 
     /// <summary>
-    /// Whether the history scanned so far contains a transaction. An epoch has no gaps, so comparing with that epoch's last zxid is enough.
+    /// Whether the scan has reached a zxid. Zxids within an epoch are consecutive, so it checks only that epoch's last zxid.
     /// </summary>
     public bool Has(Zxid zxid)
     {
@@ -74,9 +73,9 @@ internal sealed class LogScan
 }
 
 /// <summary>
-/// Reads the log files of a directory as one sequence. It accepts what Apache's reader accepts, except where Apache would silently drop
-/// acknowledged transactions: after a missing end marker in the middle of a log, and across a gap. Each transaction is returned once,
-/// although an Apache follower that loses its leader while catching up may log it twice (ZOOKEEPER-4712).
+/// Reads the log files of a directory as one sequence. It accepts the same files as Apache's reader, except that it rejects a missing end
+/// marker in the middle of a log and a gap in the zxids, where Apache silently loses acknowledged transactions. It skips the duplicates
+/// that an Apache follower can log if it loses its leader while catching up (ZOOKEEPER-4712).
 /// </summary>
 internal sealed class LogReader(IDisk disk, string directory, int maxEntryLength)
 {
@@ -151,8 +150,8 @@ internal sealed class LogReader(IDisk disk, string directory, int maxEntryLength
     }
 
     /// <summary>
-    /// Scans one file. If <c>named</c> is set, the file must begin with that transaction. Logs are selected by name, so a misnamed log
-    /// could otherwise be skipped and the next log read in its place.
+    /// Scans one file. If <c>named</c> (the zxid in the file name) is set, the first record must have that zxid. Logs are selected by name,
+    /// so a misnamed log could otherwise be skipped and the next log read in its place.
     /// </summary>
     private void ReadFile(LogSegmentReader reader, string path, Zxid after, LogScan scan, LogEntryHandler? handler, Zxid? named = null)
     {
@@ -191,8 +190,8 @@ internal sealed class LogReader(IDisk disk, string directory, int maxEntryLength
     }
 
     /// <summary>
-    /// Moves to the next valid record, or returns false with the way the file ends. Damage is skipped only if the records around it prove
-    /// that it hides no transaction after <c>after</c>.
+    /// Moves to the next valid record. At the end of the file, it returns false and classifies the tail in <c>verdict</c>. It skips a
+    /// damaged record only if the neighboring zxids prove that no transaction later than <c>after</c> is lost.
     /// </summary>
     private bool MoveNext(LogSegmentReader reader, Zxid last, Zxid after, LogScan scan, out LogTailVerdict verdict)
     {
@@ -232,8 +231,8 @@ internal sealed class LogReader(IDisk disk, string directory, int maxEntryLength
     }
 
     /// <summary>
-    /// Creates the exception that describes the damage and how to keep the data before it. A log without a valid record must be removed: a
-    /// later startup would trust its name and skip the log that really contains that transaction.
+    /// Creates an exception that describes the damage and advises how to keep the data before it. For a log with no valid record, the
+    /// advice is to remove it: recovery would trust the zxid in its name and skip the log that really contains that zxid.
     /// </summary>
     private static CorruptLogException Damaged(string path, long offset, string reason)
     {
@@ -247,7 +246,9 @@ internal sealed class LogReader(IDisk disk, string directory, int maxEntryLength
             + $"then move {loss}");
     }
 
-    /// <summary>Returns false if the file's creation was interrupted, so that it is shorter than a header or contains only zeros.</summary>
+    /// <summary>
+    /// Returns false if the file is shorter than a header or contains only zeros, which means that its creation was interrupted.
+    /// </summary>
     public static bool HasHeader(IDiskFile file, string path)
     {
         Span<byte> expected = stackalloc byte[FileHeader.Length];

@@ -19,7 +19,6 @@ internal static class LogRecord
     /// <summary>The smallest entry: a transaction header (clientId, cxid, zxid, time, type).</summary>
     public const int MinEntryLength = 32;
 
-    /// <summary>The last byte of a record.</summary>
     public const byte EndMarker = 0x42;
 
     private const int ZxidOffset = 12;
@@ -27,10 +26,9 @@ internal static class LogRecord
 
     public static Zxid ZxidOf(ReadOnlySpan<byte> entry) => new(BinaryPrimitives.ReadInt64BigEndian(entry[ZxidOffset..]));
 
-    /// <summary>The leader's Unix time in an entry, in milliseconds.</summary>
+    /// <summary>Reads an entry's timestamp, which the leader assigned, in Unix milliseconds.</summary>
     public static long TimeOf(ReadOnlySpan<byte> entry) => BinaryPrimitives.ReadInt64BigEndian(entry[TimeOffset..]);
 
-    /// <summary>The checksum and the length that precede an entry.</summary>
     public static (long Checksum, int Length) ReadPrefix(ReadOnlySpan<byte> prefix) =>
         (BinaryPrimitives.ReadInt64BigEndian(prefix), BinaryPrimitives.ReadInt32BigEndian(prefix[8..]));
 

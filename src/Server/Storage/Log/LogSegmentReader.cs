@@ -3,7 +3,6 @@ using Coordination.Protocol;
 
 namespace Coordination.Server.Storage;
 
-/// <summary>The result of reading the next record of a log file.</summary>
 internal enum LogReadStatus
 {
     /// <summary>A record with a matching checksum and its end marker.</summary>
@@ -12,7 +11,7 @@ internal enum LogReadStatus
     /// <summary>The file ends where the last record ended.</summary>
     EndOfFile,
 
-    /// <summary>A length of zero: padding, if only zeros follow.</summary>
+    /// <summary>The record's length field is zero. This is padding if only zeros follow.</summary>
     Padding,
 
     /// <summary>The file ends inside the record.</summary>
@@ -24,7 +23,7 @@ internal enum LogReadStatus
     /// <summary>The record has its full length and its end marker, but the checksum does not match.</summary>
     BadChecksum,
 
-    /// <summary>The length is outside the valid range.</summary>
+    /// <summary>The record's length field is outside the valid range.</summary>
     BadLength,
 }
 
@@ -54,15 +53,14 @@ internal sealed class LogSegmentReader(IDiskFile file, int maxEntryLength) : IDi
     public bool ChecksumMatches { get; private set; }
 
     /// <summary>
-    /// Whether the last record read is intact except for a damaged end marker. An interrupted write leaves either the marker or zeros, so
-    /// the record counts as valid. Recovery rewrites the marker, because Apache's reader would stop there.
+    /// Whether the last record read is intact except for a corrupt end marker. An interrupted write would have left the marker or a zero
+    /// there, so the record was written completely and is valid. Recovery repairs the marker, because Apache's reader would stop at it.
     /// </summary>
     public bool HasChangedMarker { get; private set; }
 
     /// <summary>The entry last read; valid until the next read.</summary>
     public ReadOnlySpan<byte> Entry => _buffer.AsSpan(_entryStart, _entryLength);
 
-    /// <summary>The transaction of <see cref="Entry"/>.</summary>
     public Zxid Zxid => LogRecord.ZxidOf(Entry);
 
     /// <summary>Reads the record at an offset, and continues from there.</summary>

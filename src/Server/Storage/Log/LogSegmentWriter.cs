@@ -11,12 +11,12 @@ internal sealed class LogSegmentWriter : IDisposable
     // Like Apache, extend the file when fewer bytes than this remain, so that an append never changes the file's size.
     private const int GrowAhead = 4096;
 
-    // Each write into a hole makes the file system allocate and journal blocks before the fsync can finish. Writing zeros ahead pays that
-    // cost once for many fsyncs. The first run of zeros is short, so that a small log stays small.
+    // A write to a sparse region makes the file system allocate and journal blocks before the fsync can finish. Filling the region with
+    // zeros in advance pays that cost once for many fsyncs. The first fill is short, so that a small log stays small.
     private const int FirstZeros = 64 << 10;
     private const int MaxZeros = 512 << 10;
 
-    // After a batch this large, the zeros would cover at most one more batch, and syncing them would cost more than it saves.
+    // No zeros are written ahead after a batch this large. They would speed up at most one more batch, and cost more than they save.
     private const int LargeWrite = MaxZeros / 2;
 
     private static readonly byte[] Zeros = new byte[FirstZeros];
@@ -47,7 +47,6 @@ internal sealed class LogSegmentWriter : IDisposable
         Append(header);
     }
 
-    /// <summary>The file's first transaction.</summary>
     public Zxid First { get; }
 
     /// <summary>The number of bytes written, including the header and excluding padding.</summary>
@@ -79,7 +78,7 @@ internal sealed class LogSegmentWriter : IDisposable
 
     /// <summary>Makes all written data durable. The first call also gives the file its final name, durably.</summary>
     /// <param name="force">False skips the fsync, except on the first call.</param>
-    /// <exception cref="DiskException">Fatal: the fsync failed, or the file no longer has its name.</exception>
+    /// <exception cref="DiskException">Fatal: the fsync failed, or the file was deleted, moved or replaced.</exception>
     public void Sync(bool force)
     {
         if (!_isExposed)

@@ -18,10 +18,9 @@ internal enum LogTailKind
 }
 
 /// <summary>The classification of the end of a log file.</summary>
-/// <param name="Kind">How the file ends.</param>
 /// <param name="Offset">The offset after the last valid record.</param>
-/// <param name="Reason">A description for messages.</param>
-/// <param name="Next">After damage, the offset of the next valid record; otherwise, or if there is none, -1.</param>
+/// <param name="Reason">A description for error messages.</param>
+/// <param name="Next">The offset of the first valid record after the damage, or -1 if there is no damage or no such record.</param>
 internal readonly record struct LogTailVerdict(LogTailKind Kind, long Offset, string Reason, long Next = -1);
 
 /// <summary>
@@ -33,8 +32,8 @@ internal readonly record struct LogTailVerdict(LogTailKind Kind, long Offset, st
 internal static class LogTail
 {
     /// <summary>
-    /// The most bytes written between two fsyncs, unless a single record is larger. Intact records after a torn write therefore lie within
-    /// this distance. Records further away were acknowledged, so the bad record before them is damage.
+    /// The most bytes written between two fsyncs, unless a single record is larger. If an intact record lies more than this many bytes
+    /// after a bad one, the bad record had been synced, so it is damaged and not torn.
     /// </summary>
     public const int MaxUnsyncedBytes = 1024 * 1024;
 
@@ -44,11 +43,9 @@ internal static class LogTail
     // The upper four bytes of every checksum are zero, so zeros there do not indicate a lost sector.
     private const int AlwaysZero = 4;
 
-    /// <summary>Classifies the position at which a reader stopped.</summary>
-    /// <param name="reader">The reader that has just returned <paramref name="status"/>.</param>
-    /// <param name="status">Any status except a valid record.</param>
+    /// <summary>Classifies the bytes at which a reader stopped as a clean end, a torn write or damage.</summary>
+    /// <param name="status">The result of the reader's last read, which did not find a valid record.</param>
     /// <param name="last">The zxid of the last valid record.</param>
-    /// <param name="maxEntryLength">The maximum length of an entry.</param>
     public static LogTailVerdict Classify(LogSegmentReader reader, LogReadStatus status, Zxid last, int maxEntryLength)
     {
         long start = reader.Offset;
@@ -73,7 +70,7 @@ internal static class LogTail
         if (lostSector)
             return new LogTailVerdict(LogTailKind.Torn, start, $"{what}; one of its sectors was never written");
 
-        // A write that was interrupted within the prefix leaves no complete length and no data after it.
+        // If a write was interrupted within the 12-byte record prefix, the length is incomplete and no data follows it.
         if (status is LogReadStatus.Short or LogReadStatus.NoEndMarker || dataEnd - start < LogRecord.PrefixLength)
             return new LogTailVerdict(LogTailKind.Torn, start, what);
         return new LogTailVerdict(LogTailKind.Damaged, start, what);
@@ -131,9 +128,7 @@ internal static class LogTail
         return false;
     }
 
-    /// <summary>
-    /// Whether the sector that contains offset <c>at</c> reads as zeros, ignoring any part before the record at <c>start</c>.
-    /// </summary>
+    /// <summary>Whether the sector that contains offset <c>at</c> is all zeros, ignoring bytes before the record at <c>start</c>.</summary>
     public static bool IsLost(IDiskFile file, long at, long start)
     {
         Span<byte> sector = stackalloc byte[Sector];
@@ -147,9 +142,9 @@ internal static class LogTail
     }
 
     /// <summary>
-    /// Returns the offset at which to search for later records. The search skips the paths and data in the bad record, because client data
-    /// can look like a record. They are skipped only if their lengths fit the record's own length, so one damaged field cannot hide later
-    /// records.
+    /// Returns the offset from which to search for valid records after a bad one. The bad record's znode paths and data are skipped,
+    /// because client data can look like a record. They are skipped only if they end within the record, so a corrupt length cannot hide
+    /// later records.
     /// </summary>
     private static long SkipValues(LogSegmentReader reader, Zxid last)
     {
@@ -173,7 +168,7 @@ internal static class LogTail
         return end < reader.NextOffset ? end : reader.Offset + 1;
     }
 
-    /// <summary>Skips the parts of a multi, each a type and a field, while their lengths are nonzero and fit in the record.</summary>
+    /// <summary>Skips a multi's operations (each a type and a length-prefixed body) until one is empty or overruns the record.</summary>
     private static long SkipParts(LogSegmentReader reader, long at)
     {
         int parts = ReadInt32(reader.File, at);
@@ -189,7 +184,7 @@ internal static class LogTail
         return at;
     }
 
-    /// <summary>Returns the offset after a length-prefixed field: a path, a value or a part of a multi.</summary>
+    /// <summary>Returns the offset after a length-prefixed field: a path, znode data or one operation of a multi.</summary>
     private static long SkipField(IDiskFile file, long at) => at + sizeof(int) + Math.Max(0, ReadInt32(file, at));
 
     private static int ReadInt32(IDiskFile file, long at)
@@ -198,7 +193,7 @@ internal static class LogTail
         return file.Read(bytes, at) == bytes.Length ? BinaryPrimitives.ReadInt32BigEndian(bytes) : 0;
     }
 
-    /// <summary>Returns the offset of the first intact, later record after a bad one, or -1.</summary>
+    /// <summary>Returns the offset of the first intact record with a zxid above <paramref name="last"/> in a byte range, or -1.</summary>
     private static long FindRecord(IDiskFile file, long start, long end, Zxid last, int maxEntryLength)
     {
         byte[] chunk = new byte[ChunkLength];

@@ -23,9 +23,8 @@ internal sealed class LogTruncation
         _log = new LogReader(disk, options.LogFiles, options.MaxEntryLength);
     }
 
-    /// <summary>Truncates the history. No log or snapshot may be written during the call.</summary>
-    /// <param name="last">The last transaction to keep.</param>
-    /// <returns>False if the files do not contain that transaction and an intact history around it. Nothing is changed in that case.</returns>
+    /// <summary>Removes the history after <paramref name="last"/>. No log or snapshot may be written during the call.</summary>
+    /// <returns>False, with nothing changed, if the files lack that transaction or have damage or a gap around it.</returns>
     /// <exception cref="StorageException">The disk failed.</exception>
     public bool Run(Zxid last)
     {
@@ -52,8 +51,8 @@ internal sealed class LogTruncation
     }
 
     /// <summary>
-    /// Whether a snapshot may contain a transaction after the target. The name is not enough if the tree changed while the snapshot was
-    /// being written, so the trailer is checked too.
+    /// Whether a snapshot may contain a transaction after <paramref name="last"/>. A fuzzy snapshot can be newer than the zxid in its file
+    /// name, so its trailer is checked too.
     /// </summary>
     private bool IsBeyond(SnapshotFile file, Zxid last) =>
         file.Last > last || (_snapshots.LooksIntact(file) && SnapshotTrailerReader.ReachOf(_disk, file) > last);
@@ -77,13 +76,15 @@ internal sealed class LogTruncation
         }
         catch (CorruptLogException)
         {
-            // A server can run with damage before its newest snapshot, so damage is not fatal here. The truncation fails, and the leader
-            // can send a snapshot instead.
+            // Damage is not fatal here, because a server can run with damaged files that are older than its newest snapshot. The truncation
+            // fails, and the leader can send a snapshot instead.
             return null;
         }
     }
 
-    /// <summary>Reads the whole log after the snapshot, so that any gap or damage is found before a file is changed.</summary>
+    /// <summary>
+    /// Finds where to truncate. It reads the whole log after the snapshot, to find gaps or damage before any file changes.
+    /// </summary>
     private LogCut? FindCut(Zxid start, Zxid last)
     {
         long length = 0;
@@ -136,9 +137,6 @@ internal sealed class LogTruncation
         file.Sync();
     }
 
-    /// <summary>The planned changes to the logs.</summary>
-    /// <param name="Path">The file to truncate, if any.</param>
-    /// <param name="Length">The new length of that file.</param>
-    /// <param name="Later">The files to delete, in ascending order.</param>
+    /// <summary>A truncation plan: the log to shorten (if any), its new length, and the later logs to delete, oldest first.</summary>
     private sealed record LogCut(string? Path, long Length, List<string> Later);
 }

@@ -12,7 +12,7 @@ internal sealed class TransactionLog : IDisposable
     // A staging buffer above this size is released after use, because such large batches are rare.
     private const int KeptBuffer = 4 * 1024 * 1024;
 
-    // This many staged bytes go to the disk at once, so that the disk works while the rest of the batch is checksummed and copied.
+    // Once this many bytes are staged, start writing them, so that disk I/O overlaps with checksumming and copying the rest of the batch.
     private const int EarlyWriteBytes = 256 * 1024;
 
     private readonly IDisk _disk;
@@ -79,7 +79,9 @@ internal sealed class TransactionLog : IDisposable
         _hasFailed = false;
     }
 
-    /// <summary>Sets the last transaction after the files change. Valid only between <see cref="Roll"/> and the next append.</summary>
+    /// <summary>
+    /// Sets <see cref="Last"/> after the log files were truncated or replaced. Call it between a roll and the next append.
+    /// </summary>
     public void Continue(Zxid last)
     {
         RequireUsable();

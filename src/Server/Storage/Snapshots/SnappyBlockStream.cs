@@ -4,10 +4,10 @@ using Snappier;
 namespace Coordination.Server.Storage;
 
 /// <summary>
-/// Decompresses the format of snappy-java's <c>SnappyOutputStream</c>, which Apache ZooKeeper uses: a header, then raw Snappy blocks that
-/// each follow a big-endian length. It is not the standard Snappy framing format. It has no checksum, but the snapshot inside has one.
+/// Decompresses the format of snappy-java's <c>SnappyOutputStream</c>, which Apache ZooKeeper uses: a header, then raw Snappy blocks, each
+/// prefixed with its big-endian length. Unlike standard Snappy framing, it has no checksum, but the snapshot inside has one. Owns
+/// <c>source</c>.
 /// </summary>
-/// <param name="source">The compressed file. This stream owns it.</param>
 internal sealed class SnappyBlockStream(Stream source) : Stream
 {
     private const int HeaderLength = 16;
@@ -20,7 +20,6 @@ internal sealed class SnappyBlockStream(Stream source) : Stream
     private ReadOnlyMemory<byte> _unread;
     private bool _hasHeader;
 
-    /// <summary>The first bytes of the header.</summary>
     public static ReadOnlySpan<byte> Magic => [0x82, (byte)'S', (byte)'N', (byte)'A', (byte)'P', (byte)'P', (byte)'Y', 0];
 
     public override bool CanRead => true;

@@ -9,9 +9,9 @@ namespace Coordination.Server.Storage;
 
 /// <summary>The data after the body of a snapshot.</summary>
 /// <param name="HasDigest">Whether a digest block exists and contains a digest.</param>
-/// <param name="DigestZxid">The transaction the digest belongs to.</param>
+/// <param name="DigestZxid">The zxid at which the digest was computed.</param>
 /// <param name="Digest">The tree's digest, version 2.</param>
-/// <param name="LastZxid">The last transaction when Apache 3.9 finished writing. The file name takes precedence over it.</param>
+/// <param name="LastZxid">The last zxid when Apache 3.9 finished writing the file. The zxid in the file name takes precedence.</param>
 internal readonly record struct SnapshotTrailer(bool HasDigest, Zxid DigestZxid, long Digest, Zxid? LastZxid)
 {
     /// <summary>Whether there is a digest block, even an empty one.</summary>
@@ -19,12 +19,12 @@ internal readonly record struct SnapshotTrailer(bool HasDigest, Zxid DigestZxid,
 }
 
 /// <summary>
-/// Reads one snapshot sequentially: the header on construction, the body on demand, and the seals in <see cref="Complete"/>. Every length
-/// is checked against a limit before memory is allocated.
+/// Reads one snapshot sequentially: the header on construction, the body on demand, and the checksums (seals) in <see cref="Complete"/>.
+/// Every length is checked against a limit before memory is allocated.
 /// </summary>
 internal sealed class SnapshotFileReader : ISnapshotInput, IDisposable
 {
-    /// <summary>The size of a seal in bytes: a checksum, the length 1, and '/'.</summary>
+    /// <summary>The size in bytes of a seal, which is a checksum followed by the length-prefixed string "/".</summary>
     public const int SealLength = 13;
 
     private const int BufferLength = 64 * 1024;
@@ -94,7 +94,7 @@ internal sealed class SnapshotFileReader : ISnapshotInput, IDisposable
         return isNull ? [] : Take(length);
     }
 
-    /// <summary>Checks the seal after the body and reads the trailer.</summary>
+    /// <summary>Verifies the checksum after the snapshot's body, and reads the trailer.</summary>
     public SnapshotTrailer Complete()
     {
         CheckSeal();
@@ -124,12 +124,8 @@ internal sealed class SnapshotFileReader : ISnapshotInput, IDisposable
         return new SnapshotTrailer(hasDigest, digestZxid, digest, lastZxid) { HasDigestBlock = hasDigestBlock };
     }
 
-    /// <summary>
-    /// Checks the final seal, which covers every byte before it, without parsing the body. This detects a damaged snapshot before any of it
-    /// is loaded into the tree.
-    /// </summary>
-    /// <param name="shouldAbandon">Returns true to abandon the check.</param>
-    /// <returns>False if the check was abandoned.</returns>
+    /// <summary>Verifies the final checksum, which covers the whole file, so that damage is detected before anything is loaded.</summary>
+    /// <returns>False if <paramref name="shouldAbandon"/> stopped the check.</returns>
     public bool Verify(Func<bool>? shouldAbandon = null)
     {
         while (Fill(SealLength + 1))
@@ -176,7 +172,7 @@ internal sealed class SnapshotFileReader : ISnapshotInput, IDisposable
             $"a value has the length {length}; the limit is {_maxLength} bytes");
     }
 
-    /// <summary>The number of bytes left in the file. Exact only if they are few enough to be a trailer.</summary>
+    /// <summary>The number of unread bytes in the file. It is exact only when no more than a trailer's worth is left.</summary>
     private int Remaining()
     {
         Fill(BufferLength / 2);

@@ -5,12 +5,15 @@ using Coordination.Protocol;
 namespace Coordination.Server.Storage;
 
 /// <summary>
-/// Writes one snapshot: the header, the caller's body, a seal, the digest and another seal. The file is named <c>tmp-snapshot.N</c> until
-/// it is durable, so a crash never leaves a partial file that looks like a snapshot. Disposal before completion deletes it.
+/// Writes one snapshot: the header, the caller's body, a checksum (seal), the digest and another checksum. The file is named
+/// <c>tmp-snapshot.N</c> until it is durable, so a crash never leaves a partial snapshot. Disposing of the writer deletes an incomplete
+/// file.
 /// </summary>
 internal sealed class SnapshotFileWriter : IDisposable
 {
-    /// <summary>Data is written out after this many bytes, which limits how much snapshot data can delay an fsync of the log.</summary>
+    /// <summary>
+    /// The file is flushed from the page cache at this interval in bytes, so that a snapshot delays log fsyncs only briefly.
+    /// </summary>
     public const int WriteOutLength = 512 * 1024;
 
     private const int BufferLength = 64 * 1024;
@@ -29,7 +32,6 @@ internal sealed class SnapshotFileWriter : IDisposable
     private long _writtenOut;
 
     /// <summary>Begins the snapshot of the state after <paramref name="last"/>.</summary>
-    /// <param name="last">The last transaction in the snapshot.</param>
     /// <param name="completed">Called when the snapshot is durable.</param>
     /// <param name="name">The final file name, or null for the standard name.</param>
     public SnapshotFileWriter(IDisk disk, string directory, Zxid last, Action<Zxid>? completed = null, string? name = null)
@@ -49,10 +51,9 @@ internal sealed class SnapshotFileWriter : IDisposable
     /// <summary>The last transaction in the snapshot, which determines its name.</summary>
     public Zxid Last { get; }
 
-    /// <summary>The number of bytes appended so far.</summary>
     public long Length => _written + _buffered;
 
-    /// <summary>Adds a piece of the body: sessions, ACL table, znodes, terminator.</summary>
+    /// <summary>Appends bytes of the snapshot's body, which consists of the sessions, the ACL table, the znodes and a terminator.</summary>
     public void Append(ReadOnlySpan<byte> bytes)
     {
         _adler.Append(bytes);
@@ -67,8 +68,8 @@ internal sealed class SnapshotFileWriter : IDisposable
         }
     }
 
-    /// <summary>Seals the snapshot and makes it durable under its name.</summary>
-    /// <param name="digestZxid">The transaction the digest belongs to; zero for none.</param>
+    /// <summary>Writes the trailer and makes the snapshot durable under its final name.</summary>
+    /// <param name="digestZxid">The zxid at which the digest was computed, or zero if there is no digest.</param>
     /// <param name="digest">The tree's digest, version 2.</param>
     public void Complete(Zxid digestZxid, long digest)
     {

@@ -9,15 +9,15 @@ internal interface IReceivedSnapshot
     /// <summary>Applies an entry of the leader's log. An entry that the snapshot already contains has no effect.</summary>
     void Apply(ReadOnlySpan<byte> entry);
 
-    /// <summary>Appends the body and completes the file.</summary>
+    /// <summary>Writes this snapshot's content to a new snapshot file and completes the file.</summary>
     void WriteTo(SnapshotFileWriter file);
 }
 
 /// <summary>
-/// Replaces all of a member's data with a snapshot from the leader. No older file stays, because there may be an undetectable gap between
-/// the old log and the snapshot. Serving history across that gap would lose writes on followers (ZOOKEEPER-2099, 2846), and recovery must
-/// not fall back to a snapshot before it. The old history stays until the new state is durable, so the member's acknowledgements remain
-/// valid throughout.
+/// Replaces all of a member's data with a snapshot from the leader. All older files are removed, because the old log may end before the
+/// snapshot with an undetectable gap. Followers would lose writes if they synchronized across that gap (ZOOKEEPER-2099, 2846), and so would
+/// a recovery from an older snapshot. The old files are removed only once the snapshot is durable, so acknowledged writes are always on
+/// disk.
 /// </summary>
 internal sealed class SnapshotInstallation(IDisk disk, StorageOptions options, SnapshotStore snapshots)
 {
@@ -26,8 +26,7 @@ internal sealed class SnapshotInstallation(IDisk disk, StorageOptions options, S
     private readonly Quarantine _quarantine = new(disk, options);
 
     /// <summary>
-    /// Whether the snapshot starts a restored history. The older files are then moved aside instead of deleted, because only they can undo
-    /// the restore.
+    /// Whether the snapshot comes from a restore. The older files are then moved aside, so that the restore can be undone.
     /// </summary>
     public bool IsRestore { get; init; }
 
@@ -44,9 +43,9 @@ internal sealed class SnapshotInstallation(IDisk disk, StorageOptions options, S
         if (unusable is not null)
             _resync.Write(unusable, slot);
 
-        // If the snapshot is ahead of all local files, recovery picks it regardless of what else remains. Otherwise, recovery would replay
-        // the old log on it or prefer an old snapshot, so the snapshot gets a hidden name until the old files are deleted. After a crash,
-        // the next startup finishes the installation.
+        // If the new snapshot is newer than all local files, recovery picks it even if they remain. Otherwise, recovery would replay the
+        // old log onto it or prefer an old snapshot, so it has a temporary name until the old files are deleted. After a crash, the next
+        // startup finishes the installation.
         bool isAhead = unusable is null && last >= logged && snapshots.Files().TrueForAll(file => file.Last <= last);
         using (SnapshotFileWriter writer = isAhead ? snapshots.Begin(last) : snapshots.BeginHidden(last, DataFileName.Installing(last)))
             snapshot.WriteTo(writer);
@@ -57,7 +56,7 @@ internal sealed class SnapshotInstallation(IDisk disk, StorageOptions options, S
         return slot is { } used ? _quarantine.PathOf(used) : null;
     }
 
-    /// <summary>At startup, finishes an installation that a crash interrupted while the snapshot was hidden.</summary>
+    /// <summary>At startup, finishes an installation that a crash interrupted while the snapshot still had its temporary name.</summary>
     public void Finish(List<string> notes)
     {
         foreach (DiskEntry entry in disk.List(options.SnapshotFiles))
@@ -72,11 +71,10 @@ internal sealed class SnapshotInstallation(IDisk disk, StorageOptions options, S
     }
 
     /// <summary>
-    /// At a member's startup, removes the files older than the newest snapshot if the log does not lead up to it. Such a snapshot came from
-    /// a leader. Apache leaves the older files in place, and so can a crash.
+    /// At a member's startup, removes all files older than the newest snapshot if there is a gap between the log and that snapshot. The gap
+    /// means that the snapshot came from a leader, and that Apache or a crash left the older files behind.
     /// </summary>
     /// <param name="newest">The zxid of the intact snapshot from which recovery starts.</param>
-    /// <param name="notes">Receives a note about the removed files.</param>
     public void Fence(Zxid newest, List<string> notes)
     {
         List<string> logs;
@@ -88,8 +86,8 @@ internal sealed class SnapshotInstallation(IDisk disk, StorageOptions options, S
         }
         catch (StorageException error) when (error is CorruptLogException or DiskException)
         {
-            // Recovery does not need these older files, so the error is not fatal. They can stay, because every reader of older history
-            // rejects damage and gaps.
+            // The damage is in older files that recovery does not need, so it is not fatal. The files can stay, because all code that reads
+            // them checks for damage and gaps.
             notes.Add(StorageRecovery.UnneededDamage(error));
             return;
         }
@@ -115,13 +113,13 @@ internal sealed class SnapshotInstallation(IDisk disk, StorageOptions options, S
 
     private void Expose(Zxid last)
     {
-        // Reset the commit record of a rejected history, because it would make the member refuse the leader again.
+        // If the operator discarded this member's history, reset the commit record too. Otherwise the member would refuse the leader again.
         if (_resync.Reason == RejectedHistory.Reason)
             new CommitRecordFile(disk, options).Replace(CommitRecord.None with { Traits = HistoryTraits.Copy });
         if (_resync.Slot is { } slot)
             _quarantine.MoveAll(slot);
 
-        // Delete the snapshots first: without a snapshot, Apache does not mistake any remaining old logs for the state.
+        // Delete the snapshots before the logs. If a crash leaves only old logs, Apache does not accept them as valid data.
         Remove(options.SnapshotFiles, snapshots.Files().ConvertAll(static file => file.Path));
         Remove(options.LogFiles, _log.Files().ConvertAll(static file => file.Path));
         _resync.Remove();
@@ -145,7 +143,7 @@ internal sealed class SnapshotInstallation(IDisk disk, StorageOptions options, S
         Remove(options.SnapshotFiles, [.. snapshots.Files().Select(static file => file.Path).Where(path => path != kept)]);
     }
 
-    /// <summary>The logs that have no transaction after the given one.</summary>
+    /// <summary>The logs that contain no transaction after <paramref name="newest"/>.</summary>
     private List<string> LogsUpTo(Zxid newest) =>
         [.. _log.Files().Where(log => log.First <= newest && _log.ReadFile(log.Path).Last <= newest).Select(static log => log.Path)];
 

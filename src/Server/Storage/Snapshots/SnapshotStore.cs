@@ -14,7 +14,6 @@ internal readonly record struct SnapshotFile(Zxid Last, string Path, string Suff
 /// <param name="Damaged">The damaged snapshots that are newer than it, newest first.</param>
 internal sealed record SnapshotChoice(SnapshotFile? File, IReadOnlyList<(SnapshotFile File, CorruptSnapshotException Error)> Damaged);
 
-/// <summary>The snapshots of a directory.</summary>
 internal sealed class SnapshotStore(IDisk disk, string directory, int maxLength)
 {
     // Apache's loader tries the same number of snapshots.
@@ -36,7 +35,7 @@ internal sealed class SnapshotStore(IDisk disk, string directory, int maxLength)
                 files.Add(new SnapshotFile(last, Path.Combine(directory, entry.Name), suffix, entry.Length));
         }
 
-        // The suffix orders snapshots of the same transaction deterministically: uncompressed before compressed.
+        // Break ties between snapshots with the same zxid by suffix, so that uncompressed files come first.
         files.Sort((left, right) =>
             left.Last != right.Last ? right.Last.CompareTo(left.Last) : string.CompareOrdinal(left.Suffix, right.Suffix));
         return files;
@@ -69,7 +68,9 @@ internal sealed class SnapshotStore(IDisk disk, string directory, int maxLength)
         return null;
     }
 
-    /// <summary>Checks only that a file ends like a snapshot or, if compressed, begins like one. The body may still be damaged.</summary>
+    /// <summary>
+    /// A quick check of only the end of a snapshot file, or of its beginning if it is compressed. The body may be damaged.
+    /// </summary>
     public bool LooksIntact(SnapshotFile file)
     {
         using IDiskFile opened = disk.Open(file.Path, DiskOpenMode.Read);
@@ -87,10 +88,9 @@ internal sealed class SnapshotStore(IDisk disk, string directory, int maxLength)
     /// <summary>Whether a snapshot is intact. Reads the whole file to verify its checksum.</summary>
     public bool IsIntact(SnapshotFile file) => Check(file) is null;
 
-    /// <summary>Marks a snapshot as damaged although its checksums are valid, until a new snapshot replaces the file.</summary>
+    /// <summary>Treats a snapshot with valid checksums as damaged. The mark lasts until a new snapshot replaces the file.</summary>
     public void Reject(SnapshotFile file, CorruptSnapshotException error) => _rejected[file.Path] = error;
 
-    /// <summary>Opens a snapshot at the beginning of its body.</summary>
     public SnapshotFileReader Open(SnapshotFile file) => new(disk, file.Path, maxLength);
 
     /// <summary>Begins a snapshot of the state after <paramref name="last"/>.</summary>

@@ -36,13 +36,13 @@ internal static class SnapshotTrailerReader
         return EndsAt(tail, DigestLength) ? Max(reach, BinaryPrimitives.ReadInt64BigEndian(tail[^DigestLength..])) : reach;
     }
 
-    /// <summary>Whether a seal ends the given number of bytes before the end of the buffer.</summary>
+    /// <summary>Whether a seal (a checksum and "/") ends <paramref name="length"/> bytes before the end of the buffer.</summary>
     private static bool EndsAt(ReadOnlySpan<byte> tail, int length) =>
         tail.Length >= length + SnapshotFileReader.SealLength && tail[..^length].EndsWith(SealEnd);
 
     private static Zxid Max(Zxid left, long right) => right > left.Value ? new Zxid(right) : left;
 
-    /// <summary>Fills the end of the buffer with the end of the file.</summary>
+    /// <summary>Reads the last bytes of the snapshot into the end of <paramref name="tail"/>, and returns their number.</summary>
     private static int ReadTail(IDisk disk, SnapshotFile file, Span<byte> tail)
     {
         using IDiskFile opened = disk.Open(file.Path, DiskOpenMode.Read);
@@ -61,7 +61,7 @@ internal static class SnapshotTrailerReader
         }
         catch (InvalidDataException)
         {
-            // Ignore the error. The snapshot is damaged, and verifying its checksum reports that.
+            // The snapshot is damaged. Ignore that here, because the checksum verification reports it.
             return 0;
         }
     }
