@@ -2,7 +2,7 @@ using Coordination.Server.Runtime.Persistence;
 
 namespace Coordination.Server.Runtime;
 
-/// <summary>The kinds of input to the event loop.</summary>
+/// <summary>The kinds of input to the event loop. "Target" and "number" below are the fields of <see cref="LoopInput"/>.</summary>
 internal enum LoopInputKind
 {
     /// <summary>A connection was accepted. The target is the connection.</summary>
@@ -14,7 +14,7 @@ internal enum LoopInputKind
     /// <summary>A full socket has drained. The target is the connection.</summary>
     Writable,
 
-    /// <summary>The log is durable up to the zxid in the number.</summary>
+    /// <summary>The log is durable up to a zxid. The number is that zxid.</summary>
     LogPersisted,
 
     /// <summary>A timer has fired.</summary>
@@ -28,7 +28,7 @@ internal enum LoopInputKind
     /// </summary>
     SnapshotReady,
 
-    /// <summary>The disk has no space for a snapshot. The number is its size.</summary>
+    /// <summary>The disk has no space for a snapshot. The number is the snapshot's size in bytes.</summary>
     SnapshotRefused,
 
     /// <summary>The snapshot writer has a free buffer, or has finished.</summary>
@@ -40,10 +40,10 @@ internal enum LoopInputKind
     /// <summary>The next slice of an answer to a four-letter command is due.</summary>
     ContinueResponse,
 
-    /// <summary>Statistics for four-letter commands were collected. They are the target.</summary>
+    /// <summary>Statistics for four-letter commands were collected. The target is the statistics.</summary>
     StatisticsCollected,
 
-    /// <summary>The disk has reached its reserve (the number is 1), or has free space again (0).</summary>
+    /// <summary>Free disk space fell below the reserve (the number is 1), or has recovered (the number is 0).</summary>
     DiskReserve,
 
     /// <summary>The disk is still low on space, or will be soon.</summary>
@@ -61,10 +61,12 @@ internal enum LoopInputKind
     /// <summary>A transfer to a learner can continue. The target is the connected peer.</summary>
     PeerTransfer,
 
-    /// <summary>The leader was reached. The target is the connection, and the number identifies the attempt.</summary>
+    /// <summary>
+    /// An attempt to connect to the leader succeeded. The target is the connection, and the number identifies the attempt.
+    /// </summary>
     LeaderReached,
 
-    /// <summary>The leader could not be reached. The target is the reason, and the number identifies the attempt.</summary>
+    /// <summary>An attempt to connect to the leader failed. The target is the reason, and the number identifies the attempt.</summary>
     LeaderUnreachable,
 
     /// <summary>A consensus input. The target is an <see cref="Action"/>, which is dropped after the loop has ended.</summary>

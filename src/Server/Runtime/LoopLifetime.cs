@@ -45,7 +45,7 @@ internal sealed class LoopLifetime
 
     public void MarkDisposed() => _disposed.TrySetResult();
 
-    /// <summary>The exception for a call that arrives after the end.</summary>
+    /// <summary>Creates the exception for a call that arrives after the loop has stopped or failed.</summary>
     public InvalidOperationException EndedException() =>
         new(Volatile.Read(ref _hasFailed) ? "The server has failed. See its log for the cause." : "The server has stopped.");
 }

@@ -1,9 +1,9 @@
 namespace Coordination.Server.Runtime;
 
 /// <summary>
-/// Queues the loop's inputs and grants ownership of the loop. A thread that posts to an idle mailbox becomes the owner, or must wake one.
-/// The owner takes batches until none is left, which releases ownership. The lock publishes the replica's state from one owner to the
-/// next.
+/// Queues the event loop's inputs and decides which thread owns (runs) the loop. A thread that posts to an idle mailbox must run the loop
+/// or wake a thread that does. The owner takes batches of inputs, and gives up ownership when none is left. The lock also makes one owner's
+/// changes to the replica visible to the next.
 /// </summary>
 internal sealed class Mailbox
 {
@@ -13,7 +13,7 @@ internal sealed class Mailbox
     private volatile bool _hasWaiting;
     private bool _isOwned;
 
-    /// <summary>Whether inputs are waiting. The owner uses this hint before it does something slow.</summary>
+    /// <summary>Whether inputs are waiting. It is only a hint, which the loop checks before it starts slow work.</summary>
     public bool HasWaiting => _hasWaiting;
 
     /// <summary>Adds an input. Returns true if the mailbox was idle: the caller now owns the loop and must make it run.</summary>

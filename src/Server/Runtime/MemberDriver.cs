@@ -60,7 +60,7 @@ internal sealed class MemberDriver
             Peers.Traffic.CheckTime();
     }
 
-    /// <summary>Reports what the iteration has changed: the end of a leadership transfer, or the member's role.</summary>
+    /// <summary>Reports a finished leadership transfer or a change of the member's role, if this iteration caused one.</summary>
     public void EndIteration()
     {
         (PeerStatus Status, bool IsServing) current = (_replica.Status, _replica.IsServing);
@@ -80,7 +80,7 @@ internal sealed class MemberDriver
         _statusChanged?.Invoke(current.Status, current.IsServing);
     }
 
-    /// <summary>Begins a leadership transfer. Without a successor, the caller also accepts a transfer that is already in progress.</summary>
+    /// <summary>Begins a leadership transfer. If <paramref name="successor"/> is null, it can also join a transfer in progress.</summary>
     /// <returns>A task that completes when this member serves clients again.</returns>
     public Task<TransferOutcome> TransferLeadership(long? successor)
     {

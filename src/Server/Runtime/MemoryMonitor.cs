@@ -22,7 +22,6 @@ internal sealed class MemoryMonitor(ReplicaStatistics statistics, ServerLog log)
     public static bool IsNearlyFull(ReplicaStatistics statistics) =>
         statistics.MaxTreeBytes > 0 && Reaches(statistics.TreeBytes, statistics.MaxTreeBytes, FullPercent);
 
-    /// <summary>Logs what has changed since the last call.</summary>
     public void Check()
     {
         long bytes = statistics.TreeBytes;

@@ -8,7 +8,7 @@ namespace Coordination.Server.Runtime;
 /// <param name="endedConnections">Returns how many connections have closed since the start.</param>
 internal sealed class MemoryTrimmer(Func<long> endedConnections, TimeProvider time)
 {
-    /// <summary>Each connection leaves about 8 KiB, so fewer than this are not worth a full collection.</summary>
+    /// <summary>Each closed connection leaves about 8 KiB of garbage, so fewer than this many do not justify a full collection.</summary>
     internal const long MinClosedConnections = 4096;
 
     /// <summary>Up to this heap size, a blocking collection is too short for clients to notice.</summary>
@@ -20,7 +20,6 @@ internal sealed class MemoryTrimmer(Func<long> endedConnections, TimeProvider ti
     private long _last = endedConnections();
     private int _collections = GC.CollectionCount(GC.MaxGeneration);
 
-    /// <summary>Checks periodically until it is canceled.</summary>
     public async Task RunAsync(CancellationToken cancellationToken)
     {
         using PeriodicTimer checks = new(Interval, time);
@@ -35,7 +34,7 @@ internal sealed class MemoryTrimmer(Func<long> endedConnections, TimeProvider ti
         }
     }
 
-    /// <summary>Collects if many connections have closed since the last full collection, and returns whether it did.</summary>
+    /// <summary>Forces a full garbage collection if many connections have closed since the last one. Returns whether it did.</summary>
     internal bool CollectIfDue()
     {
         long ended = endedConnections();
@@ -43,15 +42,16 @@ internal sealed class MemoryTrimmer(Func<long> endedConnections, TimeProvider ti
         bool isDue = collections == _collections && ended - _seen >= MinClosedConnections;
         if (isDue)
         {
-            // A blocking collection takes 10 to 20 ms after 17,000 connections, and a background one leaves twice the memory in
-            // fragments. With a large tree the pause would be long, and the gain small.
+            // Prefer a blocking collection: it takes 10 to 20 ms after 17,000 connections, while a background one leaves a fragmented heap
+            // of twice the size. With a large heap, use a background one, because blocking would pause too long for little gain.
             GC.Collect(GC.MaxGeneration, GCCollectionMode.Forced, blocking: GC.GetTotalMemory(forceFullCollection: false) < ShortWork);
             collections = GC.CollectionCount(GC.MaxGeneration);
             _seen = ended;
         }
         else if (collections != _collections)
         {
-            // The runtime collected by itself. Connections that closed since the last check may have closed after that.
+            // The runtime ran a full collection itself. Still count the connections closed since the last check, as it may have missed
+            // them.
             _seen = _last;
         }
 

@@ -10,13 +10,13 @@ using Coordination.Server.Threading;
 namespace Coordination.Server.Runtime;
 
 /// <summary>
-/// Carries out the effects of an iteration: log entries, packets for other members and replies. An fsync on the loop thread is the last
-/// step of a round, so that another thread can take over the loop if the fsync hangs.
+/// Carries out an iteration's output: writes log entries, and sends replies and packets for other members. If the loop thread runs the
+/// fsync itself, it does so last, so that another thread can take over the loop if the fsync hangs.
 /// </summary>
 internal sealed class OutboxFlusher(
     Replica replica, ReplicaLoopDependencies dependencies, LogPipeline log, ClientTraffic traffic, PeerIO? peers, Action<LoopInput> post)
 {
-    // The other runners have no precise timer, and a manual clock would never end a delay.
+    // Only PollingThread has a timer that is precise enough for the delay. With a manual clock, a delay would never end.
     private readonly CommitDelay? _delay = dependencies is { Runner: PollingThread, Clock.IsManual: false } ? new(dependencies.Clock) : null;
     private Zxid _lastSubmitted = replica.LastProcessed;
     private Zxid _lastPersisted = replica.LastProcessed;
@@ -58,7 +58,7 @@ internal sealed class OutboxFlusher(
     /// <summary>Notifies the replica that the log is durable up to <paramref name="zxid"/>.</summary>
     public void Persisted(Zxid zxid)
     {
-        // The log thread's report on an earlier batch can arrive after an fsync on the loop thread.
+        // Ignore an outdated zxid: the log thread can report an earlier batch after the loop thread has fsynced a later one.
         if (zxid > _lastPersisted)
             _lastPersisted = zxid;
         replica.LogPersisted(zxid);
@@ -80,7 +80,7 @@ internal sealed class OutboxFlusher(
         ZabOutbox? member = replica.Ensemble?.Outbox;
         LogBatch batch = outbox.Log;
 
-        // A stop and a restore both need every proposal in the log's queue.
+        // Do not delay an entry during a stop or a restore, because both wait for every proposal to be logged.
         _delay?.Apply(batch, outbox.JoinsQueue, mustWrite: isStopping || dependencies.Restore.IsRestoring);
         bool hasEntries = batch.Entries.Count > 0;
         bool hasDiskCommands = member is { Disk.Count: > 0 };
@@ -99,7 +99,7 @@ internal sealed class OutboxFlusher(
             log.Submit(batch);
         }
 
-        // Both outboxes must be empty before any thread calls the core again.
+        // Clear both outboxes now, because another thread may take over the loop and call the core during the fsync.
         member?.Clear();
         outbox.Clear();
         return inPlace ? _lastSubmitted : null;
@@ -107,7 +107,7 @@ internal sealed class OutboxFlusher(
 
     private void SendToClients(ReplicaOutbox outbox)
     {
-        // An operation is in the audit log before its reply leaves.
+        // Write the audit log before sending replies, so that every answered operation has been audited.
         if (outbox.Audit.Count > 0)
             dependencies.Audit?.Write(outbox.Audit);
         if (outbox.ClosedSessions.Count > 0)
@@ -128,7 +128,9 @@ internal sealed class OutboxFlusher(
         post(new LoopInput(LoopInputKind.WaitingNext));
     }
 
-    /// <summary>Reports the difference since the last report, because an iteration that lost the loop reports nothing.</summary>
+    /// <summary>
+    /// Reports the packets counted since the last report. That can span several iterations if a loop thread was replaced.
+    /// </summary>
     private void ReportPackets()
     {
         (long received, long sent) = (replica.Statistics.PacketsReceived, replica.Statistics.PacketsSent);

@@ -1,12 +1,12 @@
 namespace Coordination.Server.Runtime;
 
 /// <summary>
-/// Delays a tick after the process was paused. Heartbeats may be waiting in the sockets, and must be read before a session or a peer is
+/// Delays the next tick after the process was paused, so that heartbeats waiting in the sockets are read before a session or a peer is
 /// declared dead. Expiring a session late is always safe.
 /// </summary>
 internal sealed class PauseGrace
 {
-    /// <summary>A tick that is later than this many milliseconds indicates a pause.</summary>
+    /// <summary>A tick that is more than this many milliseconds late indicates that the process was paused.</summary>
     private const long LateTick = 250;
 
     /// <summary>Milliseconds for reading the data that arrived during a pause.</summary>
@@ -19,7 +19,9 @@ internal sealed class PauseGrace
     /// <summary>At the end of an iteration: returns when to wake up for the tick that is due at <paramref name="dueAt"/>.</summary>
     public long Plan(long dueAt) => _plannedAt = Math.Max(dueAt, _until);
 
-    /// <summary>After the iteration's inputs: whether the tick is due and need not wait. Times are monotonic milliseconds.</summary>
+    /// <summary>
+    /// Whether the tick is due and no grace period delays it. Call it after the inputs. Times are monotonic milliseconds.
+    /// </summary>
     public bool MayTick(long now, long dueAt)
     {
         if (now < dueAt)
@@ -38,7 +40,7 @@ internal sealed class PauseGrace
             return true;
         }
 
-        // Every pause gets a grace period. The tolerance doubles, so that a server that is always late still ticks eventually.
+        // Start a grace period. Also double the tolerated lateness, so that a server that is always late still ticks eventually.
         _tolerated *= 2;
         _until = now + Grace;
         return false;

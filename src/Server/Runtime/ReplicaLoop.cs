@@ -14,9 +14,9 @@ using Coordination.Server.Threading;
 namespace Coordination.Server.Runtime;
 
 /// <summary>
-/// The server's event loop. An iteration passes all inputs in the mailbox to the replica and then carries out its outbox. One thread at a
-/// time runs the loop; the <see cref="ILoopRunner"/> chooses it. Any exception in an iteration or from the disk is final: the loop stops
-/// acknowledging and aborts all connections.
+/// The server's event loop. Each iteration passes all inputs in the mailbox to the replica and then executes the replica's outbox. One
+/// thread at a time runs the loop, chosen by the <see cref="ILoopRunner"/>. Any exception in an iteration or from the disk is fatal: the
+/// loop stops acknowledging and aborts all connections.
 /// </summary>
 internal sealed class ReplicaLoop : IConnectionEvents, IDisposable
 {
@@ -53,7 +53,7 @@ internal sealed class ReplicaLoop : IConnectionEvents, IDisposable
         _ticks = new TickScheduler(replica, dependencies.Clock, _lifetime);
     }
 
-    /// <summary>Runs the first iteration, from which session timeouts count.</summary>
+    /// <summary>Runs the first iteration, which starts the session timeouts.</summary>
     public void Start()
     {
         _ticks.Start();
@@ -73,7 +73,9 @@ internal sealed class ReplicaLoop : IConnectionEvents, IDisposable
         _runner.Dispose();
     }
 
-    /// <summary>After the loop has ended, inputs only release what they hold, so that no caller waits forever. It is idempotent.</summary>
+    /// <summary>
+    /// Handles inputs after the loop has ended: aborts new connections and runs calls, so that no caller hangs. Idempotent.
+    /// </summary>
     private static void Reject(List<LoopInput> inputs)
     {
         foreach (LoopInput input in inputs)
@@ -97,14 +99,17 @@ internal sealed class ReplicaLoop : IConnectionEvents, IDisposable
             _runner.Wake(brief: true);
     }
 
-    /// <summary>The check for a hanging fsync comes first, because such a disk may block the other steps too.</summary>
+    /// <summary>Checks for a hanging fsync and then for free space, in that order because a hung disk may block the second check.</summary>
     private void CheckDisk()
     {
         _syncs.CheckForHang();
         _reserve.CheckPeriodically();
     }
 
-    /// <summary>Called by the log thread while an fsync blocks the loop thread. The input makes the new thread finish the iteration's work.</summary>
+    /// <summary>
+    /// Called by the log thread while an fsync blocks the loop thread. It posts a timer input, so that the new thread runs an iteration and
+    /// finishes the blocked one's work.
+    /// </summary>
     private void ReplaceLoopThread()
     {
         Post(new LoopInput(LoopInputKind.Time));
@@ -144,7 +149,7 @@ internal sealed class ReplicaLoop : IConnectionEvents, IDisposable
             Handle(input);
         _traffic.EndInputs();
 
-        // Sessions of stalled clients are kept alive before the tick could expire them.
+        // Renew the sessions of stalled clients before the tick, which could otherwise expire them.
         if (_traffic.NextDueAt <= now)
             _traffic.CheckTime();
         _ticks.TickIfDue(now);
@@ -225,7 +230,8 @@ internal sealed class ReplicaLoop : IConnectionEvents, IDisposable
     }
 
     /// <summary>
-    /// Must be the last step of an iteration. Once the stop is complete, another thread disposes of the log and the snapshot writer.
+    /// Completes a graceful stop if possible. Call it last in an iteration, because another thread then disposes of the log and the
+    /// snapshot writer.
     /// </summary>
     private bool TryCompleteStop()
     {
@@ -256,14 +262,14 @@ internal sealed class ReplicaLoop : IConnectionEvents, IDisposable
         {
             _traffic.AbortAll();
 
-            // Callers may be waiting for inputs after the one that failed.
+            // Reject the batch, because callers may be waiting on the inputs that follow the failed one.
             Reject(inputs);
             _member?.Peers.Traffic.AbortAll();
             _dependencies.Log.Faulted(reason);
         }
         catch (Exception)
         {
-            // The application's logger may be the cause of the failure. The host still learns of it through Faulted.
+            // Logging can throw again if the application's logger caused the failure. The host still sees the failure through Faulted.
         }
 
         _lifetime.CompleteFailure(reason);
@@ -287,7 +293,7 @@ internal sealed class ReplicaLoop : IConnectionEvents, IDisposable
         TaskCompletionSource<Zxid> result = new(TaskCreationOptions.RunContinuationsAsynchronously);
         await CallAsync((_, _) => SetRestoring(true)).ConfigureAwait(false);
 
-        // This runs in a later iteration, so the last proposals of the old history are in the log's queue before the installation.
+        // Submit the installation in a later iteration, so that the log thread gets the last proposals of the old history first.
         await CallAsync((_, _) =>
         {
             _log.Submit(Install);
@@ -345,7 +351,7 @@ internal sealed class ReplicaLoop : IConnectionEvents, IDisposable
         return task.IsCompleted ? await task.ConfigureAwait(false) : throw _lifetime.EndedException();
     }
 
-    // The members that any thread can call. They reach the loop's state only through the mailbox.
+    // Any thread can call the members below. They access the loop's state only through the mailbox.
 
     /// <inheritdoc cref="LoopLifetime.Faulted"/>
     public Task<Exception> Faulted => _lifetime.Faulted;
@@ -391,7 +397,7 @@ internal sealed class ReplicaLoop : IConnectionEvents, IDisposable
     /// <summary>Runs a consensus input, such as an election notification, on the loop.</summary>
     public void PostToMember(Action<ZabPeer> input) => Post(new LoopInput(LoopInputKind.Member, () => input(_replica.Ensemble!)));
 
-    /// <summary>Closes the links to the members that the <see cref="LinkGate"/> now blocks.</summary>
+    /// <summary>Closes the connections to the members that the <see cref="LinkGate"/> now blocks.</summary>
     public void CutBlocked() => PostToMember(_ => _member!.Peers.Traffic.CutBlocked());
 
     /// <summary>Runs a function on the loop, where it can use the replica. Its exceptions go to the caller and do not fail the loop.</summary>
@@ -421,7 +427,6 @@ internal sealed class ReplicaLoop : IConnectionEvents, IDisposable
 
     /// <summary>Transfers leadership, and waits until this member serves clients again as a follower.</summary>
     /// <param name="successor">The new leader. Null selects the first follower that can take over without an election.</param>
-    /// <param name="timeout">How long to wait.</param>
     /// <returns>The outcome. It is empty after a timeout, if the server has stopped, or if it won the next election itself.</returns>
     public async Task<TransferOutcome> TransferLeadershipAsync(long? successor, TimeSpan timeout, TimeProvider time)
     {

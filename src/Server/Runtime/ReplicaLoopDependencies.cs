@@ -7,7 +7,6 @@ using Coordination.Server.Threading;
 
 namespace Coordination.Server.Runtime;
 
-/// <summary>The dependencies and settings of a <see cref="ReplicaLoop"/>.</summary>
 internal sealed record ReplicaLoopDependencies
 {
     public required StorageEngine Storage { get; init; }
@@ -27,7 +26,7 @@ internal sealed record ReplicaLoopDependencies
 
     public TrafficLimits Limits { get; init; } = new();
 
-    /// <summary>The random source of the connection throttle, from 0 to below 1.</summary>
+    /// <summary>Returns a random number in the range [0, 1) for the connection throttle.</summary>
     public required Func<double> NextRandom { get; init; }
 
     public required ILoopRunner Runner { get; init; }
@@ -44,7 +43,6 @@ internal sealed record ReplicaLoopDependencies
     /// <summary>Whether old files are deleted after each snapshot, and when the disk has no space for one.</summary>
     public bool Purge { get; init; }
 
-    /// <summary>Whether a restore is replacing the data.</summary>
     public RestoreStatus Restore { get; } = new();
 
     /// <summary>Null on a standalone server.</summary>

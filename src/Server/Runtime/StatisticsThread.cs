@@ -3,8 +3,8 @@ using System.Diagnostics;
 namespace Coordination.Server.Runtime;
 
 /// <summary>
-/// Runs checks of the disk and the process outside the event loop, one at a time, because they can block. It is a dedicated thread: the
-/// thread pool may be starved, and the host must be able to wait for the work before it releases the data directory.
+/// Collects disk and process statistics outside the event loop, one job at a time, because the jobs can block. It uses a dedicated thread,
+/// because the thread pool may be starved, and the host must be able to wait for a job before it releases the data directory.
 /// </summary>
 internal sealed class StatisticsThread : IDisposable
 {
@@ -17,8 +17,7 @@ internal sealed class StatisticsThread : IDisposable
     private bool _isStopping;
 
     /// <param name="regular">The periodic work, which first runs after one interval.</param>
-    /// <param name="interval">The time between two runs.</param>
-    /// <param name="post">Receives faults.</param>
+    /// <param name="post">Posts faults to the loop.</param>
     public StatisticsThread(Action regular, TimeSpan interval, Action<LoopInput> post)
     {
         _regular = regular;
@@ -70,12 +69,12 @@ internal sealed class StatisticsThread : IDisposable
         }
     }
 
-    /// <summary>Returns the next work, or null after disposal. The periodic work comes first if it is due.</summary>
+    /// <summary>Returns the next job, or null after disposal. The periodic job comes first if it is due.</summary>
     private Action? Next(TimeSpan untilDue)
     {
         lock (_gate)
         {
-            // After an early wake-up, the caller computes the remaining time again.
+            // One wait is enough: after an early wake-up, the caller recomputes the remaining time and calls again.
             if (untilDue > TimeSpan.Zero && _work.Count == 0 && !_isStopping)
                 Monitor.Wait(_gate, (int)Math.Min(Math.Ceiling(untilDue.TotalMilliseconds), int.MaxValue));
             if (_isStopping)

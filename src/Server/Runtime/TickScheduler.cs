@@ -24,7 +24,7 @@ internal sealed class TickScheduler(Replica replica, MonotonicClock clock, LoopL
             if (replica.Ensemble is not null)
                 return replica.NextTickAt;
 
-            // A stop waits for every transaction, and with many containers to delete each tick would propose more.
+            // Do not tick while stopping. A stop waits for all proposals, and each tick could propose more container deletions.
             if (lifetime.IsStopping || IsPaused)
                 return long.MaxValue;
             return clock.IsManual ? replica.NextTickAt : Math.Min(replica.NextTickAt, _tickedAt + MaxInterval);
@@ -34,8 +34,8 @@ internal sealed class TickScheduler(Replica replica, MonotonicClock clock, LoopL
     public void Start() => _tickedAt = clock.Milliseconds;
 
     /// <summary>
-    /// Before an iteration's inputs: lets a member tick when its manual clock has moved. A follower may be reporting activity from before
-    /// the jump, which would otherwise renew a session that the jump has expired.
+    /// Ticks a member before it handles inputs, if its manual clock has advanced. Otherwise a follower's report of activity from before the
+    /// clock jump could renew a session that should have expired.
     /// </summary>
     public void TickIfAdvanced(long now)
     {
@@ -48,7 +48,7 @@ internal sealed class TickScheduler(Replica replica, MonotonicClock clock, LoopL
 
     public void TickIfDue(long now)
     {
-        // A jump of a manual clock is not a pause of the process.
+        // A manual clock gets no grace period, because its jumps do not mean that the process was paused.
         long dueAt = DueAt;
         if (clock.IsManual ? now >= dueAt : _grace.MayTick(now, dueAt))
         {

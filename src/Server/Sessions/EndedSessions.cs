@@ -1,8 +1,8 @@
 namespace Coordination.Server.Sessions;
 
 /// <summary>
-/// The global sessions that ended recently. With local sessions enabled, a leader assumes that an unknown session is local to the
-/// forwarding server. A global session never becomes local again, but its writes can still be in flight after it ends.
+/// Remembers the global sessions that ended recently, because their writes can still be in flight. With local sessions enabled, the leader
+/// would otherwise mistake such a session for a local session of the forwarding server.
 /// </summary>
 /// <param name="memoryMilliseconds">How long a session is remembered. It must exceed the time that a write can be in flight.</param>
 internal sealed class EndedSessions(long memoryMilliseconds)
@@ -12,8 +12,7 @@ internal sealed class EndedSessions(long memoryMilliseconds)
 
     public int Count => _ids.Count;
 
-    /// <summary>Records that a session has ended.</summary>
-    /// <param name="now">Monotonic milliseconds.</param>
+    /// <summary>Records that a session ended at <paramref name="now"/>, in monotonic milliseconds.</summary>
     public void Add(long id, long now)
     {
         Forget(now);
@@ -21,8 +20,6 @@ internal sealed class EndedSessions(long memoryMilliseconds)
             _order.Enqueue((id, now + memoryMilliseconds));
     }
 
-    /// <summary>Whether a session ended recently.</summary>
-    /// <param name="now">Monotonic milliseconds.</param>
     public bool Contains(long id, long now)
     {
         Forget(now);

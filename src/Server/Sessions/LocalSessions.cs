@@ -8,7 +8,7 @@ namespace Coordination.Server.Sessions;
 /// </summary>
 internal sealed class LocalSessions(int tickMilliseconds)
 {
-    // Sorted, because the order in which sessions are processed can be observable.
+    // Sorted, so that sessions are processed in a deterministic order.
     private readonly SortedDictionary<long, Session> _sessions = [];
     private readonly SessionExpiry _expiry = new(tickMilliseconds);
 
@@ -61,9 +61,8 @@ internal sealed class LocalSessions(int tickMilliseconds)
     /// <summary>Stops expiry while clients are not served and cannot ping. A session's timeout restarts when it is next touched.</summary>
     public void Suspend() => _expiry.Clear();
 
-    /// <summary>Restarts all timeouts when serving resumes. A session whose upgrade is not retried becomes local again.</summary>
-    /// <param name="now">Monotonic milliseconds.</param>
-    /// <param name="isRetried">Whether the upgrade of a session will be sent again.</param>
+    /// <summary>Restarts all timeouts when serving resumes. An upgrading session stays local unless its upgrade will be retried.</summary>
+    /// <param name="isRetried">Given a session id, returns whether that session's upgrade will be sent again.</param>
     public void Resume(long now, Func<long, bool> isRetried)
     {
         foreach (Session session in _sessions.Values)

@@ -1,16 +1,18 @@
 namespace Coordination.Server.Sessions;
 
 /// <summary>
-/// After a restore, no session opens until every earlier session would have timed out, because a client that is unaware of the restore
-/// relies on its locks for that long. The restored state records this wait as a session without a client, which is stored and replicated
-/// like any other. Each new leader restarts its timeout, and its expiry ends the wait on all members.
+/// Blocks new sessions after a restore until every earlier session would have timed out, because a client that is unaware of the restore
+/// still assumes that it holds its locks for that long. The wait is stored and replicated as an ordinary session without a client. Each new
+/// leader restarts that session's timeout, and its expiry ends the wait on all members.
 /// </summary>
 internal static class RestoreHold
 {
     /// <summary>No server assigns this id, because real ids contain a timestamp.</summary>
     public const long SessionId = 1;
 
-    /// <summary>The shortest wait. A restore's epoch is a time in seconds, and no fencing token may be issued before that second.</summary>
+    /// <summary>
+    /// The minimum wait. A restore's epoch stands for the next clock second, and no fencing token may be issued before then.
+    /// </summary>
     public const int MinMilliseconds = 1000;
 
     /// <summary>Returns the session that represents the wait, or null if sessions may open.</summary>

@@ -28,8 +28,8 @@ internal sealed class Session(long id, int timeoutMilliseconds)
     public Zxid MovedAt { get; set; }
 
     /// <summary>
-    /// Whether the leader received the timeout from the client's current server. It then ignores timeouts in ping responses, which may be
-    /// stale.
+    /// Whether the leader has received the session timeout from the server that the client is connected to. If so, the leader ignores the
+    /// timeouts in ping responses, which may be stale.
     /// </summary>
     public bool IsTimed { get; set; }
 
@@ -45,7 +45,7 @@ internal sealed class Session(long id, int timeoutMilliseconds)
     /// <summary>The last round of leader pings in which the session was active. Maintained by <see cref="TouchedSessions"/>.</summary>
     internal long TouchRound { get; set; }
 
-    /// <summary>The session's expiry bucket, followed by its links in that bucket. Maintained by <see cref="SessionExpiry"/>.</summary>
+    /// <summary>The session's expiry bucket. <see cref="SessionExpiry"/> maintains this property and the list links below.</summary>
     internal SessionExpiry.Bucket? Bucket { get; set; }
 
     internal Session? PreviousInBucket { get; set; }

@@ -1,8 +1,8 @@
 namespace Coordination.Server.Sessions;
 
 /// <summary>
-/// Groups session deadlines into buckets of one tick, like Apache's ExpiryQueue, so a session expires up to one tick after its timeout. A
-/// touch does no work if the bucket stays the same. The caller supplies the time.
+/// Groups session deadlines into buckets of one tick, like Apache's ExpiryQueue, so a session expires up to one tick after its timeout.
+/// Renewing (touching) a session does no work if it stays in the same bucket.
 /// </summary>
 internal sealed class SessionExpiry(int tickMilliseconds)
 {
@@ -11,7 +11,7 @@ internal sealed class SessionExpiry(int tickMilliseconds)
     /// <summary>The earliest deadline, or <see cref="long.MaxValue"/>.</summary>
     public long NextDeadline => _buckets.Count > 0 ? _buckets.GetKeyAtIndex(0) : long.MaxValue;
 
-    /// <summary>Moves the deadline of a session to its negotiated timeout from now, rounded up to a tick.</summary>
+    /// <summary>Sets a session's deadline to now plus its negotiated timeout, rounded up to a tick.</summary>
     public void Touch(Session session, long now)
     {
         long deadline = DeadlineOf(now, session.NegotiatedMilliseconds);
@@ -27,7 +27,6 @@ internal sealed class SessionExpiry(int tickMilliseconds)
         target.Add(session);
     }
 
-    /// <summary>Removes a session's deadline.</summary>
     public void Remove(Session session)
     {
         if (session.Bucket is not { } bucket)
@@ -45,7 +44,9 @@ internal sealed class SessionExpiry(int tickMilliseconds)
             Remove(_buckets.GetValueAtIndex(_buckets.Count - 1).First!);
     }
 
-    /// <summary>Removes and returns the next expired session, in order of deadline and then of touch.</summary>
+    /// <summary>
+    /// Removes and returns the next expired session: the earliest deadline first, and within it the least recently touched.
+    /// </summary>
     public Session? TakeExpired(long now)
     {
         if (NextDeadline > now)
@@ -56,7 +57,6 @@ internal sealed class SessionExpiry(int tickMilliseconds)
         return session;
     }
 
-    /// <summary>When a session touched now expires.</summary>
     public long DeadlineOf(long now, int timeoutMilliseconds) => (((now + timeoutMilliseconds) / tickMilliseconds) + 1) * tickMilliseconds;
 
     /// <summary>The sessions that share a deadline, in a list whose links are stored in the sessions.</summary>

@@ -2,13 +2,12 @@ namespace Coordination.Server.Sessions;
 
 /// <summary>
 /// Generates session ids as Apache does. The first id has the server id in the top byte, then 40 bits of a millisecond clock, then 16 zero
-/// bits. Each session increments it.
+/// bits. Each later id is one higher.
 /// </summary>
 internal sealed class SessionIds
 {
     private long _next;
 
-    /// <summary>Starts the sequence of session ids.</summary>
     /// <param name="serverId">The server's id, 1 for a standalone server.</param>
     /// <param name="seedMilliseconds">A clock reading that is higher at every start of this server.</param>
     public SessionIds(byte serverId, long seedMilliseconds)
@@ -20,7 +19,7 @@ internal sealed class SessionIds
             _next++;
     }
 
-    /// <summary>The lowest id of a server at a clock reading.</summary>
+    /// <summary>The first session id that a server would assign if it started at the given time.</summary>
     public static long First(byte serverId, long milliseconds) =>
         unchecked(((long)serverId << 56) | (long)((ulong)(milliseconds << 24) >> 8));
 

@@ -10,8 +10,8 @@ namespace Coordination.Server.Sessions;
 internal sealed class SessionPasswords
 {
     /// <summary>
-    /// The Unix time in <see cref="KeyedFrom"/> on a server that has always had the secret: the start of 2020. Coordination's session ids
-    /// contain the wall clock, so all are newer. Apache's ids contain the machine's uptime, so they count as older.
+    /// The start of 2020 in Unix milliseconds, used in <see cref="KeyedFrom"/> by a server that has always had the secret. This server's
+    /// session ids embed the wall clock, so all count as newer. Apache's ids embed the machine's uptime, so they count as older.
     /// </summary>
     public const long AlwaysKeyedMilliseconds = 1_577_836_800_000;
 
@@ -25,9 +25,10 @@ internal sealed class SessionPasswords
 
     private readonly byte[]? _secret;
 
-    /// <summary>Creates passwords that are keyed with a secret.</summary>
-    /// <param name="keyedFrom">The first session opened with the secret. Older sessions may also use the Apache password that their clients
-    /// got. 0 if no session is older.</param>
+    /// <param name="keyedFrom">
+    /// The id of the first session opened with the secret, or 0 if no session predates the secret. Older sessions may also use the
+    /// Apache-style password that their clients received.
+    /// </param>
     public SessionPasswords(byte[] secret, long keyedFrom)
     {
         _secret = secret;
@@ -72,8 +73,8 @@ internal sealed class SessionPasswords
     }
 
     /// <summary>
-    /// Whether a session predates the secret. One server's ids increase, and on a standalone server any id from another server is older. If
-    /// several servers share the secret, or this one has always had it, the timestamps in the ids are compared.
+    /// Whether a session predates the secret. A standalone server compares ids, and treats any id from another server as older. If several
+    /// servers share the secret, or this one has always had it, only the timestamps in the ids are compared.
     /// </summary>
     private bool IsOlder(long sessionId) => AreShared || (KeyedFrom & WithoutServer) == SessionIds.First(0, AlwaysKeyedMilliseconds)
         ? (sessionId & WithoutServer) < (KeyedFrom & WithoutServer)

@@ -19,12 +19,9 @@ internal sealed class SessionTable
         return session;
     }
 
-    /// <summary>Removes a session if it exists.</summary>
     public Session? Close(long id) => _sessions.Remove(id, out Session? session) ? session : null;
 
-    /// <summary>
-    /// Clears the leader's state that transactions do not record: each session's owner, last move, and timed and closing flags.
-    /// </summary>
+    /// <summary>Resets the unreplicated state that a leader keeps per session: Owner, MovedAt, IsTimed and IsClosing.</summary>
     public void ForgetLeadership()
     {
         // Each session is reset independently, so the order does not matter.

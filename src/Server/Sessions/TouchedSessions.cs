@@ -18,7 +18,6 @@ internal sealed class TouchedSessions
 
     public int Count => _touched.Count;
 
-    /// <summary>Records activity of a session.</summary>
     public void Add(Session session)
     {
         if (session.TouchRound == _round)
@@ -29,8 +28,8 @@ internal sealed class TouchedSessions
     }
 
     /// <summary>
-    /// Records activity that an observer reported for a session that this server has not applied yet. The number of such sessions is
-    /// limited. A dropped report is harmless, because the session is reported again when it is next active.
+    /// Records activity that an observer reported for a session whose creation this server has not applied yet. Reports beyond a fixed
+    /// limit are dropped, which is harmless because the session is reported again when it is next active.
     /// </summary>
     public void AddUnknown(SessionTouch touch)
     {
@@ -38,7 +37,9 @@ internal sealed class TouchedSessions
             _touched.Add(touch);
     }
 
-    /// <summary>Returns the listed sessions and starts a new round. The span is valid until the next call.</summary>
+    /// <summary>
+    /// Returns the sessions that were active since the last call, and clears the list. The span is valid until the next call.
+    /// </summary>
     public ReadOnlySpan<SessionTouch> Take()
     {
         (_touched, _taken) = (_taken, _touched);

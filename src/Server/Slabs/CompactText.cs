@@ -9,7 +9,7 @@ internal static class CompactText
     /// <summary>Whether UTF-8 bytes encode the given text.</summary>
     public static bool Equals(ReadOnlySpan<byte> bytes, ReadOnlySpan<char> text)
     {
-        // Equal lengths can match only for ASCII: any other character takes more UTF-8 bytes than UTF-16 code units.
+        // If the lengths are equal, only ASCII text can match: any other character takes more UTF-8 bytes than UTF-16 code units.
         if (bytes.Length == text.Length)
             return Ascii.Equals(bytes, text);
         return bytes.Length > text.Length && bytes.Length <= 3 * text.Length && EqualsBeyondAscii(bytes, text);

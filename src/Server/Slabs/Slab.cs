@@ -2,9 +2,9 @@ namespace Coordination.Server.Slabs;
 
 /// <summary>
 /// Stores structs in numbered slots. Entries refer to each other by four-byte slot numbers, so the garbage collector traces a few large
-/// arrays instead of millions of objects. The slab grows by chunks and copies only the first, while it is small. Every add is therefore
-/// cheap, and a small slab uses little memory. Slot 0 is never allocated and means "none", so a zeroed field refers to nothing. A reference
-/// to an entry is valid until the next add.
+/// arrays instead of millions of objects. The first chunk starts small and is resized, and later chunks are never copied, so every add is
+/// cheap and a small slab uses little memory. Slot 0 is never allocated and means "none". A reference to an entry is valid until the next
+/// add.
 /// </summary>
 internal sealed class Slab<T>
     where T : struct, ISlabEntry
@@ -19,7 +19,7 @@ internal sealed class Slab<T>
 
     public int Count { get; private set; }
 
-    /// <summary>The exclusive upper bound of the slots. It can decrease, so an enumeration must read it before each slot.</summary>
+    /// <summary>The exclusive upper bound of the slot numbers. It can decrease, so an enumeration must reread it at each step.</summary>
     public int End => _end;
 
     public ref T this[int slot] => ref _chunks[slot >> ChunkBits][slot & (ChunkSize - 1)];
@@ -44,7 +44,7 @@ internal sealed class Slab<T>
         return _end++;
     }
 
-    /// <summary>Frees a slot. Freeing the last one releases the slab's memory.</summary>
+    /// <summary>Frees a slot. The slab releases its memory when it becomes empty.</summary>
     public void Remove(int slot)
     {
         if (--Count == 0)

@@ -8,10 +8,10 @@ internal static class SlabHash
 {
     public static uint Of(ReadOnlySpan<char> text) => (uint)string.GetHashCode(text, StringComparison.Ordinal);
 
-    /// <summary>The hash of a number and a text, such as a parent's slot and a child's name.</summary>
+    /// <summary>Hashes a number together with a string, such as a parent's slot and a child's name.</summary>
     public static uint Of(int number, ReadOnlySpan<char> text) => Combine(number, Of(text));
 
-    /// <summary>The hash of a number and a text whose own hash is already known.</summary>
+    /// <summary>Hashes a number together with the precomputed hash of a string.</summary>
     public static uint Combine(int number, uint textHash) => Mix(textHash ^ ((uint)number * 0x9E3779B1));
 
     public static uint Of(int left, int right) => Mix(((uint)left * 0x9E3779B1) ^ ((uint)right * 0x85EBCA77));

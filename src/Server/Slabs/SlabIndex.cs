@@ -3,8 +3,8 @@ using System.Numerics;
 namespace Coordination.Server.Slabs;
 
 /// <summary>
-/// A hash index over the entries of a slab. It adds buckets one at a time (linear hashing), so no add pauses the server to rehash a million
-/// entries. The order within a bucket is not observable, because a bucket is only searched for a single entry.
+/// A hash index over the entries of a slab. It grows one bucket at a time (linear hashing), so the server never pauses to rehash a million
+/// entries. Buckets are only searched by key, so the order of their entries cannot affect results.
 /// </summary>
 internal sealed class SlabIndex<T>(Slab<T> slab)
     where T : struct, IHashedEntry
@@ -34,7 +34,7 @@ internal sealed class SlabIndex<T>(Slab<T> slab)
             SplitBucket();
     }
 
-    /// <summary>Removes an entry. Removing the last one releases the index's memory.</summary>
+    /// <summary>Removes an entry. The index releases its memory when it becomes empty.</summary>
     public void Remove(int slot)
     {
         ref T entry = ref slab[slot];
@@ -74,8 +74,8 @@ internal sealed class SlabIndex<T>(Slab<T> slab)
     }
 
     /// <summary>
-    /// Loads the buckets of several hashes, and their first entries, into the CPU cache. The reads within each pass are independent, so
-    /// their cache misses overlap, unlike those of consecutive lookups. Overwrites the hashes.
+    /// Loads the buckets for several hashes, and their first entries, into the CPU cache. This is faster than separate lookups because the
+    /// cache misses overlap. It overwrites <paramref name="hashes"/>.
     /// </summary>
     public void Prefetch(Span<uint> hashes)
     {
@@ -85,7 +85,7 @@ internal sealed class SlabIndex<T>(Slab<T> slab)
         foreach (ref uint hash in hashes)
             hash = (uint)Bucket(BucketOf(hash));
 
-        // An exhausted chain stays at slot 0, which is readable. A branch on it would stall the following reads.
+        // Do not test for the end of a chain, because the branch would stall later reads. An ended chain just keeps reading slot 0.
         for (int depth = 0; depth < PrefetchDepth; depth++)
         {
             foreach (ref uint slot in hashes)

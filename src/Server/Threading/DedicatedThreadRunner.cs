@@ -1,10 +1,9 @@
 namespace Coordination.Server.Threading;
 
 /// <summary>
-/// Runs the event loop of an ensemble member that has no polling thread. A member also receives inputs from its log, heartbeat and
-/// snapshot threads, which must not run the loop, and its timeouts must not depend on the thread pool.
+/// Runs the event loop on a dedicated thread, for an ensemble member that has no polling thread. The member's log, heartbeat and snapshot
+/// threads post inputs but must not run the loop, and its timeouts must not depend on the thread pool.
 /// </summary>
-/// <param name="clock">The clock for timed waits.</param>
 internal sealed class DedicatedThreadRunner(MonotonicClock clock) : ILoopRunner
 {
     private readonly object _gate = new();

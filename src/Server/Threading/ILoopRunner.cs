@@ -7,7 +7,7 @@ internal interface ILoopRunner : IDisposable
     /// <param name="time">Posts a timer input.</param>
     void Start(Func<bool> iterate, Action time);
 
-    /// <summary>Runs the loop after a post to an idle mailbox.</summary>
+    /// <summary>Makes the loop run after an input was posted to an idle mailbox.</summary>
     /// <param name="brief">Whether the calling thread may be used for one iteration at most.</param>
     void Wake(bool brief);
 

@@ -5,7 +5,6 @@ internal sealed class LoopThread
 {
     private volatile Thread? _thread;
 
-    /// <summary>Whether the caller is on the thread that currently runs the loop.</summary>
     public bool IsCurrent => Thread.CurrentThread == _thread;
 
     /// <summary>Starts a thread that replaces the previous one.</summary>

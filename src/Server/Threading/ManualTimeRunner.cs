@@ -1,11 +1,10 @@
 namespace Coordination.Server.Threading;
 
 /// <summary>
-/// Adapts a runner to a manual clock. A thread cannot sleep on such a clock, so the clock's own timer wakes the loop. If the clock advances
-/// while the timer is being set, the timer is set again, or it might never fire.
+/// Adapts a runner to a manual clock. A thread cannot sleep on such a clock, so a timer of that clock wakes the loop. The timer is set
+/// again if the clock advanced while it was being set, because it might otherwise never fire.
 /// </summary>
 /// <param name="inner">A runner on <see cref="MonotonicClock.Real"/>.</param>
-/// <param name="clock">The manual clock.</param>
 /// <param name="isMember">Whether to wake the loop in real time too, because the deadline may belong to the consensus protocol.</param>
 internal sealed class ManualTimeRunner(ILoopRunner inner, MonotonicClock clock, bool isMember) : ILoopRunner
 {

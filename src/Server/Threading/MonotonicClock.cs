@@ -15,7 +15,6 @@ internal sealed class MonotonicClock(TimeProvider time, bool isManual = false)
     /// <summary>Whether the clock is manual. A thread cannot sleep on it, and a jump does not mean that the process was paused.</summary>
     public bool IsManual => isManual;
 
-    /// <summary>Monotonic milliseconds.</summary>
     public long Milliseconds => time.GetTimestamp() / _ticksPerMillisecond;
 
     public ReplicaTime Now

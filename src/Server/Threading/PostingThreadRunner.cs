@@ -58,7 +58,9 @@ internal sealed class PostingThreadRunner(MonotonicClock clock) : ILoopRunner, I
     /// <inheritdoc/>
     public void Dispose() => _timer?.Dispose();
 
-    /// <summary>The timer uses a coarser clock and can fire early. The iteration must then set it again for the same time.</summary>
+    /// <summary>
+    /// Records that the timer fired. Its coarse clock can fire it early, so the loop must be able to set the same time again.
+    /// </summary>
     private void Fire()
     {
         _hasFired = true;

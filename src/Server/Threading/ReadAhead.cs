@@ -3,8 +3,8 @@ using System.Runtime.ExceptionServices;
 namespace Coordination.Server.Threading;
 
 /// <summary>
-/// A bounded pipeline between a reader thread and its consumer. A few reusable parts circulate, so the reader is never far ahead. An
-/// exception from the reader is rethrown to the consumer after the completed parts.
+/// A bounded pipeline from a reader thread to a consumer. They exchange a few reusable buffers (parts), so the reader is never far ahead.
+/// If the reader throws, the consumer gets the exception after it has taken all completed parts.
 /// </summary>
 internal sealed class ReadAhead<T> : IDisposable
     where T : class
@@ -52,7 +52,9 @@ internal sealed class ReadAhead<T> : IDisposable
         }
     }
 
-    /// <summary>For the consumer: returns the next part, or null at the end. The consumer must empty it before the next call.</summary>
+    /// <summary>
+    /// For the consumer: returns the next part, or null at the end. The consumer must empty the part before calling again.
+    /// </summary>
     public T? Take()
     {
         lock (_gate)

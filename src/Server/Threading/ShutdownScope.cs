@@ -1,6 +1,6 @@
 namespace Coordination.Server.Threading;
 
-/// <summary>Tracks background tasks and ends them in two steps. Safe to call from any thread, also after disposal.</summary>
+/// <summary>Tracks background tasks and shuts them down in two steps: stop, then abort. Thread-safe, even after disposal.</summary>
 internal sealed class ShutdownScope : IDisposable
 {
     private readonly CancellationTokenSource _stopping = new();
@@ -33,7 +33,6 @@ internal sealed class ShutdownScope : IDisposable
             CancellationToken.None);
     }
 
-    /// <summary>Cancels <see cref="Stopping"/>.</summary>
     public void Stop()
     {
         if (!Stopping.IsCancellationRequested)
@@ -42,7 +41,7 @@ internal sealed class ShutdownScope : IDisposable
             _drained.TrySetResult();
     }
 
-    /// <summary>Cancels both tokens.</summary>
+    /// <summary>Cancels <see cref="Stopping"/> and <see cref="Aborting"/>.</summary>
     public void Abort()
     {
         Stop();

@@ -1,6 +1,9 @@
 namespace Coordination.Server.Threading;
 
-/// <summary>A token that is canceled with another token, or when a timeout passes on a clock. A linked token source cannot take a clock.</summary>
+/// <summary>
+/// A cancellation token that is canceled by another token or by a timeout. It exists because a linked token source cannot take a
+/// <see cref="TimeProvider"/>.
+/// </summary>
 internal sealed class TimeLimit : IDisposable
 {
     private readonly CancellationTokenSource _source;

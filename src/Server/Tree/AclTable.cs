@@ -19,7 +19,7 @@ internal sealed class AclTable
     // because granting access could expose a protected znode.
     private static readonly Acl[] DenyAllList = [new(Permissions.None, "world", "anyone")];
 
-    // Approximate sizes of the objects: a list with its two dictionary entries, and an entry with its two strings.
+    // Approximate sizes in bytes of an ACL with its two dictionary entries, and of one ACL entry with its two strings.
     private const int ListBytes = 160;
     private const int EntryBytes = 80;
 
@@ -30,7 +30,7 @@ internal sealed class AclTable
     /// <summary>The number of ACLs in the table, excluding the open ACL.</summary>
     public int Count => _byId.Count;
 
-    /// <summary>The memory that the lists in the table need.</summary>
+    /// <summary>The approximate memory used by the ACLs in the table.</summary>
     public long MemoryBytes { get; private set; }
 
     /// <summary>Returns how much <see cref="MemoryBytes"/> would grow if a znode used this ACL.</summary>
@@ -45,7 +45,7 @@ internal sealed class AclTable
         return _byId.TryGetValue(id, out Entry? entry) && entry.List is not null ? entry.List : DenyAllList;
     }
 
-    /// <summary>Adds a reference to an ACL and returns its id.</summary>
+    /// <summary>Increments an ACL's reference count, adding the ACL if it is new, and returns its id.</summary>
     public long Acquire(Acl[] list)
     {
         if (IsOpen(list))
@@ -63,7 +63,7 @@ internal sealed class AclTable
         return id;
     }
 
-    /// <summary>Adds a reference to an id that was read from a snapshot.</summary>
+    /// <summary>Increments the reference count of an ACL id that was read from a snapshot.</summary>
     public void AcquireId(long id)
     {
         if (id == OpenId)

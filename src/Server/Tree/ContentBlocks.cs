@@ -5,20 +5,18 @@ using Coordination.Server.Slabs;
 namespace Coordination.Server.Tree;
 
 /// <summary>
-/// Stores znode names and data back to back in large blocks. With one array per znode, garbage collection pauses would grow with the rate
-/// of creates. The collector moves a block as one object, and znodes refer to it by number.
+/// Stores znode names and data back to back in large blocks, which znodes refer to by number. With one array per znode, garbage collection
+/// pauses would grow with the rate of creates.
 /// </summary>
 /// <remarks>
 /// Bytes in a block are never overwritten, because snapshots and requests reference them. When at most half of a block is live, its live
-/// entries are copied to the open block and the whole block is released. Memory use therefore stays within about twice the live bytes, and
-/// freeing a byte copies at most one byte.
-/// <para>
-/// A tree that is large for its heap uses dense mode, which saves memory instead of time. It holds at most a third more than its live
-/// bytes, and pins no new blocks, because the collector cannot close the gaps between pinned ones.
-/// </para>
+/// entries are copied to the block being filled, and the old block is released. Memory use therefore stays within about twice the live
+/// bytes, and at most one byte is copied per byte freed. <para>Dense mode trades time for memory when the tree is large relative to the
+/// heap limit. It uses at most a third more than the live bytes, and pins no new blocks, because the collector cannot compact pinned
+/// ones.</para>
 /// </remarks>
-/// <param name="znodes">The records that refer to the contents. Moving an entry updates its record.</param>
-/// <param name="denseFrom">The held bytes at which dense mode starts, or null for a sixteenth of the heap limit.</param>
+/// <param name="znodes">The znode records, which are updated when their entries move.</param>
+/// <param name="denseFrom">The value of <see cref="HeldBytes"/> at which dense mode starts, or null for 1/16 of the heap limit.</param>
 internal sealed class ContentBlocks(Slab<ZnodeRecord> znodes, long? denseFrom = null)
 {
     /// <summary>The size of an entry's header, which holds its slot and its size.</summary>
@@ -27,9 +25,8 @@ internal sealed class ContentBlocks(Slab<ZnodeRecord> znodes, long? denseFrom = 
     private const int SmallestBlock = 4 << 10;
     private const int LargestBlock = 64 << 10;
 
-    // A full-size block is pinned if the entry that opens it has at least this size, because the garbage collector pauses the process for
-    // 10-30 ms when it moves many megabytes. Smaller entries fill blocks too slowly to cause such pauses, and pinning would only delay the
-    // reclaiming of their memory.
+    // A full-size block is pinned if its first entry has at least this many bytes, because moving many megabytes makes the garbage
+    // collector pause for 10-30 ms. Smaller entries fill blocks too slowly to cause such pauses, and pinning would only delay freeing them.
     private const int UnmovedEntry = 512;
 
     private static readonly long DefaultDenseFrom = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 16;
@@ -58,10 +55,9 @@ internal sealed class ContentBlocks(Slab<ZnodeRecord> znodes, long? denseFrom = 
         ? default
         : new ZnodeData(_blocks[content.Block].Bytes, content.Offset + HeaderSize + content.NameSize, content.DataSize);
 
-    /// <summary>Stores the name and data of a slot that has no content yet.</summary>
-    /// <param name="name">The last element of the path.</param>
-    /// <param name="data">The data; copied.</param>
-    /// <param name="hasData">False for null data, which differs from empty data.</param>
+    /// <summary>
+    /// Copies in the name and data of a znode that has no content yet. <paramref name="hasData"/> is false for null data.
+    /// </summary>
     public void Add(int slot, ReadOnlySpan<char> name, ReadOnlySpan<byte> data, bool hasData)
     {
         _isDense = HeldBytes >= _denseFrom;
@@ -72,9 +68,9 @@ internal sealed class ContentBlocks(Slab<ZnodeRecord> znodes, long? denseFrom = 
         data.CopyTo(bytes[nameSize..]);
     }
 
-    /// <summary>Replaces the data in the content of a slot.</summary>
-    /// <param name="data">The data; copied.</param>
-    /// <param name="hasData">False for null data, which differs from empty data.</param>
+    /// <summary>
+    /// Replaces a znode's data with a copy of <paramref name="data"/>. <paramref name="hasData"/> is false for null data.
+    /// </summary>
     public void Replace(int slot, ReadOnlySpan<byte> data, bool hasData)
     {
         _isDense = HeldBytes >= _denseFrom;
@@ -110,7 +106,7 @@ internal sealed class ContentBlocks(Slab<ZnodeRecord> znodes, long? denseFrom = 
         if (full != 0 && length <= _blocks[full].Bytes.Length - _blocks[full].Used)
             return full;
 
-        // The new block must also fit the live entries that compacting the full block may move into it.
+        // Size the new block to also hold the full block's live entries, because compaction may move them there.
         int before = full == 0 ? 0 : _blocks[full].Bytes.Length;
         int usual = Math.Clamp(before * 2, SmallestBlock, LargestBlock);
         _open = Open(usual >= length + CleanedUpTo(before) ? usual : LargestBlock, _isDense || length < UnmovedEntry);
@@ -119,7 +115,7 @@ internal sealed class ContentBlocks(Slab<ZnodeRecord> znodes, long? denseFrom = 
         return _open;
     }
 
-    /// <summary>The largest number of live bytes at which a block of this length is compacted.</summary>
+    /// <summary>A block of this length is compacted when its live bytes fall to the returned number.</summary>
     private int CleanedUpTo(int length) => _isDense ? length / 4 * 3 : length / 2;
 
     private int Open(int length, bool isMoved)
@@ -175,14 +171,15 @@ internal sealed class ContentBlocks(Slab<ZnodeRecord> znodes, long? denseFrom = 
         _free = number;
     }
 
-    /// <summary>A buffer of consecutive entries.</summary>
     private struct Block
     {
         public byte[] Bytes;
 
         public int Used;
 
-        /// <summary>The live bytes. For an unused block number, the next number in the free list.</summary>
+        /// <summary>
+        /// The number of live bytes. While the block number is free, this field holds the next free block number instead.
+        /// </summary>
         public int Live;
     }
 }

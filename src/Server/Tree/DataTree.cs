@@ -4,8 +4,8 @@ using Coordination.Server.Slabs;
 namespace Coordination.Server.Tree;
 
 /// <summary>
-/// The committed znodes, changed only by transactions in zxid order. Every change is safe to repeat, because an Apache snapshot can include
-/// the effects of transactions later than the zxid in its name.
+/// The committed znodes, changed only by transactions in zxid order. Every change is idempotent, because recovery may replay transactions
+/// that a fuzzy Apache snapshot already contains.
 /// </summary>
 internal sealed class DataTree
 {
@@ -22,8 +22,6 @@ internal sealed class DataTree
     private string _lastParentPath = "";
     private int _lastParent;
 
-    /// <summary>Creates a tree without znodes, to be filled from a snapshot.</summary>
-    /// <param name="expected">The approximate number of znodes, used only to reserve capacity.</param>
     private DataTree(int expected)
     {
         Indexes = new NodeIndexes(_store);
@@ -41,16 +39,14 @@ internal sealed class DataTree
             reserved, "/zookeeper/config", Acls.Acquire([new(Permissions.Read, "world", "anyone")]), new PersistedStat { Aversion = -1 });
     }
 
-    /// <summary>The ACLs that znodes refer to.</summary>
     public AclTable Acls { get; } = new();
 
     /// <summary>The indexes of ephemeral, container and TTL znodes.</summary>
     public NodeIndexes Indexes { get; }
 
-    /// <summary>Number of znodes, the root counted once.</summary>
+    /// <summary>The number of znodes. Unlike Apache, it counts the root only once.</summary>
     public int Count => _store.Count;
 
-    /// <summary>The digest of the current state.</summary>
     public ulong Digest { get; private set; }
 
     /// <summary>Path characters plus data bytes, counted as in Apache, which stores the root a second time under "/".</summary>
@@ -62,12 +58,11 @@ internal sealed class DataTree
     /// </summary>
     public long MemoryBytes => _store.ContentBytes + ((long)Count * RecordBytes) + Acls.MemoryBytes;
 
-    /// <summary>What one znode adds to <see cref="MemoryBytes"/>, without its ACL.</summary>
+    /// <summary>The bytes that one znode adds to <see cref="MemoryBytes"/>, excluding its ACL.</summary>
     public static long MemoryOf(string path, int dataLength) =>
         RecordBytes + ContentBlocks.HeaderSize + (long)dataLength + CompactText.SizeOf(path.AsSpan(path.LastIndexOf('/') + 1));
 
-    /// <summary>An empty tree for a loader.</summary>
-    /// <param name="expected">The approximate number of znodes.</param>
+    /// <summary>Creates a tree without even a root, to be filled from a snapshot of about <paramref name="expected"/> znodes.</summary>
     public static DataTree CreateEmpty(int expected) => new(expected);
 
     /// <summary>Finds a znode. As in Apache, both "/" and the empty string refer to the root.</summary>
@@ -75,12 +70,10 @@ internal sealed class DataTree
 
     public Znode? FindChild(Znode parent, ReadOnlySpan<char> name) => HandleOf(_store.FindChild(parent.Slot, name));
 
-    /// <summary>Creates a znode.</summary>
-    /// <param name="path">The final path.</param>
-    /// <param name="data">The data; copied.</param>
+    /// <summary>Creates a znode with a copy of the data.</summary>
+    /// <param name="path">The full path, including any sequence suffix.</param>
     /// <param name="owner">See <see cref="ZnodeOwner"/>.</param>
     /// <param name="parentCversion">The parent's stored cversion after the create, or -1 to increment it.</param>
-    /// <param name="time">The transaction's time.</param>
     /// <param name="znode">The new znode, or the existing one.</param>
     /// <returns>Ok, NoNode if the parent is missing, or NodeExists, in which case the existing znode's ACL is replaced.</returns>
     public ErrorCode Create(
@@ -187,8 +180,8 @@ internal sealed class DataTree
     }
 
     /// <summary>
-    /// Removes a znode's descendants. They can exist only during replay over a fuzzy snapshot, and the log then creates them again. Does
-    /// not recurse, because a deep tree would overflow the stack.
+    /// Removes the descendants of a znode that is being deleted. It can have any only during replay over a fuzzy snapshot, and later
+    /// transactions then recreate them. The method is iterative, because recursion would overflow the stack on a deep tree.
     /// </summary>
     private void RemoveBelow(int top)
     {
@@ -248,8 +241,8 @@ internal sealed class DataTree
     }
 
     /// <summary>
-    /// The total number of znodes that <see cref="CountDescendants"/> has visited. It measures the cost of those reads, which their short
-    /// responses do not show.
+    /// The total number of znodes that <see cref="CountDescendants"/> has visited. It measures the cost of those requests, which are
+    /// expensive although their responses are short.
     /// </summary>
     public long Visited { get; private set; }
 
@@ -278,10 +271,7 @@ internal sealed class DataTree
         return new Zxid(newest);
     }
 
-    /// <summary>Adds a znode from a snapshot. Its parent must already exist.</summary>
-    /// <param name="path">The full path, empty for the root.</param>
-    /// <param name="znode">The znode's metadata.</param>
-    /// <param name="data">Its data; copied.</param>
+    /// <summary>Adds a znode from a snapshot, with a copy of its data. The root's path is empty.</summary>
     /// <returns>False if the parent is missing, the path already exists or the name is empty.</returns>
     public bool Restore(ReadOnlySpan<char> path, in SnapshotZnode znode, ReadOnlySpan<byte> data)
     {
@@ -309,8 +299,8 @@ internal sealed class DataTree
     public bool HasSnapshot => _snapshot is not null;
 
     /// <summary>
-    /// Starts a snapshot of the current state. Only one can be active, because a snapshot keeps images of changed znodes until it is
-    /// completed or abandoned.
+    /// Starts a snapshot of the current state. Only one can be active at a time, because it saves the old state of each changed znode until
+    /// it is completed or abandoned.
     /// </summary>
     public TreeSnapshot BeginSnapshot(Zxid zxid, PersistedSession[] sessions)
     {
@@ -327,10 +317,9 @@ internal sealed class DataTree
             _snapshot = null;
     }
 
-    /// <summary>The position of a new znode. The default value represents the root.</summary>
+    /// <summary>Where to insert a new znode. The default value represents the root.</summary>
     /// <param name="parent">The parent's slot.</param>
-    /// <param name="name">The last element of the path.</param>
-    /// <param name="hash">The hash of the parent and name.</param>
+    /// <param name="hash">The hash of the parent's slot and the name.</param>
     /// <param name="pathLength">The length of the full path in characters.</param>
     private readonly ref struct NewZnode(int parent, ReadOnlySpan<char> name, uint hash, int pathLength)
     {

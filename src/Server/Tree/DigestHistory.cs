@@ -5,8 +5,8 @@ namespace Coordination.Server.Tree;
 internal readonly record struct DigestEntry(long Zxid, long Digest);
 
 /// <summary>
-/// Keeps the tree digest of every 128th transaction, up to the newest 1,024. Comparing them shows where two servers diverged. The interval
-/// and limit match Apache's, so both servers record the same transactions.
+/// Keeps the tree digest after every 128th transaction, up to 1,024 digests. Comparing the digests of two servers shows where they
+/// diverged. Both numbers match Apache's, so an Apache server records the same zxids.
 /// </summary>
 internal sealed class DigestHistory
 {
@@ -26,6 +26,5 @@ internal sealed class DigestHistory
         _entries.Enqueue(new DigestEntry(zxid, (long)digest));
     }
 
-    /// <summary>Returns the recorded digests in zxid order.</summary>
     public DigestEntry[] Newest() => [.. _entries];
 }

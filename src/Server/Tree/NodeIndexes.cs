@@ -1,24 +1,23 @@
 namespace Coordination.Server.Tree;
 
-/// <summary>Indexes znodes by their owner field: ephemerals by session, containers and TTL znodes.</summary>
+/// <summary>Indexes the ephemeral znodes by session, and lists the container and TTL znodes.</summary>
 internal sealed class NodeIndexes(ZnodeStore store)
 {
     private readonly Dictionary<long, ZnodeSet> _ephemerals = [];
     private readonly ZnodeSet _none = new(store);
 
-    /// <summary>Ephemeral znodes in all sessions.</summary>
     public int EphemeralCount { get; private set; }
 
     /// <summary>Containers in order of creation.</summary>
     public ZnodeSet Containers { get; } = new(store);
 
-    /// <summary>Znodes with a time to live in order of creation.</summary>
+    /// <summary>The TTL znodes in order of creation.</summary>
     public ZnodeSet TimesToLive { get; } = new(store);
 
     /// <summary>The ephemerals of a session in order of creation.</summary>
     public ZnodeSet EphemeralsOf(long session) => _ephemerals.GetValueOrDefault(session, _none);
 
-    /// <summary>Sessions that own ephemerals, ascending.</summary>
+    /// <summary>The ids of the sessions that own ephemeral znodes, in ascending order.</summary>
     public long[] SessionsWithEphemerals()
     {
         long[] sessions = [.. _ephemerals.Keys];

@@ -23,7 +23,6 @@ internal struct PersistedStat
     public readonly bool IsAsCreated =>
         Mzxid == Czxid && Pzxid == Czxid && Mtime == Ctime && EphemeralOwner == ZnodeOwner.None && (Version | Cversion | Aversion) == 0;
 
-    /// <summary>Returns the stat of a znode that this transaction creates.</summary>
     public static PersistedStat Created(Zxid zxid, long time, long owner) => new()
     {
         Czxid = zxid.Value,
@@ -48,7 +47,6 @@ internal struct PersistedStat
         Pzxid = zxid.Value;
     }
 
-    /// <summary>Records the deletion of a child.</summary>
     public void ChildDeleted(Zxid zxid)
     {
         if (zxid.Value > Pzxid)
@@ -93,13 +91,12 @@ internal static class ZnodeOwner
     /// <summary>The top byte marks an extended type. The next two bytes select the type, where 0 means TTL.</summary>
     private const long TimeToLiveMarker = unchecked((long)0xFF00000000000000);
 
-    /// <summary>The stored owner of a znode with a time to live.</summary>
+    /// <summary>Encodes a TTL as a value of the owner field.</summary>
     public static long WithTimeToLive(long milliseconds) => TimeToLiveMarker | milliseconds;
 
-    /// <summary>Whether the znode has a TTL, which <see cref="TimeToLiveOf"/> returns.</summary>
     public static bool IsTimeToLive(long owner) => (owner & ~MaxTimeToLive) == TimeToLiveMarker;
 
-    /// <summary>The time to live in milliseconds.</summary>
+    /// <summary>Decodes the TTL, in milliseconds, from a value of the owner field.</summary>
     public static long TimeToLiveOf(long owner) => owner & MaxTimeToLive;
 
     /// <summary>Whether the owner is a session, which makes the znode ephemeral.</summary>

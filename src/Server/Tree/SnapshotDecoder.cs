@@ -5,10 +5,10 @@ using Coordination.Protocol;
 namespace Coordination.Server.Tree;
 
 /// <summary>
-/// Decodes a snapshot written by <see cref="TreeSnapshot"/> or Apache, through the terminator before the first seal. It does not use a
-/// tree, so another thread can insert decoded znodes while it continues reading.
+/// Decodes the body of a snapshot written by <see cref="TreeSnapshot"/> or Apache: sessions, ACLs and znodes. It does not touch a tree, so
+/// another thread can insert the decoded znodes while it continues reading.
 /// </summary>
-/// <param name="input">Starts after the file header, and ends up after the terminator.</param>
+/// <param name="input">Must be positioned after the file header. It is left positioned at the first checksum.</param>
 internal sealed class SnapshotDecoder(ISnapshotInput input)
 {
     private const string Terminator = "/";
@@ -18,7 +18,7 @@ internal sealed class SnapshotDecoder(ISnapshotInput input)
     public long SizeHint => input.SizeHint;
 
     /// <summary>Reads the sessions, which come first.</summary>
-    /// <exception cref="JuteFormatException">The content is not a valid snapshot. Input exceptions propagate.</exception>
+    /// <exception cref="JuteFormatException">The content is not a valid snapshot.</exception>
     public List<PersistedSession> ReadSessions()
     {
         int count = input.ReadInt32();
@@ -47,8 +47,8 @@ internal sealed class SnapshotDecoder(ISnapshotInput input)
         }
     }
 
-    /// <summary>Reads znodes until a part is full.</summary>
-    /// <returns>False once the terminator has been read. The part can still contain znodes.</returns>
+    /// <summary>Reads znodes into a batch until it is full.</summary>
+    /// <returns>False at the end of the znodes. The batch can still contain some.</returns>
     public bool ReadZnodes(SnapshotPart part)
     {
         while (!part.IsFull)

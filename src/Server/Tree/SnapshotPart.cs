@@ -2,7 +2,7 @@ using Coordination.Server.Slabs;
 
 namespace Coordination.Server.Tree;
 
-/// <summary>A decoded snapshot znode. Its path and data are ranges of the buffers of the part that contains it.</summary>
+/// <summary>A decoded snapshot znode. Its path and data are stored in the buffers of its <see cref="SnapshotPart"/>.</summary>
 internal readonly record struct SnapshotZnode(
     Range Path, Range Data, bool HasData, long AclId, PersistedStat Stat, uint Digest, uint NameHash);
 
@@ -14,7 +14,7 @@ internal sealed class SnapshotPart
 {
     private const int Capacity = 512;
 
-    // Several parts can be queued at once, so a part with large data is closed early.
+    // A part also counts as full at this many bytes, to limit memory when several parts are queued.
     private const int MaxBytes = 1 << 20;
 
     private readonly SnapshotZnode[] _znodes = new SnapshotZnode[Capacity];

@@ -8,8 +8,8 @@ internal sealed class SnapshotPath(ZnodeStore store)
     private int _parentSize;
 
     /// <summary>
-    /// Returns a znode's path, which is valid until the next call. The znode must have existed at the first call, because the cached
-    /// parent's slot may have been reused since.
+    /// Returns a znode's path, which is valid until the next call. Do not pass a znode created after the first call: its parent may have
+    /// reused the slot of the cached parent.
     /// </summary>
     public ReadOnlySpan<byte> Of(int slot)
     {

@@ -12,7 +12,7 @@ namespace Coordination.Server.Tree;
 /// </summary>
 internal static class TreeDigest
 {
-    /// <summary>The version written beside a digest.</summary>
+    /// <summary>The digest format version, which is stored with each digest.</summary>
     public const int Version = 2;
 
     private const int StatSize = 60;
@@ -25,9 +25,7 @@ internal static class TreeDigest
     /// <param name="path">The full path in UTF-8, empty for the root.</param>
     public static bool Covers(ReadOnlySpan<byte> path) => !path.StartsWith("/zookeeper/"u8);
 
-    /// <summary>Returns a znode's contribution to the digest, or 0 if it is excluded.</summary>
-    /// <param name="path">The full path, empty for the root.</param>
-    /// <param name="stat">The stored stat.</param>
+    /// <summary>Returns a znode's contribution to the digest, or 0 if it is excluded. The root's path is empty.</summary>
     [SkipLocalsInit]
     public static uint OfZnode(string path, ReadOnlySpan<byte> data, in PersistedStat stat)
     {
@@ -40,9 +38,9 @@ internal static class TreeDigest
         return share;
     }
 
-    /// <summary>Returns a znode's contribution to the digest, or 0 if it is excluded.</summary>
-    /// <param name="path">The full path in UTF-8, empty for the root.</param>
-    /// <param name="stat">The stored stat.</param>
+    /// <summary>
+    /// Returns a znode's contribution to the digest, or 0 if it is excluded. The path is in UTF-8, and empty for the root.
+    /// </summary>
     [SkipLocalsInit]
     public static uint OfZnode(ReadOnlySpan<byte> path, ReadOnlySpan<byte> data, in PersistedStat stat)
     {

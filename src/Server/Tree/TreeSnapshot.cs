@@ -6,10 +6,10 @@ namespace Coordination.Server.Tree;
 internal readonly record struct PersistedSession(long Id, int TimeoutMilliseconds);
 
 /// <summary>
-/// Writes the tree as of one zxid in slices, while the tree keeps changing. Parents come first, and siblings are in creation order. A znode
-/// that changes or is deleted before it is written leaves an image of its old state. Deleted znodes are written after the live ones, in
-/// reverse order of deletion, so each still follows its parent. Znodes created after the start are skipped. The output is Apache's snapshot
-/// format between the file header and the first seal.
+/// Serializes the tree as of one zxid, in slices, while the tree keeps changing. Parents come first, and siblings are in creation order. If
+/// a znode is changed or deleted before it is written, a copy of its old state (an image) is saved. Deleted znodes are written last, in
+/// reverse order of deletion, so that each still comes after its parent. Znodes created after the start are skipped. The output is the body
+/// of an Apache snapshot, without the file header and checksums.
 /// </summary>
 internal sealed class TreeSnapshot
 {
@@ -28,11 +28,8 @@ internal sealed class TreeSnapshot
     private int _written;
     private Stage _stage;
 
-    /// <summary>Starts a snapshot.</summary>
-    /// <param name="store">The tree's znodes, none of which has this snapshot number yet.</param>
-    /// <param name="number">The snapshot number, which marks znodes that no longer need to be written.</param>
+    /// <param name="number">A new number for this snapshot, used to mark the znodes that it no longer needs to write.</param>
     /// <param name="zxid">The last transaction that the snapshot includes.</param>
-    /// <param name="sessions">The sessions at that transaction.</param>
     internal TreeSnapshot(DataTree tree, ZnodeStore store, int number, Zxid zxid, PersistedSession[] sessions)
     {
         _tree = tree;
@@ -58,16 +55,14 @@ internal sealed class TreeSnapshot
     /// <summary>The last transaction that the snapshot includes.</summary>
     public Zxid Zxid { get; }
 
-    /// <summary>The tree digest at that transaction.</summary>
+    /// <summary>The tree digest as of <see cref="Zxid"/>.</summary>
     public ulong Digest { get; }
 
     /// <summary>The number of images held for znodes that were changed or deleted before they were written.</summary>
     public int ImageCount => _changed.Count + _deleted.Count;
 
-    /// <summary>Writes the next slice, which exceeds the target size by at most one value.</summary>
-    /// <param name="output">The buffer to append to.</param>
-    /// <param name="targetBytes">About how many bytes to write.</param>
-    /// <returns>False if the snapshot is complete. That call can still have written bytes.</returns>
+    /// <summary>Appends about <paramref name="targetBytes"/> bytes of the snapshot. The last znode written may exceed that size.</summary>
+    /// <returns>False if the snapshot is now complete. This final call may still have written bytes.</returns>
     public bool WriteSlice(FrameBuffer output, int targetBytes)
     {
         int end = output.Length + targetBytes;

@@ -2,7 +2,6 @@ using Coordination.Protocol;
 
 namespace Coordination.Server.Tree;
 
-/// <summary>The tree and sessions loaded from a snapshot.</summary>
 internal readonly record struct LoadedTree(DataTree Tree, IReadOnlyList<PersistedSession> Sessions);
 
 /// <summary>Builds a tree from the parts of a snapshot, in file order.</summary>
@@ -17,9 +16,8 @@ internal sealed class TreeSnapshotLoader
     private readonly DataTree _tree;
 
     /// <summary>Reads the sessions and ACLs, which precede the znodes.</summary>
-    /// <param name="decoder">A decoder at the start of the snapshot.</param>
-    /// <param name="records">How many transactions follow in the log; each may create a znode.</param>
-    /// <exception cref="JuteFormatException">The content is not a valid snapshot. Input exceptions propagate.</exception>
+    /// <param name="records">The number of log transactions after the snapshot, used to reserve capacity for more znodes.</param>
+    /// <exception cref="JuteFormatException">The content is not a valid snapshot.</exception>
     public TreeSnapshotLoader(SnapshotDecoder decoder, long records = 0)
     {
         _sessions = decoder.ReadSessions();
@@ -27,9 +25,8 @@ internal sealed class TreeSnapshotLoader
         decoder.ReadAcls(_tree.Acls);
     }
 
-    /// <summary>Reads sessions, ACLs and znodes.</summary>
-    /// <param name="input">Starts after the file header, and ends up after the terminator.</param>
-    /// <exception cref="JuteFormatException">The content is not a valid snapshot. Input exceptions propagate.</exception>
+    /// <summary>Reads a snapshot's body (sessions, ACLs and znodes) from an input that is positioned after the file header.</summary>
+    /// <exception cref="JuteFormatException">The content is not a valid snapshot.</exception>
     public static LoadedTree Load(ISnapshotInput input)
     {
         SnapshotDecoder decoder = new(input);

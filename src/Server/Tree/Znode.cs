@@ -25,7 +25,7 @@ internal readonly record struct Znode
     /// <summary>The size of the full path in UTF-8 bytes.</summary>
     public int PathSize => _store.PathSizeOf(Slot);
 
-    /// <summary>The path as clients write it.</summary>
+    /// <summary>The full path, with "/" instead of the empty string for the root.</summary>
     public string ClientPath => Slot == _store.Root ? "/" : Path;
 
     /// <summary>The last element of the path in UTF-8; empty for the root.</summary>
@@ -48,10 +48,10 @@ internal readonly record struct Znode
     /// <summary>The parent, or null for the root.</summary>
     public Znode? Parent => At(Record.Parent);
 
-    /// <summary>The oldest child.</summary>
+    /// <summary>The earliest-created child, or null.</summary>
     public Znode? FirstChild => At(_store.FirstChildOf(Slot));
 
-    /// <summary>The child of the same parent that was created next.</summary>
+    /// <summary>The next sibling in creation order, or null.</summary>
     public Znode? NextSibling => At(Record.NextSibling);
 
     private ref ZnodeRecord Record => ref _store[Slot];
@@ -59,8 +59,7 @@ internal readonly record struct Znode
     /// <summary>The stat as clients see it.</summary>
     public ZnodeStat ToWireStat() => Stat.ToWire(Data.Length, ChildCount);
 
-    /// <summary>Writes the full path in UTF-8.</summary>
-    /// <param name="path">A buffer whose length is exactly <see cref="PathSize"/>.</param>
+    /// <summary>Writes the full path in UTF-8 to a buffer of exactly <see cref="PathSize"/> bytes.</summary>
     public void WritePath(Span<byte> path) => _store.WritePath(Slot, path);
 
     /// <summary>Whether the full path starts with a prefix. Does not build the path.</summary>

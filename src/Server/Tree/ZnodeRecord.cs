@@ -3,8 +3,8 @@ using Coordination.Server.Slabs;
 namespace Coordination.Server.Tree;
 
 /// <summary>
-/// The fields that every znode has, in 72 bytes besides its name and data. An unchanged znode without children or an owner needs nothing
-/// else. The other fields are in <see cref="ZnodeDetails"/>.
+/// The fields that every znode has, in 72 bytes, excluding its name and data. A znode also gets <see cref="ZnodeDetails"/> once it has a
+/// child, is modified or has an owner.
 /// </summary>
 internal struct ZnodeRecord : IHashedEntry
 {
@@ -20,7 +20,7 @@ internal struct ZnodeRecord : IHashedEntry
     public int PreviousSibling;
     public int NextSibling;
 
-    /// <summary>Slot of the details; 0 for none.</summary>
+    /// <summary>The slot of the znode's <see cref="ZnodeDetails"/>, or 0 if it has none.</summary>
     public int Details;
 
     /// <summary>The znode's contribution to the tree digest, stored so that it can be subtracted after a change.</summary>
@@ -46,7 +46,7 @@ internal struct ZnodeRecord : IHashedEntry
     }
 }
 
-/// <summary>The fields that are allocated when a znode first gets a child, a change or an owner.</summary>
+/// <summary>The additional fields of a znode that has had a child, has been modified or has an owner.</summary>
 internal struct ZnodeDetails : ISlabEntry
 {
     public long Mzxid;

@@ -38,10 +38,9 @@ internal sealed class ZnodeSet(ZnodeStore store)
         Count--;
     }
 
-    /// <summary>Puts the cursor at the first znode.</summary>
     public void Rewind() => _cursor = _first;
 
-    /// <summary>Returns the znode at the cursor and advances it, or returns null at the end. The set may change between calls.</summary>
+    /// <summary>Returns the znode at the cursor, or null at the end, and advances the cursor. The set may change between calls.</summary>
     public Znode? Advance()
     {
         if (_cursor == 0)

@@ -5,8 +5,8 @@ using Coordination.Server.Slabs;
 namespace Coordination.Server.Tree;
 
 /// <summary>
-/// Stores znodes in slots. A znode holds only its own name and is found by a hash of its parent and name, so a path is resolved from the
-/// root. Siblings are linked in creation order, so adding or removing a child takes constant time.
+/// Stores znodes in numbered slots. A znode holds only its own name and is found by a hash of its parent and name, so a path is resolved
+/// one segment at a time. Siblings are linked in creation order, so adding or removing a child takes constant time.
 /// </summary>
 internal sealed class ZnodeStore
 {
@@ -76,11 +76,9 @@ internal sealed class ZnodeStore
         return 0;
     }
 
-    /// <summary>Adds the root, or appends a child that does not exist yet.</summary>
-    /// <param name="parent">The parent's slot, or 0 for the root.</param>
-    /// <param name="name">The last element of the path.</param>
-    /// <param name="hash">The hash of the parent and name.</param>
-    /// <param name="data">The data; copied.</param>
+    /// <summary>Adds the root, or appends a child that does not exist yet. The data is copied.</summary>
+    /// <param name="parent">The parent's slot, or 0 to add the root.</param>
+    /// <param name="hash">The hash of the parent's slot and the name.</param>
     /// <param name="hasData">False for null data, which differs from empty data.</param>
     public int Add(int parent, ReadOnlySpan<char> name, uint hash, ReadOnlySpan<byte> data, bool hasData)
     {
@@ -102,7 +100,7 @@ internal sealed class ZnodeStore
         return slot;
     }
 
-    /// <summary>Removes a znode without children that is not the root.</summary>
+    /// <summary>Removes a leaf znode. It must not be the root.</summary>
     public void Remove(int slot)
     {
         Unlink(slot);
@@ -142,7 +140,6 @@ internal sealed class ZnodeStore
         };
     }
 
-    /// <summary>Sets the stored stat.</summary>
     public void SetStat(int slot, in PersistedStat stat)
     {
         ref ZnodeRecord znode = ref _znodes[slot];
@@ -183,10 +180,10 @@ internal sealed class ZnodeStore
         details.Aversion = stat.Aversion;
     }
 
-    /// <summary>The oldest child; 0 for none.</summary>
+    /// <summary>The slot of the earliest-created child, or 0.</summary>
     public int FirstChildOf(int slot) => _znodes[slot].Details is var details and not 0 ? _details[details].FirstChild : 0;
 
-    /// <summary>The youngest child; 0 for none.</summary>
+    /// <summary>The slot of the most recently created child, or 0.</summary>
     public int LastChildOf(int slot) => _znodes[slot].Details is var details and not 0 ? _details[details].LastChild : 0;
 
     public int ChildCountOf(int slot) => _znodes[slot].Details is var details and not 0 ? _details[details].ChildCount : 0;
@@ -235,9 +232,7 @@ internal sealed class ZnodeStore
         return length;
     }
 
-    /// <summary>Writes the full path.</summary>
-    /// <param name="slot">The znode.</param>
-    /// <param name="path">A buffer whose length is exactly <see cref="PathSizeOf"/>.</param>
+    /// <summary>Writes a znode's full path in UTF-8 to a buffer of exactly <see cref="PathSizeOf"/> bytes.</summary>
     public void WritePath(int slot, Span<byte> path)
     {
         for (; slot != Root; slot = _znodes[slot].Parent)
@@ -282,7 +277,7 @@ internal sealed class ZnodeStore
         return TreeDigest.OfZnode(path[..size], DataOf(slot).Span, StatOf(slot));
     }
 
-    /// <summary>Appends an owned znode to its set.</summary>
+    /// <summary>Links an ephemeral, container or TTL znode into its <see cref="ZnodeSet"/>, after <paramref name="previous"/>.</summary>
     public void LinkOwned(int previous, int slot)
     {
         DetailsOf(slot).PreviousOwned = previous;
@@ -290,7 +285,7 @@ internal sealed class ZnodeStore
             DetailsOf(previous).NextOwned = slot;
     }
 
-    /// <summary>Removes an owned znode from its set and returns its former neighbors.</summary>
+    /// <summary>Unlinks a znode from its <see cref="ZnodeSet"/> and returns the slots of its former neighbors.</summary>
     public (int Previous, int Next) UnlinkOwned(int slot)
     {
         ref ZnodeDetails details = ref DetailsOf(slot);
@@ -301,7 +296,7 @@ internal sealed class ZnodeStore
         return (details.PreviousOwned, details.NextOwned);
     }
 
-    /// <summary>The next slot in the same owner's set; 0 for none.</summary>
+    /// <summary>The slot of the next znode in the same <see cref="ZnodeSet"/>, or 0.</summary>
     public int NextOwnedOf(int slot) => DetailsOf(slot).NextOwned;
 
     private const int ShortPath = 512;

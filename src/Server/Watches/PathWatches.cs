@@ -2,10 +2,7 @@ using Coordination.Protocol;
 
 namespace Coordination.Server.Watches;
 
-/// <summary>The data or child watch table. Watches can be looked up by path or by connection at the same cost.</summary>
-/// <param name="isData">Whether this is the table of data watches.</param>
-/// <param name="watchers">The numbers of the watchers, shared by both tables.</param>
-/// <param name="statistics">Records how many watchers each change triggers.</param>
+/// <summary>A table of either data watches or child watches. Lookups by path and by connection are equally fast.</summary>
 internal sealed class PathWatches(bool isData, WatcherNumbers watchers, WatchStatistics statistics)
 {
     private readonly WatchedPaths _paths = new();
@@ -13,10 +10,10 @@ internal sealed class PathWatches(bool isData, WatcherNumbers watchers, WatchSta
     private int _recursiveCount;
     private int _reached;
 
-    /// <summary>The number of additional watches that long paths count as toward the limits.</summary>
+    /// <summary>The extra cost, in watches, of the long paths in this table. See <see cref="WatchLimits.BytesPerWatch"/>.</summary>
     public long Surplus { get; private set; }
 
-    /// <summary>The number of path and connection pairs.</summary>
+    /// <summary>The number of watches. A connection's watches on one path count as one.</summary>
     public int Count => _entries.Count;
 
     public int PathCount => _paths.Count;
@@ -65,8 +62,8 @@ internal sealed class PathWatches(bool isData, WatcherNumbers watchers, WatchSta
     public int PathSlots => _paths.End;
 
     /// <summary>
-    /// Returns the slots of a connection's watches, newest first, for an enumeration during which the table can change. Use <see
-    /// cref="PathAt(int, Watcher)"/> to check each slot.
+    /// Returns the slots of a connection's watches, newest first. The table may change while the caller iterates over them, so resolve each
+    /// slot with <see cref="PathAt(int, Watcher)"/>.
     /// </summary>
     public int[] EntriesOf(Watcher watcher)
     {
@@ -93,9 +90,9 @@ internal sealed class PathWatches(bool isData, WatcherNumbers watchers, WatchSta
     }
 
     /// <summary>
-    /// Fires the watches on a path and, in the data table, the recursive watches on its ancestors. Each connection receives at most one
-    /// event for each value of <paramref name="step"/>. A one-shot watch is consumed even if its event is dropped because the connection
-    /// may not read the znode.
+    /// Fires the watches on a path and, in the data table, the recursive watches on its ancestors. <paramref name="step"/> numbers the
+    /// event, so that no connection receives it twice. A one-shot watch is consumed even if the connection lacks read permission and
+    /// therefore gets no event.
     /// </summary>
     public void Trigger(string path, WatchEventType type, Acl[] acl, long zxid, long step)
     {
@@ -164,7 +161,7 @@ internal sealed class PathWatches(bool isData, WatcherNumbers watchers, WatchSta
         return watched == 0 ? 0 : _entries.Find(watched, watcher.Number);
     }
 
-    /// <summary>Removes modes from an entry. Removes the entry if no mode remains, and the path if no entry remains.</summary>
+    /// <summary>Removes modes from a watch. A watch with no modes left is removed, and so is a path with no watches left.</summary>
     private void Reduce(int entry, WatchModes modes)
     {
         SetModes(entry, _entries[entry].Modes & ~modes);

@@ -2,7 +2,9 @@ using Coordination.Server.Slabs;
 
 namespace Coordination.Server.Watches;
 
-/// <summary>The path and watcher pairs of one table, with constant-time lookup by pair, by path and by watcher.</summary>
+/// <summary>
+/// The watches of one table. Each is a (path, watcher) pair, and can be found in constant time by either part or by both.
+/// </summary>
 internal sealed class WatchEntries
 {
     private readonly Slab<WatchEntry> _entries = new();
@@ -26,7 +28,7 @@ internal sealed class WatchEntries
         return slot;
     }
 
-    /// <summary>Adds a new pair at the end of the path's list.</summary>
+    /// <summary>Adds a watch at the end of its path's list, and returns its slot. The watch must not exist yet.</summary>
     public int Add(int path, ref WatchedPath ends, int watcher, ref WatchList watchList)
     {
         int slot = _entries.Add();

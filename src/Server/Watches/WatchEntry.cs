@@ -3,8 +3,8 @@ using Coordination.Server.Slabs;
 namespace Coordination.Server.Watches;
 
 /// <summary>
-/// One watcher's watches on one path in one table. It takes only 28 bytes, because a million entries are common. Each entry is linked into
-/// its path's list, in registration order, and into its watcher's list.
+/// A watch of one connection on one path. It takes only 28 bytes, because a million watches are common. It is in two linked lists: the
+/// watches on its path, in registration order, and the watches of its connection.
 /// </summary>
 internal struct WatchEntry : IHashedEntry
 {
@@ -20,7 +20,7 @@ internal struct WatchEntry : IHashedEntry
     public int PreviousOfWatcher;
     public int NextOfWatcher;
 
-    /// <summary>The number of the watcher.</summary>
+    /// <summary>The watcher's number from <see cref="WatcherNumbers"/>.</summary>
     public int Watcher
     {
         readonly get => _watcherAndModes >> ModeBits;
@@ -52,10 +52,10 @@ internal struct WatchedPath : IHashedEntry
 {
     public byte[] Text;
 
-    /// <summary>The oldest watch.</summary>
+    /// <summary>The slot of the oldest watch on the path.</summary>
     public int First;
 
-    /// <summary>The newest watch on the path.</summary>
+    /// <summary>The slot of the newest watch on the path.</summary>
     public int Last;
 
     /// <inheritdoc/>

@@ -8,12 +8,12 @@ internal readonly record struct WatchLimits(int PerWatcher, int Total)
     public static WatchLimits None => new(int.MaxValue, int.MaxValue);
 
     /// <summary>
-    /// A watch counts as one more watch for every this many bytes of its path. A plain count would not limit memory, because a path can be
-    /// a megabyte long.
+    /// For the limits, each this many bytes of a watch's path count as one extra watch. A plain count would not bound memory, because a
+    /// path can be a megabyte long.
     /// </summary>
     private const int BytesPerWatch = 256;
 
-    /// <summary>Returns how many watches a watch on this path counts as.</summary>
+    /// <summary>The cost of a watch on this path toward the limits: 1, plus extra for a long path.</summary>
     public static int CostOf(string path) => 1 + SurplusOf(path.Length);
 
     /// <summary>Returns the extra cost, in watches, of a path of this length.</summary>

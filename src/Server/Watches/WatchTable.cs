@@ -19,16 +19,14 @@ internal sealed class WatchTable
         _child = new PathWatches(isData: false, _watchers, Statistics);
     }
 
-    /// <summary>The limits on the number of watches.</summary>
     public WatchLimits Limits { get; init; } = WatchLimits.None;
 
-    /// <summary>How many connections each change notified.</summary>
     public WatchStatistics Statistics { get; } = new();
 
-    /// <summary>Pairs of path and connection in both tables.</summary>
+    /// <summary>The total number of data and child watches.</summary>
     public int Count => _data.Count + _child.Count;
 
-    /// <summary>Pairs in the data table, which Apache's <c>wchs</c> command counts.</summary>
+    /// <summary>The number of data watches, which the <c>wchs</c> command reports.</summary>
     public int DataCount => _data.Count;
 
     public int DataPathCount => _data.PathCount;
@@ -117,7 +115,9 @@ internal sealed class WatchTable
         _child.Trigger(parent, WatchEventType.NodeChildrenChanged, parentAcl, zxid, ++_step);
     }
 
-    /// <summary>Fires the watches for a deleted znode and its parent. Data and child watches on the znode share one event.</summary>
+    /// <summary>
+    /// Fires the watches for a deleted znode and its parent. A connection with both a data and a child watch gets one event.
+    /// </summary>
     public void Deleted(string path, Acl[] acl, string parent, Acl[] parentAcl, long zxid)
     {
         if (Count == 0)

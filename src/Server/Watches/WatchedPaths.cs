@@ -3,7 +3,7 @@ using Coordination.Server.Slabs;
 
 namespace Coordination.Server.Watches;
 
-/// <summary>The paths that are watched in one table, each kept once.</summary>
+/// <summary>The set of watched paths in one table.</summary>
 internal sealed class WatchedPaths
 {
     private readonly Slab<WatchedPath> _paths = new();
@@ -45,8 +45,8 @@ internal sealed class WatchedPaths
         _paths.Remove(slot);
     }
 
-    /// <summary>Extends a path's hash by one name, so that one pass over a path hashes all of its ancestors.</summary>
-    /// <param name="above">The hash of the parent path, or 0 for a top-level name.</param>
+    /// <summary>Computes a path's hash from its parent's hash and its last segment, so that one pass hashes all ancestors too.</summary>
+    /// <param name="above">The hash of the parent path, or 0 for a top-level znode.</param>
     public static uint HashBelow(uint above, ReadOnlySpan<char> name) => SlabHash.Of((int)above, name);
 
     /// <summary>Returns the slot of a path with a precomputed hash, or 0 if it is not watched.</summary>
@@ -64,7 +64,7 @@ internal sealed class WatchedPaths
         return 0;
     }
 
-    /// <summary>Hashes a path name by name, so that each ancestor's hash is an intermediate result. Ignores a leading slash.</summary>
+    /// <summary>Hashes a path one segment at a time with <see cref="HashBelow"/>. Ignores a leading slash.</summary>
     private static uint HashOf(ReadOnlySpan<char> path)
     {
         uint hash = 0;

@@ -11,7 +11,7 @@ internal abstract class Watcher
     /// </summary>
     internal long LastStep { get; set; }
 
-    /// <summary>The cost of the watcher's watches: one per path and table, plus the extra cost of long paths.</summary>
+    /// <summary>The watcher's total cost toward the limits: its number of data and child watches, plus extra for long paths.</summary>
     internal long WatchCost => (long)DataWatches.Count + DataWatches.Surplus + ChildWatches.Count + ChildWatches.Surplus;
 
     /// <summary>Whether the connection has opted in to <see cref="SiblingEvents"/>.</summary>
@@ -26,9 +26,8 @@ internal abstract class Watcher
     /// <summary>The watcher's entries in the child table.</summary>
     internal WatchList ChildWatches;
 
-    /// <summary>Sends one event.</summary>
-    /// <param name="type">What happened.</param>
-    /// <param name="zxid">The transaction; -1 for events of re-established watches.</param>
+    /// <summary>Sends a watch event to the connection.</summary>
+    /// <param name="zxid">The zxid of the change, or -1 for an event that fires when a reconnecting client re-registers a watch.</param>
     public abstract void Notify(WatchEventType type, string path, long zxid);
 
     /// <summary>Whether this connection may read a znode with the given ACL.</summary>
@@ -40,10 +39,10 @@ internal struct WatchList
 {
     public int Count;
 
-    /// <summary>The newest entry; 0 for none.</summary>
+    /// <summary>The slot of the newest watch, or 0 if the list is empty.</summary>
     internal int First;
 
-    /// <summary>The number of additional watches that long paths count as toward the limits.</summary>
+    /// <summary>The extra cost, in watches, of the long paths in this list. See <see cref="WatchLimits.BytesPerWatch"/>.</summary>
     internal long Surplus;
 }
 
@@ -59,6 +58,6 @@ internal enum WatchModes
     /// <summary>Fires until removed, for the exact path.</summary>
     Persistent = 2,
 
-    /// <summary>Fires until removed, for the path and everything below.</summary>
+    /// <summary>Fires until removed, for the path and all of its descendants.</summary>
     PersistentRecursive = 4,
 }

@@ -9,7 +9,10 @@ namespace Coordination.Server.Runtime.Backup;
 internal sealed class BackupService(ReplicaLoop loop, IDisk disk, StorageOptions storage, CoordinationServerOptions options, TimeProvider time)
     : IBackupService
 {
-    /// <summary>A client can finish a download and send its next command before the server has closed the file.</summary>
+    /// <summary>
+    /// How long a command waits for the previous one. A client can send its next command before the server has closed the file that the
+    /// client just downloaded.
+    /// </summary>
     private static readonly TimeSpan BusyTimeout = TimeSpan.FromSeconds(10);
 
     private readonly Lock _gate = new();
@@ -18,7 +21,7 @@ internal sealed class BackupService(ReplicaLoop loop, IDisk disk, StorageOptions
     /// <inheritdoc/>
     public async Task<BackupSnapshot> TakeSnapshotAsync(CancellationToken cancellationToken)
     {
-        // The command lasts until the file is closed, because Windows cannot replace or delete an open file.
+        // The command counts as running until the snapshot file is closed, because Windows cannot replace or delete an open file.
         TaskCompletionSource command = await BeginCommandAsync(cancellationToken).ConfigureAwait(false);
         try
         {
@@ -71,13 +74,13 @@ internal sealed class BackupService(ReplicaLoop loop, IDisk disk, StorageOptions
         }
     }
 
-    /// <summary>A recovered session keeps its timeout, even if the maximum has been lowered since.</summary>
+    /// <summary>The longest possible session timeout. A recovered session can exceed the maximum if that was lowered since.</summary>
     private int LongestTimeout(Replica replica) => replica.State.Sessions.Ordered()
         .Select(static session => session.TimeoutMilliseconds)
         .Append((int)options.EffectiveMaxSessionTimeout.TotalMilliseconds)
         .Max();
 
-    /// <returns>The source that the caller completes when its command has ended.</returns>
+    /// <summary>Waits for the previous command to end. The caller completes the result when its own command has ended.</summary>
     private async Task<TaskCompletionSource> BeginCommandAsync(CancellationToken cancellationToken)
     {
         while (true)

@@ -15,10 +15,7 @@ internal interface IBackupService
     Task<long> RestoreAsync(Stream snapshot, CancellationToken cancellationToken);
 }
 
-/// <summary>A complete snapshot file, open for reading.</summary>
-/// <param name="Zxid">The last transaction that the snapshot contains.</param>
-/// <param name="Length">The size of the file in bytes.</param>
-/// <param name="Content">The file, positioned at its start.</param>
+/// <summary>A complete snapshot file, with its last zxid, its size in bytes and a stream that is positioned at its start.</summary>
 internal sealed record BackupSnapshot(long Zxid, long Length, Stream Content) : IDisposable
 {
     /// <summary>Runs after the file has been closed.</summary>
@@ -38,10 +35,10 @@ internal enum BackupFailure
     /// <summary>The file to restore is truncated, damaged, too large or not a snapshot.</summary>
     InvalidSnapshot,
 
-    /// <summary>The server is a member of an ensemble, which a restore would make diverge.</summary>
+    /// <summary>The server is an ensemble member, and a restore would make it diverge from the other members.</summary>
     EnsembleMember,
 
-    /// <summary>The snapshots and logs do not reach the requested point.</summary>
+    /// <summary>The requested restore point is outside the history that the snapshots and logs cover.</summary>
     OutsideHistory,
 
     /// <summary>Another snapshot or restore command is running.</summary>
@@ -55,6 +52,5 @@ internal enum BackupFailure
 internal sealed class BackupException(BackupFailure failure, string message, Exception? innerException = null)
     : Exception(message, innerException)
 {
-    /// <summary>The kind of failure.</summary>
     public BackupFailure Failure => failure;
 }

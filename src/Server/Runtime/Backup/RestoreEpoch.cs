@@ -3,18 +3,17 @@ using Coordination.Protocol;
 namespace Coordination.Server.Runtime.Backup;
 
 /// <summary>
-/// Fencing tokens are zxids, so a restore needs an epoch above every one that clients have seen. A backup does not know the later ones,
-/// but the clock does: an epoch counts seconds, and is used only once its second has begun. The next second is therefore always unused.
+/// Chooses the epoch for a restore. Fencing tokens are zxids, so it must exceed every epoch that clients have seen, including those after
+/// the backup. It is therefore derived from the clock: an epoch is a count of seconds, and is never used before that second begins. The
+/// epoch of the next second is thus always unused.
 /// </summary>
 internal static class RestoreEpoch
 {
     /// <summary>2025-01-01 in Unix seconds. Counted from here, a 31-bit epoch lasts until 2093.</summary>
     private const long Origin = 1_735_689_600;
 
-    /// <summary>Chooses the epoch of a restore.</summary>
-    /// <param name="known">The highest epoch that is known to have been used.</param>
-    /// <param name="wallMilliseconds">The current Unix time.</param>
-    /// <exception cref="BackupException">No epoch is left.</exception>
+    /// <summary>Returns an epoch above both the clock's current second and <paramref name="known"/>, the highest epoch seen.</summary>
+    /// <exception cref="BackupException">The epoch does not fit in a zxid.</exception>
     public static int Choose(int known, long wallMilliseconds)
     {
         long epoch = Math.Max(Math.Max(known, (wallMilliseconds / 1000) - Origin) + 1, RestoredHistory.FirstEpoch);
@@ -23,12 +22,12 @@ internal static class RestoreEpoch
             : throw new BackupException(BackupFailure.Unavailable, $"The new epoch {epoch} does not fit in a zxid. Nothing was restored.");
     }
 
-    /// <summary>Whether an epoch is so far ahead of the clock that a later restore would not exceed it by itself.</summary>
+    /// <summary>Whether an epoch is more than a second ahead of the clock, so that a later restore might derive a lower one.</summary>
     public static bool IsAheadOfClock(int epoch, long wallMilliseconds) => MillisecondsUntil(epoch, wallMilliseconds) > 1000;
 
     /// <summary>
-    /// How long to wait before an epoch is used: at most a second. An epoch that is further ahead comes from an operator's minimum or from
-    /// another clock, and waiting for it would stop the ensemble.
+    /// How long to wait until the clock reaches an epoch. There is no wait for an epoch more than a second ahead: it comes from an
+    /// operator's minimum or from another machine's clock, and waiting would stall the ensemble.
     /// </summary>
     public static TimeSpan WaitBefore(int epoch, long wallMilliseconds) =>
         MillisecondsUntil(epoch, wallMilliseconds) is > 0 and <= 1000 and var wait ? TimeSpan.FromMilliseconds(wait + 1) : TimeSpan.Zero;

@@ -9,11 +9,9 @@ namespace Coordination.Server.Runtime.Backup;
 /// <summary>Makes a restored tree the durable state of a running standalone server.</summary>
 internal sealed class RestoreInstaller(StorageEngine engine, IDisk disk, StorageOptions storage)
 {
-    /// <summary>Runs on the log thread, after the last transaction of the old history.</summary>
-    /// <param name="content">The validated snapshot.</param>
-    /// <param name="newest">The highest zxid in it.</param>
+    /// <summary>Installs the restored tree. Runs on the log thread, after the last transaction of the old history.</summary>
+    /// <param name="newest">The highest zxid in <paramref name="content"/>.</param>
     /// <param name="longestTimeout">The longest timeout that a session of this server can have, in milliseconds.</param>
-    /// <param name="wallMilliseconds">The current Unix time.</param>
     /// <exception cref="BackupException">The restore is impossible, and the old data is unchanged.</exception>
     /// <exception cref="StorageException">The state of the disk is unknown. This is fatal.</exception>
     public RecoveredState Install(LoadedTree content, Zxid newest, int longestTimeout, long wallMilliseconds)
@@ -22,8 +20,8 @@ internal sealed class RestoreInstaller(StorageEngine engine, IDisk disk, Storage
         int hold = content.Sessions.Select(static session => session.TimeoutMilliseconds).Append(longestTimeout).Max();
         RecoveredState state = RestoredState.Create(content.Tree, epoch, hold, wallMilliseconds);
 
-        // If this server was once a member, it would refuse to start as one with epoch files that are older than its data. A standalone
-        // server does not need them, so they are deleted first, and a crash cannot leave them behind.
+        // Delete any epoch files from this server's time as a member. They would be older than the restored data and stop it from rejoining
+        // an ensemble. A standalone server does not need them, so delete them first, in case of a crash.
         SmallFile.Remove(disk, Path.Combine(storage.SnapshotFiles, EpochFiles.CurrentName));
         SmallFile.Remove(disk, Path.Combine(storage.SnapshotFiles, EpochFiles.AcceptedName));
         try

@@ -7,16 +7,13 @@ using Coordination.Server.Tree;
 namespace Coordination.Server.Runtime.Backup;
 
 /// <summary>
-/// Turns an old tree into the start of a new history. The epoch, the identity and the wait for new sessions are all part of the result, so
-/// one snapshot file makes them durable together, and every member that has the file agrees on them.
+/// Turns a backed-up tree into the start of a new history. The result includes the new epoch, the ensemble identity and the
+/// <see cref="RestoreHold"/>, so one snapshot file persists them atomically, and every member with that file agrees on them.
 /// </summary>
 internal static class RestoredState
 {
-    /// <summary>Removes the sessions, their ephemeral znodes and the member list, and adds a new identity.</summary>
-    /// <param name="tree">The tree, which is changed.</param>
-    /// <param name="epoch">The new epoch.</param>
-    /// <param name="holdMilliseconds">The longest timeout that an earlier session is known to have had.</param>
-    /// <param name="wallMilliseconds">The current Unix time.</param>
+    /// <summary>Removes the sessions, their ephemeral znodes and the member list in place, and adds a new ensemble identity.</summary>
+    /// <param name="holdMilliseconds">The longest known timeout of a session from before the restore.</param>
     public static RecoveredState Create(DataTree tree, int epoch, int holdMilliseconds, long wallMilliseconds)
     {
         PersistedSession hold = new(RestoreHold.SessionId, Math.Max(holdMilliseconds, RestoreHold.MinMilliseconds));
@@ -41,9 +38,9 @@ internal static class RestoredState
     /// <summary>The identity of the ensemble that a state belongs to, or <see cref="Guid.Empty"/>.</summary>
     public static Guid IdentityOf(RecoveredState state) => EnsembleIdentity.Read(state.Tree, state.LastZxid).Id;
 
-    /// <summary>When the restore that produced a fresh state took place, in Unix milliseconds.</summary>
+    /// <summary>The time of the restore that produced a state for which <see cref="IsFresh"/> is true, in Unix milliseconds.</summary>
     public static long TimeOf(RecoveredState state) => state.Tree.Find(RestoredHistory.IdentityPath)?.Stat.Mtime ?? 0;
 
-    /// <summary>The shortest wait for new sessions that a state records.</summary>
+    /// <summary>The minimum time for which a restored state blocks new sessions. See <see cref="RestoreHold"/>.</summary>
     public static TimeSpan HoldOf(RecoveredState state) => TimeSpan.FromMilliseconds(RestoreHold.Find(state.Sessions)?.TimeoutMilliseconds ?? 0);
 }

@@ -7,15 +7,13 @@ using Coordination.Server.Tree;
 
 namespace Coordination.Server.Runtime.Backup;
 
-/// <summary>Receives a snapshot into a temporary file, validates it and loads it. It changes no data of the server.</summary>
-/// <param name="storage">The data directory.</param>
-/// <param name="reserveBytes">The setting for the disk reserve, which an upload must not use.</param>
-/// <param name="memory">The tree's memory limit and its reserve.</param>
+/// <summary>Receives a snapshot into a temporary file, validates it and loads it. The server's data is not changed.</summary>
+/// <param name="reserveBytes">The configured size of the disk reserve, which an upload must not use.</param>
 internal sealed class SnapshotUpload(IDisk disk, StorageOptions storage, long? reserveBytes, MemoryBudget memory)
 {
     private const int BufferLength = 64 << 10;
 
-    // Recovery deletes a file with this kind of name if a crash leaves it behind.
+    // The "unfinished" prefix makes recovery delete the file if a crash leaves it behind.
     private readonly string _path = Path.Combine(storage.SnapshotFiles, DataFileName.Unfinished("snapshot.upload"));
 
     /// <returns>The tree and its sessions, and the highest zxid that the snapshot mentions.</returns>
@@ -90,14 +88,14 @@ internal sealed class SnapshotUpload(IDisk disk, StorageOptions storage, long? r
 
     private (LoadedTree Content, Zxid Newest) Load()
     {
-        // The checksum comes first, so that no count or length from a damaged file is acted on.
+        // Verify the checksum before parsing, so that the parser never uses a corrupt count or length.
         using (SnapshotFileReader verifier = new(disk, _path, storage.MaxEntryLength))
             verifier.Verify();
 
         using SnapshotFileReader reader = new(disk, _path, storage.MaxEntryLength);
         (LoadedTree content, SnapshotTrailer trailer) = StateRebuild.ReadSnapshot(reader, new SnapshotFile(Zxid.Zero, _path, "", 0));
 
-        // The backup of a full tree includes the znodes in the reserve.
+        // A tree at its memory limit may also hold ephemerals and containers in the memory reserve, and its backup must still be accepted.
         long temporary = (long)content.Tree.Indexes.EphemeralCount + content.Tree.Indexes.Containers.Count;
         if (content.Tree.MemoryBytes - Math.Min(temporary * GrowthReserve.MaxZnodeBytes, memory.ReserveBytes) > memory.TreeBytes)
             throw TooLarge();

@@ -8,8 +8,8 @@ using Coordination.Server.Statistics;
 namespace Coordination.Server.Runtime.Clients;
 
 /// <summary>
-/// Enforces the limits that reject a client: the hold after a restore, the rate of handshakes, disk space for new sessions, and
-/// large requests in flight. <see cref="Backpressure"/> enforces the limits that make a client wait.
+/// Rejects clients during the wait after a restore, when handshakes arrive too fast, when the disk has no space for new sessions, or when
+/// too many large requests are in flight. Limits that only make a client wait are in <see cref="Backpressure"/>.
 /// </summary>
 internal sealed class AdmissionControl(Replica replica, ReplicaLoopDependencies dependencies)
 {
@@ -29,7 +29,7 @@ internal sealed class AdmissionControl(Replica replica, ReplicaLoopDependencies 
     /// <summary>The current probability that the throttle rejects a handshake.</summary>
     public double DropProbability => _throttle.DropProbability;
 
-    /// <summary>How many tokens the throttle's bucket lacked each time it admitted a session.</summary>
+    /// <summary>How far the throttle's token bucket was below full, sampled at each admitted handshake.</summary>
     public Summary TokenDeficit => _tokenDeficit;
 
     /// <summary>Whether the frame may go to the replica. If not, the reason has been logged and the caller must close the connection.</summary>
@@ -45,7 +45,7 @@ internal sealed class AdmissionControl(Replica replica, ReplicaLoopDependencies 
         return false;
     }
 
-    /// <summary>Counts a request that the replica has received, if it is large and has not been answered yet.</summary>
+    /// <summary>Adds a large request to the total in flight, unless the replica has already answered it.</summary>
     public void Track(ConnectedClient client, int length)
     {
         if (!IsLarge(length) || client.Link.Outstanding == 0)
@@ -55,9 +55,8 @@ internal sealed class AdmissionControl(Replica replica, ReplicaLoopDependencies 
         _largeBytes += length;
     }
 
-    /// <summary>Stops counting the client's large requests that are no longer in flight.</summary>
-    /// <param name="client">The connection.</param>
-    /// <param name="inFlight">The bytes of all its unanswered requests.</param>
+    /// <summary>Subtracts the client's answered large requests from the total in flight.</summary>
+    /// <param name="inFlight">The bytes of all the client's unanswered requests.</param>
     public void Release(ConnectedClient client, long inFlight)
     {
         long held = Math.Min(client.LargeBytes, inFlight);

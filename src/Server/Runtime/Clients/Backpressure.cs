@@ -3,8 +3,8 @@ using Coordination.Server.Replication;
 namespace Coordination.Server.Runtime.Clients;
 
 /// <summary>
-/// Enforces the limits that pause reading from a client. A stalled client's pings stay in its socket too, so its session is kept alive
-/// if the server caused the stall, for example with a slow disk.
+/// Enforces the limits that pause (stall) reading from a client. The pings of a stalled client go unread too, so its session is kept alive
+/// if the stall is the server's fault, for example because of a slow disk.
 /// </summary>
 internal sealed class Backpressure(Replica replica, TrafficLimits limits, TrafficTimer timer, Action<LoopInput> post)
 {
@@ -36,17 +36,20 @@ internal sealed class Backpressure(Replica replica, TrafficLimits limits, Traffi
             && HasLogCapacity(client);
     }
 
-    /// <summary>Whether the limit on outstanding requests applies to the connection. Each connection may always have one.</summary>
+    /// <summary>Whether the limit on outstanding requests blocks the connection. One outstanding request is always allowed.</summary>
     public bool IsThrottled(ClientLink link) => link.Outstanding != 0 && replica.Statistics.Outstanding >= limits.MaxOutstanding;
 
-    /// <summary>Notes that a client is being stalled after it had requests admitted in this iteration.</summary>
+    /// <summary>Records that a client had requests admitted in this iteration before it was stalled.</summary>
     public void MarkServed(ConnectedClient client)
     {
         if (replica.BytesInFlight >= limits.MaxBytesInFlight)
             _admittedWriters.Add(client);
     }
 
-    /// <summary>Moves the served writers to the end of the queue. Otherwise one pipelining writer would always be resumed first.</summary>
+    /// <summary>
+    /// Moves the clients whose writes were just admitted to the back of the stalled queue. Otherwise one pipelining client would always be
+    /// resumed first.
+    /// </summary>
     public void RotateWriters()
     {
         foreach (ConnectedClient client in _admittedWriters)
@@ -67,7 +70,7 @@ internal sealed class Backpressure(Replica replica, TrafficLimits limits, Traffi
         KeepAlive(client);
     }
 
-    /// <summary>Takes a client out of the queue without scheduling a read.</summary>
+    /// <summary>Removes a client from the stalled queue without scheduling a read.</summary>
     public void Remove(ConnectedClient client)
     {
         if (client.IsStalled)
@@ -82,9 +85,7 @@ internal sealed class Backpressure(Replica replica, TrafficLimits limits, Traffi
             _stalled.Remove(client);
     }
 
-    /// <summary>
-    /// Resumes every stalled client that no limit blocks. One pass compacts the list, because removing each would take quadratic time.
-    /// </summary>
+    /// <summary>Resumes every stalled client that no limit blocks. It compacts the list in one pass, to avoid quadratic time.</summary>
     public void ResumeAll()
     {
         int kept = 0;
@@ -109,7 +110,10 @@ internal sealed class Backpressure(Replica replica, TrafficLimits limits, Traffi
     private static bool IsIdleWithSmallRequest(ConnectedClient client) =>
         client.Link.Outstanding == 0 && (!client.Connection.TryPeekWord(out int length) || length <= TrafficLimits.SmallRequest);
 
-    /// <summary>Small requests of idle clients may exceed the limit by a quarter, so that pings and reconnects still get through.</summary>
+    /// <summary>
+    /// Whether the bytes waiting for the log are below their limit. Small requests from idle clients may exceed it by 25%, so that pings
+    /// and reconnects still get through.
+    /// </summary>
     private bool HasLogCapacity(ConnectedClient client)
     {
         long waiting = BytesToLog + replica.Outbox.Log.Bytes.Length + replica.Statistics.WaitingBytes;
@@ -126,7 +130,9 @@ internal sealed class Backpressure(Replica replica, TrafficLimits limits, Traffi
         return true;
     }
 
-    /// <summary>A client that leaves its replies unread caused its own stall. <see cref="SlowReaderGuard"/> decides whether it is alive.</summary>
+    /// <summary>
+    /// Renews a stalled client's session, unless unread replies caused the stall: <see cref="SlowReaderGuard"/> handles that.
+    /// </summary>
     private void KeepAlive(ConnectedClient client)
     {
         if (client.Unread < limits.PauseReadingAt)

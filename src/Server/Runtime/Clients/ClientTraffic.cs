@@ -7,8 +7,8 @@ using Coordination.Server.Statistics;
 namespace Coordination.Server.Runtime.Clients;
 
 /// <summary>
-/// Moves frames from client connections to the replica, and replies back. A separate class enforces each kind of limit; this
-/// class reads, sends and closes. Only the event loop calls it.
+/// Reads request frames from client connections into the replica, sends the replies, and closes connections. Limits are enforced by helper
+/// classes such as <see cref="Backpressure"/>. Only the event loop calls it.
 /// </summary>
 internal sealed class ClientTraffic
 {
@@ -42,10 +42,8 @@ internal sealed class ClientTraffic
     private readonly FourLetterResponder _responder;
     private long _lastId;
 
-    /// <param name="dependencies">The limits, the log and the metrics.</param>
     /// <param name="post">Posts an input for a later iteration.</param>
-    /// <param name="postBriefly">Posts an input from a thread that must not keep running the loop.</param>
-    /// <param name="runInBackground">Runs work outside the loop.</param>
+    /// <param name="postBriefly">Posts an input from a thread that may run at most one loop iteration.</param>
     public ClientTraffic(
         Replica replica, ReplicaLoopDependencies dependencies, Action<LoopInput> post, Action<LoopInput> postBriefly, Action<Action> runInBackground)
     {
@@ -80,7 +78,9 @@ internal sealed class ClientTraffic
     /// <inheritdoc cref="AdmissionControl.TokenDeficit"/>
     public Summary TokenDeficit => _admission.TokenDeficit;
 
-    /// <summary>Creates the list that a long answer enumerates. While many answers are in flight, a list is reused for a second.</summary>
+    /// <summary>
+    /// Creates a list for a long four-letter command response. If many responses are in flight, they share it for a second.
+    /// </summary>
     public T Share<T>(string name, Func<T> create)
         where T : class => _responder.Share(name, create, _timer.Now);
 
@@ -94,7 +94,6 @@ internal sealed class ClientTraffic
         _largeReads.BeginIteration(now, UnreadBytes);
     }
 
-    /// <summary>Takes over a new connection.</summary>
     public void Accept(ClientConnection connection)
     {
         if (_backpressure.IsStopping)
@@ -120,14 +119,14 @@ internal sealed class ClientTraffic
     }
 
     /// <summary>
-    /// Ends the input phase of an iteration. Connections that used their budget are queued after those that got none. Otherwise a few
-    /// busy clients would always come first, and the sessions of the others would expire.
+    /// Ends the input phase of an iteration. Connections that used up their read budget are queued behind those that were not read.
+    /// Otherwise a few busy clients would always come first, and the sessions of the others would expire.
     /// </summary>
     public void EndInputs()
     {
         if (_largeReads.Next is not null && _largeReads.DueAt <= _timer.Now)
         {
-            // A slice has its own bound, and small reads must not starve it.
+            // Reset the reply budget, so that small reads cannot starve the large ones, which have their own limit per iteration.
             _replies.Renew();
             _largeReads.ServeSlice(_serveLargeRead);
         }
@@ -174,7 +173,9 @@ internal sealed class ClientTraffic
         }
     }
 
-    /// <summary>Announces the connection to the replica once four bytes have arrived. Returns false if they are a four-letter command.</summary>
+    /// <summary>
+    /// Registers the connection with the replica once its first four bytes arrive. Returns false for a four-letter command.
+    /// </summary>
     private bool Attach(ConnectedClient client)
     {
         if (!client.Connection.TryPeekWord(out int word))
@@ -280,7 +281,7 @@ internal sealed class ClientTraffic
     /// <summary>When <see cref="CheckTime"/> is due next, in monotonic milliseconds.</summary>
     public long NextDueAt => _timer.NextDueAt;
 
-    /// <summary>Sends the output of these connections, and closes those that the replica has ended.</summary>
+    /// <summary>Sends the pending output of each listed connection, and closes those that the replica has marked for closing.</summary>
     public void SendDirty(List<ClientLink> dirty)
     {
         foreach (ClientLink link in dirty)
@@ -311,7 +312,7 @@ internal sealed class ClientTraffic
         _backpressure.Resume(client);
     }
 
-    /// <summary>Sends one slice of the four-letter command answer that has waited longest.</summary>
+    /// <summary>Sends the next slice of the longest-waiting response to a four-letter command.</summary>
     public void ContinueResponses()
     {
         if (_responder.TakeNext() is { } client)
@@ -321,7 +322,7 @@ internal sealed class ClientTraffic
     /// <summary>Delivers the result of <see cref="IFourLetterCommands.CollectStatistics"/>.</summary>
     public void StatisticsCollected(object statistics) => _responder.StatisticsCollected(statistics, this);
 
-    /// <summary>Disconnects clients that have missed a deadline, and keeps alive the sessions of clients that the server is not reading.</summary>
+    /// <summary>Disconnects clients that have missed a deadline, and renews the sessions of clients whose reading is paused.</summary>
     public void CheckTime()
     {
         _timer.Reset();
@@ -343,7 +344,7 @@ internal sealed class ClientTraffic
             Close(client);
     }
 
-    /// <summary>Aborts every connection that the replica knows. Four-letter commands are unaffected.</summary>
+    /// <summary>Aborts every connection that is registered with the replica. Four-letter command connections stay open.</summary>
     public void DisconnectSessions()
     {
         foreach (ConnectedClient client in _clients.Values.Where(static client => client.IsAttached).ToArray())
@@ -389,7 +390,9 @@ internal sealed class ClientTraffic
         _responder.Enqueue(client);
     }
 
-    /// <summary>Sends the client's output unless its socket is full, and accounts for what remains.</summary>
+    /// <summary>
+    /// Sends the client's output unless its socket is full, and counts any unsent bytes toward the limits on unread output.
+    /// </summary>
     private void Flush(ConnectedClient client)
     {
         if (client.IsClosed)
@@ -445,7 +448,9 @@ internal sealed class ClientTraffic
         Remove(client);
     }
 
-    /// <summary>Notifies the replica as soon as closing begins, because no later reply will be sent.</summary>
+    /// <summary>
+    /// Removes a connection from the replica. This happens as soon as closing begins, because no later reply will be sent.
+    /// </summary>
     private void Detach(ConnectedClient client)
     {
         if (client.IsClosing)

@@ -25,7 +25,7 @@ internal sealed class ConnectedClient
 
     public long AcceptedAt { get; }
 
-    /// <summary>Whether the link was passed to the replica. Always false for a connection that sent a four-letter command.</summary>
+    /// <summary>Whether the connection is registered with the replica. Always false after a four-letter command.</summary>
     public bool IsAttached { get; set; }
 
     /// <summary>Whether the replica has received the handshake.</summary>
@@ -46,16 +46,16 @@ internal sealed class ConnectedClient
     /// <summary>The remaining budget for reads that waited behind the connection's writes.</summary>
     public IterationBudget WaitingReadsBudget;
 
-    /// <summary>The bytes of its large requests that <see cref="AdmissionControl"/> counts as in flight.</summary>
+    /// <summary>The bytes of the client's large requests that <see cref="AdmissionControl"/> counts as in flight.</summary>
     public long LargeBytes { get; set; }
 
-    /// <summary>Whether its next request waits in the <see cref="LargeReadQueue"/>.</summary>
+    /// <summary>Whether the client's next request is waiting in the <see cref="LargeReadQueue"/>.</summary>
     public bool AwaitsLargeRead { get; set; }
 
-    /// <summary>Bytes of the <see cref="ReceiveBudget"/> that its next request waits for.</summary>
+    /// <summary>The bytes that the client's next request is waiting to reserve from the <see cref="ReceiveBudget"/>.</summary>
     public int WantedBytes { get; set; }
 
-    /// <summary>Bytes of the <see cref="ReceiveBudget"/> that its next request holds.</summary>
+    /// <summary>The bytes that the client's next request has reserved from the <see cref="ReceiveBudget"/>.</summary>
     public int ReservedBytes { get; set; }
 
     /// <summary>The unsent rest of the answer to a four-letter command.</summary>
@@ -64,7 +64,7 @@ internal sealed class ConnectedClient
     /// <summary>The four-letter command that is waiting for statistics, or 0.</summary>
     public int PendingCommand { get; set; }
 
-    /// <summary>When a closing connection is aborted.</summary>
+    /// <summary>The deadline at which a connection that is still closing is aborted.</summary>
     public long CloseBy { get; set; } = long.MaxValue;
 
     /// <summary>The bytes of watch events that were unsent at the last flush that found the socket full.</summary>
@@ -73,16 +73,16 @@ internal sealed class ConnectedClient
     /// <summary>The bytes of replies and events that the client has not read.</summary>
     public long Unread => Link.Output.Length + (long)Connection.Unsent;
 
-    /// <summary>The value of <see cref="Unread"/> that is included in the total of all connections.</summary>
+    /// <summary>This client's current contribution to <see cref="SlowReaderGuard.UnreadBytes"/>.</summary>
     public long CountedUnread { get; set; }
 
-    /// <summary>The deadline that <see cref="SlowReaderGuard"/> has set for reading, or 0.</summary>
+    /// <summary>The deadline by which the client must read its output (see <see cref="SlowReaderGuard"/>), or 0.</summary>
     public long ReadBy { get; set; }
 
     /// <summary>The bytes that had been sent when <see cref="ReadBy"/> was set.</summary>
     public long SentBeforeDeadline { get; set; }
 
-    /// <summary>The sum of sent bytes and arrivals at the last check. A change shows that the client is alive.</summary>
+    /// <summary>Bytes sent plus the number of times data arrived, as of the last check. A change shows that the client is alive.</summary>
     public long LastActivity { get; set; }
 
     public bool HasSession => SentHandshake && !Link.AwaitsSession && Link.Close == CloseReason.None;

@@ -9,7 +9,7 @@ internal sealed class ConnectionDeadlines(TrafficLimits limits, TrafficTimer tim
     private readonly LinkedList<ConnectedClient> _sessionless = [];
     private readonly List<ConnectedClient> _closing = [];
 
-    /// <summary>Connections with a handshake deadline. One that has sent its handshake stays counted until the next check.</summary>
+    /// <summary>The number of connections awaiting a handshake. One that has since sent it is still counted until the next check.</summary>
     public int SessionlessCount => _sessionless.Count;
 
     /// <summary>Starts the handshake deadline of a new connection.</summary>
@@ -19,7 +19,7 @@ internal sealed class ConnectionDeadlines(TrafficLimits limits, TrafficTimer tim
         timer.CheckBy(client.AcceptedAt + _handshakeTimeout);
     }
 
-    /// <summary>Starts the closing deadline, unless it is running.</summary>
+    /// <summary>Starts the timeout for closing the connection, unless it is already running.</summary>
     public void BeginClosing(ConnectedClient client)
     {
         if (client.CloseBy != long.MaxValue)
@@ -30,7 +30,9 @@ internal sealed class ConnectionDeadlines(TrafficLimits limits, TrafficTimer tim
         timer.CheckBy(client.CloseBy);
     }
 
-    /// <summary>Releases a closed connection at once, so that a flood of short connections holds no memory.</summary>
+    /// <summary>
+    /// Drops the reference to a closed connection at once, so that a flood of short connections does not accumulate in memory.
+    /// </summary>
     public void Remove(ConnectedClient client)
     {
         if (client.Sessionless.List is not null)
@@ -50,7 +52,7 @@ internal sealed class ConnectionDeadlines(TrafficLimits limits, TrafficTimer tim
 
             _sessionless.RemoveFirst();
 
-            // After its handshake, the client is waiting for the server, whose disk may be slow.
+            // Do not time out a client that has sent its handshake. Any further delay is the server's, for example from a slow disk.
             if (client.SentHandshake)
                 continue;
 

@@ -1,9 +1,7 @@
 namespace Coordination.Server.Runtime.Clients;
 
 /// <summary>Limits the rate of handshakes with a token bucket, after dropping some at random (the BLUE queue discipline).</summary>
-/// <param name="options">The validated settings.</param>
-/// <param name="random">Returns a number from 0 to below 1.</param>
-/// <param name="now">Monotonic milliseconds.</param>
+/// <param name="random">Returns a number in the range [0, 1).</param>
 /// <param name="opensLocally">Whether new sessions are local.</param>
 internal sealed class ConnectionThrottle(ConnectionThrottleOptions options, Func<double> random, long now, bool opensLocally = false)
 {
@@ -15,7 +13,6 @@ internal sealed class ConnectionThrottle(ConnectionThrottleOptions options, Func
     /// <summary>The probability that a handshake is dropped before the bucket is checked.</summary>
     public double DropProbability { get; private set; }
 
-    /// <summary>The tokens that the bucket lacks.</summary>
     public long Deficit => options.Tokens - _tokens;
 
     /// <summary>Takes the tokens for a new or a reconnecting session. Returns false if the connection must be rejected.</summary>
@@ -43,7 +40,7 @@ internal sealed class ConnectionThrottle(ConnectionThrottleOptions options, Func
         if (elapsed <= _fillMilliseconds)
             return;
 
-        // A long idle time multiplied by a large count would overflow, so the refill is capped at the bucket's size.
+        // Cap the refill at the bucket's size, because the idle time multiplied by the fill count could overflow.
         double refill = Math.Min(options.Tokens, (double)elapsed * options.FillCount / _fillMilliseconds);
         _tokens = Math.Min(_tokens + (long)refill, options.Tokens);
         _filledAt = now;

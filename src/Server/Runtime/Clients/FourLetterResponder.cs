@@ -4,18 +4,20 @@ using Coordination.Protocol;
 namespace Coordination.Server.Runtime.Clients;
 
 /// <summary>
-/// Schedules the answers to four-letter commands. Each loop iteration writes one slice of one answer, so requests are served in between,
-/// and nothing is written ahead for a client that does not read. The handshake deadline also bounds the time for an answer.
+/// Schedules the responses to four-letter commands. Each loop iteration writes one slice of one response, so that client requests are
+/// served in between. A client that stops reading gets no further slices. A response must complete within the handshake deadline.
 /// </summary>
-/// <param name="commands">Produces the answers.</param>
-/// <param name="post">Posts an input from the event loop.</param>
-/// <param name="collectStatistics">Starts a collection outside the loop, which ends with a call of <see cref="StatisticsCollected"/>.</param>
+/// <param name="collectStatistics">
+/// Starts collecting statistics outside the loop, which then calls <see cref="StatisticsCollected"/>.
+/// </param>
 internal sealed class FourLetterResponder(IFourLetterCommands commands, Action<LoopInput> post, Action collectStatistics)
 {
     /// <summary>Characters per slice. Writing them takes a fraction of a millisecond.</summary>
     private const int SliceLength = 32 << 10;
 
-    /// <summary>Above this many answers in flight, they share their lists. Otherwise each client that does not read would hold a copy.</summary>
+    /// <summary>
+    /// With more responses than this in flight, they share the lists they print. Otherwise each slow client would hold a copy.
+    /// </summary>
     private const int ManyResponses = 8;
 
     private const long ShareMilliseconds = 1000;
@@ -26,7 +28,7 @@ internal sealed class FourLetterResponder(IFourLetterCommands commands, Action<L
     /// <summary>Connections waiting for the next collection of disk and process statistics.</summary>
     private readonly HashSet<ConnectedClient> _awaitingNext = [];
 
-    /// <summary>Connections waiting for the running collection. Empty if none is running.</summary>
+    /// <summary>Connections waiting for the statistics that are being collected now. Empty if no collection is running.</summary>
     private ConnectedClient[] _awaitingCurrent = [];
     private int _responsesInFlight;
     private bool _isScheduled;
@@ -52,7 +54,7 @@ internal sealed class FourLetterResponder(IFourLetterCommands commands, Action<L
         return false;
     }
 
-    /// <summary>Queues the answers to the commands that arrived before this collection began.</summary>
+    /// <summary>Queues the responses to the commands that were waiting for these statistics.</summary>
     public void StatisticsCollected(object statistics, ClientTraffic traffic)
     {
         foreach (ConnectedClient client in _awaitingCurrent)
@@ -68,7 +70,7 @@ internal sealed class FourLetterResponder(IFourLetterCommands commands, Action<L
 
         StartCollection();
 
-        // Thousands of clients can wait for one collection, so each text is built only when its first slice is due.
+        // Thousands of clients can wait for the same statistics, so build each response only when its first slice is due.
         IEnumerable<string> ExecuteLazily(ConnectedClient client, int word)
         {
             foreach (string piece in commands.Response(word, argument: 0, client, traffic, statistics))
@@ -147,7 +149,9 @@ internal sealed class FourLetterResponder(IFourLetterCommands commands, Action<L
         _responsesInFlight++;
     }
 
-    /// <summary>Only one collection runs at a time, because it is slow on a slow disk and snapshots need the same thread.</summary>
+    /// <summary>
+    /// Starts collecting statistics. Only one collection runs at a time, because it can be slow and snapshots need its thread.
+    /// </summary>
     private void StartCollection()
     {
         _awaitingCurrent = [.. _awaitingNext];

@@ -3,8 +3,8 @@ using Coordination.Server.Threading;
 namespace Coordination.Server.Runtime.Clients;
 
 /// <summary>
-/// Bounds the work for one connection in one iteration. Time counts as well as bytes, because a short request can walk a million znodes.
-/// Two requests always fit. The clock is read only after the first, which is usually the only one.
+/// Limits the bytes and the time spent on one connection in one loop iteration. Time matters because a short request can walk a million
+/// znodes. Two requests are always allowed. The clock is not read for the first request, which is usually the only one.
 /// </summary>
 internal struct IterationBudget(TrafficLimits limits, MonotonicClock clock)
 {
@@ -27,6 +27,5 @@ internal struct IterationBudget(TrafficLimits limits, MonotonicClock clock)
         return false;
     }
 
-    /// <summary>Charges a request of <paramref name="length"/> bytes.</summary>
     public void Take(int length) => _budget -= length + TrafficLimits.RequestCost;
 }

@@ -5,18 +5,18 @@ using Coordination.Server.Threading;
 namespace Coordination.Server.Runtime.Clients;
 
 /// <summary>
-/// Spreads large reads over iterations, so that writes, heartbeats and small reads are handled between them. Once an iteration has spent
-/// its slice on large reads, further ones wait here in order of arrival. Requests are inspected only then, so other workloads pay
-/// nothing.
+/// Spreads large reads over loop iterations, so that writes, heartbeats and small reads are handled in between. Each iteration has a budget
+/// (a slice) for large reads. Once it is spent, further large reads wait here in arrival order. Only then are requests checked for size, so
+/// other workloads have no overhead.
 /// </summary>
 internal sealed class LargeReadQueue(Replica replica, TrafficLimits limits, MonotonicClock clock)
 {
-    /// <summary>The bytes of large responses in one slice. The last response may exceed it.</summary>
+    /// <summary>The bytes of large responses per iteration. The last response may exceed this budget.</summary>
     public const int SliceBytes = 1 << 20;
 
     /// <summary>
-    /// Milliseconds for which the next slice waits until the last response is read, while memory for responses is short. Clients that
-    /// read promptly therefore never reach the limit at which clients are disconnected.
+    /// While memory for responses is low, the next slice waits up to this many milliseconds for the client to read the previous response.
+    /// Clients that read promptly are therefore never disconnected for unread output.
     /// </summary>
     public const int ReaderTimeout = 500;
 
@@ -25,7 +25,7 @@ internal sealed class LargeReadQueue(Replica replica, TrafficLimits limits, Mono
     /// <summary>Visiting a znode takes about as long as writing this many bytes.</summary>
     private const int CostOfVisit = 16;
 
-    /// <summary>Bytes of a request that are inspected. A read with a longer path counts as large.</summary>
+    /// <summary>How many bytes of a request are examined to classify it. A read whose path does not fit counts as large.</summary>
     private const int Inspected = 1024;
 
     private readonly Queue<ConnectedClient> _waiting = new();
@@ -68,10 +68,10 @@ internal sealed class LargeReadQueue(Replica replica, TrafficLimits limits, Mono
         return true;
     }
 
-    /// <summary>A running total of the work done for a connection, in bytes. Its growth during a request is that request's cost.</summary>
+    /// <summary>A running total of work for a connection, in bytes. A request's cost is the difference before and after it.</summary>
     public long WorkFor(ClientLink link) => link.Output.Length + link.WaitingResponseBytes + (replica.State.Tree.Visited * CostOfVisit);
 
-    /// <summary>Charges the request that the replica has just handled to the slice, if it was a large read.</summary>
+    /// <summary>If the request just handled was a large read, adds its cost to the current slice.</summary>
     public void Charge(ConnectedClient client, long workBefore)
     {
         long cost = WorkFor(client.Link) - workBefore;
@@ -96,7 +96,7 @@ internal sealed class LargeReadQueue(Replica replica, TrafficLimits limits, Mono
 
         _serving = null;
 
-        // A write needs several iterations. While clients write, large reads therefore get only half of the time.
+        // A write needs several iterations, so while clients are writing, pause large reads to limit them to half of the loop's time.
         long duration = clock.Milliseconds - start;
         if (duration >= limits.MillisecondsPerIteration && replica.LastProcessed != _applied)
             _pausedUntil = _now + (2 * duration);

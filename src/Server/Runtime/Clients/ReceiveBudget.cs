@@ -1,10 +1,10 @@
 namespace Coordination.Server.Runtime.Clients;
 
 /// <summary>
-/// Bounds the memory of large requests that have partly arrived. A connection reserves the length of such a request before the rest is
-/// read. Reservations are granted in order, and until then the bytes stay in the socket.
+/// Limits the memory held by partly received large requests. A connection must reserve a request's full length before the rest is read from
+/// the socket. Reservations are granted in arrival order.
 /// </summary>
-/// <param name="limit">Bytes of all reservations. A single one may exceed it.</param>
+/// <param name="limit">The most bytes reserved in total. A single reservation may exceed it.</param>
 internal sealed class ReceiveBudget(long limit)
 {
     /// <summary>Requests up to this length need no reservation.</summary>
@@ -46,7 +46,7 @@ internal sealed class ReceiveBudget(long limit)
             (next.ReservedBytes, next.WantedBytes) = (next.WantedBytes, 0);
             _reserved += next.ReservedBytes;
 
-            // Reading far ahead would bring in the following request without a reservation.
+            // Above half of the limit, read only the reserved bytes. Reading ahead would buffer the next request without a reservation.
             if (_reserved > limit / 2)
                 next.Connection.ReadTarget = next.ReservedBytes;
         }

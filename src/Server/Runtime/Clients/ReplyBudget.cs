@@ -4,8 +4,9 @@ using Coordination.Server.Threading;
 namespace Coordination.Server.Runtime.Clients;
 
 /// <summary>
-/// Bounds the reply bytes that one loop iteration produces, because the limits on unread bytes are checked only between iterations.
-/// New requests and reads that waited behind a write each have their own budget. The first reply always fits, so every client progresses.
+/// Limits the reply bytes that one loop iteration produces, because the limits on unread bytes are checked only between iterations. There
+/// are two budgets: one for new requests, and one for reads that were queued behind a write. The first reply is always allowed, so every
+/// client makes progress.
 /// </summary>
 internal sealed class ReplyBudget(ReplicaStatistics statistics, TrafficLimits limits, MonotonicClock clock) : IResponseBudget
 {
@@ -13,7 +14,7 @@ internal sealed class ReplyBudget(ReplicaStatistics statistics, TrafficLimits li
 
     private long _iteration;
 
-    // The server's total output before the first reply of each kind in this iteration.
+    // For each of the two budgets, the server's total output bytes when this iteration first used that budget.
     private long _beforeRequests = NotStarted;
     private long _beforeWaitingReads = NotStarted;
 

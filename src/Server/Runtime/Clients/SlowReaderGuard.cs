@@ -5,18 +5,18 @@ namespace Coordination.Server.Runtime.Clients;
 
 /// <summary>
 /// Finds the clients to disconnect because they do not read their output. A client with <see cref="TrafficLimits.PauseReadingAt"/> unread
-/// bytes must read that many within <see cref="TrafficLimits.UnreadTime"/>, so a reply of any size can be read at all but the slowest
-/// speed. The total is bounded too, at the cost of the clients with the most unread bytes.
+/// bytes must read that many within <see cref="TrafficLimits.UnreadTime"/>. This sets a minimum speed but allows replies of any size. If
+/// all clients together have too many unread bytes, those with the most are disconnected.
 /// </summary>
 internal sealed class SlowReaderGuard(Replica replica, TrafficLimits limits, TrafficTimer timer, ServerLog log, ServerMetrics metrics)
 {
-    /// <summary>Clients with a reading deadline. All get the same time, so the queue is ordered by deadline.</summary>
+    /// <summary>Clients with a reading deadline. The timeout is the same for all, so the queue is ordered by deadline.</summary>
     private readonly Queue<ConnectedClient> _timed = new();
 
     /// <summary>The unread bytes of all clients, as last counted.</summary>
     public long UnreadBytes { get; private set; }
 
-    /// <summary>Updates the client's share of the total, and starts its deadline if it has many unread bytes.</summary>
+    /// <summary>Updates <see cref="UnreadBytes"/> for a client, and starts its reading deadline if it has too many unread bytes.</summary>
     public void Count(ConnectedClient client)
     {
         if (client.IsClosed)
@@ -36,14 +36,13 @@ internal sealed class SlowReaderGuard(Replica replica, TrafficLimits limits, Tra
         timer.CheckBeforeExpiry(client);
     }
 
-    /// <summary>Removes a closed connection from the total.</summary>
     public void Remove(ConnectedClient client)
     {
         UnreadBytes -= client.CountedUnread;
         client.CountedUnread = 0;
     }
 
-    /// <summary>For a client whose socket is full: whether it must be disconnected because too many watch events wait for it.</summary>
+    /// <summary>Whether a client with a full socket has so many unsent watch events that it must be disconnected.</summary>
     public bool HasTooManyEvents(ConnectedClient client)
     {
         if (client.Backlog <= limits.MaxBacklog)
@@ -102,8 +101,8 @@ internal sealed class SlowReaderGuard(Replica replica, TrafficLimits limits, Tra
     }
 
     /// <summary>
-    /// The clients to disconnect because the total exceeds its limit. It frees an extra eighth, so that the next reply does not exceed
-    /// the limit again.
+    /// Selects the clients to disconnect when <see cref="UnreadBytes"/> exceeds its limit. It selects enough to get an eighth below the
+    /// limit, so that the next reply does not exceed it again.
     /// </summary>
     public List<ConnectedClient> SelectLargest(IReadOnlyCollection<ConnectedClient> clients)
     {
@@ -129,8 +128,8 @@ internal sealed class SlowReaderGuard(Replica replica, TrafficLimits limits, Tra
     }
 
     /// <summary>
-    /// A socket reports sent bytes in large steps, which for a slow client can be further apart than its session timeout. Received data
-    /// therefore counts as activity too.
+    /// A value that changes while the client is active. It counts incoming data too, because a socket reports sent bytes in large steps,
+    /// and a slow reader can take longer than its session timeout for one step.
     /// </summary>
     private static long ActivityOf(ConnectedClient client) => client.Connection.SentBytes + client.Connection.Arrivals;
 }

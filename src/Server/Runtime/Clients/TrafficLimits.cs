@@ -2,51 +2,58 @@ using Coordination.Server.Replication;
 
 namespace Coordination.Server.Runtime.Clients;
 
-/// <summary>Limits on client connections. Sizes are in bytes. One request or reply of any size always fits a limit on buffered bytes.</summary>
+/// <summary>
+/// Limits on client connections. Sizes are in bytes. Every buffer limit admits at least one request or reply, however large.
+/// </summary>
 internal sealed record TrafficLimits
 {
     /// <summary><c>jute.maxbuffer</c>: the largest request, in bytes.</summary>
     public int MaxFrame { get; init; } = 0xfffff;
 
-    /// <summary>The largest first frame. A handshake has 45 bytes, so a connection without a session needs little memory.</summary>
+    /// <summary>
+    /// The maximum size of the first frame. A handshake has 45 bytes, and a low limit saves memory before a session exists.
+    /// </summary>
     public int MaxHandshake { get; init; } = 16 << 10;
 
-    /// <summary><c>globalOutstandingLimit</c>: unanswered requests of all connections. Each connection may always have one.</summary>
+    /// <summary><c>globalOutstandingLimit</c>: the most unanswered requests in total. One per connection is always allowed.</summary>
     public int MaxOutstanding { get; init; } = 1000;
 
     /// <summary>Whether new sessions are local to this member.</summary>
     public bool OpensLocalSessions { get; init; }
 
     /// <summary>
-    /// Unsent watch events above which a client is disconnected at once. Replies do not count, because pausing the client bounds them.
+    /// A client with more bytes of unsent watch events is disconnected at once. Replies do not count, because <see cref="PauseReadingAt"/>
+    /// limits them.
     /// </summary>
     public int MaxBacklog { get; init; } = 16 << 20;
 
-    /// <summary>Unread output at which a client's requests are no longer read, so that its replies cannot pile up.</summary>
+    /// <summary>The server stops reading a client's requests at this many bytes of unread output, so that replies cannot pile up.</summary>
     public int PauseReadingAt { get; init; } = 1 << 20;
 
     /// <summary>The time in which a paused client must read <see cref="PauseReadingAt"/> bytes.</summary>
     public TimeSpan UnreadTime { get; init; } = TimeSpan.FromSeconds(30);
 
-    /// <summary>Unread output of all clients. Above it, the clients with the most are disconnected.</summary>
+    /// <summary>
+    /// The most unread output of all clients together. Above it, the clients with the most unread output are disconnected.
+    /// </summary>
     public long MaxTotalUnread { get; init; } = 1 << 30;
 
     /// <summary>The number of reads that may wait behind a connection's own writes.</summary>
     public int MaxWaitingReads { get; init; } = 128;
 
-    /// <summary>The total size of those reads.</summary>
+    /// <summary>The most request bytes of the reads that wait behind a connection's own writes.</summary>
     public int MaxWaitingBytes { get; init; } = 256 << 10;
 
     /// <summary>
-    /// The estimated size of the replies to those reads. They are produced when the write is applied, whether or not the client reads,
-    /// because its next write must not wait.
+    /// The most reply bytes, estimated, for the reads that wait behind a connection's own writes. These replies are built when the write is
+    /// applied, even if the client is not reading, because its next write must not be delayed.
     /// </summary>
     public int MaxWaitingResponseBytes { get; init; } = 16 << 20;
 
-    /// <summary>The replies that one iteration may produce for all connections. See <see cref="ReplyBudget"/>.</summary>
+    /// <summary>The most reply bytes that one iteration may produce for all connections. See <see cref="ReplyBudget"/>.</summary>
     public int MaxIterationOutput { get; init; } = 64 << 20;
 
-    /// <summary>The request bytes of one connection per iteration. Each request counts <see cref="RequestCost"/> extra.</summary>
+    /// <summary>The most request bytes read from one connection per iteration. Each request also costs <see cref="RequestCost"/>.</summary>
     public int BytesPerIteration { get; init; } = 256 << 10;
 
     /// <summary>How long one connection may occupy an iteration, after its first request.</summary>
@@ -55,7 +62,7 @@ internal sealed record TrafficLimits
     /// <summary>The fixed cost of a request in <see cref="BytesPerIteration"/>.</summary>
     public const int RequestCost = 1 << 10;
 
-    /// <summary>Requests of all connections that may wait for the disk or behind a write before reading pauses.</summary>
+    /// <summary>Reading pauses when this many request bytes, from all connections, are waiting for the disk or behind a write.</summary>
     public int MaxBytesToLog { get; init; } = 100 << 20;
 
     /// <summary>
@@ -63,16 +70,16 @@ internal sealed record TrafficLimits
     /// </summary>
     public long MaxBytesInFlight { get; init; } = long.MaxValue;
 
-    /// <summary>Partly received large requests of all connections. See <see cref="ReceiveBudget"/>.</summary>
+    /// <summary>The most bytes reserved for partly received large requests. See <see cref="ReceiveBudget"/>.</summary>
     public long MaxReceivingBytes { get; init; } = long.MaxValue;
 
     /// <summary>The largest request that counts as small. Every ping and handshake is smaller.</summary>
     public const int SmallRequest = 1 << 10;
 
-    /// <summary>The size above which a request counts as large, or -1 if none does.</summary>
+    /// <summary>The size above which a request counts toward <see cref="MaxLargeBytes"/>, or -1 to disable that limit.</summary>
     public int LargeRequest { get; init; } = -1;
 
-    /// <summary>Large requests in flight on all connections. A client that exceeds it is disconnected.</summary>
+    /// <summary>The most bytes of large requests in flight in total. A client whose request would exceed this is disconnected.</summary>
     public long MaxLargeBytes { get; init; } = 100 << 20;
 
     /// <summary>How fast sessions may be opened.</summary>
@@ -84,7 +91,7 @@ internal sealed record TrafficLimits
     /// <summary>How long a closing connection may take to send its remaining output.</summary>
     public TimeSpan CloseTimeout { get; init; } = TimeSpan.FromSeconds(2);
 
-    /// <summary>Lowers the limits to their parts of a memory budget. A total for unread bytes that was turned off stays off.</summary>
+    /// <summary>Lowers each limit to its share of a memory budget. A disabled <see cref="MaxTotalUnread"/> stays disabled.</summary>
     public TrafficLimits Within(MemoryBudget budget) => this with
     {
         MaxBytesInFlight = budget.InFlightBytes,

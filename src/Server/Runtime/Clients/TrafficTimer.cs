@@ -17,6 +17,6 @@ internal sealed class TrafficTimer
     public void CheckBeforeExpiry(ConnectedClient client) =>
         CheckBy(Now + Math.Max(1, (client.Link.SessionTimeoutMilliseconds is > 0 and var timeout ? timeout : AssumedSessionTimeout) / 4));
 
-    /// <summary>Begins a check. Every deadline that is still pending must be requested again.</summary>
+    /// <summary>Clears the next due time at the start of a check. Pending deadlines must then call <see cref="CheckBy"/> again.</summary>
     public void Reset() => NextDueAt = long.MaxValue;
 }

@@ -2,7 +2,7 @@ namespace Coordination.Server.Runtime.Peers;
 
 /// <summary>
 /// Sends heartbeats from its own thread while the event loop is too busy to send them, so that a long loop iteration does not look like a
-/// dead machine. A loop that never recovers is still abandoned after <c>syncLimit</c>, because these heartbeats do not extend that limit.
+/// dead machine. Other members still drop a hung server after <c>syncLimit</c>, because these heartbeats do not reset that timeout.
 /// </summary>
 internal sealed class BusyLoopHeartbeat : IDisposable
 {
@@ -10,7 +10,6 @@ internal sealed class BusyLoopHeartbeat : IDisposable
     private readonly Thread _thread;
     private volatile bool _isProbePending;
 
-    /// <param name="interval">The time between two heartbeats.</param>
     /// <param name="send">Sends the heartbeats. Must not block.</param>
     public BusyLoopHeartbeat(TimeSpan interval, ReplicaLoop loop, Action send)
     {

@@ -1,15 +1,13 @@
 namespace Coordination.Server.Runtime.Peers;
 
-/// <summary>Compares how fast a learner receives its synchronization with how fast the history grows, one period at a time.</summary>
+/// <summary>Detects a learner that cannot catch up, by comparing its transfer rate with the rate at which the history grows.</summary>
 internal sealed class CatchUpPace
 {
     private (long At, long Sent, long Written)? _start;
 
-    /// <summary>Ends the current period if it is over.</summary>
-    /// <param name="now">Monotonic milliseconds.</param>
-    /// <param name="period">The length of a period in milliseconds.</param>
-    /// <param name="sent">The bytes that the learner's connection has accepted so far.</param>
-    /// <param name="written">The bytes that sending every entry of the history so far would take.</param>
+    /// <summary>Compares the two rates once every <paramref name="period"/> milliseconds.</summary>
+    /// <param name="sent">The total bytes sent to the learner so far.</param>
+    /// <param name="written">The total size, as packets, of all entries appended to the history so far.</param>
     /// <returns>Both rates in bytes per second, if the learner has fallen further behind during the period. Otherwise null.</returns>
     public (long Sent, long Written)? Check(long now, long period, long sent, long written)
     {

@@ -3,7 +3,7 @@ using Coordination.Server.Storage;
 
 namespace Coordination.Server.Runtime.Peers;
 
-/// <summary>Writes the newest <see cref="CommitRecord"/> a few milliseconds after it changes, so that no write waits for it.</summary>
+/// <summary>Writes the newest <see cref="CommitRecord"/> a few milliseconds after it changes, so that no client waits for it.</summary>
 internal sealed class CommitRecorder(CommitRecordFile file) : IDisposable
 {
     private static readonly TimeSpan Delay = TimeSpan.FromMilliseconds(5);
@@ -15,7 +15,7 @@ internal sealed class CommitRecorder(CommitRecordFile file) : IDisposable
     private (Guid Id, HistoryTraits Traits) _synced;
     private bool _isDisposed;
 
-    /// <summary>Takes a newer record. Never waits for the disk.</summary>
+    /// <summary>Schedules a write of a newer commit record, without waiting for the disk.</summary>
     public void Post(in CommitRecord record)
     {
         lock (_state)
@@ -30,7 +30,7 @@ internal sealed class CommitRecorder(CommitRecordFile file) : IDisposable
         }
     }
 
-    /// <summary>Writes the last record. The file is not touched afterwards.</summary>
+    /// <summary>Writes any pending record. The file is not touched afterwards.</summary>
     public void Dispose()
     {
         lock (_state)
@@ -44,7 +44,7 @@ internal sealed class CommitRecorder(CommitRecordFile file) : IDisposable
 
     private void Flush()
     {
-        // While a write hangs, the record stays pending, so no further timer is started.
+        // Take the pending record only inside this lock. While a write hangs, the record then stays pending and Post starts no more timers.
         lock (_writing)
         {
             CommitRecord? next;
@@ -60,7 +60,8 @@ internal sealed class CommitRecorder(CommitRecordFile file) : IDisposable
             }
             catch (DiskException)
             {
-                // The older record is still true, and the next commit tries again. A failing disk stops the server through its log.
+                // Ignore the error: the older record is still valid, and the next commit retries. If the disk is failing, a log write stops
+                // the server.
             }
         }
     }

@@ -9,7 +9,7 @@ internal sealed class ConnectedPeer
     /// <summary>The minimum rate at which a learner must read a transfer after the grace period.</summary>
     private const long MinBytesPerSecond = 64 << 10;
 
-    /// <summary>Becomes the owner of <paramref name="connection"/>.</summary>
+    /// <summary>Takes ownership of <paramref name="connection"/>.</summary>
     public ConnectedPeer(ClientConnection connection, long id, bool isIncoming, long now, bool isForObservers = false)
     {
         Connection = connection;
@@ -20,18 +20,17 @@ internal sealed class ConnectedPeer
 
     public ClientConnection Connection { get; }
 
-    /// <summary>The core's view of the connection.</summary>
+    /// <summary>The consensus core's state for this connection.</summary>
     public PeerLink Link { get; }
 
     public long ArrivedAt { get; }
 
-    /// <summary>Whether a packet has arrived.</summary>
     public bool HasReceivedPacket { get; set; }
 
     /// <summary>The snapshot that is being received.</summary>
     public SnapshotReceiver? Receiver { get; set; }
 
-    /// <summary>Skips the identities of the current request. Null if a packet comes next.</summary>
+    /// <summary>Skips the excess auth identities of a forwarded request. Null while normal packets are being read.</summary>
     public IdentityScanner? Identities { get; set; }
 
     /// <summary>The history or snapshot that is being sent.</summary>
@@ -45,23 +44,21 @@ internal sealed class ConnectedPeer
     /// <summary>The bytes of the transfer that were passed to the connection.</summary>
     public long TransferBytes { get; set; }
 
-    /// <summary>Whether the transfers of this connection keep up with the writers.</summary>
+    /// <summary>Detects whether the history grows faster than it is transferred to this peer.</summary>
     public CatchUpPace Pace { get; } = new();
 
     /// <summary>Whether reading is paused because the snapshot loader is behind.</summary>
     public bool IsStalled { get; set; }
 
-    /// <summary>When a graceful close turns into an abort.</summary>
+    /// <summary>The deadline at which a connection that is still closing is aborted.</summary>
     public long CloseBy { get; set; } = long.MaxValue;
 
     /// <summary>Whether the connection closes once its output is sent. Nothing more is read.</summary>
     public bool IsClosing { get; set; }
 
-    /// <summary>Whether the connection has ended.</summary>
     public bool IsClosed { get; set; }
 
-    /// <summary>Checks the timeouts of connecting, transferring and closing. The core checks all others.</summary>
-    /// <param name="now">Monotonic milliseconds.</param>
+    /// <summary>Checks the timeouts for connecting, transferring and closing. The consensus core checks all other timeouts.</summary>
     /// <param name="limit"><c>initLimit</c> in milliseconds.</param>
     /// <returns>The reason to disconnect the peer, or null.</returns>
     public string? FindTimeout(long now, long limit)
@@ -84,6 +81,5 @@ internal sealed class ConnectedPeer
         return null;
     }
 
-    /// <summary>Describes the peer for log messages.</summary>
     public override string ToString() => Link.Sid < 0 ? $"{Connection.RemoteAddress}" : $"server {Link.Sid} at {Connection.RemoteAddress}";
 }

@@ -4,9 +4,9 @@ using Coordination.Server.Consensus;
 namespace Coordination.Server.Runtime.Peers;
 
 /// <summary>
-/// Saves a follower one wake-up per write. While none of its clients is waiting for a commit, a low-water mark on the leader's socket
-/// keeps a lone COMMIT packet from waking the loop. Every loop iteration reads that socket first, so no client sees an older tree.
-/// Only statistics that are read outside the loop can lag, by at most <see cref="MaxDelay"/>.
+/// Saves a follower one wake-up per write. While none of its clients is waiting for a commit, a receive low-water mark on the socket to the
+/// leader stops a lone COMMIT packet from waking the loop. Every iteration reads that socket first, so clients never see stale data because
+/// of this. Only statistics that are read outside the loop can lag, by at most <see cref="MaxDelay"/>.
 /// </summary>
 internal sealed class DeferredCommits
 {
@@ -17,7 +17,7 @@ internal sealed class DeferredCommits
     private long _limit;
     private bool _isBusy;
 
-    /// <summary>The leader, while its socket may hold an unreported commit.</summary>
+    /// <summary>The connection to the leader while its socket may hold an unread COMMIT. Otherwise null.</summary>
     public ConnectedPeer? Leader { get; private set; }
 
     /// <summary>When the leader's socket must be read, in monotonic milliseconds.</summary>
@@ -29,7 +29,7 @@ internal sealed class DeferredCommits
         if (isAwaited && Leader is null)
             return;
 
-        // If proposals are further apart than the delay, the timer would wake the loop instead, and nothing would be saved.
+        // Deferring helps only if proposals arrive within MaxDelay of each other. Otherwise the timer would wake the loop anyway.
         if (history.Last != _last)
         {
             _isBusy = now < _limit;

@@ -23,7 +23,7 @@ internal sealed class Elections : IElectionEvents, IAsyncDisposable
     }
 
     /// <summary>Connects the election transport to the event loop, which need not be running yet.</summary>
-    /// <param name="lastSeen">A newer list that is not known to be committed, or null.</param>
+    /// <param name="lastSeen">A newer configuration that is not known to be committed, or null.</param>
     public void Attach(ReplicaLoop loop, QuorumConfiguration committed, QuorumConfiguration? lastSeen)
     {
         _loop = loop;
@@ -31,8 +31,8 @@ internal sealed class Elections : IElectionEvents, IAsyncDisposable
     }
 
     /// <summary>
-    /// Holds back notifications until <see cref="ReleaseVotes"/>. A member without open ports must not vote, because it could win an
-    /// election and no follower could connect to it. Call this before the loop starts.
+    /// Holds back election notifications until <see cref="ReleaseVotes"/>. Call it before the loop starts. A member must not vote until its
+    /// ports are open, because it could win an election while no follower can connect to it.
     /// </summary>
     public void HoldVotes() => _held = [];
 
@@ -52,8 +52,7 @@ internal sealed class Elections : IElectionEvents, IAsyncDisposable
             _heartbeat = new BusyLoopHeartbeat(TimeSpan.FromMilliseconds(Heartbeats.IntervalOf(timeout)), loop, _transport.SendHeartbeats);
     }
 
-    /// <summary>Binds an election port, unless an earlier call covers the address.</summary>
-    /// <returns>The bound address.</returns>
+    /// <summary>Binds an election port unless the server already listens on that address, and returns the bound address.</summary>
     public Task<IPEndPoint> ListenAsync(IPEndPoint endpoint, CancellationToken cancellationToken) =>
         _transport.StartAsync(endpoint, cancellationToken);
 

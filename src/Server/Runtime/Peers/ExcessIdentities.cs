@@ -5,8 +5,8 @@ using Coordination.Server.Consensus;
 namespace Coordination.Server.Runtime.Peers;
 
 /// <summary>
-/// Handles forwarded requests with too many identities. An Apache follower accepts any number from a client and forwards all of them with
-/// each request. Other clients share the link, so only the request fails.
+/// Handles forwarded requests with too many auth identities. An Apache follower accepts any number from a client and forwards them all with
+/// each request. The request fails, but the follower's connection stays open, because other clients depend on it.
 /// </summary>
 internal static class ExcessIdentities
 {
@@ -17,8 +17,8 @@ internal static class ExcessIdentities
     private const int OperationOffset = DataOffset + 12;
 
     /// <summary>
-    /// Takes an unreadable packet if it is a request that is valid except for its identities. The core receives it as a request that always
-    /// fails, unless it is a sync, or opens or closes a session: those need no identities.
+    /// Consumes a packet that failed to parse, if it is a request whose only fault is its auth identities. The consensus core gets a
+    /// substitute request that always fails. Sync, createSession and closeSession need no identities, so they still succeed.
     /// </summary>
     public static bool TryTakeRequest(ConnectedPeer peer, ZabPeer core, int maxData)
     {
@@ -45,8 +45,7 @@ internal static class ExcessIdentities
         return true;
     }
 
-    /// <summary>Skips the identities that have arrived.</summary>
-    /// <returns>False if more bytes are needed.</returns>
+    /// <summary>Skips the auth identities received so far. Returns false if more are still to come.</summary>
     public static bool TrySkip(ConnectedPeer peer)
     {
         int count = peer.Identities!.Scan(peer.Connection.Received);

@@ -28,10 +28,7 @@ internal sealed class HistoryTransfer : IPeerTransfer
     private bool _hasFailed;
     private bool _hasEnded;
 
-    /// <summary>Starts reading.</summary>
-    /// <param name="store">The log files.</param>
-    /// <param name="after">The zxid before the first entry.</param>
-    /// <param name="upTo">The zxid of the last entry.</param>
+    /// <summary>Starts reading the log entries after <paramref name="after"/>, through <paramref name="upTo"/>.</summary>
     /// <param name="more">Runs on the reading thread when a buffer is ready.</param>
     public HistoryTransfer(IMemberStore store, Zxid after, Zxid upTo, Action more, ServerLog log)
     {

@@ -16,7 +16,6 @@ internal interface IMemberState
     /// <summary>Abandons the snapshot that is being written and prevents new ones, because the data files are about to change.</summary>
     void SuspendSnapshots();
 
-    /// <summary>Ends <see cref="SuspendSnapshots"/>.</summary>
     void AllowSnapshots();
 
     /// <summary>Replaces the tree with the state that is now on disk.</summary>

@@ -21,8 +21,10 @@ internal interface IMemberStore
     /// <returns>False, with nothing changed, if the entry does not exist or the tree cannot be rebuilt.</returns>
     bool TryTruncate(Zxid last, bool mustRebuild, out RecoveredState? rebuilt);
 
-    /// <summary>Writes a received state as a snapshot. Only when that is durable does it replace all snapshots and logs.</summary>
-    /// <param name="state">The received snapshot, with the transactions that followed it applied.</param>
+    /// <summary>
+    /// Writes a state received from the leader as a snapshot and, once that is durable, removes all other snapshots and logs.
+    /// </summary>
+    /// <param name="state">The leader's snapshot, with the transactions that followed it already applied.</param>
     /// <returns>The quarantine folder to which unusable files were moved, or null.</returns>
     string? Install(RecoveredState state);
 
@@ -39,14 +41,9 @@ internal interface IMemberStore
     /// <returns>Null if there is none, or if a snapshot would be smaller.</returns>
     Zxid? Locate(Zxid after, Zxid upTo);
 
-    /// <summary>Reads a range of entries. Safe to call from any thread.</summary>
-    /// <param name="after">The zxid before the first entry.</param>
-    /// <param name="upTo">The zxid of the last entry.</param>
-    /// <param name="visit">Receives each entry.</param>
+    /// <summary>Visits the log entries after <paramref name="after"/>, through <paramref name="upTo"/>. Any thread may call it.</summary>
     void ReadHistory(Zxid after, Zxid upTo, HistoryVisitor visit);
 }
 
-/// <summary>Receives a log entry.</summary>
-/// <param name="entry">The serialized entry. It is valid only during the call.</param>
-/// <returns>False to stop reading.</returns>
+/// <summary>Receives a serialized log entry, which is valid only during the call. Returns false to stop reading.</summary>
 internal delegate bool HistoryVisitor(Zxid zxid, ReadOnlySpan<byte> entry);

@@ -3,7 +3,6 @@ using Coordination.Server.Consensus;
 
 namespace Coordination.Server.Runtime.Peers;
 
-/// <summary>The result of <see cref="IPeerTransfer.Fill"/>.</summary>
 internal enum TransferStep
 {
     /// <summary>Another slice is ready.</summary>
@@ -25,6 +24,6 @@ internal interface IPeerTransfer : IDisposable
     /// <summary>Appends a slice of about <paramref name="bytes"/> bytes to <paramref name="output"/>.</summary>
     TransferStep Fill(FrameBuffer output, int bytes);
 
-    /// <summary>Notifies the core that the transfer is complete.</summary>
+    /// <summary>Notifies the consensus core that the transfer is complete.</summary>
     void ReportSent(ZabPeer peer, PeerLink link);
 }

@@ -3,18 +3,16 @@ using Coordination.Protocol;
 
 namespace Coordination.Server.Runtime.Peers;
 
-/// <summary>Finds the end of a request's identities as their bytes arrive, without storing them.</summary>
-/// <param name="count">The number of identities.</param>
+/// <summary>Finds the end of a forwarded request's list of auth identities as its bytes arrive, without storing them.</summary>
 /// <param name="maxLength">The maximum length of a scheme or an id, in bytes.</param>
 internal sealed class IdentityScanner(int count, int maxLength)
 {
     private long _texts = 2L * count;
     private int _skip;
 
-    /// <summary>Whether all identities were skipped.</summary>
     public bool IsComplete => _texts == 0 && _skip == 0;
 
-    /// <summary>Skips the next bytes.</summary>
+    /// <summary>Consumes the bytes that belong to the identities.</summary>
     /// <returns>The number of bytes consumed. An incomplete length prefix is not consumed.</returns>
     /// <exception cref="JuteFormatException">A length is invalid.</exception>
     public int Scan(ReadOnlySpan<byte> bytes)

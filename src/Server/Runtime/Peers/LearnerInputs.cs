@@ -6,7 +6,7 @@ using Coordination.Server.Network.Ensemble;
 
 namespace Coordination.Server.Runtime.Peers;
 
-/// <summary>Turns the notifications of the quorum connections into inputs of the event loop.</summary>
+/// <summary>Converts quorum connection events into event loop inputs.</summary>
 internal sealed class LearnerInputs(Action<LoopInput> post, ServerLog log) : ILearnerEvents
 {
     /// <inheritdoc/>

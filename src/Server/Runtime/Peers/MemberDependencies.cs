@@ -27,10 +27,9 @@ internal sealed record MemberDependencies
     /// <summary>Runs on the event loop when the member's role changes, or when it starts or stops serving clients.</summary>
     public Action<PeerStatus, bool>? StatusChanged { get; init; }
 
-    /// <summary>Sends election notifications.</summary>
     public required NotificationSender Notify { get; init; }
 
-    /// <summary>Persists member lists. If null, a restart returns to the initial list.</summary>
+    /// <summary>Persists the ensemble configuration. If null, a restarted member reverts to its initial configuration.</summary>
     public IConfigurationStore? Configurations { get; init; }
 
     /// <summary>Runs on the event loop when the committed or proposed member list changes.</summary>

@@ -9,9 +9,9 @@ using Coordination.Server.Storage;
 namespace Coordination.Server.Runtime.Peers;
 
 /// <summary>
-/// Executes the consensus outbox in order and turns the results into inputs. It sends before this server's own fsync starts, so the network
-/// and the disk work in parallel. It never calls the core while it executes the outbox: results become inputs of the next iteration. Runs
-/// only on the event loop.
+/// Executes the commands in the consensus core's outbox, in order. It sends packets before this server's own fsync starts, so the network
+/// and the disk work in parallel. Results become inputs of the next iteration, because the core must not be called while its outbox is
+/// being executed. Runs only on the event loop.
 /// </summary>
 internal sealed class PeerIO(PeerIODependencies parts)
 {
@@ -21,14 +21,12 @@ internal sealed class PeerIO(PeerIODependencies parts)
     private (QuorumConfiguration Committed, QuorumConfiguration? Proposed) _configurations =
         (parts.Peer.Membership.Committed, parts.Peer.Membership.Proposed);
 
-    /// <summary>The connections to other members.</summary>
     public PeerTraffic Traffic { get; } = new(parts);
 
     /// <summary>When the next timer is due, in monotonic milliseconds.</summary>
     public long NextDueAt => Math.Min(Traffic.NextDueAt, Traffic.DeferredCommitsDueAt);
 
-    /// <summary>Handles an input that concerns other members.</summary>
-    /// <returns>False for any other input.</returns>
+    /// <summary>Handles a loop input that concerns other members. Returns false for any other input.</summary>
     public bool TryHandle(in LoopInput input)
     {
         switch (input.Kind)
@@ -69,7 +67,7 @@ internal sealed class PeerIO(PeerIODependencies parts)
     }
 
     /// <summary>
-    /// Sends packets, starts transfers and connects. The log entries are already submitted, or are fsynced right afterwards.
+    /// Sends packets, starts transfers and connects to the leader. Log entries are submitted before this call or fsynced after it.
     /// </summary>
     public void Send(ZabOutbox outbox)
     {
@@ -116,7 +114,7 @@ internal sealed class PeerIO(PeerIODependencies parts)
                 break;
             case TransferKind.LoadSnapshot:
             default:
-                // PeerTraffic starts loading when it reads the snapshot packet.
+                // Nothing to do: PeerTraffic starts loading the snapshot when it reads the snapshot packet.
                 break;
         }
     }
@@ -129,7 +127,7 @@ internal sealed class PeerIO(PeerIODependencies parts)
         void Report(Zxid? start) => Input(() => parts.Peer.HistoryLocated(command.Link, start));
     }
 
-    /// <summary>If the log cannot be read, the learner receives a snapshot instead.</summary>
+    /// <summary>Finds a learner's position in the log. Returns null if the log is unreadable, so that a snapshot is sent instead.</summary>
     private Zxid? LocateOrNull(in TransferCommand command)
     {
         try
@@ -202,7 +200,7 @@ internal sealed class PeerIO(PeerIODependencies parts)
 
     private Action TruncationOf(Zxid last)
     {
-        // The tree does not change until the truncation has completed.
+        // This can be decided now, because the tree does not change until the truncation has completed.
         bool mustRebuild = last < parts.State.LastProcessed;
         parts.State.SuspendSnapshots();
         return () =>

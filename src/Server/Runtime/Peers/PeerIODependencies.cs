@@ -9,7 +9,6 @@ namespace Coordination.Server.Runtime.Peers;
 /// <summary>Sends a notification on an election connection. It does not block, and delivery is not guaranteed.</summary>
 internal delegate void NotificationSender(long sid, in ElectionNotification notification);
 
-/// <summary>The dependencies of <see cref="PeerIO"/>.</summary>
 internal sealed record PeerIODependencies
 {
     public required ZabPeer Peer { get; init; }
@@ -25,10 +24,9 @@ internal sealed record PeerIODependencies
     /// <summary>The port on which followers serve observers, or 0.</summary>
     public int ObserverMasterPort { get; init; }
 
-    /// <summary>Sends election notifications.</summary>
     public required NotificationSender Notify { get; init; }
 
-    /// <summary>The simulated partitions.</summary>
+    /// <summary>Blocks connections to other members, to simulate a network partition.</summary>
     public LinkGate Gate { get; init; } = new();
 
     public required ServerLog Log { get; init; }
@@ -36,7 +34,6 @@ internal sealed record PeerIODependencies
     /// <summary>Posts an input to the event loop from any thread.</summary>
     public required Action<LoopInput> Post { get; init; }
 
-    /// <summary>Persists member lists.</summary>
     public IConfigurationStore? Configurations { get; init; }
 
     /// <summary>Runs on the event loop when the committed or proposed member list changes.</summary>

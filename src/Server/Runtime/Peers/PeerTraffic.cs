@@ -6,8 +6,8 @@ using Coordination.Server.Replication;
 namespace Coordination.Server.Runtime.Peers;
 
 /// <summary>
-/// Moves packets between the consensus core and the connections to other members. It sends once per link and loop iteration. No link can
-/// delay another, because none blocks and each backlog is bounded. Runs only on the event loop.
+/// Moves packets between the consensus core and the connections to other members, with one send per connection and iteration. A slow member
+/// cannot delay the others, because sends never block and each backlog is bounded. Runs only on the event loop.
 /// </summary>
 internal sealed class PeerTraffic(PeerIODependencies parts)
 {
@@ -20,10 +20,10 @@ internal sealed class PeerTraffic(PeerIODependencies parts)
     private const byte TlsHandshake = 0x16;
     private const byte SaslMagic = 0x5F;
 
-    /// <summary>Larger output buffers return to the pool after a send.</summary>
+    /// <summary>An output buffer larger than this is returned to the pool after a send.</summary>
     private const int KeptOutput = 64 << 10;
 
-    /// <summary>Bytes of a transfer per loop iteration. They take a fraction of a millisecond.</summary>
+    /// <summary>The bytes of a transfer to send per loop iteration. This takes a fraction of a millisecond.</summary>
     private const int SliceBytes = 64 << 10;
 
     private const long CheckInterval = 500;
@@ -34,7 +34,7 @@ internal sealed class PeerTraffic(PeerIODependencies parts)
     private readonly DeferredCommits _deferred = new();
     private ConnectedPeer? _sender;
 
-    /// <summary>The leader, while this server has received more than it can process.</summary>
+    /// <summary>The connection to the leader, while reading from it is paused because this server cannot keep up.</summary>
     private ConnectedPeer? _paused;
     private long _lastId;
     private long _now;
@@ -45,8 +45,6 @@ internal sealed class PeerTraffic(PeerIODependencies parts)
     /// <summary>When a deferred commit must be read, in monotonic milliseconds.</summary>
     public long DeferredCommitsDueAt => _deferred.DueAt;
 
-    /// <summary>Starts a loop iteration.</summary>
-    /// <param name="now">Monotonic milliseconds.</param>
     public void BeginIteration(long now) => _now = now;
 
     /// <summary>Reads deferred commits. Call it at the start of every loop iteration.</summary>
@@ -62,11 +60,11 @@ internal sealed class PeerTraffic(PeerIODependencies parts)
         return parts.Peer.History.Committed != committed;
     }
 
-    /// <summary>Decides whether the next commit wakes this server. Call it at the end of every loop iteration.</summary>
-    /// <param name="isAwaited">Whether a client could notice that a commit is read late.</param>
+    /// <summary>Decides whether the next COMMIT packet wakes the loop. Call it at the end of every loop iteration.</summary>
+    /// <param name="isAwaited">Whether a client would notice if the commit were read late.</param>
     public void ListenFor(bool isAwaited) => _deferred.Update(isAwaited, parts.Peer.History, _peers, _now);
 
-    /// <summary>Takes a connection from the quorum port or the observer master port.</summary>
+    /// <summary>Takes ownership of a connection accepted on the quorum port or the observer master port.</summary>
     public void Accept(ClientConnection connection, bool isForObservers = false)
     {
         if (_isStopping)
@@ -80,7 +78,7 @@ internal sealed class PeerTraffic(PeerIODependencies parts)
         Read(peer);
     }
 
-    /// <summary>Takes the connection to the leader.</summary>
+    /// <summary>Takes ownership of a newly opened connection to the leader.</summary>
     public void ReachLeader(ClientConnection connection, long sid)
     {
         ConnectedPeer peer = Add(connection, isIncoming: false);
@@ -117,7 +115,9 @@ internal sealed class PeerTraffic(PeerIODependencies parts)
             _sender = null;
     }
 
-    /// <summary>An oversized packet from a known member usually means that the members have different size limits.</summary>
+    /// <summary>
+    /// Describes a read error. For an oversized packet from a known member, adds advice on the usual cause: mismatched limits.
+    /// </summary>
     private static string Explain(ConnectedPeer peer, Exception error) =>
         error is JuteFormatException { Error: JuteError.Oversized } && (peer.HasReceivedPacket || !peer.Link.IsIncoming)
             ? $"{error.Message} Set jute.maxbuffer on this member to the value that the other members use"
@@ -137,7 +137,7 @@ internal sealed class PeerTraffic(PeerIODependencies parts)
             Deliver(peer);
     }
 
-    /// <summary>Passes complete packets to the core. Yields after several reads, so that other inputs are handled.</summary>
+    /// <summary>Passes complete packets to the consensus core. It returns after several socket reads, to let other inputs run.</summary>
     private void Deliver(ConnectedPeer peer)
     {
         for (int reads = 0; ; reads++)
@@ -172,7 +172,7 @@ internal sealed class PeerTraffic(PeerIODependencies parts)
         }
     }
 
-    /// <summary>Reading from the leader pauses while the disk, or the loading of a snapshot, is far behind.</summary>
+    /// <summary>Whether to pause reading from the leader because the log or the snapshot loader is far behind.</summary>
     private bool MustPause(ConnectedPeer peer)
     {
         if (peer.Link.Pending is not { } pending || peer.Connection.HasEnded)
@@ -184,7 +184,10 @@ internal sealed class PeerTraffic(PeerIODependencies parts)
         return true;
     }
 
-    /// <summary>Runs at the end of each iteration. The log and the snapshot loader each start an iteration when they make progress.</summary>
+    /// <summary>
+    /// Resumes reading from the leader if possible. Calling it once per iteration is enough, because the log and the snapshot loader wake
+    /// the loop whenever they make progress.
+    /// </summary>
     private void ResumeReading()
     {
         if (_paused is not { } peer)
@@ -264,7 +267,7 @@ internal sealed class PeerTraffic(PeerIODependencies parts)
         return true;
     }
 
-    /// <summary>If the core has accepted the snapshot packet, the following bytes are the snapshot.</summary>
+    /// <summary>Starts treating incoming bytes as snapshot data, if the consensus core has accepted the leader's snapshot packet.</summary>
     private void BeginReceiving(ConnectedPeer peer)
     {
         foreach (TransferCommand command in parts.Peer.Outbox.Transfers)
@@ -368,9 +371,7 @@ internal sealed class PeerTraffic(PeerIODependencies parts)
         }
     }
 
-    /// <summary>
-    /// The quorum may need this voter, so it takes precedence over a non-voter, which must reconnect and restart its transfer.
-    /// </summary>
+    /// <summary>Disconnects a non-voter that is receiving a snapshot, so that a voter, which the quorum may need, gets one first.</summary>
     private void PreemptSnapshotFor(ConnectedPeer voter)
     {
         ConnectedPeer? other = _peers.Find(peer =>
@@ -394,7 +395,7 @@ internal sealed class PeerTraffic(PeerIODependencies parts)
         }
     }
 
-    /// <summary>A learner that is slower than the writers stays connected, because it can still join when they slow down.</summary>
+    /// <summary>Logs a learner that is falling further behind. It stays connected, because it can catch up when writes slow down.</summary>
     private void CheckPace(ConnectedPeer peer)
     {
         if (peer.Transfer is null or SnapshotTransfer { HasImage: false })
@@ -487,7 +488,7 @@ internal sealed class PeerTraffic(PeerIODependencies parts)
         Forget(peer);
     }
 
-    /// <summary>Aborts a connection. The core learns of it in the next iteration, because it may be on the call stack now.</summary>
+    /// <summary>Aborts a connection. The consensus core is notified in the next iteration, to avoid a reentrant call.</summary>
     private void Disconnect(ConnectedPeer peer, string? reason)
     {
         if (peer.IsClosed)

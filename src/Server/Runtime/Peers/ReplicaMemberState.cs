@@ -5,7 +5,6 @@ using Coordination.Server.Tree;
 
 namespace Coordination.Server.Runtime.Peers;
 
-/// <summary>Implements <see cref="IMemberState"/> with a replica and the pipeline that writes its snapshots.</summary>
 internal sealed class ReplicaMemberState(Replica replica, SnapshotPipeline snapshots) : IMemberState
 {
     /// <inheritdoc/>

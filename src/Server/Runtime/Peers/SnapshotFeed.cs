@@ -21,7 +21,7 @@ internal sealed class SnapshotFeed(int maxLength, Action onCapacity) : ISnapshot
     private bool _hasAll;
     private bool _hasEnded;
 
-    /// <summary>Whether the event loop may add more. If not, the callback reports when it may.</summary>
+    /// <summary>Whether the event loop may add more bytes. If not, <c>onCapacity</c> is called once it may.</summary>
     public bool HasCapacity()
     {
         lock (_gate)
@@ -31,7 +31,7 @@ internal sealed class SnapshotFeed(int maxLength, Action onCapacity) : ISnapshot
         }
     }
 
-    /// <summary>Adds bytes. Called on the event loop.</summary>
+    /// <summary>Adds received snapshot bytes. Called on the event loop.</summary>
     public void Add(ReadOnlySpan<byte> bytes, bool isLast)
     {
         lock (_gate)
@@ -43,7 +43,7 @@ internal sealed class SnapshotFeed(int maxLength, Action onCapacity) : ISnapshot
         }
     }
 
-    /// <summary>Waits for the signature that follows the snapshot, which the loader does not read.</summary>
+    /// <summary>Waits until the signature after the snapshot has arrived. The loader itself stops reading before the signature.</summary>
     /// <exception cref="OperationCanceledException">The snapshot was abandoned.</exception>
     public void WaitForEnd()
     {

@@ -8,12 +8,14 @@ using Coordination.Server.Replication;
 namespace Coordination.Server.Runtime.Peers;
 
 /// <summary>
-/// Receives a snapshot. The event loop passes on the bytes, and a thread builds a second tree from them. When that thread falls behind,
-/// reading from the socket pauses, so only the new tree uses memory.
+/// Receives a snapshot from the leader. The event loop passes the bytes to a thread that builds a second tree from them. Reading from the
+/// socket pauses when that thread falls behind, so the raw snapshot never accumulates in memory.
 /// </summary>
 internal sealed class SnapshotReceiver : IDisposable
 {
-    /// <summary>Entries below this total size are left for the installation to apply, which does not run on the event loop.</summary>
+    /// <summary>
+    /// Pending entries are applied on the event loop only from this total size. Smaller amounts are applied during installation.
+    /// </summary>
     private const int AbsorbedFrom = 256 << 10;
 
     private readonly SnapshotStreamScanner _scanner;
@@ -51,10 +53,10 @@ internal sealed class SnapshotReceiver : IDisposable
     public RecoveredState? TakeState() => Interlocked.Exchange(ref _state, null);
 
     /// <summary>
-    /// Applies the committed entries that followed the snapshot to its tree. Otherwise everything that the ensemble wrote during the
+    /// Applies the committed entries that followed the snapshot to the new tree. Otherwise everything that the ensemble wrote during the
     /// transfer would wait in memory until the snapshot is installed.
     /// </summary>
-    /// <returns>False if no more should be received, because the tree is still loading.</returns>
+    /// <returns>False if reading from the leader must pause, because the tree is still loading.</returns>
     /// <exception cref="JuteFormatException">An entry is not a valid transaction.</exception>
     public bool TryAbsorb(PendingEntries pending)
     {

@@ -5,12 +5,11 @@ using Coordination.Server.Tree;
 namespace Coordination.Server.Runtime.Peers;
 
 /// <summary>Sends a consistent snapshot of the tree to a learner. It waits while another snapshot is in progress.</summary>
-/// <param name="state">The source of the snapshot.</param>
 internal sealed class SnapshotTransfer(IMemberState state) : IPeerTransfer
 {
     private TreeSnapshot? _snapshot;
 
-    /// <summary>Whether this transfer holds the tree's only snapshot.</summary>
+    /// <summary>Whether this transfer has begun its snapshot. The tree allows only one snapshot at a time.</summary>
     public bool HasImage => _snapshot is not null;
 
     /// <inheritdoc/>

@@ -5,9 +5,9 @@ using Coordination.Server.Threading;
 namespace Coordination.Server.Runtime.Persistence;
 
 /// <summary>
-/// Lets a contended lock change hands with one fsync instead of two. When the previous holder queues again, the next holder is often about
-/// to release, so the log delays the create to share an fsync with that release. If no write follows soon, the delay backs off
-/// exponentially.
+/// Lets a contended lock change hands with one fsync instead of two. When a client releases a lock and at once queues for it again, the new
+/// holder is often about to release too. The log therefore briefly delays the client's create, so that it shares an fsync with that
+/// release. Each time no write follows soon, the delay is skipped for twice as many creates.
 /// </summary>
 internal sealed class CommitDelay(MonotonicClock clock)
 {
@@ -18,7 +18,7 @@ internal sealed class CommitDelay(MonotonicClock clock)
 
     private const int MaxSkips = 1024;
 
-    /// <summary>A longer wait costs the create more than the shared fsync saves.</summary>
+    /// <summary>A delay longer than this adds more latency to the create than the shared fsync saves.</summary>
     private static readonly TimeSpan MaxUsefulDelay = TimeSpan.FromMilliseconds(0.5);
 
     private byte[]? _delayed;
@@ -29,9 +29,8 @@ internal sealed class CommitDelay(MonotonicClock clock)
     /// <summary>When the delayed entry must be written, in monotonic milliseconds, or <see cref="long.MaxValue"/>.</summary>
     public long DueAt { get; private set; } = long.MaxValue;
 
-    /// <summary>Removes a lock's create from the batch to delay it, or prepends the create that was delayed earlier.</summary>
-    /// <param name="batch">The new entries, possibly none.</param>
-    /// <param name="joinsQueue">Whether the last entry queues for a lock that has just changed hands.</param>
+    /// <summary>Removes the create of a lock znode from the batch to delay it, or prepends the create that was delayed earlier.</summary>
+    /// <param name="joinsQueue">Whether the last entry creates a waiter's znode for a lock that has just changed hands.</param>
     /// <param name="mustWrite">Whether every entry must be written now.</param>
     public void Apply(LogBatch batch, bool joinsQueue, bool mustWrite)
     {

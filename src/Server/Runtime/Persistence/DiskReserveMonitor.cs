@@ -4,13 +4,10 @@ using Coordination.Server.Storage;
 namespace Coordination.Server.Runtime.Persistence;
 
 /// <summary>
-/// Checks the free disk space, and tells the loop when the reserve is reached or left. Heavy writing triggers extra checks, so that a
-/// fast writer cannot use up the reserve between two periodic ones. A check can block, so the loop never runs one.
+/// Checks the free disk space, and notifies the loop when it falls below the reserve or recovers. Heavy writing triggers extra checks, so
+/// that the reserve cannot be used up between two periodic ones. A check can block, so it never runs on the loop.
 /// </summary>
-/// <param name="reserve">Measures the disk.</param>
 /// <param name="post">Receives <see cref="LoopInputKind.DiskReserve"/>.</param>
-/// <param name="runInBackground">Runs a check on another thread.</param>
-/// <param name="log">Reports changes.</param>
 internal sealed class DiskReserveMonitor(DiskReserve reserve, Action<LoopInput> post, Action<Action> runInBackground, ServerLog log)
 {
     /// <summary>The minimum number of written bytes that triggers a check.</summary>
@@ -30,8 +27,8 @@ internal sealed class DiskReserveMonitor(DiskReserve reserve, Action<LoopInput> 
     public bool HasSpaceForSessions => _hasSpaceForSessions;
 
     /// <summary>
-    /// Counts written bytes, and requests a background check once they reach half of the free space. If they use it all before that check
-    /// has run, the writing thread checks the disk itself, because a busy machine can delay the background thread until the disk is full.
+    /// Counts written bytes, and requests a background check once they reach half of the last measured free space. If they reach all of it
+    /// first, the calling thread runs the check itself, because a busy machine can delay the background thread until the disk is full.
     /// </summary>
     public void Wrote(long bytes)
     {
@@ -58,7 +55,6 @@ internal sealed class DiskReserveMonitor(DiskReserve reserve, Action<LoopInput> 
             return reserve.Mark == 0 || reserve.Available >= bytes;
     }
 
-    /// <summary>Checks the disk, and then calls <see cref="DiskReserve.HasSpaceForSnapshot"/>.</summary>
     public bool HasSpaceForSnapshot(long bytes, bool freesSpace)
     {
         try
@@ -76,7 +72,6 @@ internal sealed class DiskReserveMonitor(DiskReserve reserve, Action<LoopInput> 
         }
     }
 
-    /// <summary>Checks the disk, and then calls <see cref="DiskReserve.IsWorthSnapshot"/>.</summary>
     public bool IsWorthSnapshot(long bytes, long gain)
     {
         lock (_gate)
@@ -86,7 +81,9 @@ internal sealed class DiskReserveMonitor(DiskReserve reserve, Action<LoopInput> 
         }
     }
 
-    /// <summary>The periodic check. It reports a shortage every time, because more files may have become deletable.</summary>
+    /// <summary>
+    /// Checks the disk, and reports low space even if it was reported before, because more files may have become deletable.
+    /// </summary>
     public void CheckPeriodically()
     {
         CheckNow();

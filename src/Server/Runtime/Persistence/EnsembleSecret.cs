@@ -7,8 +7,8 @@ using Coordination.Server.Storage;
 namespace Coordination.Server.Runtime.Persistence;
 
 /// <summary>
-/// Loads the secret from which session passwords are derived. Sessions that are older than the secret keep their passwords, so a file in
-/// the data directory records the first session that used one.
+/// Loads the secret from which session passwords are derived. Sessions opened before the secret was configured keep their old passwords, so
+/// a file in the data directory records the id of the first session that used the secret.
 /// </summary>
 internal static class EnsembleSecret
 {
@@ -26,7 +26,8 @@ internal static class EnsembleSecret
         string note = Path.Combine(options.DataDirectory, NoteName);
         if (options.Security.EnsembleSecretFile is not { } file)
         {
-            // New sessions get Apache's passwords again. A secret that is configured later must treat them as older sessions.
+            // Without a secret, new sessions get Apache's passwords. Delete the stored session id, so that a future secret does not apply
+            // to them.
             if (File.Exists(note))
                 File.Delete(note);
             return SessionPasswords.ApacheCompatible;
@@ -43,7 +44,7 @@ internal static class EnsembleSecret
         }
     }
 
-    /// <summary>Creates a secret for several servers that are about to start.</summary>
+    /// <summary>Creates the secret file if it is missing, so that several servers that are about to start can share it.</summary>
     /// <exception cref="IOException">The file cannot be written.</exception>
     public static void CreateIfMissing(string file)
     {
@@ -78,7 +79,9 @@ internal static class EnsembleSecret
     private static void Create(string file) =>
         WriteWhole(file, Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(RandomLength)) + "\n");
 
-    /// <summary>Writes atomically, because a partial secret would end all sessions at the next start.</summary>
+    /// <summary>
+    /// Writes a file atomically, because a partly written secret would invalidate every session's password at the next start.
+    /// </summary>
     private static void WriteWhole(string file, string text)
     {
         string unfinished = file + ".new";
@@ -100,7 +103,8 @@ internal static class EnsembleSecret
     }
 
     /// <summary>
-    /// Keep the stored id when the secret changes, because a session with a keyed password must never accept Apache's guessable one.
+    /// Returns the id of the first session that used a secret, and stores it on first use. The id is kept when the secret changes, so that
+    /// Apache's guessable password is never accepted for a session that was opened with a secret.
     /// </summary>
     private static long Since(string note, Func<long> firstSession)
     {

@@ -57,16 +57,15 @@ internal static class ExpectedData
     }
 
     /// <summary>
-    /// Whether a server without data may start with an empty database. Does not remove the <c>initialize</c> file: see
-    /// <see cref="Confirm"/>.
+    /// Whether a server without data may start with an empty database. <see cref="Confirm"/> removes <c>initialize</c> later.
     /// </summary>
     public static bool MayBeNew(IDisk disk, StorageOptions storage, CoordinationServerOptions options) =>
         options.CreateDatabase || disk.Exists(PermissionIn(storage.DataDirectory))
         || (storage.DataLogDirectory is { } logs && disk.Exists(PermissionIn(logs)));
 
     /// <summary>
-    /// Removes the <c>initialize</c> file once the directory has data, even if the file was not needed. Otherwise it would hide a later
-    /// loss of data. A start that fails earlier leaves the file for the next one.
+    /// Removes the <c>initialize</c> file once the directory has data. If the file stayed, a later loss of data would look like a new
+    /// installation. A startup that fails before this call leaves the file for the next attempt.
     /// </summary>
     public static void Confirm(IDisk disk, StorageOptions storage)
     {
@@ -81,7 +80,7 @@ internal static class ExpectedData
     }
 
     /// <summary>
-    /// The advice for a member that has neither data nor an <c>initialize</c> file. An ensemble of such members would wait forever.
+    /// Returns advice for a member with no data and no <c>initialize</c> file. If all members lack both, they may wait forever.
     /// </summary>
     public static string ExplainMissing(StorageOptions storage, bool bootstraps) => bootstraps
         ? $"There is no data in '{storage.SnapshotFiles}'. This member does not vote until it has synchronized with a leader, or until "
@@ -93,12 +92,15 @@ internal static class ExpectedData
           + "others as it needs for a quorum (one, in an ensemble of three). Otherwise the empty members can form a quorum on their own, "
           + "and the data is lost";
 
-    /// <summary>Apache looks for the file in the log directory, but its script writes it to the data directory. Both count here.</summary>
+    /// <summary>
+    /// The path of <c>initialize</c>. Apache reads it from the log directory but its script writes it to the data directory, so callers
+    /// check both.
+    /// </summary>
     private static string PermissionIn(string directory) => Path.Combine(directory, Permission);
 
     /// <summary>
-    /// Detects a lost log disk. The remaining snapshots lack acknowledged writes, yet their epoch could win an election. A log is also
-    /// missing before the first write and after a leader's snapshot, but then the lock file of the last start exists.
+    /// Refuses to start if the log disk was lost. The remaining snapshots lack acknowledged writes, yet their epoch could win an election.
+    /// A missing log is normal before the first write and after a leader's snapshot, but the log directory then has a lock file.
     /// </summary>
     private static void RequireLog(IDisk disk, StorageOptions storage)
     {

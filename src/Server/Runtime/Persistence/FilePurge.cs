@@ -3,12 +3,11 @@ using Coordination.Server.Storage;
 namespace Coordination.Server.Runtime.Persistence;
 
 /// <summary>
-/// Deletes old snapshots and logs if purging is on: on the snapshot's thread after a snapshot, or on a separate thread when the disk is
-/// low on space.
+/// Deletes old snapshots and logs if purging is on. It runs on the snapshot writer's thread after each snapshot, and on its own thread when
+/// disk space is low.
 /// </summary>
-/// <param name="post">Receives faults and <paramref name="endLog"/>.</param>
+/// <param name="post">Posts faults, and calls of <paramref name="endLog"/>, to the loop.</param>
 /// <param name="runInBackground">Runs work on the background thread, which ends before this object is disposed.</param>
-/// <param name="reserve">Measures the free space.</param>
 /// <param name="endLog">Ends the current log file, which makes a snapshot due. It must run on the loop.</param>
 internal sealed class FilePurge(
     Action<LoopInput> post, Action<Action> runInBackground, ReplicaLoopDependencies dependencies, DiskReserveMonitor reserve, Action endLog)
@@ -57,8 +56,8 @@ internal sealed class FilePurge(
     }
 
     /// <summary>
-    /// Runs on the background thread, because starting a thread can block the loop. The purge takes too long for the background thread, so
-    /// it gets its own.
+    /// Starts a dedicated purge thread, because a purge would occupy the background thread for too long. This method runs on the background
+    /// thread, because starting a thread could block the loop.
     /// </summary>
     private void StartThread(long? snapshot)
     {
@@ -92,7 +91,7 @@ internal sealed class FilePurge(
         }
     }
 
-    /// <summary>Whether a new snapshot would free enough space, and fits until the old files are deleted.</summary>
+    /// <summary>Whether a new snapshot would free enough space, and fits on the disk alongside the files that it replaces.</summary>
     private bool SnapshotFreesSpace(long bytes)
     {
         try

@@ -7,16 +7,18 @@ using Coordination.Server.Storage;
 namespace Coordination.Server.Runtime.Persistence;
 
 /// <summary>
-/// Makes log entries durable. On the log thread, the next batch grows while the previous one is fsynced: group commit without a timer.
-/// An idle loop thread can run the fsync in place, which saves two thread switches. The log thread then acts as a watchdog, and has the
-/// loop thread replaced if the disk hangs.
+/// Makes log entries durable. While the log thread fsyncs one batch, the next accumulates, which gives group commit without a timer. An
+/// idle loop thread can instead run the fsync itself ("in place"), which saves two thread switches. The log thread then acts as a watchdog,
+/// and replaces the loop thread if the disk hangs.
 /// </summary>
 internal sealed class LogPipeline : IDisposable
 {
     /// <summary>If the average fsync takes longer than this many <see cref="TimeSpan"/> ticks, the log thread runs all fsyncs.</summary>
     public const long SlowForInPlace = TimeSpan.TicksPerMillisecond * 2;
 
-    /// <summary>Milliseconds between watchdog checks. The loop thread is replaced after one to two intervals.</summary>
+    /// <summary>
+    /// Milliseconds between watchdog checks. A loop thread that hangs in an fsync is replaced after one to two intervals.
+    /// </summary>
     public const int WatchdogInterval = 20;
 
     private const int MaxEntriesInPlace = 32;
@@ -49,7 +51,7 @@ internal sealed class LogPipeline : IDisposable
         _thread.Start();
     }
 
-    // The states of an fsync in place. While it is only Taken, the loop thread is still clearing its outboxes and must not be replaced.
+    // The states of an fsync on the loop thread. In state Taken, that thread is still clearing its outboxes and must not be replaced.
     private enum InPlace { None, Taken, Syncing, Replaced }
 
     /// <summary>The bytes that were submitted and are not being written yet.</summary>
@@ -65,7 +67,7 @@ internal sealed class LogPipeline : IDisposable
     private bool HasWaiting => _filling.Entries.Count > 0 || _waitingCommands.Count > 0;
 
     /// <summary>
-    /// Queues copies of the entries, and the commands to run between them. <see cref="LoopInputKind.LogPersisted"/> follows.
+    /// Queues copies of the entries and the commands between them. Posts <see cref="LoopInputKind.LogPersisted"/> once durable.
     /// </summary>
     public void Submit(LogBatch batch, List<LogCommand>? commands = null)
     {
@@ -93,10 +95,12 @@ internal sealed class LogPipeline : IDisposable
     /// <summary>Ends the current log file, which makes a snapshot due.</summary>
     public void EndFile() => Submit(Roll);
 
-    /// <summary>Takes a small batch if the log is idle and fast. The caller must then call <see cref="SyncInPlace"/>.</summary>
+    /// <summary>
+    /// Accepts a small batch for an fsync on the loop thread, if the log is idle and fast. Call <see cref="SyncInPlace"/> next.
+    /// </summary>
     public bool TryTakeInPlace(LogBatch batch)
     {
-        // A large batch means that clients have many requests in flight, so the loop has work to do during the fsync.
+        // Leave a large batch to the log thread: clients have many requests in flight, so the loop has other work during the fsync.
         if (batch.Entries.Count > MaxEntriesInPlace || batch.Bytes.Length > MaxBytesInPlace)
             return false;
 
@@ -109,7 +113,7 @@ internal sealed class LogPipeline : IDisposable
             (_isBusy, _inPlace) = (true, InPlace.Taken);
             _syncsInPlace++;
 
-            // While writes are frequent, the watchdog wakes up by itself.
+            // Wake the watchdog only if it is idle. While writes are frequent, it is already checking at its regular interval.
             if (!_isWatching)
                 Monitor.Pulse(_gate);
             _isWatching = true;
@@ -117,8 +121,10 @@ internal sealed class LogPipeline : IDisposable
         }
     }
 
-    /// <summary>Writes and fsyncs the taken entries on the calling thread.</summary>
-    /// <returns>False if the thread was replaced meanwhile. The result is then posted, and the caller must not touch the loop's state.</returns>
+    /// <summary>Writes and fsyncs the batch from <see cref="TryTakeInPlace"/> on the calling thread.</summary>
+    /// <returns>
+    /// False if the thread was replaced meanwhile. The result is then posted, and the caller must not touch the loop's state.
+    /// </returns>
     public bool SyncInPlace()
     {
         _inPlace = InPlace.Syncing;
@@ -231,7 +237,7 @@ internal sealed class LogPipeline : IDisposable
         }
     }
 
-    /// <summary>Waits for a pulse. If one fsync in place lasts for the whole interval instead, replaces the loop thread.</summary>
+    /// <summary>Waits to be signaled, and replaces the loop thread if it stays in one fsync for a whole watchdog interval.</summary>
     private void WaitAsWatchdog()
     {
         long known = _syncsInPlace;

@@ -60,8 +60,8 @@ internal sealed class MemberStore : IMemberStore, ILogStore, IDisposable
     public int CurrentEpoch => Epochs.Current;
 
     /// <summary>
-    /// How long to delay accepting an epoch. The next restore derives its epoch from the clock, so the epochs of a restored ensemble must
-    /// not advance faster than the clock.
+    /// Returns how long to wait before accepting an epoch. A restore derives its epoch from the clock and must exceed all earlier ones, so
+    /// after a restore, epochs must not get ahead of the clock.
     /// </summary>
     public Func<int, TimeSpan>? WaitBeforeEpoch { get; set; }
 
@@ -168,10 +168,10 @@ internal sealed class MemberStore : IMemberStore, ILogStore, IDisposable
     }
 
     /// <summary>
-    /// Builds the tree from the snapshot and the whole log. A new directory gets its first snapshot, unless it may be a lost disk. The
-    /// tree must not be served or snapshotted until a leader has confirmed this history.
+    /// Builds the tree from the snapshot and the whole log. An empty directory gets its first snapshot, unless it might be empty because
+    /// data was lost. The tree must not be served or snapshotted until a leader has confirmed this history.
     /// </summary>
-    /// <param name="maxRecentBytes">How much of the end of the log to keep in memory.</param>
+    /// <param name="maxRecentBytes">The most bytes of recent log entries to keep in memory.</param>
     /// <exception cref="StorageException">A file has valid checksums but cannot be parsed.</exception>
     public RecoveredMember Recover(int maxRecentBytes)
     {
@@ -204,13 +204,13 @@ internal sealed class MemberStore : IMemberStore, ILogStore, IDisposable
             QuarantineSlots = _quarantine.Available,
         };
 
-    /// <returns>Null if the files were set aside.</returns>
+    /// <returns>Null if the files were marked as unusable.</returns>
     private RecoveredMember? Load(int maxRecentBytes)
     {
         StorageRecovery found = Engine.Recovery;
         long start = Stopwatch.GetTimestamp();
 
-        // Loading can fall back to an older snapshot, which changes where the replayed log begins.
+        // Create the cache lazily, because loading can fall back to an older snapshot, which changes where the replay begins.
         Lazy<RecentEntries> recent = new(() => new RecentEntries(found.Snapshot?.Last ?? Zxid.Zero, maxRecentBytes));
         RecoveredState state = StateRebuild.Run(found, (zxid, entry) => recent.Value.Add(zxid, entry), out TimeSpan snapshotLoad);
         RecoveryStatistics statistics = new(snapshotLoad, Stopwatch.GetElapsedTime(start) - snapshotLoad, state.Replayed, state.DigestMismatches);
@@ -240,7 +240,7 @@ internal sealed class MemberStore : IMemberStore, ILogStore, IDisposable
     }
 
     /// <summary>
-    /// Whether the files contain every transaction that the commit record lists as committed. Resets a record that belongs to another
+    /// Whether the files contain every transaction that the commit record marks as committed. Resets the record if it describes a different
     /// history.
     /// </summary>
     private bool FitsRecord(RecoveredState state)
@@ -257,12 +257,11 @@ internal sealed class MemberStore : IMemberStore, ILogStore, IDisposable
         if (_options is { RepairsDamage: true, ForceSync: true })
             return false;
 
-        // Without fsync, a power loss is expected to shorten the log.
+        // With fsync turned off, a power loss can shorten the log, so reset the commit record instead of reporting damage.
         Commits.Replace(_record = CommitRecord.None);
         return true;
     }
 
-    /// <summary>Closes the files gracefully.</summary>
     public void Close()
     {
         _recorder.Dispose();
@@ -284,6 +283,8 @@ internal sealed class MemberStore : IMemberStore, ILogStore, IDisposable
     }
 }
 
-/// <summary>The result of a member's recovery. <paramref name="Recent"/> is the end of the log, and the epochs are those on disk.</summary>
+/// <summary>
+/// The result of a member's recovery. <paramref name="Recent"/> holds the last log entries. The epochs are read from disk.
+/// </summary>
 internal sealed record RecoveredMember(
     RecoveredState State, RecentEntries Recent, int AcceptedEpoch, int CurrentEpoch, RecoveryStatistics Statistics);

@@ -7,10 +7,14 @@ using Coordination.Server.Storage;
 
 namespace Coordination.Server.Runtime.Persistence;
 
-/// <summary>Searches the retained history for an identity that a client overwrote before the newest snapshot.</summary>
+/// <summary>
+/// Searches older snapshots and logs for the ensemble identity, if a client overwrote its znode before the newest snapshot.
+/// </summary>
 internal static class OverwrittenIdentity
 {
-    /// <summary>Each step rebuilds a whole tree, which delays the start.</summary>
+    /// <summary>
+    /// The most earlier versions of the identity znode to examine. Each needs a full rebuild of the tree, which delays startup.
+    /// </summary>
     private const int MaxSteps = 4;
 
     /// <summary>
@@ -28,7 +32,7 @@ internal static class OverwrittenIdentity
         }
         catch (Exception e) when (e is BackupException or StorageException)
         {
-            // The old files are purged or damaged. Startup does not need them, and a leader logs a missing identity itself.
+            // The old files are purged or damaged. Startup does not need them, and a leader writes the identity if it is missing.
         }
     }
 

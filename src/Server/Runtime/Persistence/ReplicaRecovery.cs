@@ -10,7 +10,6 @@ using Coordination.Server.Watches;
 
 namespace Coordination.Server.Runtime.Persistence;
 
-/// <summary>Builds a replica from the data directory.</summary>
 internal static class ReplicaRecovery
 {
     private const string WrongDigest =
@@ -84,7 +83,7 @@ internal static class ReplicaRecovery
         return state;
     }
 
-    /// <summary>Logs the repairs after loading, because loading can skip a snapshot and add a note.</summary>
+    /// <summary>Runs <paramref name="load"/> and only then logs the recovery notes, because loading can add notes.</summary>
     private static T LoggingNotes<T>(Func<T> load, Func<IReadOnlyList<string>> notes, ServerLog log)
     {
         try
@@ -98,8 +97,8 @@ internal static class ReplicaRecovery
         }
     }
 
-    // Apache logs a transaction before it applies it, so a standalone server's log covers everything in its snapshot. A member's log need
-    // not: its snapshot may have come from a leader, which sends the rest again.
+    // Apache logs a transaction before applying it, so a standalone server's log must reach its snapshot's last zxid. Members are exempt,
+    // because their snapshot may come from a leader, which resends any missing transactions.
     private static void RequireLog(StorageRecovery found, RecoveredState state)
     {
         if (found.Snapshot is not { } file || state.Reach <= found.Last)
@@ -113,12 +112,12 @@ internal static class ReplicaRecovery
 
     private static long FirstSession(ReplicaOptions settings, RecoveredState state, CoordinationServerOptions options, ServerLog log)
     {
-        // This server has no session that predates the secret, so all sessions count as keyed. With its start time as the boundary, it
-        // would accept Apache's guessable passwords for sessions that other members opened earlier.
+        // No session here predates the secret, so require secret-based passwords for all. Using this server's start time as the cutoff
+        // would let Apache's guessable passwords work for sessions that other members opened earlier.
         if (state.LastZxid.Value == 0 || RestoreHold.Find(state.Sessions) is not null)
             return SessionIds.First(settings.ServerId, SessionPasswords.AlwaysKeyedMilliseconds);
 
-        // A member does not know yet which sessions the others opened while it was down.
+        // A member always warns, because the others may have opened sessions without the secret while it was down.
         if (state.Sessions.Count > 0 || options.Ensemble.Members is not null)
             log.OlderSessionsExposed(options.DataDirectory);
 
@@ -158,7 +157,7 @@ internal static class ReplicaRecovery
         Watches = new WatchLimits(NoneIfZero(options.MaxWatchesPerSession), NoneIfZero(options.MaxWatches)),
         Access = options.Security.ToRules(options.Tls.IsOn),
 
-        // Unlike the monotonic clock, the wall clock keeps increasing across a reboot. A stopped manual clock would repeat ids.
+        // Seed from the real wall clock. The monotonic clock resets at a reboot, and a manual clock can stand still: both would repeat ids.
         SessionIdSeedMilliseconds = (clock.IsManual ? MonotonicClock.Real : clock).Now.WallMilliseconds,
     });
 

@@ -5,8 +5,8 @@ using Coordination.Server.Storage;
 namespace Coordination.Server.Runtime.Persistence;
 
 /// <summary>
-/// Checks the name of a snapshot that has no digest against the log. A persistent znode that was created up to the named zxid and never
-/// deleted must be in the snapshot. If nothing in the snapshot is as new as that znode, it is an older snapshot that was renamed.
+/// Detects an older snapshot that was renamed to a newer zxid, in files that have no digest to check. If the log created a persistent znode
+/// at or before the zxid in the name and never deleted it, the snapshot must contain a zxid at least as high as that znode's.
 /// </summary>
 internal sealed class SnapshotName
 {
@@ -39,7 +39,7 @@ internal sealed class SnapshotName
         if (name._path is null || name._created <= newest)
             return;
 
-        // Apache's snapshots are fuzzy, so a znode that was deleted later can be missing.
+        // Also replay the later log to find deletions: a fuzzy Apache snapshot can lack a znode that was deleted after its named zxid.
         found.Replay((_, entry) => name.Follow(TransactionCodec.Read(entry)));
         if (name._path is not null)
         {

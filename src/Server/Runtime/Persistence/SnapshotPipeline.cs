@@ -8,11 +8,7 @@ namespace Coordination.Server.Runtime.Persistence;
 /// <summary>
 /// Feeds a snapshot to its writer thread, one slice per iteration, so that requests are served in between. Only the loop calls it.
 /// </summary>
-/// <param name="replica">Owns the tree.</param>
-/// <param name="post">Receives the inputs for the next steps.</param>
 /// <param name="runInBackground">Runs work on the background thread, which ends before this object is disposed.</param>
-/// <param name="parts">The storage, the log and the settings.</param>
-/// <param name="reserve">Measures the free space.</param>
 /// <param name="endLog">Ends the current log file, which makes a snapshot due.</param>
 internal sealed class SnapshotPipeline(
     Replica replica,
@@ -46,10 +42,10 @@ internal sealed class SnapshotPipeline(
     /// <summary>Whether a snapshot became due while the tree was not known to be committed.</summary>
     private bool _isPostponed;
 
-    /// <summary>Completes a snapshot command whose snapshot has not begun yet.</summary>
+    /// <summary>The pending result of a snapshot command whose snapshot has not begun yet.</summary>
     private TaskCompletionSource<Zxid>? _requested;
 
-    /// <summary>Completes a snapshot command whose snapshot is being written.</summary>
+    /// <summary>The pending result of a snapshot command whose snapshot is being written.</summary>
     private TaskCompletionSource<Zxid>? _awaited;
 
     /// <summary>Writes a whole snapshot before the server starts. A new data directory needs one before its first transaction.</summary>
@@ -85,7 +81,9 @@ internal sealed class SnapshotPipeline(
     }
 
     /// <summary>Takes a snapshot as soon as no other is in progress. The task completes with its zxid once the file is durable.</summary>
-    /// <exception cref="InvalidOperationException">The server is not serving. The task fails in the same way if the snapshot does.</exception>
+    /// <exception cref="InvalidOperationException">
+    /// The server is not serving. If the snapshot fails later, the task fails with this too.
+    /// </exception>
     public Task<Zxid> Request()
     {
         if (!replica.IsServing || !_isCommitted)
@@ -99,7 +97,7 @@ internal sealed class SnapshotPipeline(
     /// <summary>At the end of a member's iteration: prepares the snapshot that was postponed until a leader was established.</summary>
     public void CheckStatus()
     {
-        // A requested snapshot may have waited until a snapshot transfer to a learner ended.
+        // A snapshot command may be waiting because a snapshot was being sent to a learner, so retry it.
         ServeRequest();
         if (_isCommitted || !replica.Status.IsEstablished)
             return;
@@ -109,7 +107,7 @@ internal sealed class SnapshotPipeline(
             Prepare();
     }
 
-    /// <summary>Begins the prepared snapshot, unless snapshots have been barred or one is now being sent to a learner.</summary>
+    /// <summary>Begins the prepared snapshot, unless snapshots are now suspended or one is being sent to a learner.</summary>
     /// <param name="writer">Null if no thread could be started.</param>
     public void Begin(SnapshotWriter? writer)
     {
@@ -130,7 +128,7 @@ internal sealed class SnapshotPipeline(
         post(new LoopInput(LoopInputKind.SnapshotNext));
     }
 
-    /// <summary>Skips a snapshot that does not fit on the disk. The next one that is due tries again.</summary>
+    /// <summary>Skips a snapshot that does not fit on the disk. The server tries again when the next snapshot is due.</summary>
     public void Refused(long bytes)
     {
         _isPreparing = false;
@@ -140,7 +138,7 @@ internal sealed class SnapshotPipeline(
     }
 
     /// <summary>
-    /// Deletes the files that recovery does not need. If recovery needs long logs and the tree has changed, another snapshot follows.
+    /// Deletes the files that recovery does not need, and then takes a snapshot if that would make large logs deletable too.
     /// </summary>
     public void FreeSpace() => _purge.Begin(MayBegin && _isCommitted && replica.LastProcessed != _last ? Size : null);
 
@@ -179,7 +177,6 @@ internal sealed class SnapshotPipeline(
         Fail(ref _awaited, DataIsReplaced);
     }
 
-    /// <summary>Reverses <see cref="Suspend"/>.</summary>
     public void Allow() => (_areSnapshotsSuspended, _isCommitted) = (false, _isCommitted || replica.Ensemble is null);
 
     /// <summary>Abandons an incomplete snapshot. The loop must have ended.</summary>
@@ -196,8 +193,8 @@ internal sealed class SnapshotPipeline(
     private long Size => replica.State.Tree.ApproximateDataSize + ((long)replica.State.Tree.Count * BytesBesideData);
 
     /// <summary>
-    /// Handles a snapshot that ran out of space although the disk reported enough, as happens with a quota. Purges old files, but does not
-    /// retry the snapshot.
+    /// Handles a snapshot that failed for lack of space although the disk reported enough, for example because of a quota. Purges old
+    /// files, but does not retry the snapshot.
     /// </summary>
     private void AbandonSnapshot(SnapshotWriter writer)
     {

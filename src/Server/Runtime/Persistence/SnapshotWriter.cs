@@ -52,7 +52,7 @@ internal sealed class SnapshotWriter : IDisposable
             _snapshot = snapshot;
     }
 
-    /// <summary>On the loop: serializes one slice if a buffer is free. Returns whether another slice could follow at once.</summary>
+    /// <summary>Serializes one slice if a buffer is free, and returns whether the next can follow at once. Call it on the loop.</summary>
     public bool WriteSlice(int bytes)
     {
         FrameBuffer? buffer;
@@ -73,7 +73,7 @@ internal sealed class SnapshotWriter : IDisposable
     }
 
     /// <summary>
-    /// On the loop, after <see cref="IsOutOfSpace"/>: releases the tree's saved znode images, without waiting for the thread.
+    /// Ends the tree's snapshot after <see cref="IsOutOfSpace"/>, without waiting for the writer thread. Call it on the loop.
     /// </summary>
     public void EndSnapshot() => _snapshot!.Abandon();
 
@@ -145,7 +145,9 @@ internal sealed class SnapshotWriter : IDisposable
         _post(new LoopInput(LoopInputKind.SnapshotNext));
     }
 
-    /// <summary>Pauses after each part that reaches the disk, for a multiple of its duration, so that the log's fsyncs stay fast.</summary>
+    /// <summary>
+    /// Appends a buffer to the file. After each flush to disk, it sleeps in proportion to the time spent, to keep log fsyncs fast.
+    /// </summary>
     private void Write(SnapshotFileWriter file, FrameBuffer buffer)
     {
         long start = Stopwatch.GetTimestamp();

@@ -8,8 +8,8 @@ using Coordination.Server.Tree;
 namespace Coordination.Server.Runtime.Persistence;
 
 /// <summary>
-/// Loads a snapshot and replays the log after it. For a large file, a second thread reads, checks and decodes ahead. Only one thread
-/// changes the state, in the order of the files.
+/// Loads a snapshot and replays the log after it. For a large file, a second thread reads, verifies and decodes in advance, but only the
+/// calling thread changes the state, in file order.
 /// </summary>
 internal static class StateRebuild
 {
@@ -22,11 +22,13 @@ internal static class StateRebuild
     public static RecoveredState Run(StorageRecovery found, out TimeSpan snapshotLoad) =>
         Run(found, found.Snapshot is { Length: >= LargeSnapshotBytes }, found.Records >= LargeLogRecords, out snapshotLoad);
 
-    /// <summary>Also passes each log entry to <paramref name="seen"/>, in order and before it is applied, possibly on another thread.</summary>
+    /// <summary>
+    /// Rebuilds the state, passing each log entry to <paramref name="seen"/> before applying it, possibly on another thread.
+    /// </summary>
     public static RecoveredState Run(StorageRecovery found, LogEntryHandler seen, out TimeSpan snapshotLoad) =>
         Run(found, found.Snapshot is { Length: >= LargeSnapshotBytes }, found.Records >= LargeLogRecords, out snapshotLoad, seen);
 
-    /// <summary>Lets the caller choose whether a second thread reads the snapshot and the log.</summary>
+    /// <summary>Rebuilds the state, letting the caller choose whether a second thread reads the snapshot and the log.</summary>
     public static RecoveredState Run(
         StorageRecovery found, bool loadAhead, bool replayAhead, out TimeSpan snapshotLoad, LogEntryHandler? seen = null)
     {
@@ -45,10 +47,9 @@ internal static class StateRebuild
     }
 
     /// <summary>Reads a whole snapshot into a tree.</summary>
-    /// <param name="reader">Positioned at the beginning of the body.</param>
     /// <param name="ahead">Whether a second thread reads the file.</param>
     /// <param name="records">How many transactions follow in the log.</param>
-    /// <exception cref="CorruptSnapshotException">The content is not a tree, or not the one that the file's name says.</exception>
+    /// <exception cref="CorruptSnapshotException">The content is not a valid tree, or is older than the zxid in the file name.</exception>
     public static (LoadedTree Loaded, SnapshotTrailer Trailer) ReadSnapshot(
         SnapshotFileReader reader, SnapshotFile file, bool ahead = false, long records = 0)
     {
@@ -57,7 +58,7 @@ internal static class StateRebuild
             LoadedTree loaded = ahead ? LoadAhead(reader, records) : TreeSnapshotLoader.Load(reader);
             SnapshotTrailer trailer = reader.Complete();
 
-            // A fuzzy snapshot can contain effects of later transactions. One that contains less than its name says was renamed.
+            // A fuzzy snapshot can be newer than the zxid in its name, but never older. An older one must have been renamed.
             if (trailer.HasDigest && trailer.DigestZxid < file.Last)
             {
                 throw new CorruptSnapshotException(
@@ -100,7 +101,7 @@ internal static class StateRebuild
         {
             Reach = trailer.HasDigest ? trailer.DigestZxid : Zxid.Zero,
 
-            // The digest of a fuzzy snapshot describes a later tree.
+            // Compare digests only at the snapshot's own zxid, because a fuzzy snapshot's digest describes a later tree.
             MismatchSince = trailer.HasDigest && trailer.DigestZxid == file.Last && (ulong)trailer.Digest != loaded.Tree.Digest
                 ? file.Last
                 : null,

@@ -3,8 +3,8 @@ using Coordination.Server.Storage;
 namespace Coordination.Server.Runtime.Persistence;
 
 /// <summary>
-/// Makes reads cancelable until <see cref="Started"/>, so that a stop does not wait for a long recovery. Recovery changes nothing that
-/// was acknowledged, so it can end between any two reads.
+/// Makes disk reads cancelable until <see cref="Started"/> is called, so that a shutdown does not wait for a long recovery. Recovery never
+/// changes acknowledged data, so it can safely be aborted between any two reads.
 /// </summary>
 internal sealed class StoppableDisk(IDisk disk, CancellationToken cancellation) : IDisk
 {

@@ -25,10 +25,8 @@ internal sealed class SyncObserver(ServerLog log, ServerMetrics metrics, TimeSpa
     }
 
     /// <summary>Records a successful fsync.</summary>
-    /// <param name="duration">The time of the write and the fsync.</param>
-    /// <param name="entries">The transactions that became durable.</param>
-    /// <param name="bytes">Their size.</param>
-    /// <param name="waiting">The bytes that were submitted meanwhile.</param>
+    /// <param name="duration">The combined duration of the write and the fsync.</param>
+    /// <param name="waiting">The bytes that were submitted to the log during the fsync.</param>
     public void Synced(TimeSpan duration, int entries, long bytes, long waiting)
     {
         metrics.Synced(duration, entries);

@@ -14,7 +14,8 @@ internal static class BackupFile
         bool isNamed = DataFileName.TryParseSnapshot(Path.GetFileName(path), out _, out _);
         LoadedSnapshot snapshot = Read(disk, new SnapshotFile(Zxid.Zero, path, "", 0));
 
-        // Servers that write no digest have no snapshot command either, so their files have their original names.
+        // A missing digest is accepted only in a file named snapshot.<zxid>. Versions that write no digest have no snapshot command either,
+        // so their backups are file copies with the original name.
         if (snapshot.EndsAfterTree && !isNamed)
             throw Invalid("is truncated: its digest is missing. If it comes from ZooKeeper 3.5 or older, keep its name snapshot.<zxid>");
         if (snapshot.IsFuzzy)

@@ -13,11 +13,10 @@ internal readonly record struct LogMark(Zxid Zxid, long Time)
 }
 
 /// <summary>
-/// Searches log files that a server may still be writing. It reads only the files that a question needs, so damage elsewhere does not
-/// matter, and neither does the length of the history.
+/// Searches log files that a server may still be writing. Each search reads only the files that it needs, so it is unaffected by damage in
+/// other files or by the length of the history.
 /// </summary>
 /// <param name="files">The logs, oldest first.</param>
-/// <param name="maxEntryLength">The limit for one entry.</param>
 internal sealed class LiveLog(IDisk disk, List<(Zxid First, string Path)> files, int maxEntryLength, CancellationToken cancellationToken)
 {
     /// <summary>Visits each transaction once, from the start of the file that would contain <paramref name="from"/>.</summary>
@@ -50,7 +49,6 @@ internal sealed class LiveLog(IDisk disk, List<(Zxid First, string Path)> files,
         }
     }
 
-    /// <summary>The last transaction up to a zxid, or null if the log has none.</summary>
     public LogMark? FindAtOrBefore(Zxid zxid)
     {
         LogMark? found = null;
@@ -65,7 +63,6 @@ internal sealed class LiveLog(IDisk disk, List<(Zxid First, string Path)> files,
         return found;
     }
 
-    /// <summary>The first transaction from a zxid on, or null if the log has none.</summary>
     public LogMark? FindAtOrAfter(Zxid zxid)
     {
         LogMark? found = null;
@@ -73,7 +70,7 @@ internal sealed class LiveLog(IDisk disk, List<(Zxid First, string Path)> files,
         return found;
     }
 
-    /// <summary>The first transaction that is later than a time, and the one before it.</summary>
+    /// <summary>Finds the last transaction at or before a time, and the first transaction after that time.</summary>
     public (LogMark? Before, LogMark? After) FindAround(long time)
     {
         int low = 0;

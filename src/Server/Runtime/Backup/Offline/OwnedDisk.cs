@@ -3,15 +3,17 @@ using Coordination.Server.Storage;
 namespace Coordination.Server.Runtime.Backup;
 
 /// <summary>
-/// Gives every new file and directory to the user that runs the server. Data files are private, so the server could not open those that
-/// another user, such as root, has written.
+/// Makes the server's user the owner of every new file and directory. Only their owner can access data files, so the server could not open
+/// files that another user, such as root, had written.
 /// </summary>
 internal sealed class OwnedDisk(IDisk disk, uint user, uint group) : IDisk
 {
-    /// <summary>Wraps a disk for a server's directories, or returns null if they show no owner other than root. Only Linux reports one.</summary>
+    /// <summary>
+    /// Wraps a disk so that new files get the owner of the data directories. Returns null if that is root, or if not on Linux.
+    /// </summary>
     public static OwnedDisk? For(IDisk disk, StorageOptions storage)
     {
-        // A user other than root may run the server in a shared directory, so only the data folder's owner can reveal a mistake.
+        // Check the other directories only as root. Another user may run the server in a shared directory, so their owners prove nothing.
         List<string> paths = [storage.SnapshotFiles];
         if (Environment.IsPrivilegedProcess)
         {

@@ -8,12 +8,12 @@ using Coordination.Server.Storage;
 namespace Coordination.Server.Runtime.Backup;
 
 /// <summary>
-/// A locked data directory that receives a restored state. That state has the directory's highest zxid, so one rename activates it. After a
-/// crash at any moment, the directory has either its old data or the new.
+/// A locked data directory that receives a restored state. The restored snapshot has a higher zxid than any other file there, so a single
+/// rename activates it. A crash at any moment leaves either the old data or the new.
 /// </summary>
 internal sealed class RestoreTarget : IDisposable
 {
-    // A server deletes a file with this kind of name if a crash leaves it behind.
+    // The "unfinished" prefix makes the next server startup delete the file if a crash leaves it behind.
     private static readonly string UnverifiedName = DataFileName.Unfinished("snapshot.restored");
 
     private readonly IDisk _disk;
@@ -27,7 +27,9 @@ internal sealed class RestoreTarget : IDisposable
     /// <summary>Whether a directory has any snapshot or log.</summary>
     public static bool HasData(IDisk disk, StorageOptions storage) => NamedZxids(disk, storage).Any();
 
-    /// <summary>Whether a directory has transactions after a zxid. A standalone server adds them without starting a new epoch.</summary>
+    /// <summary>
+    /// Whether a directory has transactions after a zxid. Epochs cannot show this, because a standalone server stays in one epoch.
+    /// </summary>
     public static bool HasPassed(IDisk disk, StorageOptions storage, Zxid zxid) =>
         HighestEpoch(disk, storage) > zxid.Epoch || NamedZxids(disk, storage).Any(named => named > zxid);
 
@@ -49,10 +51,9 @@ internal sealed class RestoreTarget : IDisposable
         reader.Verify();
     }
 
-    /// <summary>Makes the prepared snapshot the directory's data, and moves the old files to a folder of their own.</summary>
-    /// <param name="state">The prepared state.</param>
+    /// <summary>Activates the prepared snapshot, and moves the old files to a separate folder.</summary>
     /// <param name="isJoined">Whether another member was restored first. See <see cref="RestoreJoin"/>.</param>
-    /// <returns>That folder, or null if there were no old files.</returns>
+    /// <returns>The folder with the old files, or null if there were none.</returns>
     /// <exception cref="StorageException">The disk failed.</exception>
     public string? Commit(RecoveredState state, bool isJoined = false)
     {
@@ -60,26 +61,26 @@ internal sealed class RestoreTarget : IDisposable
         string snapshot = DataFileName.Snapshot(last);
         string mark = RestoreFiles.JoinedName(last.Epoch);
 
-        // The mark is durable before the snapshot. A directory that already has the snapshot keeps its role, so the first member stays first.
+        // Write the "joined" marker before the snapshot. Skip it if the snapshot exists, so that the member restored first never gets one.
         if (!isJoined)
             SmallFile.Remove(_disk, PathOf(mark));
         else if (!_disk.Exists(PathOf(snapshot)))
             WriteEpoch(mark, last.Epoch);
 
-        // A member starts with data of a later epoch than its current one only if that epoch is announced.
+        // Announce the new epoch first, because a member refuses to start with data from an unannounced epoch above its current one.
         WriteEpoch(EpochFiles.AcceptedName, last.Epoch);
         WriteEpoch(EpochFiles.AnnouncedName, last.Epoch);
         _disk.Rename(PathOf(UnverifiedName), PathOf(snapshot));
         _disk.SyncDirectory(_storage.SnapshotFiles);
 
-        // When the same state is installed again, its commit record must not replace the one that was moved aside.
+        // If this restore is being repeated, do not move its own commit record aside. That would overwrite the saved original record.
         CommitRecordFile record = new(_disk, _storage);
         string? own = record.TryRead()?.Committed == last ? CommitRecordFile.Name : null;
         bool hasMoved = RestoreFiles.MoveAside(_disk, _storage.DataLogDirectory ?? _storage.DataDirectory, last.Epoch, DataFileName.LooksLikeLog);
         hasMoved |= RestoreFiles.MoveAside(
             _disk, _storage.DataDirectory, last.Epoch, name => name != snapshot && name != own && name != mark && IsOldData(name));
 
-        // The gap says that the history has no transaction from before the restore. It keeps out an old member that has no identity.
+        // Record all earlier epochs as a gap, so that a member with pre-restore data is rejected even if it has no ensemble identity.
         IdentityView identity = EnsembleIdentity.Read(state.Tree, last);
         record.Replace(new CommitRecord(last, identity.Id, identity.ChosenAt, EpochGaps.None.With(Zxid.Zero, last.Epoch)));
         _disk.Rename(PathOf(EpochFiles.AnnouncedName), PathOf(EpochFiles.CurrentName));

@@ -13,7 +13,8 @@ internal sealed class RetainedHistory
 {
     private const int Attempts = 5;
 
-    // A busy server purges its newest files within seconds. Older ones exist only with retention by time, and last longer.
+    // Only the newest files are held open, because a busy server purges them within seconds. Older files exist only if time-based retention
+    // is on, and are purged much later.
     private const int PinnedSnapshots = 16;
     private const int PinnedLogs = 64;
 
@@ -30,7 +31,7 @@ internal sealed class RetainedHistory
     {
         (_disk, _storage) = (disk, storage);
 
-        // Reading in this order ensures that the logs reach at least as far as the commit record and the snapshots.
+        // Read the commit record, then list the snapshots, then the logs, so that the logs are at least as recent as the other two.
         Zxid recorded = ReadCommitted(disk, storage);
         _snapshots = new SnapshotStore(disk, storage.SnapshotFiles, storage.MaxEntryLength).Files();
         disk.Pin(_snapshots.Take(PinnedSnapshots).Select(static file => file.Path));
@@ -68,10 +69,10 @@ internal sealed class RetainedHistory
         }
     }
 
-    /// <summary>A standalone server commits every entry that it logs, and Apache does not record its commit point.</summary>
+    /// <summary>Reads the last committed zxid. Without a commit record (standalone or Apache), the whole log counts as committed.</summary>
     private static Zxid ReadCommitted(IDisk disk, StorageOptions storage)
     {
-        // A read that overlaps the server's write has a wrong checksum.
+        // Try three times, because a read that overlaps the server's write sees a wrong checksum.
         CommitRecordFile file = new(disk, storage);
         return (file.TryRead() ?? file.TryRead() ?? file.TryRead()) is { Committed: { Value: > 0 } committed } ? committed : Everything;
     }
@@ -112,7 +113,9 @@ internal sealed class RetainedHistory
         return last;
     }
 
-    /// <summary>Only a later transaction proves that the directory has everything up to a time.</summary>
+    /// <summary>
+    /// The last zxid at or before a time. Throws if the log ends before that time, because transactions could be missing.
+    /// </summary>
     private Zxid LastAt(DateTimeOffset time)
     {
         long milliseconds = time.ToUnixTimeMilliseconds();
@@ -120,7 +123,7 @@ internal sealed class RetainedHistory
         if (before is not { } last || (after is null && last.Time < milliseconds))
             throw Outside(new RestorePoint(Time: time));
 
-        // A leader's snapshot can contain transactions that were never in this member's log.
+        // Check for a gap after that transaction: a snapshot from a leader can contain transactions that this member never logged.
         if (after is { Zxid: var next } && next != last.Zxid.Next
             && (next.Epoch == last.Zxid.Epoch || _snapshots.Exists(file => file.Last > last.Zxid && file.Last < next && file.Last.Counter > 0)))
         {
@@ -219,7 +222,7 @@ internal sealed class RetainedHistory
             $"Cannot restore {point}: it is outside the retained history, which reaches from {first} to {last}. {advice}");
     }
 
-    /// <summary>For a transaction that only a message needs.</summary>
+    /// <summary>Runs a search whose result only goes into a message, so a damaged log yields null instead of an exception.</summary>
     private static LogMark? FindTolerantly(Func<LogMark?> find)
     {
         try
