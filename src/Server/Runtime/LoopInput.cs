@@ -61,9 +61,7 @@ internal enum LoopInputKind
     /// <summary>A transfer to a learner can continue. The target is the connected peer.</summary>
     PeerTransfer,
 
-    /// <summary>
-    /// An attempt to connect to the leader succeeded. The target is the connection, and the number identifies the attempt.
-    /// </summary>
+    /// <summary>The member connected to its leader. The target is the connection, and the number identifies the attempt.</summary>
     LeaderReached,
 
     /// <summary>An attempt to connect to the leader failed. The target is the reason, and the number identifies the attempt.</summary>

@@ -128,9 +128,7 @@ internal sealed class OutboxFlusher(
         post(new LoopInput(LoopInputKind.WaitingNext));
     }
 
-    /// <summary>
-    /// Reports the packets counted since the last report. That can span several iterations if a loop thread was replaced.
-    /// </summary>
+    /// <summary>Reports the packet counts since the last report, because an iteration whose thread was replaced reports none.</summary>
     private void ReportPackets()
     {
         (long received, long sent) = (replica.Statistics.PacketsReceived, replica.Statistics.PacketsSent);

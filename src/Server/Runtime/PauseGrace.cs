@@ -19,9 +19,7 @@ internal sealed class PauseGrace
     /// <summary>At the end of an iteration: returns when to wake up for the tick that is due at <paramref name="dueAt"/>.</summary>
     public long Plan(long dueAt) => _plannedAt = Math.Max(dueAt, _until);
 
-    /// <summary>
-    /// Whether the tick is due and no grace period delays it. Call it after the inputs. Times are monotonic milliseconds.
-    /// </summary>
+    /// <summary>Whether the tick is due and not in a grace period. Call it after the inputs, with monotonic milliseconds.</summary>
     public bool MayTick(long now, long dueAt)
     {
         if (now < dueAt)

@@ -73,9 +73,7 @@ internal sealed class ReplicaLoop : IConnectionEvents, IDisposable
         _runner.Dispose();
     }
 
-    /// <summary>
-    /// Handles inputs after the loop has ended: aborts new connections and runs calls, so that no caller hangs. Idempotent.
-    /// </summary>
+    /// <summary>After the loop has ended, aborts new connections and runs queued calls, so that no caller hangs. Idempotent.</summary>
     private static void Reject(List<LoopInput> inputs)
     {
         foreach (LoopInput input in inputs)

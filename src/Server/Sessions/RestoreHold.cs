@@ -10,9 +10,7 @@ internal static class RestoreHold
     /// <summary>No server assigns this id, because real ids contain a timestamp.</summary>
     public const long SessionId = 1;
 
-    /// <summary>
-    /// The minimum wait. A restore's epoch stands for the next clock second, and no fencing token may be issued before then.
-    /// </summary>
+    /// <summary>The minimum wait. It lets the clock reach the restore's epoch, a time in seconds, before any zxid is issued.</summary>
     public const int MinMilliseconds = 1000;
 
     /// <summary>Returns the session that represents the wait, or null if sessions may open.</summary>

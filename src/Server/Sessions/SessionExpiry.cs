@@ -44,9 +44,7 @@ internal sealed class SessionExpiry(int tickMilliseconds)
             Remove(_buckets.GetValueAtIndex(_buckets.Count - 1).First!);
     }
 
-    /// <summary>
-    /// Removes and returns the next expired session: the earliest deadline first, and within it the least recently touched.
-    /// </summary>
+    /// <summary>Removes and returns the next expired session, ordered by deadline and then by when that deadline was set.</summary>
     public Session? TakeExpired(long now)
     {
         if (NextDeadline > now)

@@ -37,9 +37,7 @@ internal sealed class TouchedSessions
             _touched.Add(touch);
     }
 
-    /// <summary>
-    /// Returns the sessions that were active since the last call, and clears the list. The span is valid until the next call.
-    /// </summary>
+    /// <summary>Returns the sessions that were active since the last call. The span is valid until the next call.</summary>
     public ReadOnlySpan<SessionTouch> Take()
     {
         (_touched, _taken) = (_taken, _touched);

@@ -29,9 +29,7 @@ internal sealed class Quarantine(IDisk disk, StorageOptions options)
     public int NextSlot() => FreeSlots().Cast<int?>().FirstOrDefault() ?? throw new DataDirectoryException(
         $"'{Path.Combine(options.DataDirectory, Name)}' is full. Move or delete its folders, or raise coordination.quarantineLimit.");
 
-    /// <summary>
-    /// Durably moves all snapshots and then all logs to a quarantine folder. After a crash, call it again to move the rest.
-    /// </summary>
+    /// <summary>Durably moves all snapshots and then all logs to a quarantine folder. Repeat the call after a crash.</summary>
     public void MoveAll(int slot) => Keep(slot, Move);
 
     /// <summary>
@@ -71,9 +69,7 @@ internal sealed class Quarantine(IDisk disk, StorageOptions options)
         });
     }
 
-    /// <summary>
-    /// Renames each shortened log copy to the original's name, or deletes the copy if a crash left the original in place.
-    /// </summary>
+    /// <summary>Renames each shortened log copy to the original's name, or deletes the copy if the original still exists.</summary>
     public void FinishShortening()
     {
         foreach (DiskEntry file in disk.List(options.LogFiles).Where(static file => file.Name.StartsWith(Shortened, StringComparison.Ordinal)))

@@ -29,9 +29,7 @@ internal sealed class StorageEngine : ILogStore, IDisposable
     /// </summary>
     private (long Records, long Bytes) _found;
 
-    /// <summary>
-    /// A counter that identifies the current purge. A newer purge or a change of history increments it, which cancels older purges.
-    /// </summary>
+    /// <summary>Identifies the current purge. A new purge or a change of history increments it, which cancels older purges.</summary>
     private int _plan;
     private volatile bool _hasSnapshot;
     private long _recordLimit;
@@ -249,9 +247,7 @@ internal sealed class StorageEngine : ILogStore, IDisposable
 
     public long MaxLaggingLogBytes => _options.MaxLaggingLogBytes;
 
-    /// <summary>
-    /// Why the snapshots and logs are unusable, or null. Unusable files stay untouched until a leader's snapshot is durable.
-    /// </summary>
+    /// <summary>Why the snapshots and logs are unusable, or null. The files stay until a leader's snapshot is durable.</summary>
     public string? Unusable { get; private set; }
 
     private LogReader Reader => new(_disk, _options.LogFiles, _options.MaxEntryLength);
@@ -456,9 +452,7 @@ internal sealed class StorageEngine : ILogStore, IDisposable
         return ExecutePurge(plan, toDelete, pause, shouldAbandon);
     }
 
-    /// <summary>
-    /// The total size of the files that a new snapshot would make obsolete: the newest intact snapshot, its logs and any newer snapshots.
-    /// </summary>
+    /// <summary>The bytes that a new snapshot would make obsolete: the newest intact snapshot, its logs and newer snapshots.</summary>
     public long BytesNeeded()
     {
         List<SnapshotFile> files = _snapshots.Files();

@@ -12,9 +12,7 @@ internal sealed record StorageOptions
     /// <summary>How far a log file is extended at a time, in KiB (<c>preAllocSize</c>); 0 extends it with each write.</summary>
     public int PreAllocSizeKiB { get; init; } = 65536;
 
-    /// <summary>
-    /// The most transactions between snapshots (<c>snapCount</c>), at least 2. Each snapshot is taken at a random 50 to 100% of it.
-    /// </summary>
+    /// <summary><c>snapCount</c>, at least 2. A snapshot is due after a random 50 to 100% of this many transactions.</summary>
     public int SnapCount { get; init; } = 100_000;
 
     /// <summary>The most KiB of log between snapshots (<c>snapSizeLimitInKb</c>). Zero or less disables the limit.</summary>

@@ -58,9 +58,7 @@ internal sealed class PostingThreadRunner(MonotonicClock clock) : ILoopRunner, I
     /// <inheritdoc/>
     public void Dispose() => _timer?.Dispose();
 
-    /// <summary>
-    /// Records that the timer fired. Its coarse clock can fire it early, so the loop must be able to set the same time again.
-    /// </summary>
+    /// <summary>Records that the timer fired. It can fire early, and the loop must then be able to set the same time again.</summary>
     private void Fire()
     {
         _hasFired = true;

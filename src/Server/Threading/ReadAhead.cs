@@ -52,9 +52,7 @@ internal sealed class ReadAhead<T> : IDisposable
         }
     }
 
-    /// <summary>
-    /// For the consumer: returns the next part, or null at the end. The consumer must empty the part before calling again.
-    /// </summary>
+    /// <summary>For the consumer: returns the next part, or null at the end. Empty each part before calling again.</summary>
     public T? Take()
     {
         lock (_gate)

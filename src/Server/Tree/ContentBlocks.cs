@@ -55,9 +55,7 @@ internal sealed class ContentBlocks(Slab<ZnodeRecord> znodes, long? denseFrom = 
         ? default
         : new ZnodeData(_blocks[content.Block].Bytes, content.Offset + HeaderSize + content.NameSize, content.DataSize);
 
-    /// <summary>
-    /// Copies in the name and data of a znode that has no content yet. <paramref name="hasData"/> is false for null data.
-    /// </summary>
+    /// <summary>Copies in a new znode's name and data. <paramref name="hasData"/> is false for null data.</summary>
     public void Add(int slot, ReadOnlySpan<char> name, ReadOnlySpan<byte> data, bool hasData)
     {
         _isDense = HeldBytes >= _denseFrom;
@@ -68,9 +66,7 @@ internal sealed class ContentBlocks(Slab<ZnodeRecord> znodes, long? denseFrom = 
         data.CopyTo(bytes[nameSize..]);
     }
 
-    /// <summary>
-    /// Replaces a znode's data with a copy of <paramref name="data"/>. <paramref name="hasData"/> is false for null data.
-    /// </summary>
+    /// <summary>Replaces a znode's data with a copy of the given bytes. <paramref name="hasData"/> is false for null data.</summary>
     public void Replace(int slot, ReadOnlySpan<byte> data, bool hasData)
     {
         _isDense = HeldBytes >= _denseFrom;
@@ -177,9 +173,7 @@ internal sealed class ContentBlocks(Slab<ZnodeRecord> znodes, long? denseFrom = 
 
         public int Used;
 
-        /// <summary>
-        /// The number of live bytes. While the block number is free, this field holds the next free block number instead.
-        /// </summary>
+        /// <summary>The number of live bytes. In an unused block, this field holds the number of the next unused block.</summary>
         public int Live;
     }
 }

@@ -38,9 +38,7 @@ internal static class TreeDigest
         return share;
     }
 
-    /// <summary>
-    /// Returns a znode's contribution to the digest, or 0 if it is excluded. The path is in UTF-8, and empty for the root.
-    /// </summary>
+    /// <summary>Returns a znode's contribution to the digest, or 0 if it is excluded. The root's UTF-8 path is empty.</summary>
     [SkipLocalsInit]
     public static uint OfZnode(ReadOnlySpan<byte> path, ReadOnlySpan<byte> data, in PersistedStat stat)
     {

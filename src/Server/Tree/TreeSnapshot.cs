@@ -61,7 +61,7 @@ internal sealed class TreeSnapshot
     /// <summary>The number of images held for znodes that were changed or deleted before they were written.</summary>
     public int ImageCount => _changed.Count + _deleted.Count;
 
-    /// <summary>Appends about <paramref name="targetBytes"/> bytes of the snapshot. The last znode written may exceed that size.</summary>
+    /// <summary>Appends about <paramref name="targetBytes"/> bytes, exceeding that by at most one session, ACL or znode.</summary>
     /// <returns>False if the snapshot is now complete. This final call may still have written bytes.</returns>
     public bool WriteSlice(FrameBuffer output, int targetBytes)
     {

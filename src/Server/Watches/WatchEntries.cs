@@ -2,9 +2,7 @@ using Coordination.Server.Slabs;
 
 namespace Coordination.Server.Watches;
 
-/// <summary>
-/// The watches of one table. Each is a (path, watcher) pair, and can be found in constant time by either part or by both.
-/// </summary>
+/// <summary>The watches of one table, with constant-time lookup by path, by watcher, or by both.</summary>
 internal sealed class WatchEntries
 {
     private readonly Slab<WatchEntry> _entries = new();

@@ -115,9 +115,7 @@ internal sealed class WatchTable
         _child.Trigger(parent, WatchEventType.NodeChildrenChanged, parentAcl, zxid, ++_step);
     }
 
-    /// <summary>
-    /// Fires the watches for a deleted znode and its parent. A connection with both a data and a child watch gets one event.
-    /// </summary>
+    /// <summary>Fires the watches for a deleted znode and its parent. A data and a child watch on the znode share one event.</summary>
     public void Deleted(string path, Acl[] acl, string parent, Acl[] parentAcl, long zxid)
     {
         if (Count == 0)

@@ -130,9 +130,7 @@ internal sealed class Backpressure(Replica replica, TrafficLimits limits, Traffi
         return true;
     }
 
-    /// <summary>
-    /// Renews a stalled client's session, unless unread replies caused the stall: <see cref="SlowReaderGuard"/> handles that.
-    /// </summary>
+    /// <summary>Renews a stalled client's session, unless it has too many unread replies (see <see cref="SlowReaderGuard"/>).</summary>
     private void KeepAlive(ConnectedClient client)
     {
         if (client.Unread < limits.PauseReadingAt)

@@ -78,9 +78,7 @@ internal sealed class ClientTraffic
     /// <inheritdoc cref="AdmissionControl.TokenDeficit"/>
     public Summary TokenDeficit => _admission.TokenDeficit;
 
-    /// <summary>
-    /// Creates a list for a long four-letter command response. If many responses are in flight, they share it for a second.
-    /// </summary>
+    /// <summary>Creates the list for a four-letter command's response. Under load, responses share one list for a second.</summary>
     public T Share<T>(string name, Func<T> create)
         where T : class => _responder.Share(name, create, _timer.Now);
 
@@ -173,9 +171,7 @@ internal sealed class ClientTraffic
         }
     }
 
-    /// <summary>
-    /// Registers the connection with the replica once its first four bytes arrive. Returns false for a four-letter command.
-    /// </summary>
+    /// <summary>Registers a connection with the replica once four bytes arrive. Returns false for a four-letter command.</summary>
     private bool Attach(ConnectedClient client)
     {
         if (!client.Connection.TryPeekWord(out int word))
@@ -390,9 +386,7 @@ internal sealed class ClientTraffic
         _responder.Enqueue(client);
     }
 
-    /// <summary>
-    /// Sends the client's output unless its socket is full, and counts any unsent bytes toward the limits on unread output.
-    /// </summary>
+    /// <summary>Sends the client's output unless its socket is full, and counts unsent bytes toward the output limits.</summary>
     private void Flush(ConnectedClient client)
     {
         if (client.IsClosed)
@@ -448,9 +442,7 @@ internal sealed class ClientTraffic
         Remove(client);
     }
 
-    /// <summary>
-    /// Removes a connection from the replica. This happens as soon as closing begins, because no later reply will be sent.
-    /// </summary>
+    /// <summary>Removes a connection from the replica as soon as it starts closing, because no later reply will be sent.</summary>
     private void Detach(ConnectedClient client)
     {
         if (client.IsClosing)

@@ -30,9 +30,7 @@ internal sealed class ConnectionDeadlines(TrafficLimits limits, TrafficTimer tim
         timer.CheckBy(client.CloseBy);
     }
 
-    /// <summary>
-    /// Drops the reference to a closed connection at once, so that a flood of short connections does not accumulate in memory.
-    /// </summary>
+    /// <summary>Forgets a closed connection at once, so that a flood of short connections does not accumulate in memory.</summary>
     public void Remove(ConnectedClient client)
     {
         if (client.Sessionless.List is not null)

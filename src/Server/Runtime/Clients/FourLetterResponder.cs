@@ -15,9 +15,7 @@ internal sealed class FourLetterResponder(IFourLetterCommands commands, Action<L
     /// <summary>Characters per slice. Writing them takes a fraction of a millisecond.</summary>
     private const int SliceLength = 32 << 10;
 
-    /// <summary>
-    /// With more responses than this in flight, they share the lists they print. Otherwise each slow client would hold a copy.
-    /// </summary>
+    /// <summary>With more responses than this in flight, they share the lists they print, instead of each holding a copy.</summary>
     private const int ManyResponses = 8;
 
     private const long ShareMilliseconds = 1000;
@@ -149,9 +147,7 @@ internal sealed class FourLetterResponder(IFourLetterCommands commands, Action<L
         _responsesInFlight++;
     }
 
-    /// <summary>
-    /// Starts collecting statistics. Only one collection runs at a time, because it can be slow and snapshots need its thread.
-    /// </summary>
+    /// <summary>Starts collecting statistics. Collections never overlap: they can be slow, and snapshots need their thread.</summary>
     private void StartCollection()
     {
         _awaitingCurrent = [.. _awaitingNext];

@@ -2,17 +2,13 @@ using Coordination.Server.Replication;
 
 namespace Coordination.Server.Runtime.Clients;
 
-/// <summary>
-/// Limits on client connections. Sizes are in bytes. Every buffer limit admits at least one request or reply, however large.
-/// </summary>
+/// <summary>Limits on client connections, with sizes in bytes. A buffer limit always admits one request or reply.</summary>
 internal sealed record TrafficLimits
 {
     /// <summary><c>jute.maxbuffer</c>: the largest request, in bytes.</summary>
     public int MaxFrame { get; init; } = 0xfffff;
 
-    /// <summary>
-    /// The maximum size of the first frame. A handshake has 45 bytes, and a low limit saves memory before a session exists.
-    /// </summary>
+    /// <summary>The maximum size of the first frame (a handshake has 45 bytes). It limits memory use before a session exists.</summary>
     public int MaxHandshake { get; init; } = 16 << 10;
 
     /// <summary><c>globalOutstandingLimit</c>: the most unanswered requests in total. One per connection is always allowed.</summary>
@@ -33,9 +29,7 @@ internal sealed record TrafficLimits
     /// <summary>The time in which a paused client must read <see cref="PauseReadingAt"/> bytes.</summary>
     public TimeSpan UnreadTime { get; init; } = TimeSpan.FromSeconds(30);
 
-    /// <summary>
-    /// The most unread output of all clients together. Above it, the clients with the most unread output are disconnected.
-    /// </summary>
+    /// <summary>The limit on all clients' unread output. Above it, the clients with the most unread output are disconnected.</summary>
     public long MaxTotalUnread { get; init; } = 1 << 30;
 
     /// <summary>The number of reads that may wait behind a connection's own writes.</summary>

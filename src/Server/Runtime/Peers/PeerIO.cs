@@ -66,9 +66,7 @@ internal sealed class PeerIO(PeerIODependencies parts)
         return _logCommands;
     }
 
-    /// <summary>
-    /// Sends packets, starts transfers and connects to the leader. Log entries are submitted before this call or fsynced after it.
-    /// </summary>
+    /// <summary>Sends packets, starts transfers and connects to the leader. The caller writes the log entries separately.</summary>
     public void Send(ZabOutbox outbox)
     {
         FollowConfiguration();

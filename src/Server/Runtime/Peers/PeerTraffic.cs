@@ -115,9 +115,7 @@ internal sealed class PeerTraffic(PeerIODependencies parts)
             _sender = null;
     }
 
-    /// <summary>
-    /// Describes a read error. For an oversized packet from a known member, adds advice on the usual cause: mismatched limits.
-    /// </summary>
+    /// <summary>Describes a read error. For an oversized packet from a known member, it advises matching the size limits.</summary>
     private static string Explain(ConnectedPeer peer, Exception error) =>
         error is JuteFormatException { Error: JuteError.Oversized } && (peer.HasReceivedPacket || !peer.Link.IsIncoming)
             ? $"{error.Message} Set jute.maxbuffer on this member to the value that the other members use"

@@ -13,9 +13,7 @@ namespace Coordination.Server.Runtime.Peers;
 /// </summary>
 internal sealed class SnapshotReceiver : IDisposable
 {
-    /// <summary>
-    /// Pending entries are applied on the event loop only from this total size. Smaller amounts are applied during installation.
-    /// </summary>
+    /// <summary><see cref="TryAbsorb"/> leaves pending entries below this total size for the installation, off the loop.</summary>
     private const int AbsorbedFrom = 256 << 10;
 
     private readonly SnapshotStreamScanner _scanner;

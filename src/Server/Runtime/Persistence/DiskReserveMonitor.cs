@@ -81,9 +81,7 @@ internal sealed class DiskReserveMonitor(DiskReserve reserve, Action<LoopInput> 
         }
     }
 
-    /// <summary>
-    /// Checks the disk, and reports low space even if it was reported before, because more files may have become deletable.
-    /// </summary>
+    /// <summary>Checks the disk. It reports low space on every call, because more files may have become deletable.</summary>
     public void CheckPeriodically()
     {
         CheckNow();

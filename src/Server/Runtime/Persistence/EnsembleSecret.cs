@@ -79,9 +79,7 @@ internal static class EnsembleSecret
     private static void Create(string file) =>
         WriteWhole(file, Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(RandomLength)) + "\n");
 
-    /// <summary>
-    /// Writes a file atomically, because a partly written secret would invalidate every session's password at the next start.
-    /// </summary>
+    /// <summary>Writes a file atomically, because a partly written secret would end every session at the next startup.</summary>
     private static void WriteWhole(string file, string text)
     {
         string unfinished = file + ".new";

@@ -56,9 +56,7 @@ internal static class ExpectedData
         }
     }
 
-    /// <summary>
-    /// Whether a server without data may start with an empty database. <see cref="Confirm"/> removes <c>initialize</c> later.
-    /// </summary>
+    /// <summary>Whether a server without data may start with an empty database. It leaves <c>initialize</c> in place.</summary>
     public static bool MayBeNew(IDisk disk, StorageOptions storage, CoordinationServerOptions options) =>
         options.CreateDatabase || disk.Exists(PermissionIn(storage.DataDirectory))
         || (storage.DataLogDirectory is { } logs && disk.Exists(PermissionIn(logs)));
@@ -79,9 +77,7 @@ internal static class ExpectedData
         SmallFile.Remove(disk, PermissionIn(storage.DataDirectory));
     }
 
-    /// <summary>
-    /// Returns advice for a member with no data and no <c>initialize</c> file. If all members lack both, they may wait forever.
-    /// </summary>
+    /// <summary>Advice for a member with no data and no <c>initialize</c> file. An ensemble of such members can wait forever.</summary>
     public static string ExplainMissing(StorageOptions storage, bool bootstraps) => bootstraps
         ? $"There is no data in '{storage.SnapshotFiles}'. This member does not vote until it has synchronized with a leader, or until "
           + "every listed voter runs and has no data either. If the members with data are too few for a quorum, see 'Replace a member "

@@ -16,9 +16,7 @@ internal sealed class LogPipeline : IDisposable
     /// <summary>If the average fsync takes longer than this many <see cref="TimeSpan"/> ticks, the log thread runs all fsyncs.</summary>
     public const long SlowForInPlace = TimeSpan.TicksPerMillisecond * 2;
 
-    /// <summary>
-    /// Milliseconds between watchdog checks. A loop thread that hangs in an fsync is replaced after one to two intervals.
-    /// </summary>
+    /// <summary>Milliseconds between watchdog checks. A loop thread stuck in an fsync is replaced after one or two checks.</summary>
     public const int WatchdogInterval = 20;
 
     private const int MaxEntriesInPlace = 32;
@@ -66,9 +64,7 @@ internal sealed class LogPipeline : IDisposable
 
     private bool HasWaiting => _filling.Entries.Count > 0 || _waitingCommands.Count > 0;
 
-    /// <summary>
-    /// Queues copies of the entries and the commands between them. Posts <see cref="LoopInputKind.LogPersisted"/> once durable.
-    /// </summary>
+    /// <summary>Queues copies of the entries and the commands between them. The loop is notified once they are durable.</summary>
     public void Submit(LogBatch batch, List<LogCommand>? commands = null)
     {
         lock (_gate)
@@ -95,9 +91,7 @@ internal sealed class LogPipeline : IDisposable
     /// <summary>Ends the current log file, which makes a snapshot due.</summary>
     public void EndFile() => Submit(Roll);
 
-    /// <summary>
-    /// Accepts a small batch for an fsync on the loop thread, if the log is idle and fast. Call <see cref="SyncInPlace"/> next.
-    /// </summary>
+    /// <summary>Accepts a small batch if the log is idle and fast. On success, the caller must call <see cref="SyncInPlace"/>.</summary>
     public bool TryTakeInPlace(LogBatch batch)
     {
         // Leave a large batch to the log thread: clients have many requests in flight, so the loop has other work during the fsync.

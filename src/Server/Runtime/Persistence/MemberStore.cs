@@ -257,7 +257,7 @@ internal sealed class MemberStore : IMemberStore, ILogStore, IDisposable
         if (_options is { RepairsDamage: true, ForceSync: true })
             return false;
 
-        // With fsync turned off, a power loss can shorten the log, so reset the commit record instead of reporting damage.
+        // Repair is off, or fsync is off and a power loss may have shortened the log. Accept the log and reset the commit record.
         Commits.Replace(_record = CommitRecord.None);
         return true;
     }
@@ -283,8 +283,6 @@ internal sealed class MemberStore : IMemberStore, ILogStore, IDisposable
     }
 }
 
-/// <summary>
-/// The result of a member's recovery. <paramref name="Recent"/> holds the last log entries. The epochs are read from disk.
-/// </summary>
+/// <summary>A member's recovered state, its most recent log entries and the epochs that are stored on disk.</summary>
 internal sealed record RecoveredMember(
     RecoveredState State, RecentEntries Recent, int AcceptedEpoch, int CurrentEpoch, RecoveryStatistics Statistics);

@@ -7,14 +7,10 @@ using Coordination.Server.Storage;
 
 namespace Coordination.Server.Runtime.Persistence;
 
-/// <summary>
-/// Searches older snapshots and logs for the ensemble identity, if a client overwrote its znode before the newest snapshot.
-/// </summary>
+/// <summary>Recovers the ensemble identity from older files, if a client overwrote its znode before the newest snapshot.</summary>
 internal static class OverwrittenIdentity
 {
-    /// <summary>
-    /// The most earlier versions of the identity znode to examine. Each needs a full rebuild of the tree, which delays startup.
-    /// </summary>
+    /// <summary>How many old versions of the identity znode to examine. Each needs a tree rebuild, which delays startup.</summary>
     private const int MaxSteps = 4;
 
     /// <summary>

@@ -137,9 +137,7 @@ internal sealed class SnapshotPipeline(
         FreeSpace();
     }
 
-    /// <summary>
-    /// Deletes the files that recovery does not need, and then takes a snapshot if that would make large logs deletable too.
-    /// </summary>
+    /// <summary>Deletes the files that recovery does not need, and takes a snapshot if that would make large logs obsolete.</summary>
     public void FreeSpace() => _purge.Begin(MayBegin && _isCommitted && replica.LastProcessed != _last ? Size : null);
 
     /// <summary>Continues after the writer has freed a buffer or finished.</summary>

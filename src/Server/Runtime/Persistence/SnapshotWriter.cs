@@ -72,9 +72,7 @@ internal sealed class SnapshotWriter : IDisposable
         }
     }
 
-    /// <summary>
-    /// Ends the tree's snapshot after <see cref="IsOutOfSpace"/>, without waiting for the writer thread. Call it on the loop.
-    /// </summary>
+    /// <summary>Called on the loop after <see cref="IsOutOfSpace"/>. Ends the tree's snapshot without waiting for the thread.</summary>
     public void EndSnapshot() => _snapshot!.Abandon();
 
     /// <summary>Abandons an incomplete snapshot and waits for the thread. Call it on the loop, or after the loop has ended.</summary>
@@ -145,9 +143,7 @@ internal sealed class SnapshotWriter : IDisposable
         _post(new LoopInput(LoopInputKind.SnapshotNext));
     }
 
-    /// <summary>
-    /// Appends a buffer to the file. After each flush to disk, it sleeps in proportion to the time spent, to keep log fsyncs fast.
-    /// </summary>
+    /// <summary>Appends a buffer, and sleeps after each flush in proportion to the time it took, to keep log fsyncs fast.</summary>
     private void Write(SnapshotFileWriter file, FrameBuffer buffer)
     {
         long start = Stopwatch.GetTimestamp();

@@ -22,9 +22,7 @@ internal static class StateRebuild
     public static RecoveredState Run(StorageRecovery found, out TimeSpan snapshotLoad) =>
         Run(found, found.Snapshot is { Length: >= LargeSnapshotBytes }, found.Records >= LargeLogRecords, out snapshotLoad);
 
-    /// <summary>
-    /// Rebuilds the state, passing each log entry to <paramref name="seen"/> before applying it, possibly on another thread.
-    /// </summary>
+    /// <summary>Rebuilds the state. <paramref name="seen"/> gets each entry before it is applied, possibly on another thread.</summary>
     public static RecoveredState Run(StorageRecovery found, LogEntryHandler seen, out TimeSpan snapshotLoad) =>
         Run(found, found.Snapshot is { Length: >= LargeSnapshotBytes }, found.Records >= LargeLogRecords, out snapshotLoad, seen);
 

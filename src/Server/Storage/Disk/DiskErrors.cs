@@ -54,9 +54,7 @@ internal static class DiskErrors
         _ => error == Posix.WouldBlock,
     };
 
-    /// <summary>
-    /// Whether an exception means that a file operation failed. .NET reports EFBIG (file too large) as an argument exception.
-    /// </summary>
+    /// <summary>Whether an exception means that a file operation failed. .NET reports EFBIG as an argument exception.</summary>
     public static bool IsFileFailure(Exception error) => error is IOException or UnauthorizedAccessException or ArgumentOutOfRangeException;
 
     private static int Win32(int error) => (uint)error >> 16 == Win32Facility ? error & 0xFFFF : error;

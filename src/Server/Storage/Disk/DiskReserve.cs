@@ -16,9 +16,7 @@ internal sealed class DiskReserve(IDisk disk, StorageOptions options, long? byte
     /// <summary>Writes resume when free space exceeds the reserve by a margin of <c>reserve / MarginPart</c>.</summary>
     private const int MarginPart = 4;
 
-    /// <summary>
-    /// Writes are also rejected below this many free inodes, because every startup and every snapshot creates a log file.
-    /// </summary>
+    /// <summary>Writes are also rejected below this many free inodes, because each startup and snapshot creates a log file.</summary>
     private const int MinFreeFiles = 16;
 
     /// <summary>The minimum number of bytes that a snapshot must free to be worth writing.</summary>

@@ -71,9 +71,7 @@ internal static partial class Posix
     [LibraryImport(Library, EntryPoint = "open", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
     public static partial int Open(string path, int flags, int mode);
 
-    /// <summary>
-    /// Calls open without its variadic mode argument, because variadic arguments are passed differently on Apple silicon.
-    /// </summary>
+    /// <summary>Calls open without its variadic mode argument, because Apple silicon passes variadic arguments differently.</summary>
     [LibraryImport(Library, EntryPoint = "open", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
     public static partial int Open(string path, int flags);
 

@@ -40,9 +40,7 @@ internal sealed class UnixCalls : IFileSystemCalls
         return new DiskSpace(drive.AvailableFreeSpace, drive.TotalSize);
     }
 
-    /// <summary>
-    /// Takes the same exclusive <c>flock</c> as <see cref="LinuxFile.TryLock"/>, so the lock works across both implementations.
-    /// </summary>
+    /// <summary>Takes the same exclusive <c>flock</c> as <see cref="LinuxFile.TryLock"/>, so the two locks are compatible.</summary>
     public IDiskFile? TryLock(string path)
     {
         SafeFileHandle handle;

@@ -54,9 +54,7 @@ internal sealed class LogScan
         Records++;
     }
 
-    /// <summary>
-    /// Whether the scan has reached a zxid. Zxids within an epoch are consecutive, so it checks only that epoch's last zxid.
-    /// </summary>
+    /// <summary>Whether the scanned history contains a zxid. An epoch has no gaps, so checking its last zxid is enough.</summary>
     public bool Has(Zxid zxid)
     {
         if (zxid > Last || zxid.Epoch == Last.Epoch)
@@ -246,9 +244,7 @@ internal sealed class LogReader(IDisk disk, string directory, int maxEntryLength
             + $"then move {loss}");
     }
 
-    /// <summary>
-    /// Returns false if the file is shorter than a header or contains only zeros, which means that its creation was interrupted.
-    /// </summary>
+    /// <summary>Returns false if the file is shorter than a header or all zeros, as happens if its creation was interrupted.</summary>
     public static bool HasHeader(IDiskFile file, string path)
     {
         Span<byte> expected = stackalloc byte[FileHeader.Length];

@@ -82,9 +82,7 @@ internal sealed class LogTruncation
         }
     }
 
-    /// <summary>
-    /// Finds where to truncate. It reads the whole log after the snapshot, to find gaps or damage before any file changes.
-    /// </summary>
+    /// <summary>Finds where to truncate. It reads all logs after the snapshot, to detect gaps or damage before any change.</summary>
     private LogCut? FindCut(Zxid start, Zxid last)
     {
         long length = 0;

@@ -79,9 +79,7 @@ internal sealed class TransactionLog : IDisposable
         _hasFailed = false;
     }
 
-    /// <summary>
-    /// Sets <see cref="Last"/> after the log files were truncated or replaced. Call it between a roll and the next append.
-    /// </summary>
+    /// <summary>Sets <see cref="Last"/> after the logs were truncated or replaced. Call it between a roll and an append.</summary>
     public void Continue(Zxid last)
     {
         RequireUsable();

@@ -11,9 +11,7 @@ namespace Coordination.Server.Storage;
 /// </summary>
 internal sealed class SnapshotFileWriter : IDisposable
 {
-    /// <summary>
-    /// The file is flushed from the page cache at this interval in bytes, so that a snapshot delays log fsyncs only briefly.
-    /// </summary>
+    /// <summary>The file is flushed each time it grows by this many bytes, so that it delays log fsyncs only briefly.</summary>
     public const int WriteOutLength = 512 * 1024;
 
     private const int BufferLength = 64 * 1024;

@@ -25,9 +25,7 @@ internal sealed class SnapshotInstallation(IDisk disk, StorageOptions options, S
     private readonly ResyncFile _resync = new(disk, options);
     private readonly Quarantine _quarantine = new(disk, options);
 
-    /// <summary>
-    /// Whether the snapshot comes from a restore. The older files are then moved aside, so that the restore can be undone.
-    /// </summary>
+    /// <summary>Whether the snapshot comes from a restore. Older files are then kept, so that the restore can be undone.</summary>
     public bool IsRestore { get; init; }
 
     /// <summary>Installs the snapshot. No log or other snapshot may be written during the call.</summary>

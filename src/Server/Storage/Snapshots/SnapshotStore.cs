@@ -68,9 +68,7 @@ internal sealed class SnapshotStore(IDisk disk, string directory, int maxLength)
         return null;
     }
 
-    /// <summary>
-    /// A quick check of only the end of a snapshot file, or of its beginning if it is compressed. The body may be damaged.
-    /// </summary>
+    /// <summary>Checks only the end of a snapshot file, or its beginning if it is compressed. The body may still be damaged.</summary>
     public bool LooksIntact(SnapshotFile file)
     {
         using IDiskFile opened = disk.Open(file.Path, DiskOpenMode.Read);

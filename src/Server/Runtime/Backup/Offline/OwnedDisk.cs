@@ -8,12 +8,10 @@ namespace Coordination.Server.Runtime.Backup;
 /// </summary>
 internal sealed class OwnedDisk(IDisk disk, uint user, uint group) : IDisk
 {
-    /// <summary>
-    /// Wraps a disk so that new files get the owner of the data directories. Returns null if that is root, or if not on Linux.
-    /// </summary>
+    /// <summary>Wraps a disk so that new files get the data directories' owner. Null if root owns them, or if not on Linux.</summary>
     public static OwnedDisk? For(IDisk disk, StorageOptions storage)
     {
-        // Check the other directories only as root. Another user may run the server in a shared directory, so their owners prove nothing.
+        // Unless running as root, check only the snapshot folder: a server's other directories may be shared and belong to another user.
         List<string> paths = [storage.SnapshotFiles];
         if (Environment.IsPrivilegedProcess)
         {

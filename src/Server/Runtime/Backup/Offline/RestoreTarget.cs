@@ -27,9 +27,7 @@ internal sealed class RestoreTarget : IDisposable
     /// <summary>Whether a directory has any snapshot or log.</summary>
     public static bool HasData(IDisk disk, StorageOptions storage) => NamedZxids(disk, storage).Any();
 
-    /// <summary>
-    /// Whether a directory has transactions after a zxid. Epochs cannot show this, because a standalone server stays in one epoch.
-    /// </summary>
+    /// <summary>Whether a directory has transactions after a zxid. A standalone server adds them without changing its epoch.</summary>
     public static bool HasPassed(IDisk disk, StorageOptions storage, Zxid zxid) =>
         HighestEpoch(disk, storage) > zxid.Epoch || NamedZxids(disk, storage).Any(named => named > zxid);
 

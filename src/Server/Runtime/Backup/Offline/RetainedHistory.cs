@@ -113,9 +113,7 @@ internal sealed class RetainedHistory
         return last;
     }
 
-    /// <summary>
-    /// The last zxid at or before a time. Throws if the log ends before that time, because transactions could be missing.
-    /// </summary>
+    /// <summary>The last zxid at or before a time. Throws if the log ends earlier, because transactions could be missing.</summary>
     private Zxid LastAt(DateTimeOffset time)
     {
         long milliseconds = time.ToUnixTimeMilliseconds();
