@@ -5,7 +5,7 @@ using Coordination.Protocol;
 
 namespace Coordination.Client;
 
-/// <content>The connection to the ensemble, and operations on its configuration, which ignore the chroot.</content>
+/// <content>Connecting to the ensemble, and operations on the ensemble configuration. These operations ignore the chroot.</content>
 public sealed partial class CoordinationClient
 {
     private static readonly ZnodePath ConfigPath = "/zookeeper/config";

@@ -90,7 +90,7 @@ public sealed partial class CoordinationClient
         }
         catch (Exception e)
         {
-            // Closing the client completes a stream, even one that has not started yet.
+            // If the client was disposed before the stream started, complete the stream instead of failing it.
             new FailedDelivery<T>(observer, _log).Complete(e is ObjectDisposedException ? null : e);
             return;
         }

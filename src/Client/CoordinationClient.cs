@@ -67,15 +67,13 @@ public sealed partial class CoordinationClient : ICoordinationClient
     /// <summary>How long this client has had its session.</summary>
     internal TimeSpan SessionAge => _loop.Publisher.Age;
 
-    /// <summary>Checks for a quorum, for the health check and session reservations.</summary>
     internal QuorumChecker Quorum { get; }
 
-    /// <summary>The results of the latest connection attempts, for the health check.</summary>
     internal string Attempts => _loop.Failures.Describe();
 
     /// <summary>
-    /// The parts if the client is open and the caller has no context to leave, or else null. A call with ready parts needs no async state
-    /// machine.
+    /// The components, or null unless the client is open and the caller has no synchronization context or scheduler. When they are
+    /// available, a call needs no async state machine.
     /// </summary>
     private ClientComponents? ReadyComponents => LeaveContext.Now().IsCompleted && Volatile.Read(ref _disposed) == 0 ? _parts : null;
 
@@ -143,9 +141,8 @@ public sealed partial class CoordinationClient : ICoordinationClient
         await LeaveContext.Now();
         if (_parts is { } parts && Session.Id != 0)
         {
-            // Finish pending deletes, such as that of a released lock, or their znodes would remain with the session. A released handle
-            // stops holding the session after its delete. A canceled waiter starts its delete first and stops holding the session
-            // immediately.
+            // Finish pending deletes, or the znode of a released lock would outlive the detach. Wait twice: a released handle ends its
+            // session hold after its delete, but a canceled waiter ends its hold while its delete is still running.
             await parts.Deletes.FinishAsync();
             await _loop.WaitForReleasedHoldsAsync();
             await parts.Deletes.FinishAsync();
@@ -248,7 +245,7 @@ public sealed partial class CoordinationClient : ICoordinationClient
             _closing.Token);
         _ = CloseStreamsAtEndAsync(_parts);
 
-        // Either Dispose sees the parts, or this method sees that Dispose was called.
+        // The barrier ensures that either Dispose sees _parts or this method sees _disposed.
         Interlocked.MemoryBarrier();
         if (_disposed != 0)
             _parts.CloseStreams();
@@ -257,7 +254,7 @@ public sealed partial class CoordinationClient : ICoordinationClient
         return _parts;
     }
 
-    // Rejected credentials or an internal failure close the client without a dispose. Idle streams would otherwise never be notified.
+    // Ends the watch streams when rejected credentials or an internal failure close the client, because Dispose is not called then.
     private async Task CloseStreamsAtEndAsync(ClientComponents parts)
     {
         await _loop.Ended;

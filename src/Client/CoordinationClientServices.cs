@@ -57,7 +57,6 @@ public sealed class CoordinationClientServices
     /// <summary>Gets the in-process server to connect to when the connection string is empty.</summary>
     public ICoordinationEndpoint? Endpoint { get; init; }
 
-    /// <summary>The source of time. Only tests replace it.</summary>
     internal ClientTime Time { get; set; } = ClientTime.System;
 
     /// <summary>The host name resolver, or null to use the system's.</summary>

@@ -5,7 +5,6 @@ namespace Coordination.Client;
 /// <summary>Credentials that a client sends on every connection.</summary>
 public sealed class CoordinationCredential
 {
-    /// <summary>The message for a credential without data.</summary>
     internal const string MissingData = "The credential has no data. Set Data, for example to 'user:password' for the 'digest' scheme.";
 
     /// <summary>Gets or sets the authentication scheme. The default is <c>digest</c>.</summary>

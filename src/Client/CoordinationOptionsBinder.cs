@@ -100,7 +100,7 @@ internal static class CoordinationOptionsBinder
         copy.Bind(options);
     }
 
-    // Also accepts the registered names, which other ZooKeeper and Kafka clients use.
+    // Also accepts DIGEST-MD5 and GSSAPI, the standard names that other ZooKeeper and Kafka clients use.
     private static SaslMechanism? MechanismOf(string text) => text.Trim().ToUpperInvariant() switch
     {
         "NONE" => SaslMechanism.None,
@@ -115,7 +115,7 @@ internal static class CoordinationOptionsBinder
         where format is not null && !format.Accepts(option)
         select $"{option.Path} has the wrong form. Write it as {format.Expected}.";
 
-    // Ignoring a key from another client's settings would silently authenticate with the process's default identity.
+    // Other libraries have these settings. Ignoring them would silently authenticate with the process's default Kerberos identity.
     private static IEnumerable<string> UnsupportedKerberosKeys(IConfigurationSection sasl) =>
         from option in sasl.GetChildren()
         where !IsEmpty(option.Value) && option.Key.ToUpperInvariant() is "KEYTAB" or "KEYTABFILE" or "PRINCIPAL"
@@ -130,7 +130,7 @@ internal static class CoordinationOptionsBinder
     private static bool IsDuration(string text) =>
         TimeSpan.TryParse(text, CultureInfo.InvariantCulture, out TimeSpan value) && (value == TimeSpan.Zero || text.AsSpan().Count(':') >= 2);
 
-    // A misspelled key would silently leave TLS or SASL off. Unknown keys are harmless if the key that enables the feature is present.
+    // A misspelled switchKey would silently leave TLS or SASL off, so unknown keys are accepted only if switchKey has a value.
     private static bool IsGroup(IConfigurationSection group, string switchKey, Dictionary<string, Format> formats) =>
         IsEmpty(group.Value) && (!IsEmpty(group[switchKey]) || group.GetChildren().All(option => formats.ContainsKey(option.Key)));
 

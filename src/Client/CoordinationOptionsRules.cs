@@ -3,9 +3,7 @@ namespace Coordination.Client;
 /// <summary>Validates client options, individually and in combination.</summary>
 internal static class CoordinationOptionsRules
 {
-    /// <summary>
-    /// The error for combining FollowEnsemble with TLS. It also applies if a callback enables TLS, which the options do not show.
-    /// </summary>
+    /// <summary>This error also applies when a callback enables TLS, which cannot be detected from the options alone.</summary>
     public const string FollowEnsembleWithTls =
         $"{nameof(CoordinationOptions.FollowEnsemble)} cannot be used with TLS: the ensemble configuration does not list the secure ports.";
 

@@ -26,9 +26,7 @@ public interface ICoordinationClient : IAsyncDisposable, IDisposable
     /// <summary>Gets how long a call waits for a connection. See <see cref="CoordinationOptions.OperationTimeout"/>.</summary>
     TimeSpan OperationTimeout => new CoordinationOptions().OperationTimeout;
 
-    /// <summary>
-    /// Gets the results of the latest connection attempts while the client is not connected, or <see langword="null"/> while it is.
-    /// </summary>
+    /// <summary>Gets the results of the latest connection attempts, or <see langword="null"/> while the client is connected.</summary>
     string? ConnectionProblem => null;
 
     /// <summary>Waits until the client is connected.</summary>
@@ -288,10 +286,12 @@ public interface ICoordinationClient : IAsyncDisposable, IDisposable
     /// <exception cref="SessionLostException">The session ended during the wait, so the caller's ephemeral znodes are lost.</exception>
     ValueTask WaitUntilDeletedAsync(ZnodePath path, CancellationToken cancellationToken = default);
 
-    /// <summary>Waits like <see cref="WaitUntilDeletedAsync"/>, and returns the siblings if the server sends them with the event.</summary>
+    /// <summary>
+    /// Waits like <see cref="WaitUntilDeletedAsync"/>, and returns the znode's siblings if the delete event includes them.
+    /// </summary>
     /// <remarks>
-    /// This saves a waiter in a queue of ephemeral znodes one round trip. A Coordination server sends the siblings after a delete outside a
-    /// transaction, if there are at most 64, this session owns one of them and it may read the parent. Other servers never do.
+    /// This saves a lock waiter one round trip. Only a Coordination server includes the siblings, and only if the delete is not part of a
+    /// transaction, there are at most 64 siblings, this session owns one of them, and the client has permission to read the parent.
     /// </remarks>
     /// <param name="path">The path of the znode.</param>
     /// <param name="cancellationToken">A token that cancels the wait and removes the watch.</param>
@@ -316,13 +316,15 @@ public interface ICoordinationClient : IAsyncDisposable, IDisposable
         IEnumerable<ZnodePath> roots, Action onChange, CancellationToken cancellationToken = default) => default;
 
     /// <summary>
-    /// Declares that the caller depends on the session staying alive. While at least one declaration is active, each heartbeat requires a
+    /// Declares that the caller depends on the session staying alive. While at least one such hold is active, each heartbeat requires a
     /// quorum, and <see cref="SessionInfo.SafeFor"/> and <see cref="SessionInfo.Lost"/> follow the client's local session deadline.
     /// </summary>
-    /// <returns>An object that ends the declaration when it is disposed.</returns>
+    /// <returns>An object that ends the hold when it is disposed.</returns>
     IDisposable HoldSession();
 
-    /// <summary>Declares that the caller waits with an ephemeral znode, and will depend on the session when the wait ends.</summary>
+    /// <summary>
+    /// Declares that the caller is queued with an ephemeral znode, as a lock waiter is, and will depend on the session later.
+    /// </summary>
     /// <remarks>
     /// <see cref="CoordinationClient.DetachAsync"/> is refused during the wait. The default implementation calls <see cref="HoldSession"/>,
     /// which makes every heartbeat a transaction, so a decorator should forward this member.

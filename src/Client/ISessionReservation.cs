@@ -22,7 +22,7 @@ public interface ISessionReservation : IDisposable
     /// </returns>
     IDisposable? TryHold();
 
-    /// <summary>Asks a quorum to confirm the session, unless one has recently. Concurrent callers share one transaction.</summary>
+    /// <summary>Asks a quorum to confirm the session, unless it was confirmed recently. Concurrent callers share one transaction.</summary>
     /// <param name="cancellationToken">A token that cancels the wait for the result.</param>
     /// <returns>A task that completes when the response arrives or the connection is lost. Call <see cref="TryHold"/> afterward.</returns>
     /// <exception cref="CoordinationException">The server rejected the request with <see cref="ErrorCode.NotReadOnly"/>.</exception>

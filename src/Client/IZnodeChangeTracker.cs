@@ -17,10 +17,11 @@ public interface IZnodeChangeTracker : IDisposable
     /// </returns>
     IReadOnlyCollection<ZnodePath>? TakeChanges();
 
-    /// <summary>Finds the znodes of your copy that did not change between an earlier tracker and this one, by comparing their stats.</summary>
+    /// <summary>Compares stats to find which of your cached znodes did not change between an earlier tracker and this tracker.</summary>
     /// <remarks>
-    /// Read all other znodes again. List a znode's children unless the result contains as many of them as its new stat counts. The result
-    /// is empty if the servers' data was replaced or restored, or if the earlier tracker belongs to another client.
+    /// Read all other znodes again. List a znode's children again unless the number of its children in the result equals the child count in
+    /// its new stat. The result is empty if the servers' data was replaced or restored, or if the earlier tracker belongs to another
+    /// client.
     /// </remarks>
     /// <param name="earlier">The tracker that was valid when you read the znodes. It may be disposed.</param>
     /// <param name="znodes">The znodes as you last read them.</param>

@@ -9,9 +9,7 @@ namespace Coordination.Client;
 /// </summary>
 public sealed record Reconfiguration
 {
-    /// <summary>
-    /// Gets the servers to add, or whose addresses or role change. Each must have a client address and already be running.
-    /// </summary>
+    /// <summary>Gets the servers to add or to update with new addresses or roles. Each must have a client address and be running.</summary>
     public IReadOnlyList<QuorumMember> Joining { get; init; } = [];
 
     /// <summary>Gets the IDs of the servers to remove. They keep running, without voting, until you stop them.</summary>
@@ -26,7 +24,9 @@ public sealed record Reconfiguration
     public long? ExpectedVersion { get; init; }
 
     /// <summary>Converts the change to the protocol's request.</summary>
-    /// <exception cref="InvalidOperationException">Either both or neither of the changes and the members are set.</exception>
+    /// <exception cref="InvalidOperationException">
+    /// The change is empty, or combines <see cref="Members"/> with joining or leaving servers.
+    /// </exception>
     internal ReconfigRequest ToRequest()
     {
         bool hasChanges = Joining.Count > 0 || Leaving.Count > 0;

@@ -43,12 +43,14 @@ public sealed class SaslOptions
     /// </summary>
     public string? ServerName { get; set => field = Trimmed(value); }
 
-    /// <summary>A sentence to append to a rejection, or an empty string. A password from a file often ends with a line break.</summary>
+    /// <summary>A hint for authentication errors if the password has surrounding whitespace, such as a line break from a file.</summary>
     internal string PasswordHint => Password?.Trim().Length < Password?.Length ? ". Sasl.Password starts or ends with white space" : "";
 
     internal SaslOptions Clone() => (SaslOptions)MemberwiseClone();
 
-    /// <summary>Returns a message for each invalid setting. The messages contain no values, because a misplaced one may be a password.</summary>
+    /// <summary>
+    /// Returns a message for each invalid setting. The messages omit the values, in case a password is in the wrong setting.
+    /// </summary>
     internal IEnumerable<string> Violations()
     {
         if (!Enum.IsDefined(Mechanism))

@@ -15,7 +15,6 @@ public sealed class SessionInfo(long id, TimeSpan timeout, EndPoint? server, Can
 {
     private readonly LostSignal? _signal;
 
-    /// <summary>Creates the session of a real client, whose I/O thread signals its loss.</summary>
     internal SessionInfo(long id, TimeSpan timeout, EndPoint? server, LostSignal signal, Func<TimeSpan> safeFor)
         : this(id, timeout, server, signal.Token, safeFor) => _signal = signal;
 
@@ -53,13 +52,14 @@ public sealed class SessionInfo(long id, TimeSpan timeout, EndPoint? server, Can
     /// </remarks>
     public TimeSpan SafeFor => Lost.IsCancellationRequested ? TimeSpan.Zero : safeFor?.Invoke() ?? TimeSpan.Zero;
 
-    /// <summary>The server's name in the connection string, or null if it has none.</summary>
+    /// <summary>The server's host as written in the connection string, or null if it is not known.</summary>
     internal string? Host { get; init; }
 
-    /// <summary>The client's chroot, or empty. It is here because every decorator of the client forwards the session.</summary>
+    /// <summary>
+    /// The client's chroot, or an empty string. It is stored on the session so that it is available through client decorators.
+    /// </summary>
     internal string Chroot { get; init; } = "";
 
-    /// <summary>Returns a copy with <see cref="HistoryWasReset"/> set.</summary>
     internal SessionInfo WithHistoryReset() =>
         new(Id, Timeout, Server, _signal!, safeFor!) { Host = Host, Chroot = Chroot, HistoryWasReset = true };
 

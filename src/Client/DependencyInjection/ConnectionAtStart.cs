@@ -6,7 +6,7 @@ namespace Coordination.Client;
 
 /// <summary>
 /// Delays the application's startup until the client is connected, if <see cref="CoordinationOptions.WaitForConnectionAtStart"/> is set. An
-/// in-process server may start only after the host's first phase, so its client is awaited in the last phase.
+/// in-process server may not be running yet in <see cref="StartingAsync"/>, so its client waits in <see cref="StartedAsync"/>.
 /// </summary>
 internal sealed class ConnectionAtStart(IServiceProvider services, string optionsName, object? key) : IHostedLifecycleService
 {

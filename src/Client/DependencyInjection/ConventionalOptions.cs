@@ -11,7 +11,7 @@ internal sealed class ConventionalOptions(IServiceProvider services) : IConfigur
 {
     private const string Name = "Coordination";
 
-    /// <summary>Registers the setup once, before all others, so that options set in code take precedence.</summary>
+    /// <summary>Registers this class once, before all other options setups, so that options set in code take precedence.</summary>
     public static void AddTo(IServiceCollection services)
     {
         if (!services.Any(static service => !service.IsKeyedService && service.ImplementationType == typeof(ConventionalOptions)))

@@ -9,16 +9,12 @@ namespace Coordination.Client;
 /// <summary>The callbacks of one client, which cannot be set from configuration.</summary>
 internal sealed class CoordinationHooks
 {
-    /// <summary>Replaces the reconnect pipeline.</summary>
     public Action<ResiliencePipelineBuilder>? ConfigureRetry { get; set; }
 
-    /// <summary>Configures the retries of calls that had no effect.</summary>
     public Action<ResiliencePipelineBuilder>? ConfigureCallRetry { get; set; }
 
-    /// <summary>Adjusts the TLS options of each connection.</summary>
     public Action<SslClientAuthenticationOptions>? ConfigureTls { get; set; }
 
-    /// <summary>Chooses ACLs by path.</summary>
     public Func<ZnodePath, IReadOnlyList<Acl>?>? ChooseAccess { get; set; }
 
     /// <summary>
@@ -37,14 +33,12 @@ internal sealed class CoordinationBuilder(IServiceCollection services, object? s
 
     public string OptionsName { get; } = NameOf(serviceKey);
 
-    /// <summary>Returns the name of a client's options: the key as a string, or the default name if there is no key.</summary>
     public static string NameOf(object? key) => key?.ToString() ?? Options.DefaultName;
 
-    /// <summary>Resolves the client with a key, or the default client if the key is null.</summary>
     public static CoordinationClient ClientOf(IServiceProvider services, object? key) =>
         key is null ? services.GetRequiredService<CoordinationClient>() : services.GetRequiredKeyedService<CoordinationClient>(key);
 
-    /// <summary>Resolves the in-process server for a client: the one with the same key, or else the one without a key.</summary>
+    /// <summary>Resolves the in-process server that has the client's service key, or else the unkeyed in-process server.</summary>
     public static ICoordinationEndpoint? EndpointOf(IServiceProvider services, object? key) =>
         (key is null ? null : services.GetKeyedService<ICoordinationEndpoint>(key)) ?? services.GetService<ICoordinationEndpoint>();
 }

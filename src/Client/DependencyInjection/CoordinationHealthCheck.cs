@@ -9,7 +9,6 @@ namespace Coordination.Client;
 /// </summary>
 internal sealed class CoordinationHealthCheck(CoordinationClient client) : IHealthCheck
 {
-    /// <summary>The maximum number of connections that one check tries.</summary>
     private const int MaxConnections = 3;
 
     private static readonly TimeSpan QuorumTimeout = TimeSpan.FromSeconds(2);
@@ -52,8 +51,8 @@ internal sealed class CoordinationHealthCheck(CoordinationClient client) : IHeal
     }
 
     /// <summary>
-    /// Checks whether a quorum responds. A lost connection says nothing about the quorum, so the check is repeated on the next connection
-    /// with a new timeout.
+    /// Checks whether a quorum responds. A lost connection does not prove that the quorum is lost, so the check is repeated on the next
+    /// connection with a new timeout.
     /// </summary>
     /// <returns>The session state and the result, which is <see cref="QuorumCheckResult.Broken"/> if there is no connection.</returns>
     private async Task<(SessionState State, QuorumCheckResult Check)> InspectAsync(CancellationToken cancellationToken)

@@ -4,8 +4,6 @@ using Microsoft.Extensions.Options;
 namespace Coordination.Client;
 
 /// <summary>Validates the options when the application starts instead of when the client is first used.</summary>
-/// <param name="optionsName">The name of the client's options.</param>
-/// <param name="services">The container, which supplies the embedded server and the client's hooks.</param>
 internal sealed class CoordinationOptionsValidator(string optionsName, IServiceProvider services, object? key)
     : IValidateOptions<CoordinationOptions>
 {

@@ -101,7 +101,7 @@ public static class CoordinationServiceCollectionExtensions
         OptionsBuilder<CoordinationOptions> options = services.AddOptions<CoordinationOptions>(builder.OptionsName);
         configure(options);
 
-        // A second call only adds its settings to the client that the first call registered.
+        // If the client is already registered, this call only adds settings to it.
         if (services.Any(service => service.ServiceType == typeof(CoordinationClient) && Equals(service.ServiceKey, key)))
             return builder;
 

@@ -3,11 +3,9 @@ using Microsoft.Extensions.Logging;
 namespace Coordination.Client;
 
 /// <summary>
-/// Writes to the application's logger on the thread pool, in order. A logger can block or throw, and neither may delay or end the I/O
+/// Writes to the application's logger on the thread pool, in order, so that a logger that blocks or throws cannot delay or crash the I/O
 /// thread, which enforces the session deadline.
 /// </summary>
-/// <param name="inner">The application's logger.</param>
-/// <param name="time">Times the wait for the logger.</param>
 internal sealed class BackgroundLogger(ILogger inner, TimeProvider time) : ILogger, IThreadPoolWorkItem
 {
     // An outage logs only two entries, so a backlog of this size means that the logger is blocked.
@@ -40,8 +38,7 @@ internal sealed class BackgroundLogger(ILogger inner, TimeProvider time) : ILogg
         LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter) =>
         TryAdd(() => inner.Log(logLevel, eventId, state, exception, formatter));
 
-    /// <summary>Waits up to one second for the earlier entries to be written.</summary>
-    /// <returns>A task that never fails.</returns>
+    /// <summary>Waits up to one second for the queued log entries to be written. Never throws.</summary>
     public async Task WrittenAsync()
     {
         lock (_waiting)

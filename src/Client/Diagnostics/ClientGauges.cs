@@ -2,7 +2,6 @@ using System.Diagnostics.Metrics;
 
 namespace Coordination.Client;
 
-/// <summary>The observable gauges that report a client's current state.</summary>
 internal sealed class ClientGauges
 {
     private readonly KeyValuePair<string, object?>[] _client;
@@ -26,7 +25,7 @@ internal sealed class ClientGauges
             "Number of pending guaranteed deletes.");
     }
 
-    /// <summary>Stops reporting and releases the client, because an instrument cannot be removed from its meter.</summary>
+    /// <summary>Stops reporting and drops the reference to the client, because a gauge cannot be removed from its meter.</summary>
     public void Stop() => _loop = null;
 
     private IEnumerable<Measurement<int>> StateNow()

@@ -47,17 +47,14 @@ internal sealed class ClientMetrics : IDisposable
             "coordination.client.outcomes.unknown", "{write}", "Number of writes whose outcome is unknown because the response was lost.");
     }
 
-    /// <summary>Whether the duration histogram has a listener.</summary>
     public bool MeasuresDuration => _duration is { Enabled: true };
 
-    /// <summary>The number of pending guaranteed deletes.</summary>
     public int PendingDeletes => Volatile.Read(ref _pendingDeletes);
 
     /// <summary>Creates the gauges that report the state of the session.</summary>
     public void Show(SessionLoop loop) => _gauges = _meter is null ? null : new(_meter, loop, this, _client);
 
     /// <summary>Records the duration of an operation.</summary>
-    /// <param name="elapsed">The time from the call to its result.</param>
     /// <param name="error">The exception type or the server's error code, or null on success.</param>
     public void Operation(string operation, TimeSpan elapsed, string? error)
     {

@@ -2,7 +2,6 @@ using System.Globalization;
 
 namespace Coordination.Client;
 
-/// <summary>Formats durations for messages.</summary>
 internal static class DurationText
 {
     /// <summary>Formats a duration with a unit, such as <c>50 ms</c> or <c>1.5 s</c>.</summary>

@@ -1,14 +1,15 @@
 namespace Coordination.Client;
 
-/// <summary>Recognizes a starved thread pool when a timeout elapses, so that the message does not blame the server.</summary>
+/// <summary>Detects thread pool starvation when a timeout elapses, so that the exception message does not blame the server.</summary>
 internal static class PoolStarvation
 {
-    /// <summary>A healthy pool also has a few work items queued at times.</summary>
+    /// <summary>The number of queued work items that indicates starvation. A healthy thread pool can have a few.</summary>
     private const int MinBacklog = 16;
 
-    /// <summary>Describes the starvation. Call it when the timeout elapses, because the backlog can clear at any moment.</summary>
-    /// <param name="time">The clock of the timeout. The thread pool does not explain a timeout on a test's clock.</param>
-    /// <returns>Complete sentences, or null if the pool keeps up.</returns>
+    /// <summary>
+    /// Describes the starvation, or returns null if there is none. Call it when the timeout elapses, before the backlog clears.
+    /// </summary>
+    /// <param name="time">The timeout's clock. Starvation is not reported for a fake clock.</param>
     public static string? Describe(TimeProvider time)
     {
         if (time != TimeProvider.System)

@@ -5,7 +5,7 @@ namespace Coordination.Client;
 /// <summary>Collects the status of all servers for one client.</summary>
 internal sealed class EnsembleProbe(CoordinationClient client, Func<string> connectionString, TlsSettings? tls)
 {
-    // The last member list that was read. It cannot be read without a quorum, which is when the caller most needs to see every member.
+    // Caches the member list, because it cannot be read without a quorum, which is when the caller most needs to see every member.
     private volatile QuorumConfiguration? _configuration;
 
     private TimeProvider Time => client.Time.Timeouts;
@@ -29,7 +29,7 @@ internal sealed class EnsembleProbe(CoordinationClient client, Func<string> conn
         await Task.WhenAll(probes.Where((probe, i) => probe.Id is null && IsServingMember(servers[i]))
             .Select(async probe => probe.Id = StatusReplies.ParseId(await probe.SendCommandAsync("conf", cancellationToken))));
 
-        // Probe all servers again together: opening the session was a write, so earlier zxids are not comparable with later ones.
+        // Probe the servers again: opening the session was a write, so zxids read before and after it would show a false lag.
         probes.AddRange(Unlisted(probes, servers, configuration, options.Timeout));
         if (probes.Count > servers.Length || (!hadSession && servers.Any(IsServingMember)))
         {
@@ -62,7 +62,10 @@ internal sealed class EnsembleProbe(CoordinationClient client, Func<string> conn
     private static bool IsServingMember(EnsembleServer server) =>
         server.Role is ServerRole.Leader or ServerRole.Follower or ServerRole.Observer;
 
-    /// <summary>Other servers log an unknown command as a malformed request. A server that is not serving does not report its version.</summary>
+    /// <summary>
+    /// Whether the server may support <c>diag</c>. Servers without it log the command as a malformed request. A server that is not serving
+    /// reports no version, so it cannot be ruled out.
+    /// </summary>
     private static bool MayHaveDiagnostics(EnsembleServer server) => server.Version is { } version
         ? version.Contains("-coordination-", StringComparison.Ordinal) && !version.Contains("-coordination-0.1.", StringComparison.Ordinal)
         : server.Role == ServerRole.NotServing;
@@ -77,7 +80,7 @@ internal sealed class EnsembleProbe(CoordinationClient client, Func<string> conn
         }
         catch (Exception e) when (e is CoordinationException || (e is OperationCanceledException && !cancellationToken.IsCancellationRequested))
         {
-            // Without the member list, the servers in the connection string are still reported.
+            // If the member list cannot be read, report only the servers that are already known.
         }
     }
 
@@ -87,7 +90,7 @@ internal sealed class EnsembleProbe(CoordinationClient client, Func<string> conn
         if (configuration is null || tls is not null)
             return [];
 
-        // Behind address translation, as with a container's published ports, unidentified addresses may be the remaining members.
+        // With NAT (such as a container's published ports), the unidentified addresses may be the missing members. Do not list them twice.
         QuorumMember[] missing = [.. configuration.Members.Where(member => !listed.Exists(probe => probe.Id == member.Id))];
         if (listed.Where((probe, i) => probe.Id is null && responses[i].Role != ServerRole.Standalone).Count() >= missing.Length)
             return [];

@@ -9,10 +9,12 @@ namespace Coordination.Client;
 /// </summary>
 public sealed record EnsembleServer
 {
-    /// <summary>Gets the address that was asked, as <c>host:port</c>.</summary>
+    /// <summary>Gets the address that the status request was sent to, as <c>host:port</c>.</summary>
     public required string Address { get; init; }
 
-    /// <summary>Gets the member ID. It is known if the member list identifies the address, or if the server allows <c>conf</c>.</summary>
+    /// <summary>
+    /// Gets the member ID. It is known if the address matches the member list, or if the server allows the <c>conf</c> command.
+    /// </summary>
     public long? Id { get; init; }
 
     /// <summary>Gets the server's role.</summary>

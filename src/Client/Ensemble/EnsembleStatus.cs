@@ -14,10 +14,14 @@ public sealed record EnsembleStatus
     /// </summary>
     public QuorumConfiguration? Configuration { get; init; }
 
-    /// <summary>Gets the leader, or <see langword="null"/> if none answered. If two servers claim to lead, it is the more recent one.</summary>
+    /// <summary>
+    /// Gets the leader, or <see langword="null"/> if no leader answered. If two servers claim to lead, the higher zxid wins.
+    /// </summary>
     public EnsembleServer? Leader => Servers.Where(static server => server.Role == ServerRole.Leader).MaxBy(static server => server.Zxid);
 
-    /// <summary>Gets a value indicating whether any server accepts writes, which a member does only while it is part of a quorum.</summary>
+    /// <summary>
+    /// Gets a value indicating whether any server accepts writes. An ensemble member accepts writes only while it is in a quorum.
+    /// </summary>
     public bool HasQuorum => Servers.Any(static server =>
         server.Role is ServerRole.Leader or ServerRole.Follower or ServerRole.Observer or ServerRole.Standalone);
 }

@@ -10,8 +10,8 @@ public sealed record EnsembleStatusOptions
     public bool IncludeMetrics { get; init; }
 
     /// <summary>
-    /// Gets a value indicating whether to also send <c>diag</c>, which fills <see cref="EnsembleServer.Diagnostics"/>. A server without that
-    /// command may log a warning if it is not serving.
+    /// Gets a value indicating whether to also send <c>diag</c>, which fills <see cref="EnsembleServer.Diagnostics"/>. A server that does
+    /// not support <c>diag</c> may log a warning if it receives the command while it is not serving clients.
     /// </summary>
     public bool IncludeDiagnostics { get; init; }
 }

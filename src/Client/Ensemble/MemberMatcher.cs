@@ -4,7 +4,7 @@ using Coordination.Protocol;
 
 namespace Coordination.Client;
 
-/// <summary>Finds the members behind the addresses of a connection string, which may spell a host differently from the member list.</summary>
+/// <summary>Matches connection string addresses to ensemble members, although the member list may name the same host differently.</summary>
 internal static class MemberMatcher
 {
     /// <summary>The address where a member accepts plain-text clients, if the member list has it.</summary>
@@ -12,7 +12,7 @@ internal static class MemberMatcher
         ? new ServerAddress(client.IsWildcard ? member.Addresses[0].Host : client.Host, client.Port)
         : null;
 
-    /// <summary>Sets the ID of each probe that has none and whose address belongs to exactly one member.</summary>
+    /// <summary>Sets the member ID of each unidentified probe whose address matches exactly one member.</summary>
     public static async Task IdentifyAsync(
         IReadOnlyList<ServerProbe> probes,
         QuorumConfiguration configuration,

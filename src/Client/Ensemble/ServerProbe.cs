@@ -18,7 +18,6 @@ internal sealed class ServerProbe(ServerAddress address, TlsSettings? tls, TimeS
 
     public ServerAddress Address => address;
 
-    /// <summary>The member ID, once it is known.</summary>
     public long? Id { get; set; }
 
     /// <summary>Requests the server's status. A failure is reported in the result instead of thrown.</summary>
@@ -29,7 +28,7 @@ internal sealed class ServerProbe(ServerAddress address, TlsSettings? tls, TimeS
         return reply is null ? server : StatusReplies.ParseStatus(server with { RoundTrip = _roundTrip }, reply);
     }
 
-    /// <summary>Sends a command that the server may not allow. Returns an empty text if there is no reply.</summary>
+    /// <summary>Sends a four-letter command, which may be disabled on the server. Returns an empty string if there is no reply.</summary>
     public async Task<string> SendCommandAsync(string command, CancellationToken cancellationToken) =>
         (await TrySendAsync(command, cancellationToken)).Reply ?? "";
 
@@ -39,7 +38,7 @@ internal sealed class ServerProbe(ServerAddress address, TlsSettings? tls, TimeS
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(timer.Token, cancellationToken);
         try
         {
-            // The system resolver does not always honor a token, so the wait ends separately.
+            // The system resolver can ignore the cancellation token, so WaitAsync enforces the deadline.
             IPAddress[] addresses = await Dns.GetHostAddressesAsync(address.Host, deadline.Token).WaitAsync(deadline.Token);
             string reply = await SendAsync(addresses, command, deadline.Token);
             return reply.Length > 0 ? (reply, null) : (null, $"The server closed the connection without a reply. {TlsHint}");
@@ -49,7 +48,7 @@ internal sealed class ServerProbe(ServerAddress address, TlsSettings? tls, TimeS
             // The application's TLS callbacks can throw any exception.
             return (null, e switch
             {
-                // A secure port waits for the rest of a TLS record, so it looks like a silent server.
+                // A TLS port treats a plain-text command as an incomplete TLS record and waits for more, which causes this timeout.
                 OperationCanceledException when tls is null => $"No answer within {DurationText.Of(timeout)}. {TlsHint}",
                 OperationCanceledException => $"No answer within {DurationText.Of(timeout)}.",
                 SocketException => Sentence(e.Message),

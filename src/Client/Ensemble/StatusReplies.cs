@@ -6,7 +6,7 @@ namespace Coordination.Client;
 /// <summary>Parses the replies to <c>srvr</c>, <c>mntr</c> and <c>conf</c>, and compares the servers' zxids.</summary>
 internal static class StatusReplies
 {
-    /// <summary>Adds the reply to <c>srvr</c> to what is known about a server.</summary>
+    /// <summary>Returns a copy of <paramref name="server"/> with the values from a <c>srvr</c> reply.</summary>
     public static EnsembleServer ParseStatus(EnsembleServer server, string reply)
     {
         if (reply.Contains("not currently serving requests", StringComparison.Ordinal))
@@ -47,7 +47,6 @@ internal static class StatusReplies
     /// </summary>
     public static Dictionary<string, string> ParseMetrics(string reply) => Pairs(reply, '\t');
 
-    /// <summary>Parses the member ID in a reply to <c>conf</c>, or returns null if the reply has none.</summary>
     public static long? ParseId(string reply) => Number(Pairs(reply, '=').GetValueOrDefault("serverId"));
 
     /// <summary>How many transactions a server is behind the leader, or null if they cannot be compared.</summary>
@@ -58,7 +57,7 @@ internal static class StatusReplies
         if (server.Role is not (ServerRole.Follower or ServerRole.Observer) && !ReferenceEquals(server, leader))
             return null;
 
-        // A learner serves only after it has received all earlier epochs, but it reports its old zxid until the first write of the new one.
+        // A serving learner has all earlier epochs, but reports a zxid from an old epoch until the first write of the leader's epoch.
         return own.Epoch < ahead.Epoch ? ahead.Counter : Math.Max(0, ahead.Value - own.Value);
     }
 

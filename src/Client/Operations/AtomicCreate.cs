@@ -5,15 +5,18 @@ namespace Coordination.Client;
 /// <summary>Creates a persistent znode and its missing parents in one transaction, so that no reader sees the parents without it.</summary>
 internal static class AtomicCreate
 {
-    /// <summary>The size of the transaction grows with the square of the number of parents.</summary>
+    /// <summary>
+    /// Limits the transaction's size, which grows with the square of the number of parents because each has its full path.
+    /// </summary>
     private const int MaxParents = 128;
 
-    /// <summary>Whether a transaction supports all of the options.</summary>
     public static bool Supports(CreateOptions options) =>
         options is { PersistentParents: true, Kind: CreateKind.Persistent, TimeToLive: null, ListSiblings: false };
 
-    /// <summary>Makes one attempt, after a plain create has found the parent missing.</summary>
-    /// <returns>The znode, or null if the caller must repeat its create. The parents are created first if one request cannot hold them.</returns>
+    /// <summary>Tries the transaction once, after a plain create has failed because the parent is missing.</summary>
+    /// <returns>
+    /// The znode, or null if the caller must repeat its create. If the transaction is too large, only the parents are created.
+    /// </returns>
     public static async ValueTask<Znode?> TryAsync(
         ZnodeOperations operations, ZnodePath path, byte[] data, CreateOptions options, CancellationToken cancellationToken)
     {

@@ -5,8 +5,8 @@ using Polly;
 namespace Coordination.Client;
 
 /// <summary>
-/// Retries calls that certainly had no effect. The application's pipeline decides how often, but not which failures are safe to retry. All
-/// other failures pass through the pipeline wrapped as results, so that it does not retry them.
+/// Retries calls that are known to have had no effect, as often as the application's Polly pipeline specifies. All other failures are
+/// passed to the pipeline as results instead of exceptions, so that it cannot retry them.
 /// </summary>
 internal sealed class CallRetry
 {

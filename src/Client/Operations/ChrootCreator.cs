@@ -3,14 +3,13 @@ using Coordination.Protocol;
 namespace Coordination.Client;
 
 /// <summary>
-/// Creates a missing chroot and its ancestors. They are persistent, because reaping a container would reset the root's data, ACL and
-/// sequence counter.
+/// Creates a missing chroot and its ancestors as persistent znodes. If the chroot were a container, the server could delete it, which would
+/// reset its data, ACL and sequence counter.
 /// </summary>
 internal static class ChrootCreator
 {
     private static readonly CreateOptions Persistent = new();
 
-    /// <summary>Makes sure that the chroot exists on the server.</summary>
     public static ValueTask EnsureAsync(ZnodeOperations operations, CancellationToken cancellationToken) =>
         EnsureAsync(operations, [], Persistent, cancellationToken);
 
@@ -28,7 +27,7 @@ internal static class ChrootCreator
             if (error == ErrorCode.NoNode && parentWasDenied)
                 throw new AccessDeniedException(ZnodePath.Root);
 
-            // An ancestor that another client created as a container may just have been reaped.
+            // The server may have just deleted an empty ancestor that another client created as a container.
             if (error == ErrorCode.NoNode)
                 slash = 0;
             else if (error == ErrorCode.NotReadOnly)
@@ -64,7 +63,8 @@ internal static class ChrootCreator
             }
             catch (OutcomeUnknownException)
             {
-                // Repeating the create is harmless. The caller's own write had no effect, so its outcome must not be reported as unknown.
+                // Retrying the chroot's create is safe. Rethrowing would report an unknown outcome for the caller's write, which had no
+                // effect.
             }
         }
     }

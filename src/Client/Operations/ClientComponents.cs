@@ -3,7 +3,9 @@ using Microsoft.Extensions.Logging;
 
 namespace Coordination.Client;
 
-/// <summary>The parts of a client that depend on the chroot. With an embedded server, it is known only after that server has started.</summary>
+/// <summary>
+/// The client components that depend on the chroot. With an embedded server, the chroot is unknown until the server starts.
+/// </summary>
 internal sealed class ClientComponents
 {
     private const int MaxParentRounds = 16;
@@ -54,7 +56,6 @@ internal sealed class ClientComponents
         RootEngine.Close(error);
     }
 
-    /// <summary>Creates a znode, and its missing parents if the options ask for that.</summary>
     public async ValueTask<Znode> CreateAsync(ZnodePath path, byte[] data, CreateOptions options, CancellationToken cancellationToken)
     {
         if (Operations.Paths.IsChroot(path))
@@ -73,7 +74,7 @@ internal sealed class ClientComponents
             if (reply.Error != ErrorCode.NoNode || !Operations.CreatesParentOf(path, options) || round == MaxParentRounds)
                 throw ServerErrors.OfCreate(reply.Error, options, path, Operations.CreatesParentOf(path, options));
 
-            // The server can reap a new container before its child is created. The next round creates it again.
+            // The server can delete a new, empty container before its child is created. The next iteration recreates the container.
             if (!AtomicCreate.Supports(options))
                 await _parents.EnsureAsync(path.Parent, options, cancellationToken);
             else if (await AtomicCreate.TryAsync(Operations, path, data, options, cancellationToken) is { } created)

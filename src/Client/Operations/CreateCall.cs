@@ -3,11 +3,8 @@ using Coordination.Protocol;
 namespace Coordination.Client;
 
 /// <summary>A create request. It is never resent, because that could create a second znode.</summary>
-/// <typeparam name="TRequest">The request's body.</typeparam>
-/// <param name="type">The operation.</param>
-/// <param name="body">The request's body, with the server's path.</param>
-/// <param name="path">The path the application named, for exceptions.</param>
-/// <param name="siblings">The listing that follows the create, or null.</param>
+/// <param name="path">The path relative to the chroot, for exceptions.</param>
+/// <param name="siblings">The request that lists the parent's children after the create, or null.</param>
 internal sealed class CreateCall<TRequest>(OpCode type, TRequest body, ZnodePath path, SiblingsCall? siblings)
     : Call<TRequest, Create2Response>(type, DisconnectRule.OutcomeUnknown, body, path)
     where TRequest : IJuteRecord<TRequest>
@@ -39,15 +36,13 @@ internal sealed class CreateCall<TRequest>(OpCode type, TRequest body, ZnodePath
 
 /// <summary>
 /// Lists the parent's children directly after a create. The listing is useless without the create, so it is never resent. If the create
-/// fails, the wait for the listing ends immediately, because the listing may still be waiting for a connection.
+/// fails, the caller stops waiting for the listing, which could otherwise still be queued for a connection.
 /// </summary>
-/// <param name="serverPath">The path on the server.</param>
-/// <param name="path">The application's path.</param>
 internal sealed class SiblingsCall(string serverPath, ZnodePath path) : Call<GetChildren2Request, GetChildren2Response>(
     OpCode.GetChildren2, DisconnectRule.OutcomeUnknown, new(serverPath, Watch: false), path)
 {
     private static readonly Reply<GetChildren2Response> None = new(ErrorCode.NoNode, default!, TimesSent: 0);
 
-    /// <summary>Ends the wait without a listing. Called when the failed create releases its caller.</summary>
+    /// <summary>Completes this call without a result, because the create has failed.</summary>
     public void Skip() => Release(None);
 }

@@ -8,13 +8,10 @@ internal enum ExpectedErrors
 {
     None = 0,
 
-    /// <summary>The znode or its parent does not exist.</summary>
     Absent = 1,
 
-    /// <summary>The znode already exists.</summary>
     Exists = 2,
 
-    /// <summary>The version does not match.</summary>
     OtherVersion = 4,
 
     /// <summary>The server is too old for the request, and the client has a fallback.</summary>
@@ -23,7 +20,7 @@ internal enum ExpectedErrors
 
 internal static class ExpectedErrorsExtensions
 {
-    /// <summary>Whether the server's error code is one of the expected results. Success always is.</summary>
+    /// <summary>Whether the error code is success or one of the expected errors.</summary>
     public static bool Include(this ExpectedErrors expected, ErrorCode code) => code switch
     {
         ErrorCode.Ok => true,

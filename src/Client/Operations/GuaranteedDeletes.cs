@@ -13,15 +13,19 @@ internal sealed class GuaranteedDeletes(ZnodeOperations operations, ClientMetric
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan PauseWhileRefused = TimeSpan.FromSeconds(1);
 
-    /// <summary>The latest rejected delete for each path and version. Earlier ones stop retrying.</summary>
+    /// <summary>
+    /// For each path and version, marks the most recent delete that the servers rejected. Only that delete keeps retrying.
+    /// </summary>
     private readonly ConcurrentDictionary<(ZnodePath Path, int? Version), object> _refused = new();
 
-    /// <summary>The prefixes that remain to be searched for, by parent, for each running search. Lock the dictionary to use it.</summary>
+    /// <summary>
+    /// For each parent that is being searched, the name prefixes that are still to be found. Lock the dictionary to use it.
+    /// </summary>
     private readonly Dictionary<ZnodePath, HashSet<string>> _pendingPrefixes = [];
 
     private TaskCompletionSource? _finished;
 
-    // Read the reset count first. If a reset occurs between the two reads, the zxid is then treated as predating it.
+    // Read HistoryResets first, so that if a reset occurs between the two reads, the zxid is treated as older than the reset.
     private SeenState Now => new(operations.Loop.Publisher.HistoryResets, operations.Loop.LastZxidSeen);
 
     /// <summary>Starts a delete.</summary>
@@ -42,8 +46,9 @@ internal sealed class GuaranteedDeletes(ZnodeOperations operations, ClientMetric
         }
         catch (CoordinationException e) when (e.Code == ErrorCode.NotReadOnly)
         {
-            // A full disk or a lost quorum can last, so report the error and continue in the background. The delete must target the znode
-            // that exists now, not one that the caller creates later. Without a quorum, the client cannot read the current state.
+            // A full disk or a lost quorum can last a long time, so report the error and keep retrying in the background. The retries must
+            // target the znode that exists now, not one that the caller creates later. Without a quorum, the client cannot read the current
+            // state.
             if (publisher.State != SessionState.ConnectedReadOnly)
                 seen = Now;
             ContinueInBackground(path, version, seen, owner with { MayHaveReusedPath = true });
@@ -61,8 +66,8 @@ internal sealed class GuaranteedDeletes(ZnodeOperations operations, ClientMetric
     }
 
     /// <summary>
-    /// Finds and deletes any znode that a create with this prefix left behind. All creates under a parent share one search. Otherwise every
-    /// attempt that timed out during an outage would start its own, and all would reach the servers when they recover.
+    /// Finds and deletes any znode that a failed create with this name prefix left behind. All creates under a parent share one search, so
+    /// that the creates that timed out during an outage do not flood the servers with searches afterward.
     /// </summary>
     /// <param name="prefix">The create's unique prefix, of length <see cref="ProtectedCreate.PrefixLength"/>.</param>
     public void Find(ZnodePath parent, string prefix)
@@ -81,7 +86,7 @@ internal sealed class GuaranteedDeletes(ZnodeOperations operations, ClientMetric
         Leave(CountedAsync(() => SearchAsync(parent), parent));
     }
 
-    /// <summary>Lets a delete run unawaited. It logs its own failure and ends when the client is disposed.</summary>
+    /// <summary>Lets a delete continue in the background. The delete logs its own failure and ends when the client is disposed.</summary>
     public static void Leave(Task delete) => _ = ObserveAsync(delete);
 
     /// <summary>Waits, for at most the session timeout, until no pending delete depends on the current session.</summary>
@@ -184,10 +189,10 @@ internal sealed class GuaranteedDeletes(ZnodeOperations operations, ClientMetric
     }
 
     /// <summary>
-    /// After an outage, the path may hold another client's znode. So only a delete that is sent immediately skips the identity check, and
-    /// no request is carried into another session. The znode is the target if it is no newer than the state this client had seen, or if
-    /// this session owns it (the create's response was lost). After the servers' data is replaced, only the owner identifies the target: if
-    /// the session survived, a released lock's znode must still be deleted.
+    /// Deletes the znode that the caller meant, and not one that another client created at the same path during an outage. Every attempt
+    /// except an immediate first one reads the stat first, and no request is carried into another session. The znode is deleted if it is no
+    /// newer than <paramref name="seen"/>, or if this session owns it (the create's response was lost). After the servers' data is
+    /// replaced, zxids are not comparable and only ownership counts: a surviving session must still delete a released lock's znode.
     /// </summary>
     private async Task<bool> DeleteAsync(ZnodePath path, int? version, SeenState seen, Owner owner, bool goesOutAtOnce)
     {
@@ -204,7 +209,7 @@ internal sealed class GuaranteedDeletes(ZnodeOperations operations, ClientMetric
                     if (await operations.ExistsAsync(path, CancellationToken.None) is not { } stat)
                         return !first;
 
-                    // A client that has seen no state yet targets the first znode that it finds.
+                    // If the client has not seen a zxid yet, it deletes the first znode that it finds at the path.
                     seen = seen.Zxid == 0 ? Now with { Zxid = stat.Czxid } : seen;
                     bool isOwned = stat.EphemeralOwner != 0 && stat.EphemeralOwner == owner.Session;
                     bool isReplaced = seen.History != Now.History;
@@ -227,7 +232,9 @@ internal sealed class GuaranteedDeletes(ZnodeOperations operations, ClientMetric
             $"The servers' data was replaced while deleting {path}. The znode was kept because it may now belong to another client.", path);
     }
 
-    /// <summary>Searches until no prefixes are left. A listing covers only the creates that were abandoned before it started.</summary>
+    /// <summary>
+    /// Lists the parent until no prefixes are pending. Each listing covers only the creates that were abandoned before it.
+    /// </summary>
     private async Task<bool> SearchAsync(ZnodePath parent)
     {
         try
@@ -286,7 +293,9 @@ internal sealed class GuaranteedDeletes(ZnodeOperations operations, ClientMetric
     }
 
     /// <summary>The latest server state that the client had seen.</summary>
-    /// <param name="History">How often the servers' data had been replaced. Zxids are comparable only if this is equal.</param>
+    /// <param name="History">
+    /// The number of times that the servers' data was replaced. Only zxids with the same count are comparable.
+    /// </param>
     /// <param name="Zxid">The latest zxid, or 0 if the client had seen none.</param>
     private readonly record struct SeenState(int History, long Zxid);
 

@@ -16,7 +16,6 @@ internal readonly struct LeaveContext : ICriticalNotifyCompletion
         _ => false,
     };
 
-    /// <summary>Returns an awaitable that leaves the caller's context.</summary>
     public static LeaveContext Now() => default;
 
     public LeaveContext GetAwaiter() => this;

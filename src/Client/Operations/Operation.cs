@@ -6,7 +6,6 @@ internal static class Operation
     /// <summary>A create with a time to live. Metrics count it as a plain create.</summary>
     public const string CreateWithTimeToLive = "create with a time to live";
 
-    /// <summary>Returns the name of a create for use in messages.</summary>
     public static string OfCreate(CreateOptions options) => options switch
     {
         { TimeToLive: not null } => CreateWithTimeToLive,

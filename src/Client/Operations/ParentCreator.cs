@@ -2,7 +2,7 @@ using Coordination.Protocol;
 
 namespace Coordination.Client;
 
-/// <summary>Creates missing parents from the deepest existing ancestor down, ignoring those that appear meanwhile.</summary>
+/// <summary>Creates missing parents, from the deepest existing ancestor downward. Another client may create them concurrently.</summary>
 internal sealed class ParentCreator(ZnodeOperations operations)
 {
     private static readonly CreateOptions Container = new() { Kind = CreateKind.Container };

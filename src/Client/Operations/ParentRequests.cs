@@ -3,8 +3,8 @@ using Coordination.Protocol;
 namespace Coordination.Client;
 
 /// <summary>
-/// Creates a container directly before the create of its descendant. No caller awaits it: it often fails because the container exists, and
-/// any failure that matters also fails the descendant's create.
+/// Creates a parent container, and is sent directly before the create of its descendant. No caller awaits this request: an existing
+/// container is harmless, and any other failure also makes the descendant's create fail.
 /// </summary>
 internal sealed class CreateParentRequest(
     TemporaryParents parents, ZnodePath path, ZnodePath kept, CreateRequest body, PendingRequest descendant, ClientTime time)
@@ -28,7 +28,7 @@ internal sealed class CreateParentRequest(
     }
 }
 
-/// <summary>Reads a stat without a task of its own. The result is ready when a later request has completed.</summary>
+/// <summary>Reads a stat. This request cannot be awaited: its result is ready once a request sent after it has completed.</summary>
 internal sealed class StatRequest(string serverPath) : PendingRequest(OpCode.Exists, DisconnectRule.OutcomeUnknown)
 {
     /// <summary>The server's error code, or null if there was no response.</summary>

@@ -4,25 +4,23 @@ using Coordination.Protocol;
 namespace Coordination.Client;
 
 /// <summary>
-/// Deletes the empty containers that this client created for <see cref="CreateOptions.TemporaryParentsUnder"/>. It reads each one first,
-/// because a version check alone cannot tell the container from a newer znode at the same path. The requests have no spans or metrics.
+/// Deletes the empty containers that this client created for <see cref="CreateOptions.TemporaryParentsUnder"/>. It reads each stat first,
+/// because a version check cannot distinguish the container from a newer znode at the same path. The requests have no spans or metrics.
 /// </summary>
-/// <param name="operations">The operations, which track the temporary parents.</param>
-/// <param name="closing">Canceled when the client is disposed.</param>
 internal sealed class ParentSweeper(ZnodeOperations operations, CancellationToken closing)
 {
     private const int BatchCount = 256;
     private const int BatchCharacters = 32 * 1024;
 
-    // A longer backlog gets more concurrent batches, so that sweeps keep up with any number of callers.
+    // A large backlog is swept in more concurrent batches rather than more rounds, so that sweeps keep up with any number of callers.
     private const int MaxRounds = 16;
 
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(250);
 
-    // A delete is valid only shortly after the read that justified it, so it must not wait through an outage.
+    // A delete must not wait through an outage, because the stat that showed the parent to be unused would then be outdated.
     private static readonly TimeSpan DeleteTimeout = TimeSpan.FromSeconds(2);
 
-    // A closing client waits this long for the first response, and then for the rest.
+    // A closing client waits FirstResponseAtClose for a server to respond, and then SweepAtClose for the sweep to finish.
     private static readonly TimeSpan FirstResponseAtClose = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan SweepAtClose = TimeSpan.FromSeconds(1);
 
@@ -86,7 +84,7 @@ internal sealed class ParentSweeper(ZnodeOperations operations, CancellationToke
     {
         try
         {
-            // The reads are answered by one server, which may lag behind the leader.
+            // Sync first, because the server that answers the reads may lag behind the leader.
             await SendAsync(Requests.Sync("/", ZnodePath.Root), cancellationToken);
             synced?.Invoke();
 
@@ -133,7 +131,9 @@ internal sealed class ParentSweeper(ZnodeOperations operations, CancellationToke
             await Task.WhenAll(empty.Select(parent => DeleteAsync(parent, timeout.Token)));
     }
 
-    /// <summary>Deletes one parent of a transaction that failed, for example because another of them is in use again.</summary>
+    /// <summary>
+    /// Deletes a single parent after its batch has failed, for example because another parent in the batch is in use again.
+    /// </summary>
     private async Task DeleteAsync(OwnedParent parent, CancellationToken cancellationToken)
     {
         Reply<EmptyRecord> reply =

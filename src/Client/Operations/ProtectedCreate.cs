@@ -19,15 +19,15 @@ internal sealed class ProtectedCreate(ZnodeOperations operations, ParentCreator 
     private static readonly TimeSpan AfterThrottling = TimeSpan.FromMilliseconds(100);
 
     /// <summary>
-    /// Creates the znode, and adds the prefix to the last name in the path. Cancellation ends the call immediately, and any znode that was
-    /// created meanwhile is deleted in the background.
+    /// Creates the znode with the UUID prefix added to its name. Cancellation ends the call immediately, and any znode that was created
+    /// meanwhile is deleted in the background.
     /// </summary>
     public async ValueTask<Znode> RunAsync(ZnodePath path, byte[] data, CreateOptions options, CancellationToken cancellationToken)
     {
         ClientTime time = operations.Loop.Time;
         long began = time.Timeouts.GetTimestamp();
 
-        // Use a new UUID despite its system call. With a counter, processes restored from one snapshot would delete each other's znodes.
+        // A counter would be cheaper than a new UUID, but processes cloned from one snapshot would then delete each other's znodes.
         string prefix = $"_c_{Guid.NewGuid():D}-";
         ZnodePath parent = path.Parent;
         ZnodePath named = parent.Child(prefix + path.Name);
@@ -50,8 +50,7 @@ internal sealed class ProtectedCreate(ZnodeOperations operations, ParentCreator 
                     }
                     catch (ConnectionUnavailableException)
                     {
-                        // The request was never sent. A caller that retries through an outage would otherwise start a cleanup search each
-                        // time.
+                        // This attempt was never sent, so it needs no cleanup. Otherwise, each retry during an outage would start a search.
                         mayExist = mayExistAlready;
                         throw;
                     }
@@ -68,7 +67,7 @@ internal sealed class ProtectedCreate(ZnodeOperations operations, ParentCreator 
                 }
                 catch (Exception e) when (ServerErrors.IsTransient(e) && attempt < MaxAttempts && time.Timeouts.GetElapsedTime(began) < retryLimit)
                 {
-                    // The next attempt searches for the znode first. Only throttling needs a delay, because a reconnect causes its own.
+                    // The next attempt searches for the znode first. Delay only after throttling, because reconnecting already takes time.
                     if (e is CoordinationException { Code: ErrorCode.ThrottledOp })
                         await Task.Delay(AfterThrottling, time.Pauses, cancellationToken);
                 }

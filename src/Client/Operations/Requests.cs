@@ -2,10 +2,9 @@ using Coordination.Protocol;
 
 namespace Coordination.Client;
 
-/// <summary>Builds the request for each operation, together with its rule for a lost connection.</summary>
+/// <summary>Builds the request for each operation and sets its <see cref="DisconnectRule"/>.</summary>
 internal static class Requests
 {
-    /// <summary>Builds the create request that the options require. <c>siblings</c> is the listing that follows it, if any.</summary>
     public static AwaitedRequest<Reply<Create2Response>> Create(
         string serverPath, byte[] data, CreateOptions options, IReadOnlyList<Acl> acl, ZnodePath path, SiblingsCall? siblings = null)
     {
@@ -34,28 +33,23 @@ internal static class Requests
     };
 
     /// <summary>
-    /// Builds a delete. It can be resent if it has a version, unless the caller sets <c>once</c> to check the znode first.
+    /// Builds a delete. It is resent after a lost connection only if it has a version and <paramref name="once"/> is false.
     /// </summary>
     public static Call<DeleteRequest, EmptyRecord> Delete(string serverPath, int? version, ZnodePath path, bool once = false) =>
         new(OpCode.Delete, version is null || once ? DisconnectRule.OutcomeUnknown : DisconnectRule.Resend, new(serverPath, version ?? -1), path);
 
-    /// <summary>Builds a request that sets the data. It can be resent if it has a version.</summary>
     public static Call<SetDataRequest, SetDataResponse> Set(string serverPath, byte[] data, int? version, ZnodePath path) =>
         new(OpCode.SetData, version is null ? DisconnectRule.OutcomeUnknown : DisconnectRule.Resend, new(serverPath, data, version ?? -1), path);
 
-    /// <summary>Builds a request that sets the ACL. It can be resent if it has a version.</summary>
     public static Call<SetAclRequest, SetAclResponse> SetAcl(string serverPath, IReadOnlyList<Acl> acl, int? version, ZnodePath path) =>
         new(OpCode.SetAcl, version is null ? DisconnectRule.OutcomeUnknown : DisconnectRule.Resend, new(serverPath, acl, version ?? -1), path);
 
-    /// <summary>Builds a request that reads the stat, without a watch.</summary>
     public static Call<ExistsRequest, ExistsResponse> Exists(string serverPath, ZnodePath path) =>
         new(OpCode.Exists, DisconnectRule.Resend, new(serverPath, Watch: false), path);
 
-    /// <summary>Builds a request that reads the data and stat, without a watch.</summary>
     public static Call<GetDataRequest, GetDataResponse> Get(string serverPath, ZnodePath path) =>
         new(OpCode.GetData, DisconnectRule.Resend, new(serverPath, Watch: false), path);
 
-    /// <summary>Builds a request that reads the children and stat, without a watch.</summary>
     public static Call<GetChildren2Request, GetChildren2Response> Children(string serverPath, ZnodePath path) =>
         new(OpCode.GetChildren2, DisconnectRule.Resend, new(serverPath, Watch: false), path);
 
@@ -76,9 +70,6 @@ internal static class Requests
     public static Call<SyncRequest, SyncResponse> Sync(string serverPath, ZnodePath path) =>
         new(OpCode.Sync, DisconnectRule.Resend, new(serverPath), path);
 
-    /// <summary>
-    /// Builds a request that changes the ensemble's members. It can be resent if it has an expected configuration version.
-    /// </summary>
     public static Call<ReconfigRequest, GetDataResponse> Reconfigure(ReconfigRequest request, ZnodePath path) =>
         new(OpCode.Reconfig, request.ExpectedConfigId == -1 ? DisconnectRule.OutcomeUnknown : DisconnectRule.Resend, request, path);
 }

@@ -5,10 +5,11 @@ namespace Coordination.Client;
 /// <summary>Converts the server's error codes to exceptions.</summary>
 internal static class ServerErrors
 {
-    /// <summary>The message of every exception that reports rejected credentials.</summary>
     public const string CredentialsRejected = "The server rejected the client's credentials. Correct them and create a new client.";
 
-    /// <summary>Explains <see cref="ErrorCode.NotReadOnly"/>. The response does not say which cause applies.</summary>
+    /// <summary>
+    /// Lists the possible causes of <see cref="ErrorCode.NotReadOnly"/>, because the response does not identify the cause.
+    /// </summary>
     public const string WriteRejectedCauses =
         "Either the tree has reached the server's memory limit, the server's disk is nearly full, or the server has no quorum and is in "
         + "read-only mode. Run 'coordination doctor' or read the server's log to find out which.";
@@ -16,7 +17,6 @@ internal static class ServerErrors
     /// <summary>The oldest supported ZooKeeper version. It is the first that returns a stat from a create and can remove watches.</summary>
     public static readonly Version OldestServer = new(3, 5);
 
-    /// <summary>Returns the exception for an error code. The operation's name and the path appear in the message.</summary>
     public static CoordinationException Of(ErrorCode error, string operation, ZnodePath path) => error switch
     {
         ErrorCode.NoNode => new ZnodeNotFoundException(path),
@@ -41,15 +41,15 @@ internal static class ServerErrors
         _ => new CoordinationException(error, $"The server rejected the '{operation}' operation on {path}: {error} ({(int)error}).", path),
     };
 
-    /// <summary>The exception for a wait that ends because the client is closed, by an authentication failure or else by its owner.</summary>
+    /// <summary>
+    /// Returns the exception for a call on a closed client, depending on whether authentication failed or it was disposed.
+    /// </summary>
     public static Exception OfClosedClient(string? authenticationFailure) => authenticationFailure is null
         ? new ObjectDisposedException(nameof(CoordinationClient))
         : new AuthenticationFailedException(authenticationFailure);
 
-    /// <summary>The exception for a failed create. <see cref="ErrorCode.NoNode"/> refers to the parent, not to the path itself.</summary>
-    /// <param name="path">The znode to create.</param>
+    /// <summary>Returns the exception for a failed create, where <see cref="ErrorCode.NoNode"/> means that the parent is missing.</summary>
     /// <param name="createsParents">Whether the client has already tried to create the parent.</param>
-    /// <returns>The exception to throw.</returns>
     public static CoordinationException OfCreate(ErrorCode error, CreateOptions options, ZnodePath path, bool createsParents)
     {
         if (error != ErrorCode.NoNode || path.IsRoot)

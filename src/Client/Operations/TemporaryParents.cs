@@ -7,19 +7,19 @@ namespace Coordination.Client;
 internal readonly record struct OwnedParent(ZnodePath Path, long Czxid);
 
 /// <summary>
-/// What the client knows about the parents of creates with <see cref="CreateOptions.TemporaryParentsUnder"/>: which ones probably exist,
-/// and which ones it created and can delete. Times are values of <see cref="ClientTime.Milliseconds"/>.
+/// Tracks the parents of creates with <see cref="CreateOptions.TemporaryParentsUnder"/>: which parents probably exist, and which ones this
+/// client created and may delete. Times are values of <see cref="ClientTime.Milliseconds"/>.
 /// </summary>
 internal sealed class TemporaryParents
 {
-    /// <summary>How long a parent is kept after this client's last create in it. A busy lock therefore keeps its parent.</summary>
+    /// <summary>How long a parent is kept after this client last created a child in it, so that a busy lock keeps its parent.</summary>
     public const long IdleTime = 1000;
 
-    /// <summary>The idle time for a parent that other clients have used. Some libraries expect it to remain between uses.</summary>
+    /// <summary>How long an idle parent is kept if other clients have used it. Some libraries expect it to remain between uses.</summary>
     public const long SharedIdleTime = 10_000;
 
-    // How long a parent is assumed to exist: half the time after which a client might delete it. A parent that cannot be created is assumed
-    // to exist for much longer, because each denied attempt appears in the server's audit log.
+    // How long after its last use a parent is assumed to exist: half its idle time. If the client lacks permission to create the parent, it
+    // waits much longer before trying again, because each denied attempt appears in the server's audit log.
     private const long OwnTrust = IdleTime / 2;
     private const long SharedTrust = SharedIdleTime / 2;
     private const long DeniedTrust = 600_000;
@@ -29,13 +29,13 @@ internal sealed class TemporaryParents
     private volatile bool _containersUnknown;
     private bool _isSwept;
 
-    /// <summary>Called when sweeps must start. They continue until <see cref="TryEndSweeps"/> succeeds.</summary>
+    /// <summary>Starts the background sweeps, which continue until <see cref="TryEndSweeps"/> succeeds.</summary>
     public Action? StartSweeps { get; set; }
 
     /// <summary>Whether a server has rejected containers as unimplemented.</summary>
     public bool ContainersUnknown { get => _containersUnknown; set => _containersUnknown = value; }
 
-    /// <summary>Returns how many levels, from <paramref name="parent"/> upward, might not exist.</summary>
+    /// <summary>Counts the znodes, from <paramref name="parent"/> up through its ancestors, that might not exist.</summary>
     public int CountUncertain(ZnodePath parent, long now)
     {
         int count = 0;
@@ -48,7 +48,9 @@ internal sealed class TemporaryParents
         return count;
     }
 
-    /// <summary>Records the response to the create of a parent. Only those strictly under <paramref name="kept"/> can be deleted.</summary>
+    /// <summary>
+    /// Records the response to the create of a parent. Only parents strictly under <paramref name="kept"/> may be deleted later.
+    /// </summary>
     public void ParentAnswered(ZnodePath path, ErrorCode error, long czxid, ZnodePath kept, long now)
     {
         lock (_gate)
@@ -83,9 +85,9 @@ internal sealed class TemporaryParents
     }
 
     /// <summary>
-    /// Returns the parents to check now, and forgets outdated ones. A parent that is still in use is checked at growing intervals.
+    /// Returns the parents that are due for a check, and forgets outdated ones. A parent in use is checked at growing intervals.
     /// </summary>
-    /// <param name="isClosing">Whether the client is closing, so that no parent is worth keeping for its next use.</param>
+    /// <param name="isClosing">Whether the client is closing, in which case the idle time is ignored.</param>
     public List<OwnedParent> TakeDue(long now, bool isClosing)
     {
         List<OwnedParent> due = [];
@@ -109,7 +111,7 @@ internal sealed class TemporaryParents
         return due;
     }
 
-    /// <summary>Decides from a fresh stat, which is null if the znode is gone, whether to delete a parent.</summary>
+    /// <summary>Decides whether to delete a parent, given its current stat. The stat is null if the parent no longer exists.</summary>
     public bool ShouldDelete(OwnedParent owned, ZnodeStat? stat, long now)
     {
         // Keep a znode that was replaced or was given data or another ACL, because it now has another use.
@@ -124,7 +126,7 @@ internal sealed class TemporaryParents
             if (current.NumChildren > 0 || !_parents.TryGetValue(owned.Path, out Parent? parent) || parent.Czxid != owned.Czxid)
                 return false;
 
-            // The child version counts creates and deletes, so it shows whether any other client has created a child.
+            // Each child adds 2 to cversion (its create and its delete), so equality means that no other client has created a child.
             if (current.Cversion == 2 * parent.Creates)
                 return true;
             if (current.Cversion != parent.SeenCversion)
@@ -134,7 +136,9 @@ internal sealed class TemporaryParents
         }
     }
 
-    /// <summary>Forgets a parent that is gone or must stay. Its own parent may be empty now, so the next sweep checks that.</summary>
+    /// <summary>
+    /// Stops tracking a parent that was deleted or must be kept. The next sweep checks whether the level above is now empty.
+    /// </summary>
     public void Forget(OwnedParent owned)
     {
         lock (_gate)
@@ -146,7 +150,7 @@ internal sealed class TemporaryParents
         }
     }
 
-    /// <summary>Returns true, and releases the table's memory, if no parent is left to check or forget.</summary>
+    /// <summary>Returns true, and frees the dictionary's memory, if no parents are tracked anymore.</summary>
     public bool TryEndSweeps()
     {
         lock (_gate)
@@ -175,7 +179,7 @@ internal sealed class TemporaryParents
 
     private sealed class Parent
     {
-        /// <summary>Zero if this client must not delete it.</summary>
+        /// <summary>The zxid that created the parent, or zero if this client must not delete the parent.</summary>
         public long Czxid { get; set; }
 
         /// <summary>The number of children that this client has created.</summary>

@@ -2,8 +2,7 @@ using Coordination.Protocol;
 
 namespace Coordination.Client;
 
-/// <summary>A transaction. It is never sent twice.</summary>
-/// <param name="body">The operations, with the server's paths.</param>
+/// <summary>A multi request with server paths. It is never resent.</summary>
 internal sealed class TransactionCall(MultiRequest body) : Call<MultiRequest, MultiResponse>(OpCode.Multi, DisconnectRule.OutcomeUnknown, body, null)
 {
     /// <inheritdoc/>
@@ -14,7 +13,7 @@ internal sealed class TransactionCall(MultiRequest body) : Call<MultiRequest, Mu
         var newest = OpCode.Multi;
         foreach (MultiOperation operation in request.Operations)
         {
-            // Among the three create operations, a higher code requires a newer server.
+            // Of these three create operations, one with a higher opcode requires a newer server.
             if (operation.Type is OpCode.Create2 or OpCode.CreateContainer or OpCode.CreateTtl && operation.Type > newest)
                 newest = operation.Type;
         }

@@ -5,19 +5,18 @@ using Coordination.Protocol;
 namespace Coordination.Client;
 
 /// <summary>Translates paths, sends requests and maps error codes for all operations. Runs outside the caller's context.</summary>
-/// <param name="paths">Translates paths for the chroot.</param>
-/// <param name="access">Chooses the ACLs of new znodes.</param>
 internal sealed class ZnodeOperations(SessionLoop loop, PathMap paths, AclSelector access, ClientMetrics metrics, bool traces)
 {
-    // The size of a request that no caller awaits is not checked, so longer paths get their parents one request at a time.
+    // Pipelined parent creates bypass the request size check, so the parents of a longer path are created one request at a time.
     private const int MaxPipelinedPath = 1024;
 
     private static readonly ActivitySource Activities = new(CoordinationDiagnostics.ActivitySourceName);
 
-    /// <summary>Set once any server rejects multiRead. Others may support it, but that would save only a round trip.</summary>
+    /// <summary>
+    /// Set once any server rejects multiRead. The client does not try it on other servers, because it saves only a round trip.
+    /// </summary>
     private volatile bool _multiReadUnknown;
 
-    /// <summary>The parents of creates with <see cref="CreateOptions.TemporaryParentsUnder"/>.</summary>
     public TemporaryParents Parents { get; } = new();
 
     public SessionLoop Loop => loop;
@@ -32,7 +31,9 @@ internal sealed class ZnodeOperations(SessionLoop loop, PathMap paths, AclSelect
     public bool CreatesParentOf(ZnodePath path, CreateOptions options) =>
         options.CreateParents || options.PersistentParents || options.TemporaryParentsUnder is not null || paths.IsChildOfChroot(path);
 
-    /// <summary>Makes one create attempt. Depending on the options, temporary parents are sent before it and a listing after it.</summary>
+    /// <summary>
+    /// Makes one create attempt. The options can add creates of temporary parents before it, and a sibling listing after it.
+    /// </summary>
     public async ValueTask<CreateOutcome> CreateOnceAsync(
         ZnodePath path, byte[] data, CreateOptions options, bool isRetry, CancellationToken cancellationToken, ExpectedErrors expected = ExpectedErrors.None)
     {
@@ -44,7 +45,7 @@ internal sealed class ZnodeOperations(SessionLoop loop, PathMap paths, AclSelect
         AwaitedRequest<Reply<Create2Response>> create =
             Requests.Create(paths.ToServer(path), data, options, access.For(path, options.Acl), path, list);
 
-        // A retry omits the parents, so that its error shows which operation the server does not support.
+        // A retry omits the parent creates, so that an error identifies the operation that the server does not support.
         PendingRequest[]? group = GroupOf(create, list, parent, isRetry ? default(ZnodePath?) : kept);
         create.CancelWith(cancellationToken);
         list?.CancelWith(cancellationToken);
@@ -58,7 +59,6 @@ internal sealed class ZnodeOperations(SessionLoop loop, PathMap paths, AclSelect
         return new(reply, siblings);
     }
 
-    /// <summary>Reads data and stat; null if absent.</summary>
     public ValueTask<Znode?> TryGetAsync(ZnodePath path, CancellationToken cancellationToken)
     {
         if (IsObserved || paths.IsChroot(path))
@@ -82,7 +82,6 @@ internal sealed class ZnodeOperations(SessionLoop loop, PathMap paths, AclSelect
         };
     }
 
-    /// <summary>Reads the stat; null if absent.</summary>
     public async ValueTask<ZnodeStat?> ExistsAsync(ZnodePath path, CancellationToken cancellationToken)
     {
         Reply<ExistsResponse> reply =
@@ -133,7 +132,7 @@ internal sealed class ZnodeOperations(SessionLoop loop, PathMap paths, AclSelect
         };
     }
 
-    /// <summary>Deletes; false if absent.</summary>
+    /// <summary>Deletes a znode. Returns false if it does not exist.</summary>
     public ValueTask<bool> DeleteAsync(ZnodePath path, int? expectedVersion, CancellationToken cancellationToken) =>
         DeleteAsync(path, expectedVersion, once: false, cancellationToken);
 
@@ -193,7 +192,6 @@ internal sealed class ZnodeOperations(SessionLoop loop, PathMap paths, AclSelect
         return reply.Error == ErrorCode.Ok ? reply.Body : throw ServerErrors.Of(reply.Error, "transaction", ZnodePath.Root);
     }
 
-    /// <summary>Sends a request and waits for its response.</summary>
     public ValueTask<Reply<TResponse>> SendAsync<TRequest, TResponse>(
         string operation, ZnodePath path, Call<TRequest, TResponse> call, CancellationToken cancellationToken, ExpectedErrors expected = ExpectedErrors.None)
         where TRequest : IJuteRecord<TRequest>
@@ -203,7 +201,6 @@ internal sealed class ZnodeOperations(SessionLoop loop, PathMap paths, AclSelect
         return MeasureAsync(operation, path, call, call.Task, paths.IsChroot(path) ? expected | ExpectedErrors.Absent : expected);
     }
 
-    /// <summary>Returns the names in ordinal order.</summary>
     public static IReadOnlyList<string> SortedNames(IReadOnlyList<string>? names)
     {
         if (names is null or { Count: 0 })
@@ -214,7 +211,9 @@ internal sealed class ZnodeOperations(SessionLoop loop, PathMap paths, AclSelect
         return sorted;
     }
 
-    /// <summary>Groups a create with its parent creates and its listing. Returns null if it has neither.</summary>
+    /// <summary>
+    /// Returns the requests to send together: parent creates, the create and the listing. Returns null for a create alone.
+    /// </summary>
     private PendingRequest[]? GroupOf(PendingRequest create, SiblingsCall? list, ZnodePath parent, ZnodePath? kept)
     {
         int levels = kept is null || Parents.ContainersUnknown || parent.Value.Length > MaxPipelinedPath
@@ -238,7 +237,9 @@ internal sealed class ZnodeOperations(SessionLoop loop, PathMap paths, AclSelect
 
     private bool IsMissingChroot(ErrorCode error, ZnodePath path) => error == ErrorCode.NoNode && paths.IsChroot(path);
 
-    /// <summary>Creates the chroot if a write to it failed because it is missing. The caller then repeats the write.</summary>
+    /// <summary>
+    /// Creates the chroot if a write to the root failed because the chroot is missing. The caller then repeats the write.
+    /// </summary>
     private async ValueTask<bool> CreatedChrootAsync(ErrorCode error, ZnodePath path, CancellationToken cancellationToken)
     {
         if (!IsMissingChroot(error, path))
@@ -257,13 +258,13 @@ internal sealed class ZnodeOperations(SessionLoop loop, PathMap paths, AclSelect
         }
         catch (Exception e) when (e is CoordinationException or OperationCanceledException or ObjectDisposedException)
         {
-            // The listing is optional, and the create's own result is what the caller needs to see.
+            // Ignore a failed listing: it is optional, and must not hide the result of the create.
             return null;
         }
     }
 
-    // If a versioned write was resent, an error does not prove that it failed. The first attempt may have changed the version or started
-    // the reconfiguration that the second one found, or succeeded before the second was throttled or met a full disk.
+    // If a versioned write was resent, an error does not prove that the write failed. The first attempt may have succeeded, and the second
+    // may then have hit the new version, the reconfiguration in progress, throttling or a full disk.
     private void ThrowIfAmbiguous<T>(in Reply<T> reply, string operation, ZnodePath path)
     {
         if (reply.TimesSent > 1 && (reply.Error is ErrorCode.BadVersion or ErrorCode.NoNode or ErrorCode.ThrottledOp or ErrorCode.NotReadOnly
@@ -339,21 +340,17 @@ internal sealed class ZnodeOperations(SessionLoop loop, PathMap paths, AclSelect
         _ => throw ServerErrors.Of(result.Error, "get", path),
     };
 
-    // Spans and metrics for calls. They cost nothing without a listener.
 
     /// <summary>Whether the calls are background work, whose spans can join a running trace but never start one.</summary>
     private bool IsBackground { get; init; }
 
     private bool StartsSpan => traces && (IsBackground ? CoordinationDiagnostics.HasRunningParent : CoordinationDiagnostics.CanStartSpan);
 
-    /// <summary>Whether metrics or spans have a listener.</summary>
     private bool IsObserved => metrics.MeasuresDuration || (traces && Activities.HasListeners());
 
-    /// <summary>Returns the same operations for background work.</summary>
-    /// <returns>Operations that start no root spans.</returns>
+    /// <summary>Returns a copy for background work, which starts no root spans.</summary>
     public ZnodeOperations InBackground() => new(loop, paths, access, metrics, traces) { IsBackground = true };
 
-    /// <summary>Sends a request alone, or the group that contains it.</summary>
     private void Send(PendingRequest request, PendingRequest[]? group)
     {
         if (group is null)
@@ -409,7 +406,7 @@ internal sealed class ZnodeOperations(SessionLoop loop, PathMap paths, AclSelect
         }
     }
 
-    // Activity listeners run synchronously, and the runtime does not catch their exceptions. The call must still be made.
+    // Catch exceptions from activity listeners, which run synchronously, so that they cannot prevent the call.
     private static Activity? Start(string operation)
     {
         try

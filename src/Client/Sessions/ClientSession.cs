@@ -2,7 +2,6 @@ using Coordination.Protocol;
 
 namespace Coordination.Client;
 
-/// <summary>What to send to keep the session alive.</summary>
 internal enum Heartbeat
 {
     None,
@@ -33,16 +32,14 @@ internal sealed class ClientSession(TimeSpan requestedTimeout, TimeSpan configur
     private bool _writeReplacesHeartbeat;
     private bool _presumedLost;
 
-    /// <summary>The state that is reported to the application.</summary>
     public SessionState State { get; private set; } = SessionState.Connecting;
 
-    /// <summary>The session's id; 0 for none.</summary>
+    /// <summary>The session ID, or 0 if there is no session.</summary>
     public long Id { get; private set; }
 
     /// <summary>Whether the session exists only on one read-only server, which has no quorum.</summary>
     public bool IsReadOnly { get; private set; }
 
-    /// <summary>When the session must be presumed lost.</summary>
     public SessionDeadline Deadline { get; } = new(configuredMargin);
 
     /// <summary>The shortest timeout negotiated for the session, or the requested timeout if there is no session.</summary>
@@ -55,7 +52,7 @@ internal sealed class ClientSession(TimeSpan requestedTimeout, TimeSpan configur
     public bool ClosesOldSession => _presumedLost;
 
     /// <summary>
-    /// The earliest time to close the old session. The margin gives a lock holder until the server's deadline to stop. Closing earlier
+    /// The earliest time to close a session that is presumed lost. Lock holders have until the server's deadline to stop. Closing earlier
     /// could let another client acquire the lock while the lost token's callbacks are still waiting for a thread.
     /// </summary>
     public TimeSpan MayCloseOldAt { get; private set; }
@@ -74,7 +71,6 @@ internal sealed class ClientSession(TimeSpan requestedTimeout, TimeSpan configur
     /// <summary>The send time of the latest quorum heartbeat or quorum-confirmed request, whichever is later.</summary>
     private TimeSpan QuorumAskedAt => Deadline.ConfirmedAt > _lastProbe ? Deadline.ConfirmedAt : _lastProbe;
 
-    /// <summary>Returns the time between two heartbeats.</summary>
     public static TimeSpan HeartbeatIntervalFor(TimeSpan timeout) => timeout / 5;
 
     /// <summary>Returns the time without a response after which a connection is dropped.</summary>
@@ -88,7 +84,6 @@ internal sealed class ClientSession(TimeSpan requestedTimeout, TimeSpan configur
         Deadline.Adopt(now, ticket.Timeout);
     }
 
-    /// <summary>Returns the id, password and timeout that another client needs to adopt the session.</summary>
     public SessionTicket ToTicket() => new(Id, _password, Timeout);
 
     /// <summary>Builds the handshake request, which is the first record on a connection.</summary>
@@ -139,20 +134,18 @@ internal sealed class ClientSession(TimeSpan requestedTimeout, TimeSpan configur
         return HandshakeResult.Resumed;
     }
 
-    /// <summary>Records that the connection was lost.</summary>
     public void Disconnected()
     {
         if (State == SessionState.Connected)
             State = SessionState.Suspended;
     }
 
-    /// <summary>Records that a request was sent.</summary>
     public void Sent(bool needsQuorum, TimeSpan now)
     {
         _lastSent = now;
 
-        // The first write after a hold begins replaces the quorum heartbeat. Later writes, and writes that waited for a new connection, do
-        // not postpone the heartbeat, because a server with a full disk rejects them without consulting a quorum.
+        // The first write after a session hold begins counts as a quorum heartbeat. Later writes, and writes that waited for a new
+        // connection, do not, because a server with a full disk rejects writes without consulting a quorum.
         if (needsQuorum && _writeReplacesHeartbeat)
             ProbeSent(now);
     }
@@ -171,7 +164,6 @@ internal sealed class ClientSession(TimeSpan requestedTimeout, TimeSpan configur
         Deadline.OnResponse(sentAt);
     }
 
-    /// <summary>Records the response to a request.</summary>
     public void OnResponse(PendingRequest request, in ReplyHeader header, TimeSpan now)
     {
         _lastReply = now;
@@ -184,7 +176,6 @@ internal sealed class ClientSession(TimeSpan requestedTimeout, TimeSpan configur
             Deadline.OnResponse(request.SentAt);
     }
 
-    /// <summary>Returns the heartbeat that is due now, if any.</summary>
     public Heartbeat DueHeartbeat(TimeSpan now)
     {
         if (Held && (_quorumDue || now - QuorumAskedAt >= HeartbeatInterval))
@@ -204,10 +195,9 @@ internal sealed class ClientSession(TimeSpan requestedTimeout, TimeSpan configur
         return heartbeat < dead ? heartbeat : dead;
     }
 
-    /// <summary>Whether the session must be presumed lost by now.</summary>
     public bool DeadlinePassed(TimeSpan now) => Id != 0 && !_presumedLost && now >= Deadline.LostAt;
 
-    /// <summary>Presumes the session lost. The client attaches to it again only to close it.</summary>
+    /// <summary>Marks the session as presumed lost. The client reconnects to this session only to close it.</summary>
     public void PresumeLost()
     {
         if (IsReadOnly)
@@ -222,8 +212,9 @@ internal sealed class ClientSession(TimeSpan requestedTimeout, TimeSpan configur
     }
 
     /// <summary>
-    /// Handles a failed attempt on every server. A server without a quorum rejects clients that have a session, even one to be closed, so a
-    /// client that allows read-only mode omits its session from handshakes until it finds a quorum. Timeouts alone do not cause this.
+    /// Called when connecting has failed on every server. A server without a quorum rejects any handshake that has a session ID. So if
+    /// read-only mode is allowed and servers have rejected handshakes (not just timed out), the client omits its lost session from
+    /// handshakes until it finds a quorum.
     /// </summary>
     public void SearchFailed()
     {
@@ -232,7 +223,9 @@ internal sealed class ClientSession(TimeSpan requestedTimeout, TimeSpan configur
             SetAside();
     }
 
-    /// <summary>Omits the lost session from handshakes until a server with a quorum responds to one. The client then closes it.</summary>
+    /// <summary>
+    /// Omits the lost session from handshakes until the client reaches a server with a quorum, where it closes that session.
+    /// </summary>
     public void SetAside()
     {
         _left = (Id, _password);
@@ -258,10 +251,8 @@ internal sealed class ClientSession(TimeSpan requestedTimeout, TimeSpan configur
             State = SessionState.Lost;
     }
 
-    /// <summary>Records that the client is permanently closed.</summary>
     public void Close() => State = SessionState.Closed;
 
-    /// <summary>Records what callers need from the session.</summary>
     public void Require(SessionDemand demand, TimeSpan now)
     {
         Demand = demand;
@@ -270,7 +261,6 @@ internal sealed class ClientSession(TimeSpan requestedTimeout, TimeSpan configur
             Deadline.Enforce();
     }
 
-    /// <summary>Records whether any caller depends on the session.</summary>
     public void Hold(bool held, TimeSpan now)
     {
         if (held == Held)

@@ -2,13 +2,11 @@ namespace Coordination.Client;
 
 internal enum HandshakeResult
 {
-    /// <summary>The server created a new session.</summary>
     Created,
 
-    /// <summary>The existing session was resumed.</summary>
     Resumed,
 
-    /// <summary>Attached to a session that is presumed lost. Close it and connect again.</summary>
+    /// <summary>The client resumed a session that it presumes lost. It must close that session and connect again.</summary>
     AttachedToClose,
 
     /// <summary>The server has a quorum, so the client must close its old, lost session before it starts a new one.</summary>

@@ -2,7 +2,6 @@ using Coordination.Protocol;
 
 namespace Coordination.Client;
 
-/// <summary>The changes that a listener watches.</summary>
 internal enum WatchKind
 {
     /// <summary>Creation, deletion and data of one znode.</summary>
@@ -21,7 +20,9 @@ internal interface IWatchListener
     /// <summary>Reports an event at a server path. The listener must read the znode to learn its new state.</summary>
     void OnEvent(WatchEventType type, string path);
 
-    /// <summary>The delete event that follows for a data watch came with a listing of the parent. See <see cref="SiblingEvents"/>.</summary>
+    /// <summary>
+    /// Delivers the sibling list that came with a delete event, just before the event itself. See <see cref="SiblingEvents"/>.
+    /// </summary>
     /// <param name="siblings">The parent's children and stat directly after the delete.</param>
     void OnSiblings(in GetChildren2Response siblings)
     {

@@ -21,10 +21,8 @@ internal enum RequestFailure
     /// <summary>The connection was lost after the request was sent.</summary>
     OutcomeUnknown,
 
-    /// <summary>The client is closed.</summary>
     Closed,
 
-    /// <summary>The server rejected the client's credentials.</summary>
     AuthenticationFailed,
 
     /// <summary>The request exceeds the servers' size limit and was not sent.</summary>
@@ -39,7 +37,6 @@ internal abstract class PendingRequest(OpCode type, DisconnectRule disconnectRul
     /// <summary>The operation that the server must support. For a transaction, this can be one of the operations in it.</summary>
     public virtual OpCode Requires => Type;
 
-    /// <summary>How to handle the request if the connection is lost while it is in flight.</summary>
     public DisconnectRule DisconnectRule { get; } = disconnectRule;
 
     /// <summary>The id that matches the request to its response.</summary>
@@ -54,7 +51,7 @@ internal abstract class PendingRequest(OpCode type, DisconnectRule disconnectRul
     /// <summary>The session in which the request was last sent.</summary>
     public long SessionId { get; set; }
 
-    /// <summary>How often the request was sent. If it is above one, an earlier attempt may have been applied.</summary>
+    /// <summary>How many times the request was sent. If it was resent, an earlier attempt may have been applied.</summary>
     public int TimesSent { get; set; }
 
     /// <summary>Whether the server needs a quorum to process the request.</summary>
@@ -71,7 +68,6 @@ internal abstract class PendingRequest(OpCode type, DisconnectRule disconnectRul
     {
     }
 
-    /// <summary>Writes the body after the header.</summary>
     public abstract void WriteBody(ref JuteWriter writer);
 
     /// <summary>Processes the response.</summary>

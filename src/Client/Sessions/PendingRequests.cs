@@ -15,13 +15,10 @@ internal sealed class PendingRequests
 
     public int Count => _inFlight.Count;
 
-    /// <summary>The requests in flight, oldest first.</summary>
     public IEnumerable<PendingRequest> InFlight => _inFlight;
 
-    /// <summary>Whether exactly one request is in flight, and it needs no quorum.</summary>
     public bool IsSingleRead => _inFlight.Count == 1 && !_inFlight.Peek().NeedsQuorum;
 
-    /// <summary>Returns the xid for the next request.</summary>
     public int NextXid()
     {
         // As in Apache's client, xids wrap to 1 after 2^31-2. Zero and negative values are reserved.
@@ -29,7 +26,6 @@ internal sealed class PendingRequests
         return _lastXid;
     }
 
-    /// <summary>Records a request that was just written with its xid.</summary>
     public void Add(PendingRequest request, TimeSpan now)
     {
         request.SentAt = now;
@@ -37,7 +33,7 @@ internal sealed class PendingRequests
         _inFlight.Enqueue(request);
     }
 
-    /// <summary>Returns the oldest request, or false if there is none or it does not have the response's xid.</summary>
+    /// <summary>Gets the oldest request in flight. Returns false if there is none or its xid is not <paramref name="xid"/>.</summary>
     public bool TryPeek(int xid, [NotNullWhen(true)] out PendingRequest? request) =>
         _inFlight.TryPeek(out request) && request.Xid == xid;
 
@@ -62,7 +58,6 @@ internal sealed class PendingRequests
     /// <summary>Removes the oldest request after its response has been parsed.</summary>
     public void Remove() => _inFlight.Dequeue();
 
-    /// <summary>Records the send time of a ping.</summary>
     public void AddPing(TimeSpan now) => _pings.Enqueue(now);
 
     /// <summary>Removes the oldest ping in flight and returns its send time, or returns false if there is none.</summary>

@@ -22,7 +22,7 @@ internal sealed class QuorumChecker(SessionLoop loop, TimeSpan? maxAge)
     {
         lock (_gate)
         {
-            // Read in this order: if the last check is complete, its confirmation is already visible.
+            // Test for a running check before testing for a recent confirmation: a check publishes its confirmation before it completes.
             if (_check is { Answered.IsCompleted: false } asked)
                 return asked.Answered;
             if (loop.Publisher.WasConfirmedWithin(within ?? MaxAge))

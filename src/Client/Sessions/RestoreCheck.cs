@@ -3,18 +3,18 @@ using Coordination.Protocol;
 namespace Coordination.Client;
 
 /// <summary>
-/// Detects whether the servers were restored from a backup between two sessions. A restore raises the zxid, so it does not look like lost
-/// data. The epoch of any response reveals an ensemble's first restore. Later restores look like elections, so the client also checks when
-/// the ensemble's identity znode was written.
+/// Detects whether the servers were restored from a backup between two sessions. A restore raises the zxid, so the client cannot detect it
+/// as lost data. An ensemble's first restore is visible in the epoch of any response. Later restores look like elections, so the client
+/// also checks when the ensemble's identity znode was written.
 /// </summary>
 internal sealed class RestoreCheck
 {
     private Zxid _seenBefore;
 
-    /// <summary>Whether the zxid of the next response decides the check.</summary>
+    /// <summary>Whether a check is pending, and the zxid of the next response is enough to detect a restore.</summary>
     public bool NeedsResponse => _seenBefore != Zxid.Zero && !NeedsIdentity;
 
-    /// <summary>Whether the client must read the identity's znode.</summary>
+    /// <summary>Whether the client must read the ensemble's identity znode to detect a restore.</summary>
     public bool NeedsIdentity => _seenBefore.Epoch >= RestoredHistory.FirstEpoch;
 
     /// <summary>Starts a check for a new session, or continues the check that an earlier session did not complete.</summary>
@@ -28,8 +28,8 @@ internal sealed class RestoreCheck
     /// <summary>Returns whether the zxid of a response proves a restore. A response without a zxid leaves the check pending.</summary>
     public bool Responded(long zxid) => zxid > 0 && Conclude(new Zxid(zxid).Epoch >= RestoredHistory.FirstEpoch);
 
-    /// <summary>Returns whether the ensemble's identity is newer than all state that the client had seen, which proves a restore.</summary>
-    /// <param name="identity">The stat of its znode, or null if it cannot be read.</param>
+    /// <summary>Returns whether the identity znode is newer than any zxid that the client had seen, which proves a restore.</summary>
+    /// <param name="identity">The stat of the identity znode, or null if it cannot be read.</param>
     public bool IdentityRead(ZnodeStat? identity) =>
         Conclude(NeedsIdentity && identity is { Version: RestoredHistory.IdentityVersion } stat && stat.Mzxid > _seenBefore.Value);
 

@@ -1,9 +1,9 @@
 namespace Coordination.Client;
 
 /// <summary>
-/// Computes when the session must be presumed lost. One deadline advances only with responses that needed a quorum, and the other with any
-/// response. A lock holder relies on the first, because a partitioned server keeps responding to pings and reads while the rest of the
-/// ensemble expires the session.
+/// Computes when the session must be presumed lost. <see cref="SafeUntil"/> advances only with responses that needed a quorum, and
+/// <see cref="ContactUntil"/> with any response. A lock holder relies on the former, because a partitioned server keeps responding to pings
+/// and reads while the rest of the ensemble expires the session.
 /// </summary>
 /// <param name="configuredMargin">The minimum margin. See <c>MarginFor</c> for the bounds that apply to it.</param>
 internal sealed class SessionDeadline(TimeSpan configuredMargin)
@@ -29,7 +29,6 @@ internal sealed class SessionDeadline(TimeSpan configuredMargin)
     /// <summary>The deadline based on any answered request. It is sufficient only while no caller depends on the session.</summary>
     public TimeSpan ContactUntil { get; private set; }
 
-    /// <summary>When to presume the session lost.</summary>
     public TimeSpan LostAt
     {
         get
@@ -39,7 +38,7 @@ internal sealed class SessionDeadline(TimeSpan configuredMargin)
             if (_confirmedSinceHeld || SafeUntil - _heldSince >= Timeout / 4)
                 return SafeUntil;
 
-            // The session was idle when the hold began. No caller relies on it yet, so allow time for one confirmation.
+            // The session was idle when the hold began, and no caller relies on it yet. Allow time for a quorum to confirm the session.
             return Max(SafeUntil, Min(_heldSince + Timeout - Margin, ContactUntil));
         }
     }
@@ -60,9 +59,9 @@ internal sealed class SessionDeadline(TimeSpan configuredMargin)
     /// </summary>
     public TimeSpan MarginFor(TimeSpan timeout) => Min(Max(Max(configuredMargin, MinMargin), timeout / 4), timeout / 2);
 
-    /// <summary>Starts the deadlines of a new session. A quorum committed its creation after the handshake was sent.</summary>
-    /// <param name="sentAt">When the handshake was sent.</param>
-    /// <param name="timeout">The negotiated timeout.</param>
+    /// <summary>
+    /// Starts both deadlines of a new session at the handshake's send time, because creating the session needed a quorum.
+    /// </summary>
     public void Begin(TimeSpan sentAt, TimeSpan timeout)
     {
         Timeout = timeout;
@@ -71,7 +70,7 @@ internal sealed class SessionDeadline(TimeSpan configuredMargin)
         _confirmedSinceHeld = _held;
     }
 
-    /// <summary>Adopts another client's session. Its state is unknown, so no caller may rely on it until a quorum confirms it.</summary>
+    /// <summary>Adopts another client's session. No caller may rely on it until a quorum confirms that it is still alive.</summary>
     /// <param name="timeout">The shortest timeout that was granted to the other client.</param>
     public void Adopt(TimeSpan now, TimeSpan timeout)
     {
@@ -79,11 +78,8 @@ internal sealed class SessionDeadline(TimeSpan configuredMargin)
         OnResponse(now);
     }
 
-    /// <summary>
-    /// Records a resumed session. Only the contact deadline advances, because a leader without a quorum may have responded.
-    /// </summary>
+    /// <summary>Records a resumed session. Only <see cref="ContactUntil"/> advances, because the server may have lost its quorum.</summary>
     /// <param name="sentAt">When the handshake was sent.</param>
-    /// <param name="timeout">The newly negotiated timeout.</param>
     public void Resumed(TimeSpan sentAt, TimeSpan timeout)
     {
         Timeout = Min(Timeout, timeout);
@@ -104,7 +100,6 @@ internal sealed class SessionDeadline(TimeSpan configuredMargin)
             _confirmedSinceHeld = true;
     }
 
-    /// <summary>Records whether any caller depends on the session.</summary>
     public void Hold(bool held, TimeSpan now)
     {
         if (held == _held)
@@ -115,7 +110,9 @@ internal sealed class SessionDeadline(TimeSpan configuredMargin)
         _confirmedSinceHeld = false;
     }
 
-    /// <summary>Records that a caller already relies on <see cref="SafeUntil"/>, so the current hold gets no time for a confirmation.</summary>
+    /// <summary>
+    /// Applies <see cref="SafeUntil"/> immediately, without time for a confirmation, because a caller already relies on it.
+    /// </summary>
     public void Enforce() => _confirmedSinceHeld = true;
 
     private static TimeSpan Max(TimeSpan left, TimeSpan right) => left > right ? left : right;

@@ -12,6 +12,6 @@ internal enum SessionDemand
     /// <summary>A caller depends on the session, so heartbeats need a quorum. An idle session gets time for its first confirmation.</summary>
     Held,
 
-    /// <summary>A caller relies on a confirmation from before its hold began, so the deadline applies immediately.</summary>
+    /// <summary>A caller relies on a quorum confirmation from before its hold began, so the session deadline applies immediately.</summary>
     Confirmed,
 }

@@ -18,14 +18,15 @@ internal sealed class SessionReservation : ISessionReservation
 
     public IDisposable? TryHold()
     {
-        // Accept a confirmation up to one heartbeat old, as a holder would have. A slow quorum could never meet that limit, so a
-        // confirmation that was just requested may be as old as the response timeout.
+        // Normally, accept a quorum confirmation up to one heartbeat interval old, as for a held session. A slow quorum could never meet
+        // that limit, so right after ConfirmAsync, accept one as old as the reply timeout.
         TimeSpan maxAge = _wasJustConfirmed ? ClientSession.ReplyTimeoutFor(Timeout) : ClientSession.HeartbeatIntervalFor(Timeout);
         _wasJustConfirmed = false;
         if (!_loop.Publisher.WasConfirmedWithin(maxAge))
             return null;
 
-        // The first check keeps an old deadline from ending a healthy session. The second covers a pause of this thread in between.
+        // Check the confirmation's age twice: before the hold, so that an old deadline cannot end a healthy session, and after it, in case
+        // this thread was paused in between.
         var hold = new SessionHold(_loop, SessionDemand.Confirmed);
         if (_loop.Publisher.WasConfirmedWithin(maxAge))
             return hold;
@@ -42,7 +43,7 @@ internal sealed class SessionReservation : ISessionReservation
         if (response != QuorumCheckResult.Refused)
             return;
 
-        // The caller blocks all later waiters. Hold the session, so that its deadline ends it if the server keeps rejecting the request.
+        // This waiter blocks all later waiters. Hold the session, so that it is presumed lost if the server keeps rejecting the check.
         _holdAfterRejection ??= new(_loop, SessionDemand.Held);
         throw new CoordinationException(
             ErrorCode.NotReadOnly, "The server refused to confirm the session. Its disk may be full, or it may be overloaded.");

@@ -29,7 +29,6 @@ internal sealed class WatchBatches(long relativeZxid)
     private List<string>[] _lists = NewLists();
     private int _length;
 
-    /// <summary>Adds a watch on a server path.</summary>
     public void Add(WatchList list, string path)
     {
         if (_length > 0 && _length + path.Length > BatchLength)
@@ -38,7 +37,6 @@ internal sealed class WatchBatches(long relativeZxid)
         _length += path.Length;
     }
 
-    /// <summary>Ends the last batch and returns all batches.</summary>
     public IReadOnlyList<SetWatches2> Build()
     {
         if (_length > 0)

@@ -19,7 +19,7 @@ internal sealed class WatchRegistry
     /// <summary>The number of watched paths, summed over all kinds. Any thread may read it.</summary>
     public int Count { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); }
 
-    /// <summary>Whether every connection asks for <see cref="SiblingEvents"/>. Any thread may read it.</summary>
+    /// <summary>Whether the client requests <see cref="SiblingEvents"/> on each new connection. Any thread may read it.</summary>
     public bool WantsSiblings { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 
     /// <summary>
@@ -52,9 +52,7 @@ internal sealed class WatchRegistry
         return entry.WatchState != WatchState.None && !_recursive.ContainsKey(path);
     }
 
-    /// <summary>
-    /// Whether a read of this server path may set a one-shot watch. It may not while the same path has a recursive watch.
-    /// </summary>
+    /// <summary>Whether a read of this server path may set a one-shot watch, which requires that the path has no recursive watch.</summary>
     public bool MayArm(string path) => !HasRecursive(path);
 
     /// <summary>Records the response to a read that set a one-shot watch on a server path.</summary>
@@ -64,7 +62,7 @@ internal sealed class WatchRegistry
         if (!Table(kind).TryGetValue(path, out Entry? entry))
             return !_recursive.ContainsKey(path);
 
-        // A recursive watch that was sent meanwhile replaces this one or coexists with it. In both cases it delivers the events.
+        // If a recursive watch was sent meanwhile, it delivers the events, whether or not it replaces this one-shot watch.
         if (!HasRecursive(path))
             entry.WatchState = absent ? WatchState.Absent : WatchState.Present;
         return false;
@@ -87,11 +85,9 @@ internal sealed class WatchRegistry
         return true;
     }
 
-    /// <summary>Records that the server has set a recursive watch on a server path.</summary>
-    /// <param name="path">The path on the server.</param>
     public void RecursiveAccepted(string path)
     {
-        // If another request was rejected in the meantime, all listeners request the watch again.
+        // Do nothing if another request for this watch was rejected meanwhile, because all listeners then request the watch again.
         if (_recursive.TryGetValue(path, out Entry? entry) && entry.WatchState != WatchState.None)
             entry.WatchState = WatchState.Present;
     }
@@ -99,19 +95,17 @@ internal sealed class WatchRegistry
     /// <summary>
     /// Records that the server rejected a recursive watch. The path's listeners must read again and request their own watches.
     /// </summary>
-    /// <param name="path">The path on the server.</param>
     public void RecursiveRefused(string path) => Disarm(path);
 
-    /// <summary>Delivers the listing that came with a delete event. Call it before <see cref="Dispatch"/>.</summary>
-    /// <param name="path">The deleted znode's path on the server.</param>
-    /// <param name="siblings">The listing of its parent.</param>
+    /// <summary>
+    /// Delivers the sibling list that came with the delete event for a server path. Call it before <see cref="Dispatch"/>.
+    /// </summary>
     public void DispatchSiblings(string path, in GetChildren2Response siblings)
     {
         foreach (IWatchListener listener in _data.GetValueOrDefault(path)?.Listeners ?? [])
             listener.OnSiblings(siblings);
     }
 
-    /// <summary>Delivers an event to the listeners that it affects.</summary>
     public void Dispatch(in WatcherEvent watchEvent)
     {
         WatchEventType type = watchEvent.Type;
@@ -127,7 +121,7 @@ internal sealed class WatchRegistry
             return;
         }
 
-        // On a path with a recursive watch, child listeners have no watch of their own. Derive their event from a child's create or delete.
+        // A path with a recursive watch has no child watch, so derive the children-changed event from a child's create or delete event.
         string parent = ZnodePath.ParentOf(path);
         if (type != WatchEventType.NodeDataChanged && HasRecursive(parent))
             Fire(_children, parent, WatchEventType.NodeChildrenChanged, parent);
@@ -139,10 +133,10 @@ internal sealed class WatchRegistry
         }
     }
 
-    /// <summary>Notifies the listeners that the connection is lost, and with it every watch on the server.</summary>
+    /// <summary>Notifies the listeners that the connection, and therefore every watch on the server, is lost.</summary>
     public void Suspended()
     {
-        // Recursive watches in flight are resent, not restored: restoring one would make an old server close the connection.
+        // Resend recursive watches that were in flight instead of restoring them, because an old server closes the connection on a restore.
         foreach (Entry entry in _recursive.Values)
         {
             if (entry.WatchState == WatchState.InFlight)

@@ -10,7 +10,7 @@ internal sealed class HistoryMonitor(ClientSession session, SessionPublisher pub
     private readonly SeenHistory _seen = session.Seen;
 
     /// <summary>
-    /// Sends the requests that detect a history reset, ahead of the queued ones. Otherwise an idle client would detect it late.
+    /// Sends the requests that detect lost or restored data, ahead of queued requests, so that even an idle client notices.
     /// </summary>
     public void Connected(ServerConnection connection, TimeSpan now)
     {

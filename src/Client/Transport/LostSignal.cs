@@ -53,7 +53,7 @@ internal sealed class LostSignal
         }
         catch (ObjectDisposedException)
         {
-            // The owner no longer uses the source.
+            // The token source was disposed, so it no longer needs to be canceled.
         }
     }
 

@@ -8,7 +8,6 @@ namespace Coordination.Client;
 
 internal enum ConnectionStage
 {
-    /// <summary>The TCP connection is being opened.</summary>
     Connecting,
 
     /// <summary>The TLS handshake runs on its own thread. No other thread may use the socket.</summary>
@@ -20,7 +19,6 @@ internal enum ConnectionStage
     /// <summary>The session handshake was sent.</summary>
     Handshaking,
 
-    /// <summary>The SASL exchange is in progress.</summary>
     Authenticating,
 
     /// <summary>The connection carries requests.</summary>
@@ -30,7 +28,6 @@ internal enum ConnectionStage
     ClosingSession,
 }
 
-/// <summary>The result of reading a socket.</summary>
 internal enum ReceiveResult
 {
     /// <summary>Bytes were read; there may be more.</summary>
@@ -39,7 +36,6 @@ internal enum ReceiveResult
     /// <summary>Bytes were read, and the socket has no more.</summary>
     ReceivedAll,
 
-    /// <summary>No input is available.</summary>
     Empty,
 
     /// <summary>The server closed the connection, or the network failed.</summary>
@@ -49,7 +45,7 @@ internal enum ReceiveResult
 /// <summary>A non-blocking socket with framing and optional TLS. Requires the I/O lock.</summary>
 internal sealed class ServerConnection : IDisposable
 {
-    // Enough to fill a socket buffer. Requests that are not encoded yet can still be canceled.
+    // Enough to fill a socket buffer. Further requests stay in the queue, where they can still be canceled.
     private const int OutputLimit = 256 * 1024;
     private const int InputStep = 64 * 1024;
 
@@ -68,7 +64,6 @@ internal sealed class ServerConnection : IDisposable
         _maxFrame = maxFrame;
     }
 
-    /// <summary>The socket, which <see cref="BeginConnect"/> creates.</summary>
     public Socket Socket { get; private set; } = null!;
 
     /// <summary>The socket to wait on, or null while the TLS handshake uses it.</summary>
@@ -87,13 +82,11 @@ internal sealed class ServerConnection : IDisposable
     /// <summary>When the stage times out. It does not apply to <see cref="ConnectionStage.Established"/>.</summary>
     public TimeSpan StageDeadline { get; private set; }
 
-    /// <summary>The description of the latest network failure.</summary>
     public string Failure { get; private set; } = "";
 
     /// <summary>The frames that <see cref="Flush"/> sends.</summary>
     public FrameBuffer Output => _output;
 
-    /// <summary>Whether the output buffer accepts more requests.</summary>
     public bool HasSpace => _output.Length + (Tls?.Pending ?? 0) < OutputLimit;
 
     /// <summary>Whether to wait for the socket to become writable.</summary>
@@ -107,7 +100,7 @@ internal sealed class ServerConnection : IDisposable
     {
         try
         {
-            // Creating the socket fails if no descriptor is left or the system lacks the address family.
+            // Creating the socket can fail, if the process is out of file descriptors or the system lacks the address family.
             Socket = new(EndPoint.AddressFamily, SocketType.Stream, ProtocolType.Tcp) { Blocking = false, NoDelay = true };
             if (OperatingSystem.IsWindows() && IPAddress.IsLoopback(EndPoint.Address))
                 DisableSynRetransmissions(Socket);
@@ -142,7 +135,6 @@ internal sealed class ServerConnection : IDisposable
 
     public void Enter(ConnectionStage stage, TimeSpan deadline) => (Stage, StageDeadline) = (stage, deadline);
 
-    /// <summary>Appends a frame that consists of two records.</summary>
     public void Write<THead, TBody>(in THead head, in TBody body)
         where THead : IJuteRecord<THead>
         where TBody : IJuteRecord<TBody>
@@ -205,7 +197,7 @@ internal sealed class ServerConnection : IDisposable
             return ReceiveResult.Ended;
         }
 
-        // A short read empties the socket. With TLS it proves nothing, because the channel may hold more input.
+        // A partly filled buffer means that the socket has no more input, except with TLS, where the channel may have buffered more.
         _inputEnd += count;
         return count < free.Length && Tls is null ? ReceiveResult.ReceivedAll : ReceiveResult.Received;
     }
@@ -251,7 +243,7 @@ internal sealed class ServerConnection : IDisposable
         }
         catch (SocketException)
         {
-            // Without the option, a refusal only takes longer.
+            // The option is only an optimization: without it, a refused connection takes longer to fail.
         }
     }
 

@@ -25,9 +25,9 @@ internal sealed class SessionDriver(
 
     private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(60);
 
-    // System waits pause while the machine is suspended, but the session deadline does not, so waits are short during a hold. Starting a
-    // hold does not wake the thread to apply this limit: the response that the caller awaits does. A reservation can become a hold without
-    // a response, so the limit also applies to reservations.
+    // Keep sleeps short while the session is held or reserved, because sleep timers stop while the machine is suspended and the session
+    // deadline does not. A new hold takes effect when the caller's next response wakes the I/O thread. A reservation can become a hold
+    // without any response, which is why the limit also covers reservations.
     private static readonly TimeSpan MaxWaitWhileHeld = TimeSpan.FromSeconds(1);
 
     private static readonly TimeSpan MaxCloseTime = TimeSpan.FromSeconds(2);
@@ -46,7 +46,6 @@ internal sealed class SessionDriver(
     /// <summary>Authenticates each connection, or null if SASL is off.</summary>
     public SaslAuthenticator? Sasl { private get; init; }
 
-    /// <summary>The current connection or connection attempt.</summary>
     public ServerConnection? Connection => _connection ?? connector.Attempt;
 
     /// <summary>The session for another client to resume, or null if there is none or it is read-only. Thread-safe.</summary>
@@ -126,7 +125,6 @@ internal sealed class SessionDriver(
         return _isClosing ? Durations.Min(next, CloseBy) : next;
     }
 
-    /// <summary>Adds a credential, and sends it if the client is connected.</summary>
     public void AddCredential(CredentialEntry entry) => credentials.Add(entry, IsEstablished ? _connection : null, _clock.Now);
 
     /// <summary>Starts a graceful close: queued requests are sent first, then the request that closes the session.</summary>
@@ -136,7 +134,7 @@ internal sealed class SessionDriver(
         _closeBy = time.PauseClock.Now + Durations.Min(session.Timeout / 3, MaxCloseTime);
     }
 
-    /// <summary>Publishes the final state.</summary>
+    /// <summary>Publishes the Closed state.</summary>
     public void CloseSession()
     {
         session.Close();
@@ -170,7 +168,7 @@ internal sealed class SessionDriver(
 
     private void DeclareLost(long id, string reason)
     {
-        // The token is canceled first, because the logger and the meter are application code and could delay it.
+        // Cancel the lost token first, because the logger and the meter are application code and could delay the cancellation.
         Ticket = null;
         publisher.Lost();
         log.SessionLost(id, reason);
@@ -190,7 +188,7 @@ internal sealed class SessionDriver(
         {
             _isCloseSent = true;
 
-            // The token is canceled first: once the server has read the request, other clients can acquire this session's locks.
+            // Cancel the lost token first: once the server has read the close request, other clients can acquire this session's locks.
             publisher.CancelLostToken();
             requests.Write(connection, InternalRequests.CloseSession(), now);
             connection.Enter(ConnectionStage.ClosingSession, CloseBy);
@@ -307,15 +305,15 @@ internal sealed class SessionDriver(
         connection.Enter(ConnectionStage.Handshaking, now + connector.HandshakeTimeout);
         connection.Write(session.BeginHandshake(now), default(EmptyRecord));
 
-        // Send the close without waiting for the handshake's response. If responses are being lost, each handshake would otherwise prolong
-        // the old session.
+        // Send closeSession without waiting for the handshake's response. Otherwise, if responses are being lost, each handshake would keep
+        // the old session alive.
         if (session.ClosesOldSession && Sasl is null)
             WriteCloseOldSession(connection, now);
     }
 
     private void WriteCloseOldSession(ServerConnection connection, TimeSpan now)
     {
-        // A server with enforce.auth rejects even this request from a connection without credentials.
+        // A server with enforce.auth rejects even closeSession on a connection without credentials.
         credentials.SendAll(connection, now);
         requests.Write(connection, InternalRequests.CloseSession(), now);
     }
@@ -474,8 +472,8 @@ internal sealed class SessionDriver(
         return connection;
     }
 
-    // Credentials and SASL. The first SASL token is computed before the session handshake, so that an unreachable KDC neither creates nor
-    // prolongs a session. The exchange follows the handshake, and the connection carries nothing else until it is complete.
+    // The first SASL token is computed before the session handshake, so that no session is created or kept alive while the KDC is
+    // unreachable. The SASL exchange follows the handshake, and no other request is sent until it is complete.
 
     private void HandleCredentialReply(in ReplyHeader header, TimeSpan now)
     {
@@ -551,8 +549,8 @@ internal sealed class SessionDriver(
     }
 
     /// <summary>
-    /// Updates the session after a failed attempt. A server may require SASL before it closes a lost session, but every handshake prolongs
-    /// that session. Failing attempts must therefore stop attaching to it, or its locks would never be released.
+    /// Updates the session after a failed SASL attempt. A server may require SASL before it closes a lost session, but every handshake
+    /// keeps that session alive. The client must therefore stop resuming the lost session, or its locks would never be released.
     /// </summary>
     private void AbandonAuthentication(ConnectionStage stage, TimeSpan now)
     {

@@ -6,20 +6,18 @@ using Microsoft.Extensions.Logging;
 namespace Coordination.Client;
 
 /// <summary>
-/// The client's I/O thread and I/O lock, which decide which thread runs <see cref="SessionDriver"/> and when. Application code runs on the
-/// I/O thread only between iterations, outside the lock. If that code blocks, a replacement thread takes over the session.
+/// Owns the client's I/O thread and I/O lock, and decides which thread runs <see cref="SessionDriver"/> and when. Application code runs on
+/// the I/O thread only between iterations, outside the lock. If that code blocks, a replacement thread takes over the session.
 /// </summary>
 [SuppressMessage("Design", "CA1001:Types that own disposable fields should be disposable", Justification = "The thread disposes them when it ends.")]
 internal sealed class SessionLoop
 {
-    /// <summary>
-    /// How long to wait for a released lock to stop holding the session. Its znode is deleted, so it only needs a thread to finish.
-    /// </summary>
+    /// <summary>How long to wait for a released lock to end its session hold. Its znode is already deleted, so this is quick.</summary>
     private static readonly TimeSpan HoldReleaseTimeout = TimeSpan.FromSeconds(2);
 
     /// <summary>
-    /// Protects the session, the connection and the requests. A thread must check <see cref="HasWork"/> after releasing it, because other
-    /// threads leave their requests to the lock's owner instead of waiting.
+    /// Protects the session, the connection and the requests. A thread must check <see cref="HasWork"/> after releasing this lock, because
+    /// other threads do not wait for the lock: they queue their requests and rely on its owner to send them.
     /// </summary>
     private readonly Lock _ioLock = new();
 
@@ -42,7 +40,6 @@ internal sealed class SessionLoop
     private TimeSpan _nextIterationAt;
     private ExceptionDispatchInfo? _callerFailure;
 
-    /// <summary>Builds the loop and its parts. Nothing runs before <see cref="Start"/>.</summary>
     public SessionLoop(
         CoordinationOptions options, ClientTime time, CoordinationClientServices? services, ILogger log, ClientMetrics metrics)
     {
@@ -65,13 +62,11 @@ internal sealed class SessionLoop
 
     public ClientTime Time { get; }
 
-    /// <summary>The application's view of the session.</summary>
     public SessionPublisher Publisher { get; }
 
     /// <summary>The registered watches. Change them only under the I/O lock, for example in an action passed to <see cref="Post"/>.</summary>
     public WatchRegistry Watches => _requests.Watches;
 
-    /// <summary>The results of the latest connection attempts.</summary>
     public ConnectFailures Failures => _connector.Failures;
 
     /// <inheritdoc cref="SessionDriver.Ticket"/>
@@ -126,14 +121,14 @@ internal sealed class SessionLoop
             {
                 if (!_completions.IsEmpty)
                 {
-                    // Work that was queued during the iteration relies on this thread, so continuations must not run inline then. Requests
-                    // that inline continuations make are sent together in the next iteration.
+                    // Do not run continuations inline if work was queued during the iteration, because they would delay it. Requests made
+                    // by inline continuations are sent together in the next iteration.
                     _completions.CompleteAll(generation, inline: _completions.BeginCompleting() && !HasWork);
                     continue;
                 }
 
-                // Sleep only if BeginWait was called. Otherwise a thread that was just replaced may have read the responses, and nothing
-                // would wake this one.
+                // Sleep only if BeginWait was called. Otherwise, the replaced I/O thread may have read the responses, and nothing would
+                // wake this thread.
                 bool isReady = !_wake.IsWaiting || HasWork || _completions.SpinForResponse(_wake, socket);
                 _wake.Wait(socket, wantsWrite, isReady ? TimeSpan.Zero : timeout);
             }
@@ -161,7 +156,7 @@ internal sealed class SessionLoop
             _callerFailure?.Throw();
             _inbox.Drain(_requests);
 
-            // Skip BeginWait after the last iteration, so that no caller sends on its own thread. End rejects the remaining requests.
+            // When the client has closed, skip BeginWait, so that callers do not send on their own threads. End fails the queued requests.
             if (!_driver.Step(Demand, _completions.TakeJustRead()))
                 return false;
 
@@ -205,7 +200,7 @@ internal sealed class SessionLoop
     {
         lock (_ioLock)
         {
-            // The session closes before any call fails, so that a caller that sees the failure also sees the session as lost.
+            // Close the session before failing the calls, so that a caller that sees the failure also sees the session as lost.
             _driver.CloseSession();
             _inbox.Close();
             _inbox.Drain(_requests);
@@ -215,12 +210,12 @@ internal sealed class SessionLoop
 
         _advances?.Dispose();
 
-        // A continuation of a failed call may wait for Ended, so that completes first.
+        // Complete Ended before the failed calls, because their continuations may wait for it.
         _ended.TrySetResult();
         _completions.CompleteRemaining();
     }
 
-    // The members that any thread may call. Waking the I/O thread costs more than a request, so while that thread sleeps, a caller briefly
+    // Any thread may call the members below. Waking the I/O thread costs more than a request, so while that thread sleeps, a caller briefly
     // takes the I/O lock and sends the request itself.
 
     /// <summary>Runs a short action under the I/O lock. The action must not be application code. A closed client drops it.</summary>
@@ -260,8 +255,8 @@ internal sealed class SessionLoop
     }
 
     /// <summary>
-    /// Adds 1 or -1 to the number of callers with a demand. A caller counts at every level up to its own, so that a reader of one counter
-    /// cannot miss it while it changes levels.
+    /// Adds 1 or -1 to the number of callers with a demand level. A caller is also counted at all lower levels, so that a thread that reads
+    /// a counter cannot miss a caller that is changing levels.
     /// </summary>
     public void ChangeHolds(SessionDemand demand, int change)
     {
@@ -274,7 +269,7 @@ internal sealed class SessionLoop
         SendOrWake();
     }
 
-    /// <summary>Waits briefly for callers that are releasing the session. Never fails, even if a caller keeps holding it.</summary>
+    /// <summary>Waits briefly for session holds to end. Does not throw if a hold remains.</summary>
     public async Task WaitForReleasedHoldsAsync()
     {
         var released = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -360,7 +355,7 @@ internal sealed class SessionLoop
         string? failure = AuthenticationFailure;
         request.Fail(failure is null ? RequestFailure.Closed : RequestFailure.AuthenticationFailed, failure ?? "");
 
-        // The caller has not started to await the request, so no continuation runs here.
+        // The caller is not awaiting the request yet, so no continuation runs here.
         (request as IAwaited)?.Release();
     }
 }

@@ -17,7 +17,7 @@ internal sealed class SessionPublisher
     private volatile SessionInfo _session;
     private int _historyResets;
 
-    /// <summary>Starts without a session, and shows the requested timeout until one is negotiated.</summary>
+    /// <summary>Starts without a session, and reports the requested timeout until a server has negotiated one.</summary>
     public SessionPublisher(TimeSpan requestedTimeout, IClientClock clock, ILogger log)
     {
         _clock = clock;
@@ -28,7 +28,7 @@ internal sealed class SessionPublisher
 
     public SessionInfo Session => _session;
 
-    /// <summary>The chroot that each session carries. Set it before the I/O thread starts.</summary>
+    /// <summary>The chroot to report in each <see cref="SessionInfo"/>. Set it before the I/O thread starts.</summary>
     public string Chroot { get; set; } = "";
 
     /// <summary>How long this client has had the session. It is undefined before the first session.</summary>
@@ -53,7 +53,7 @@ internal sealed class SessionPublisher
     /// <summary>How often the servers lost data that this client had seen. Zxids cannot be compared across such a reset.</summary>
     public int HistoryResets => Volatile.Read(ref _historyResets);
 
-    /// <summary>Completes when the client is connected. A lost connection replaces the task.</summary>
+    /// <summary>Completes when the client is connected. It is replaced with a new task when the connection is lost.</summary>
     public Task<SessionInfo> WhenConnected
     {
         get
@@ -63,7 +63,6 @@ internal sealed class SessionPublisher
         }
     }
 
-    /// <summary>Publishes a new or resumed session.</summary>
     public void Connected(ClientSession session, ServerConnection server)
     {
         bool isNew = session.Id != _session.Id;
@@ -114,7 +113,6 @@ internal sealed class SessionPublisher
         _changes.Publish(new(SessionState.Suspended, _session));
     }
 
-    /// <summary>Cancels the lost token and publishes the state.</summary>
     public void Lost()
     {
         Renew();
@@ -129,7 +127,7 @@ internal sealed class SessionPublisher
         _lost.Cancel();
     }
 
-    /// <summary>Publishes the final state and completes the stream.</summary>
+    /// <summary>Publishes the Closed state and completes the stream of session changes.</summary>
     public void Closed(string? authenticationFailure)
     {
         Renew();
@@ -169,14 +167,12 @@ internal sealed class SessionPublisher
             set => Volatile.Write(ref _safeUntil, value.Ticks);
         }
 
-        /// <summary>See <see cref="SessionDeadline.LostAt"/>.</summary>
         public TimeSpan LostAt
         {
             get => new(Volatile.Read(ref _lostAt));
             set => Volatile.Write(ref _lostAt, value.Ticks);
         }
 
-        /// <summary>See <see cref="SessionDeadline.ConfirmedAt"/>.</summary>
         public TimeSpan ConfirmedAt
         {
             get => new(Volatile.Read(ref _confirmedAt));

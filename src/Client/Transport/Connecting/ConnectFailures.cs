@@ -7,7 +7,6 @@ internal sealed class ConnectFailures
 
     private readonly List<(string Server, string Reason)> _last = [];
 
-    /// <summary>Records a failure, replacing an earlier one of the same server.</summary>
     public void Add(string server, string reason)
     {
         lock (_last)
@@ -25,7 +24,6 @@ internal sealed class ConnectFailures
             _last.Clear();
     }
 
-    /// <summary>Returns a sentence that lists the servers and their failures.</summary>
     public string Describe()
     {
         lock (_last)

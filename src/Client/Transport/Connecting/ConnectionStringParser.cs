@@ -48,7 +48,7 @@ internal static class ConnectionStringParser
         return (servers, chroot);
     }
 
-    // Checked before the other errors, because their messages quote the text and would reveal the password.
+    // A password is checked for first, because the other error messages quote the connection string and would reveal it.
     private static bool HasPassword(string text) =>
         text.Contains("password=", StringComparison.OrdinalIgnoreCase) || text.Contains("pwd=", StringComparison.OrdinalIgnoreCase);
 

@@ -46,7 +46,7 @@ internal sealed class Connector
         ReadWriteSearch = new(_hosts, _tls, _timers, time.Timeouts == time.Pauses ? _timers : time.Timeouts, inbox);
     }
 
-    /// <summary>The servers. They are set before the I/O thread starts.</summary>
+    /// <summary>Set before the I/O thread starts.</summary>
     public ServerList Servers { get; set; } = null!;
 
     public ConnectFailures Failures { get; } = new();
@@ -59,10 +59,10 @@ internal sealed class Connector
     /// <summary>The time limit for each handshake on a connection.</summary>
     public TimeSpan HandshakeTimeout => Limit(_session.Timeout / 3, MinHandshakeTimeout);
 
-    // A pass over servers that do not respond must end well within the session timeout.
+    // Limit the time per server, so that trying all servers takes well under the session timeout even if none responds.
     private TimeSpan ServerTimeout => Limit(_session.Timeout / (3 * Servers.Count), MinServerTimeout);
 
-    /// <summary>Starts making passes until <see cref="Succeeded"/> is called.</summary>
+    /// <summary>Starts trying the servers, pass after pass, until <see cref="Succeeded"/> is called.</summary>
     public void Reconnect() => _retry.Start();
 
     public void RunTimers() => _timers.RunDue();
@@ -100,7 +100,7 @@ internal sealed class Connector
         return null;
     }
 
-    /// <summary>Returns when <see cref="Step"/> or a timer is due, but no later than <paramref name="limit"/>.</summary>
+    /// <summary>Returns the time when <see cref="Step"/> must next run or a timer fires, capped at <paramref name="limit"/>.</summary>
     public TimeSpan NextDue(TimeSpan now, TimeSpan limit)
     {
         if (_hasPassFailed)
@@ -112,7 +112,7 @@ internal sealed class Connector
         return _retry.IsPassRequested ? Durations.Min(next, _session.MayCloseOldAt) : next;
     }
 
-    /// <summary>Ends the pass, because the session is established.</summary>
+    /// <summary>Stops trying servers, because the session is established.</summary>
     public void Succeeded()
     {
         _candidates.Clear();
@@ -120,7 +120,7 @@ internal sealed class Connector
         _retry.PassEnded(null);
     }
 
-    /// <summary>Records why a connection could not be used, and continues the pass.</summary>
+    /// <summary>Records why a connection could not be used, and continues with the next address.</summary>
     public void Failed(ServerConnection connection, string reason, TimeSpan now)
     {
         Failures.Add(connection.EndPoint.ToString(), reason);
@@ -137,7 +137,7 @@ internal sealed class Connector
             Reconnect();
     }
 
-    /// <summary>Makes the next pass start with an address.</summary>
+    /// <summary>Makes the next pass over the servers try this address first.</summary>
     public void Prefer(IPEndPoint endPoint, string host)
     {
         _candidates.Clear();
@@ -164,7 +164,7 @@ internal sealed class Connector
 
     private void TryNext(TimeSpan now)
     {
-        // The next handshake would close a lost session before its lock owners had time to stop.
+        // Wait before connecting: the handshake would close the lost session before its lock holders have had time to stop.
         if (now < _session.MayCloseOldAt)
         {
             _candidates.Clear();

@@ -2,11 +2,10 @@ using Coordination.Protocol;
 
 namespace Coordination.Client;
 
-/// <summary>Extracts the client addresses from an ensemble configuration.</summary>
 internal static class EnsembleServers
 {
     /// <summary>
-    /// Returns one address per member, or null if a member does not list one. The connection string is more complete in that case.
+    /// Returns each member's client address, or null if any member lacks one, in which case the client keeps its server list.
     /// </summary>
     public static ServerAddress[]? Of(QuorumConfiguration configuration)
     {

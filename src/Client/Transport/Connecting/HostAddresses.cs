@@ -3,13 +3,12 @@ using System.Net;
 namespace Coordination.Client;
 
 /// <summary>
-/// The last good addresses of each host. Every connection attempt starts a new lookup, but a lookup that is slow or fails does not prevent
-/// the attempt, and an answer that arrives too late for one attempt serves the next. Thread-safe.
+/// Caches each host's last resolved addresses. Every connection attempt starts a new DNS lookup, and uses the cached addresses if the
+/// lookup is slow or fails. A late result is cached for the next attempt. Thread-safe.
 /// </summary>
-/// <param name="resolver">Performs the lookups.</param>
 internal sealed class HostAddresses(HostResolver resolver)
 {
-    // Limits the threads: each lookup blocks one for as long as the name servers do not respond.
+    // Limits the number of threads, because each DNS lookup blocks a thread while the name servers do not respond.
     private const int MaxLookupsPerHost = 3;
 
     private static readonly TimeSpan WaitWhenKnown = TimeSpan.FromMilliseconds(250);
@@ -24,9 +23,7 @@ internal sealed class HostAddresses(HostResolver resolver)
             return _hosts.TryGetValue(host, out Entry? entry) ? entry.Addresses : [];
     }
 
-    /// <summary>
-    /// Returns how long to wait for a lookup before using <see cref="LastGood"/>: the whole limit if there is no fallback.
-    /// </summary>
+    /// <summary>Returns how long to wait for a DNS lookup: a short time if the host has cached addresses, or else the full limit.</summary>
     public TimeSpan WaitFor(string host, TimeSpan limit) => limit > WaitWhenKnown && LastGood(host).Length > 0 ? WaitWhenKnown : limit;
 
     /// <summary>Starts a lookup.</summary>

@@ -13,8 +13,8 @@ internal sealed class HostResolver(Func<string, IPAddress[]> addressesOf)
     public static HostResolver Default { get; } = new(Dns.GetHostAddresses);
 
     /// <summary>
-    /// Starts a lookup. The callback receives the addresses, or the reason why there are none. It runs on the calling thread for an IP
-    /// literal, and if no thread can be started.
+    /// Starts a DNS lookup. The callback receives the addresses or an error message. It runs on the calling thread if the host is an IP
+    /// literal or if no lookup thread can be started.
     /// </summary>
     public void Resolve(string host, Action<IPAddress[], string?> done)
     {

@@ -21,17 +21,16 @@ internal sealed class ReconnectPipeline(
     private TaskCompletionSource? _attempt;
     private bool _isPassRequested;
 
-    /// <summary>Whether the pipeline is waiting for the result of a pass.</summary>
     public bool AwaitsResult => _attempt is not null;
 
     public bool IsPassRequested => _isPassRequested;
 
-    /// <summary>Requests passes until one succeeds.</summary>
+    /// <summary>Starts the retry pipeline, which requests passes over the servers until the client is connected.</summary>
     public void Start() => _ = RunAsync();
 
     public void Stop() => _stop.Cancel();
 
-    /// <summary>Requests a pass without counting a new attempt.</summary>
+    /// <summary>Requests another pass over the servers without counting it as a retry.</summary>
     public void RequestPass() => _isPassRequested = true;
 
     public void PassStarted() => _isPassRequested = false;
@@ -62,7 +61,7 @@ internal sealed class ReconnectPipeline(
             }
             catch (Exception e)
             {
-                // A pipeline that stops retrying does not close the client. It is restarted after a fixed delay.
+                // If the application's pipeline gives up, restart it after a fixed delay instead of closing the client.
                 failures.Add("retry pipeline", e.Message);
                 await Task.Delay(RestartDelay, timers, CancellationToken.None);
             }
@@ -71,7 +70,7 @@ internal sealed class ReconnectPipeline(
 
     private ValueTask AttemptAsync()
     {
-        // An application's strategy may have moved to another thread.
+        // An application's retry strategy may call this from a thread other than the I/O thread.
         TaskCompletionSource attempt = ContinuedInline();
         if (ioLock.IsHeldByCurrentThread)
             Begin();

@@ -1,6 +1,5 @@
 namespace Coordination.Client;
 
-/// <summary>One server of the connection string. The host is a name or an IP address.</summary>
 internal readonly record struct ServerAddress(string Host, int Port)
 {
     /// <inheritdoc/>
@@ -41,7 +40,7 @@ internal sealed class ServerList
         return new(servers, chroot, localFirst);
     }
 
-    /// <summary>Replaces the servers with a list that is not empty. An open connection is not affected.</summary>
+    /// <summary>Replaces the server list. The new list must not be empty. An open connection is not affected.</summary>
     public void Replace(ServerAddress[] servers, Random random)
     {
         if (servers.ToHashSet().SetEquals(_servers))

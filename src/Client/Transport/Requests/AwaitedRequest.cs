@@ -2,7 +2,7 @@ using Coordination.Protocol;
 
 namespace Coordination.Client;
 
-/// <summary>A request that a caller awaits. Its exceptions name <c>path</c>, the path as the application wrote it.</summary>
+/// <summary>A request that a caller awaits. Its exceptions report <c>path</c>, which is relative to the chroot.</summary>
 internal abstract class AwaitedRequest<TResult>(OpCode type, DisconnectRule disconnectRule, ZnodePath? path) : PendingRequest(type, disconnectRule), IAwaited
 {
     private readonly TaskCompletionSource<TResult> _source = NewInlineCompletion();
@@ -14,8 +14,8 @@ internal abstract class AwaitedRequest<TResult>(OpCode type, DisconnectRule disc
     public Task<TResult> Task => _source.Task;
 
     /// <summary>
-    /// Whether the caller has stopped waiting. This checks the token directly, because its callback waits for the thread pool, and a
-    /// request meant for a lost session must not be sent in the next one.
+    /// Whether the caller has stopped waiting. This checks the token directly, because the token's callback may still be waiting for the
+    /// thread pool, and a request meant for a lost session must not be sent in the next session.
     /// </summary>
     public override bool IsAbandoned => _source.Task.IsCompleted || _token.IsCancellationRequested;
 
@@ -51,7 +51,7 @@ internal abstract class AwaitedRequest<TResult>(OpCode type, DisconnectRule disc
     /// <inheritdoc/>
     public virtual void Release()
     {
-        // Unregister first, because the continuation may run inline for a long time. This does not wait for a running callback.
+        // Unregister first, because the continuation may run inline for a long time. Unregister does not wait for a running callback.
         _cancellation.Unregister();
         if (_error is null)
             _source.TrySetResult(_result);
@@ -59,7 +59,7 @@ internal abstract class AwaitedRequest<TResult>(OpCode type, DisconnectRule disc
             _source.TrySetException(_error);
     }
 
-    /// <summary>Completes the task early. The response may still arrive.</summary>
+    /// <summary>Completes the task with the given result, without waiting for the server's response.</summary>
     protected void Release(TResult result)
     {
         _cancellation.Unregister();

@@ -8,7 +8,7 @@ namespace Coordination.Client;
 /// </summary>
 internal readonly record struct Reply<T>(ErrorCode Error, T Body, int TimesSent);
 
-/// <summary>The response to a create, with the parent's children after it if they were requested and could be read.</summary>
+/// <summary>The response to a create, and the parent's children if they were requested and could be read.</summary>
 internal readonly record struct CreateOutcome(Reply<Create2Response> Reply, ZnodeChildren? Siblings);
 
 /// <summary>An awaited request whose result is the error code and the response body. The request body contains server paths.</summary>

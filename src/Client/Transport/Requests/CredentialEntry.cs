@@ -1,6 +1,6 @@
 namespace Coordination.Client;
 
-/// <summary>A credential and the wait for its acceptance. Apart from the wait, it is used only on the I/O thread.</summary>
+/// <summary>A credential, and a task that completes when a server accepts it. Other threads may only await or abandon that task.</summary>
 internal sealed class CredentialEntry(CoordinationCredential credential)
 {
     private readonly TaskCompletionSource _accepted = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -8,10 +8,8 @@ internal sealed class CredentialEntry(CoordinationCredential credential)
 
     public CoordinationCredential Credential { get; } = credential;
 
-    /// <summary>When the credential was last sent.</summary>
     public TimeSpan SentAt { get; set; }
 
-    /// <summary>Completes when a server has accepted the credential.</summary>
     public Task Acceptance => _accepted.Task;
 
     /// <summary>Records that the caller has stopped waiting. The credential is kept. Thread-safe.</summary>
@@ -19,11 +17,10 @@ internal sealed class CredentialEntry(CoordinationCredential credential)
 
     public bool IsSameAs(CredentialEntry other) => other.Credential.Scheme == Credential.Scheme && other.Credential.Data == Credential.Data;
 
-    /// <summary>Whether this entry supersedes an earlier one, which has the same credential and no waiting caller.</summary>
-    /// <remarks>An entry whose own caller has already stopped waiting supersedes nothing, because it needs no response.</remarks>
+    /// <summary>Whether this entry has a waiting caller and so replaces an earlier, abandoned entry for the same credential.</summary>
     public bool Replaces(CredentialEntry earlier) => !_isAbandoned && earlier._isAbandoned && IsSameAs(earlier);
 
-    /// <summary>Shares the outcome of an earlier entry that has the same credential.</summary>
+    /// <summary>Completes this entry with the outcome of an earlier entry for the same credential.</summary>
     public async Task JoinAsync(CredentialEntry earlier)
     {
         await earlier.Acceptance.ConfigureAwait(ConfigureAwaitOptions.ContinueOnCapturedContext | ConfigureAwaitOptions.SuppressThrowing);
@@ -33,7 +30,7 @@ internal sealed class CredentialEntry(CoordinationCredential credential)
 
     public void Accept() => _accepted.TrySetResult();
 
-    /// <summary>Fails the wait because the client is closed.</summary>
+    /// <summary>Fails <see cref="Acceptance"/> because the client is closed.</summary>
     public void Fail(string? authenticationFailure)
     {
         _accepted.TrySetException(ServerErrors.OfClosedClient(authenticationFailure));

@@ -30,7 +30,7 @@ internal sealed class CredentialList(IEnumerable<CoordinationCredential> configu
             Send(connection, entry, now);
     }
 
-    /// <summary>Takes the credential that a response refers to. They all share one xid, so responses are matched by order.</summary>
+    /// <summary>Dequeues the oldest credential in flight. All auth requests share one xid, so responses are matched by order.</summary>
     public bool TryTakeSent([NotNullWhen(true)] out CredentialEntry? entry) => _sent.TryDequeue(out entry);
 
     public void ConnectionLost() => _sent.Clear();

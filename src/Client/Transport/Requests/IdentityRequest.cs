@@ -2,8 +2,10 @@ using Coordination.Protocol;
 
 namespace Coordination.Client;
 
-/// <summary>Reads the stat of the znode with the ensemble's identity, for <see cref="RestoreCheck"/>. The next connection repeats it if it fails.</summary>
-/// <param name="completed">Receives the stat, or null if the server returns an error. It runs with the I/O lock.</param>
+/// <summary>
+/// Reads the stat of the ensemble's identity znode for <see cref="RestoreCheck"/>. A failed read is repeated on reconnect.
+/// </summary>
+/// <param name="completed">Receives the stat, or null if the server returns an error. It runs under the I/O lock.</param>
 internal sealed class IdentityRequest(Action<ZnodeStat?> completed) : PendingRequest(OpCode.Exists, DisconnectRule.OutcomeUnknown)
 {
     /// <inheritdoc/>

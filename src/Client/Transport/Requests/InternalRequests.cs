@@ -2,7 +2,7 @@ using Coordination.Protocol;
 
 namespace Coordination.Client;
 
-/// <summary>A request that the session itself sends. No caller awaits its response.</summary>
+/// <summary>A request that the client sends on its own behalf, such as a heartbeat. No caller awaits its response.</summary>
 internal sealed class InternalRequest<TRequest>(OpCode type, TRequest body) : PendingRequest(type, DisconnectRule.OutcomeUnknown)
     where TRequest : IJuteRecord<TRequest>
 {
@@ -20,13 +20,12 @@ internal sealed class InternalRequest<TRequest>(OpCode type, TRequest body) : Pe
     }
 }
 
-/// <summary>Creates the session's own requests.</summary>
 internal static class InternalRequests
 {
     // No znode has this version: versions start at zero, and -1 matches any version.
     private const int ImpossibleVersion = -2;
 
-    /// <summary>A transaction that always fails. A leader still needs its quorum to answer it.</summary>
+    /// <summary>A transaction that always fails and so changes nothing, but that the leader can answer only with a quorum.</summary>
     public static readonly MultiRequest NeverMatches = new([new MultiOperation(OpCode.Check, "/", Version: ImpossibleVersion)]);
 
     /// <summary>The heartbeat that is sent while a caller depends on the session.</summary>
@@ -41,7 +40,9 @@ internal static class InternalRequests
     public static PendingRequest RemoveWatches(string path, WatcherType type) =>
         new InternalRequest<RemoveWatchesRequest>(OpCode.RemoveWatches, new(path, type));
 
-    /// <summary>Restores watches. It uses the older operation when possible, because servers before 3.6 know only that one.</summary>
+    /// <summary>
+    /// Restores watches. It uses setWatches unless a watch is recursive, because servers before 3.6 do not support setWatches2.
+    /// </summary>
     public static PendingRequest SetWatches(in SetWatches2 batch) => batch.PersistentRecursive is { Count: > 0 }
         ? new SetWatches2Request(batch)
         : new InternalRequest<SetWatches>(OpCode.SetWatches, new(batch.RelativeZxid, batch.Data, batch.Exist, batch.Child));

@@ -2,23 +2,21 @@ using Coordination.Protocol;
 
 namespace Coordination.Client;
 
-/// <summary>
-/// Detects servers that close the connection instead of rejecting an operation that they do not know. Used under the I/O lock only.
-/// </summary>
+/// <summary>Detects servers that close the connection instead of rejecting an unknown operation. Requires the I/O lock.</summary>
 /// <remarks>
-/// A network failure looks the same. So only operations that early servers lack are suspected, only until a server has answered one of
-/// them, and only after several connections have ended the same way.
+/// A network failure looks the same. So an operation is considered unsupported only if old servers lack it, no server has answered it yet,
+/// and several connections were closed while it was in flight.
 /// </remarks>
 internal sealed class OperationSupport
 {
     private const int ClosesAllowed = 3;
 
-    // A higher limit for creates: a client that wrongly considers them unsupported is unusable.
+    // Tolerate more closed connections for creates, because a client that wrongly considers creates unsupported is unusable.
     private const int ClosesAllowedForCreate = 10;
 
     private static readonly TimeSpan RetryAfter = TimeSpan.FromSeconds(10);
 
-    // The watch operations have fallbacks that lose no events, so trying them again is not worth another connection.
+    // Once considered unsupported, these are never tried again: their fallbacks lose no events, and a try could cost a connection.
     private static readonly OpCode[] NeverRetried = [OpCode.AddWatch, OpCode.RemoveWatches, OpCode.SetWatches, OpCode.SetWatches2];
 
     private static readonly OpCode[] Retried =
@@ -36,7 +34,6 @@ internal sealed class OperationSupport
     public bool IsMissing(OpCode operation, TimeSpan now) =>
         _unanswered.TryGetValue(operation, out UnansweredState? unanswered) && unanswered.MissingUntil is { } until && now < until;
 
-    /// <summary>Records that a server has answered an operation.</summary>
     public void OnResponse(OpCode operation, ErrorCode error)
     {
         _unanswered.Remove(operation);
@@ -53,7 +50,7 @@ internal sealed class OperationSupport
         if (isExplained || inFlight.FirstOrDefault(request => _unanswered.ContainsKey(request.Requires)) is not { } suspect)
             return null;
 
-        // An unawaited create of a parent is sent together with its child's create, and either can be the cause.
+        // A parent's create is pipelined with its child's create, so either may have caused the server to close the connection.
         if (suspect is not IAwaited && suspect.Requires == OpCode.CreateContainer && _unanswered.ContainsKey(OpCode.Create2))
             RecordUnanswered(OpCode.Create2, now);
         return RecordUnanswered(suspect.Requires, now);

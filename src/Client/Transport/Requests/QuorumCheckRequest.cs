@@ -2,7 +2,6 @@ using Coordination.Protocol;
 
 namespace Coordination.Client;
 
-/// <summary>The result of a quorum heartbeat.</summary>
 internal enum QuorumCheckResult
 {
     /// <summary>A quorum processed the request.</summary>
@@ -25,7 +24,6 @@ internal sealed class QuorumCheckRequest() : PendingRequest(OpCode.Multi, Discon
 {
     private readonly TaskCompletionSource<QuorumCheckResult> _answered = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    /// <summary>Completes when the response arrives or the connection is lost.</summary>
     public Task<QuorumCheckResult> Answered => _answered.Task;
 
     /// <inheritdoc/>

@@ -22,8 +22,8 @@ internal enum ReplyOutcome
 }
 
 /// <summary>
-/// Takes requests from the send queue to their responses. Requests keep the order of their calls, even across reconnects. Requires the I/O
-/// lock.
+/// Queues requests, sends them and matches their responses. Requests keep the order of their calls, even across reconnects. Requires the
+/// I/O lock.
 /// </summary>
 internal sealed class RequestPipeline(
     CoordinationOptions options, ClientSession session, SessionPublisher publisher, CompletionDispatcher completions, ILogger log)
@@ -34,7 +34,6 @@ internal sealed class RequestPipeline(
 
     public WatchRegistry Watches { get; } = new();
 
-    /// <summary>The number of requests that were sent and have no response yet.</summary>
     public int InFlight => _pending.Count;
 
     /// <inheritdoc cref="PendingRequests.IsSingleRead"/>
@@ -42,12 +41,12 @@ internal sealed class RequestPipeline(
 
     public bool HasQueued => _queued.Count > 0;
 
-    /// <summary>When the oldest queued request stops waiting for a connection.</summary>
+    /// <summary>The time at which the oldest queued request fails if there is still no connection.</summary>
     public TimeSpan? FirstTimeout => _queued.TryPeek(out PendingRequest? first) ? first.SendDeadline : null;
 
     public void Enqueue(PendingRequest request) => _queued.Enqueue(request);
 
-    /// <summary>Writes as many queued requests as the connection takes, and a heartbeat if one is due.</summary>
+    /// <summary>Writes queued requests until the connection's output buffer is full, and a heartbeat if one is due.</summary>
     public void WriteDue(ServerConnection connection, TimeSpan now)
     {
         while (connection.HasSpace && _queued.TryDequeue(out PendingRequest? request))
@@ -75,7 +74,6 @@ internal sealed class RequestPipeline(
         session.Sent(needsQuorum: false, now);
     }
 
-    /// <summary>Registers the watches on a new connection.</summary>
     public void RestoreWatches(ServerConnection connection, TimeSpan now)
     {
         if (Watches.WantsSiblings)
@@ -103,7 +101,7 @@ internal sealed class RequestPipeline(
         int length = connection.Output.Length - mark - sizeof(int);
         if (length > options.MaxRequestSize && request is IAwaited)
         {
-            // The server would close the connection and fail all other calls. Internal requests are always short.
+            // An oversized request would make the server close the connection and fail all other calls. Internal requests are always short.
             connection.Output.Truncate(mark);
             completions.Fail(request, RequestFailure.TooLarge, $"Its size of {length} bytes exceeds MaxRequestSize ({options.MaxRequestSize}). "
                 + "Send less data, or increase both MaxRequestSize and the servers' jute.maxbuffer.");
@@ -133,7 +131,7 @@ internal sealed class RequestPipeline(
         }
 
         // Apache rejects an unknown operation immediately, ahead of earlier responses, and closes the connection. A waiting caller gets the
-        // error, but the removal of a watch has no caller and costs a connection each time, so the client logs the cause.
+        // error. A watch removal has no caller to report to, so the client logs why it lost the connection.
         if (header.Error == ErrorCode.Unimplemented
             && _pending.MoveToFront(header.Xid) is { Type: OpCode.Create2 or OpCode.RemoveWatches } unknown)
         {
@@ -191,7 +189,7 @@ internal sealed class RequestPipeline(
         {
             _queued.Dequeue();
 
-            // The cancellation token completes an abandoned request.
+            // Skip an abandoned request, because its cancellation callback completes it.
             if (request.IsAbandoned)
                 continue;
             bool mayHaveHappened = request.TimesSent > 0 && request.NeedsQuorum;
@@ -213,7 +211,7 @@ internal sealed class RequestPipeline(
         WatcherEvent watchEvent = WatcherEvent.Read(ref reader);
         if (Watches.WantsSiblings && watchEvent.Type == WatchEventType.NodeDeleted && reader.Remaining > 0)
         {
-            // Treat the listing as a read and record its zxid: after a reconnect, the next lock holder must still see its predecessor's
+            // Record the sibling list's zxid as for a read, so that after a reconnect, the next lock holder still sees its predecessor's
             // writes.
             Watches.DispatchSiblings(watchEvent.Path, GetChildren2Response.Read(ref reader));
             session.Seen.OnResponse(zxid);
@@ -241,11 +239,11 @@ internal sealed class RequestPipeline(
             return ReplyOutcome.AuthenticationRequired;
         }
 
-        // Publish the deadline before this response can cause a caller to read it.
+        // Publish the new session deadline before completing the request, so that the caller sees it.
         session.OnResponse(request, header, now);
         publisher.Deadline(session.Deadline);
 
-        // The request is removed last: a malformed body closes the connection, and the request must then still be in flight.
+        // Dequeue the request only after parsing: if a malformed body closes the connection, the request must still count as in flight.
         request.Complete(header, ref reader, Watches);
         _pending.Remove();
         completions.AddRequest(request);
@@ -253,7 +251,7 @@ internal sealed class RequestPipeline(
     }
 
     /// <summary>
-    /// Completes a request with the error that a server should have sent, so that the same fallbacks and exceptions apply.
+    /// Completes a request locally as if the server had returned Unimplemented, so the usual fallbacks and exceptions apply.
     /// </summary>
     private void RejectUnsupported(PendingRequest request)
     {

@@ -3,8 +3,8 @@ using Coordination.Protocol;
 namespace Coordination.Client;
 
 /// <summary>
-/// Restores watches, including recursive ones. A server can reject the request if it is overloaded or older than the previous server.
-/// Listeners of one-shot watches set them again by reading after each reconnect, but the other listeners must be notified.
+/// Restores watches, including recursive ones. A server can reject the request if it is overloaded or too old. Listeners of recursive
+/// watches must then be notified. Listeners of one-shot watches need not be, because they read again after every reconnect.
 /// </summary>
 internal sealed class SetWatches2Request(SetWatches2 batch) : PendingRequest(OpCode.SetWatches2, DisconnectRule.OutcomeUnknown)
 {

@@ -3,7 +3,9 @@ using Coordination.Protocol;
 
 namespace Coordination.Client;
 
-/// <summary>DIGEST-MD5: an empty token, the server's challenge, the client's response and the server's proof.</summary>
+/// <summary>
+/// The DIGEST-MD5 exchange: the client's empty token, the server's challenge, the client's response and the server's proof.
+/// </summary>
 internal sealed class DigestSaslInitiator(SaslOptions options) : ISaslInitiator
 {
     private readonly DigestInitiator _digest = new(

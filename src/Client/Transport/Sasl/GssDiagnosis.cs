@@ -15,7 +15,7 @@ internal static unsafe partial class GssDiagnosis
     private const int MajorCode = 1;
     private const int MinorCode = 2;
 
-    // MIT Kerberos adds this to the error codes of RFC 4120.
+    // MIT Kerberos adds this offset to the error codes of RFC 4120.
     private const int KerberosErrorBase = -1765328384;
 
     // Unknown client, revoked client, expired password, failed preauthentication, and a reply that the password cannot decrypt.
@@ -28,7 +28,9 @@ internal static unsafe partial class GssDiagnosis
 
     private static ReadOnlySpan<byte> ServiceNameType => [0x2A, 0x86, 0x48, 0x86, 0xF7, 0x12, 1, 2, 1, 4];
 
-    /// <summary>Returns the library's message and whether a retry is pointless, or null if the request succeeds this time.</summary>
+    /// <summary>
+    /// Requests the ticket again. Returns GSSAPI's error message and whether the failure is permanent, or null on success.
+    /// </summary>
     public static (string Cause, bool IsPermanent)? Explain(SaslOptions options, string service, string host)
     {
         try

@@ -56,7 +56,7 @@ internal sealed class KerberosSaslInitiator(SaslOptions options, string host) : 
 
     public void Dispose() => _context?.Dispose();
 
-    // Both messages are a bit mask of security layers and a three-byte buffer size.
+    // The server's offer and the client's reply each contain a bit mask of security layers and a three-byte buffer size.
     private SaslStep ChooseLayer(NegotiateAuthentication context, byte[]? token)
     {
         ArrayBufferWriter<byte> offer = new(), choice = new();

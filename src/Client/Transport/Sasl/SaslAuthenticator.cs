@@ -11,13 +11,13 @@ internal sealed class SaslAuthenticator(SaslOptions options, TimeSpan ticketTime
     // No other request is in flight during the exchange, so any ordinary xid works.
     private const int Xid = 1;
 
-    // Limits the threads: an abandoned attempt blocks one for as long as the KDC does not respond.
+    // Limits the number of threads, because an abandoned attempt blocks a thread while the KDC does not respond.
     private const int MaxThreads = 4;
 
     private Exchange? _current;
     private int _threads;
 
-    /// <summary>The time limit for the first token, which may need the KDC.</summary>
+    /// <summary>The time limit for computing the first SASL token, which may require a ticket from the KDC.</summary>
     public TimeSpan TicketTimeout => ticketTimeout;
 
     /// <summary>Computes the first token, without sending it.</summary>
@@ -31,7 +31,6 @@ internal sealed class SaslAuthenticator(SaslOptions options, TimeSpan ticketTime
         Run(_current, initiator.Start);
     }
 
-    /// <summary>Sends the token of the latest step.</summary>
     public void SendToken(ServerConnection connection)
     {
         _current!.AwaitsReply = true;
@@ -105,7 +104,7 @@ internal sealed class SaslAuthenticator(SaslOptions options, TimeSpan ticketTime
         }
         catch (Exception e)
         {
-            // An unhandled exception on this thread would end the process. The system's library reports expected failures as status codes.
+            // An unhandled exception on this thread would end the process. Expected Kerberos failures are status codes, not exceptions.
             result = SaslStep.Fail("the system's Kerberos library failed: " + e.GetBaseException().Message);
         }
 

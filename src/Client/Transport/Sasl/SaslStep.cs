@@ -16,12 +16,12 @@ internal enum SaslAction
     Fail,
 }
 
-/// <summary>The result of one step of a SASL exchange. The reason is a phrase without secrets.</summary>
+/// <summary>The result of one step of a SASL exchange. The reason is part of an error message and must not contain secrets.</summary>
 internal sealed record SaslStep(SaslAction Action, byte[]? Token = null, string Reason = "")
 {
     public static SaslStep Complete { get; } = new(SaslAction.Complete);
 
-    /// <summary>The result of a null token in response to the first request, which is how a server without SASL answers.</summary>
+    /// <summary>The result if the server does not use SASL, which it indicates by answering the first request with a null token.</summary>
     public static SaslStep NotOffered { get; } =
         Fail("the server did not start the exchange, so it probably has no SASL configured. Configure SASL on it, or remove the Sasl options");
 
@@ -35,7 +35,6 @@ internal sealed record SaslStep(SaslAction Action, byte[]? Token = null, string 
 /// <summary>The client's side of the SASL exchange on one connection.</summary>
 internal interface ISaslInitiator : IDisposable
 {
-    /// <summary>Produces the first token.</summary>
     SaslStep Start();
 
     /// <summary>Processes the token of a successful response.</summary>

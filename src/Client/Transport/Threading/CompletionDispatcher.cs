@@ -12,24 +12,24 @@ internal sealed class CompletionDispatcher(CompletionPeriods periods, IClientClo
     /// <summary>The <see cref="Generation"/> of the original I/O thread.</summary>
     public const int FirstGeneration = 0;
 
-    // The most calls to complete inline. A lock handover within this client completes four: a delete, two reads and the previous holder's
-    // next create.
+    // The maximum number of calls to complete inline. Passing a lock between two callers of one client completes four: a delete, two reads
+    // and the previous holder's next create.
     private const int MaxInline = 4;
 
-    // How many watchdog checks may pass before the thread is replaced. Queuing continuations to the pool is slow only if the system is
-    // overloaded.
+    // How many watchdog checks may pass before the I/O thread is replaced. More are allowed while it only queues continuations to the
+    // thread pool, because that is slow only on an overloaded system.
     private const int ChecksAllowedInline = 1;
     private const int ChecksAllowedQueuing = 25;
 
-    // An application that has blocked the I/O thread is likely to do so again, and each time costs a thread. The penalty is limited, because
-    // the system may only have been busy.
+    // After a continuation blocks the I/O thread, inlining is disabled for a while, because the application is likely to block again and
+    // each time costs a thread. Inlining resumes later, because the system may only have been busy.
     private const int PenaltyFactor = 20;
     private static readonly TimeSpan MaxPenalty = TimeSpan.FromSeconds(10);
 
     // The longest time for which an inline continuation should delay other responses.
     private static readonly TimeSpan MaxInlineTime = TimeSpan.FromMilliseconds(0.5);
 
-    // A nearby server answers a read within this time. On a single core, spinning would keep it from running.
+    // A nearby server answers a read within this time. On a single core, spinning would keep a local server from running.
     private static readonly TimeSpan MaxSpin = Environment.ProcessorCount == 1 ? TimeSpan.Zero : TimeSpan.FromMicroseconds(50);
 
     private readonly ConcurrentQueue<IAwaited> _ready = new();
@@ -64,7 +64,7 @@ internal sealed class CompletionDispatcher(CompletionPeriods periods, IClientClo
     /// <summary>Fails a request. The caller is notified after the current iteration. Requires the I/O lock.</summary>
     public void Fail(PendingRequest request, RequestFailure failure, string detail)
     {
-        // Heartbeats change no data, so they are not counted.
+        // The metric for unknown outcomes excludes heartbeats, because they change no data.
         if (failure == RequestFailure.OutcomeUnknown && request is IAwaited && request.NeedsQuorum)
             metrics.OutcomeUnknown();
         request.Fail(failure, detail);
@@ -119,14 +119,18 @@ internal sealed class CompletionDispatcher(CompletionPeriods periods, IClientClo
         return true;
     }
 
-    /// <summary>Starts the watchdog's monitoring and lets callers send. Returns whether continuations may run inline.</summary>
+    /// <summary>
+    /// Starts watchdog monitoring, and lets callers send on their own threads. Returns whether continuations may run inline.
+    /// </summary>
     public bool BeginCompleting()
     {
         periods.Begin(_mayInline ? ChecksAllowedInline : ChecksAllowedQueuing);
         return _mayInline;
     }
 
-    /// <summary>Completes the calls, outside the I/O lock. A thread that is replaced meanwhile leaves the rest to its successor.</summary>
+    /// <summary>
+    /// Completes the calls outside the I/O lock. If this thread is replaced meanwhile, the new I/O thread completes the rest.
+    /// </summary>
     public void CompleteAll(int generation, bool inline)
     {
         SynchronizationContext.SetSynchronizationContext(inline ? null : NoInlineContext.Instance);
@@ -154,7 +158,7 @@ internal sealed class CompletionDispatcher(CompletionPeriods periods, IClientClo
         },
         _ready);
 
-    /// <summary>Cancels the next <see cref="SpinForResponse"/> unless a single read is in flight.</summary>
+    /// <summary>Skips the next <see cref="SpinForResponse"/> unless exactly one read is in flight.</summary>
     public void KeepSpinOnlyIf(bool isLoneRead) => _expectsResponse &= isLoneRead;
 
     /// <summary>
@@ -176,7 +180,9 @@ internal sealed class CompletionDispatcher(CompletionPeriods periods, IClientClo
         return hasInput;
     }
 
-    /// <summary>Whether the I/O thread is still in the period that the watchdog reported. Requires the I/O lock.</summary>
+    /// <summary>
+    /// Whether the I/O thread is still blocked in the completion period that the watchdog reported. Requires the I/O lock.
+    /// </summary>
     public bool IsStillInPeriod(long period) => periods.Current == period;
 
     /// <summary>Retires the blocked I/O thread. Requires the I/O lock.</summary>

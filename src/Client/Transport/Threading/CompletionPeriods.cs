@@ -14,10 +14,12 @@ internal sealed class CompletionPeriods(Action<long> replaceThread)
     /// <summary>The counter, which is odd during a period.</summary>
     public long Current => Volatile.Read(ref _current);
 
-    /// <summary>How many watchdog checks the current period may last.</summary>
+    /// <summary>How many watchdog checks may pass in the current period before the I/O thread is replaced.</summary>
     public int ChecksAllowed => Volatile.Read(ref _checksAllowed);
 
-    /// <summary>Whether a period is in progress. If it is, the I/O thread will see everything that was written before this call.</summary>
+    /// <summary>
+    /// Whether the I/O thread is completing calls. If so, it will see all memory writes made before this property was read.
+    /// </summary>
     public bool IsCompleting
     {
         get
@@ -48,12 +50,12 @@ internal sealed class CompletionPeriods(Action<long> replaceThread)
 
     public void ReplaceThread(long period) => replaceThread(period);
 
-    /// <summary>Stops monitoring an idle client. Returns false if a period has begun meanwhile and relies on being monitored.</summary>
+    /// <summary>Stops monitoring an idle client. Returns false if monitoring must continue because a new period has begun.</summary>
     public bool TryStopMonitoring(long lastSeen)
     {
         Interlocked.Exchange(ref _isMonitored, 0);
 
-        // If a new period started and saw the flag set, keep monitoring. If it saw the flag cleared, it has registered again.
+        // If a new period saw _isMonitored set, keep monitoring. If it saw the flag cleared, it has registered with the watchdog itself.
         return Current == lastSeen || Interlocked.Exchange(ref _isMonitored, 1) != 0;
     }
 }

@@ -6,7 +6,7 @@ namespace Coordination.Client;
 /// </summary>
 internal sealed class IoThreadWatchdog
 {
-    // A client that is idle for this many checks is dropped. It registers again when it completes its next call.
+    // The watchdog stops monitoring a client that is idle for this many checks, until the client completes its next call.
     private const int IdleChecks = 2;
 
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(4);
@@ -21,7 +21,9 @@ internal sealed class IoThreadWatchdog
 
     public static IoThreadWatchdog Shared { get; } = new();
 
-    /// <summary>Starts the thread unless it is running. Every client calls this before it relies on the watchdog.</summary>
+    /// <summary>
+    /// Starts the watchdog thread unless it is already running. Every client calls this before it relies on the watchdog.
+    /// </summary>
     public void Start()
     {
         lock (_gate)

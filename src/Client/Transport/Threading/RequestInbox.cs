@@ -32,7 +32,9 @@ internal sealed class RequestInbox(WakeUp wake)
         }
     }
 
-    /// <summary>Starts the consumer once, unless the inbox is closed. If <paramref name="start"/> throws, the next call tries again.</summary>
+    /// <summary>
+    /// Starts the I/O thread once, unless the inbox is closed. If <paramref name="start"/> throws, the next call tries again.
+    /// </summary>
     public void Start(Action start)
     {
         lock (_gate)
@@ -45,7 +47,7 @@ internal sealed class RequestInbox(WakeUp wake)
         }
     }
 
-    /// <summary>Closes an inbox that has no consumer. If this returns true, the caller must drain it.</summary>
+    /// <summary>Closes the inbox if the I/O thread was never started. If this returns true, the caller must drain the inbox.</summary>
     public bool TryCloseUnstarted()
     {
         lock (_gate)
@@ -64,7 +66,7 @@ internal sealed class RequestInbox(WakeUp wake)
             _isClosed = true;
     }
 
-    /// <summary>Adds adjacent requests without waking the I/O thread. Returns false if the inbox is closed.</summary>
+    /// <summary>Adds requests as one contiguous group, without waking the I/O thread. Returns false if the inbox is closed.</summary>
     public bool TryAdd(ReadOnlySpan<PendingRequest> requests)
     {
         lock (_gate)
@@ -92,7 +94,7 @@ internal sealed class RequestInbox(WakeUp wake)
         return true;
     }
 
-    /// <summary>Runs the actions and then queues the requests, so that what an action sends precedes requests that were made later.</summary>
+    /// <summary>Runs the posted actions before it queues the requests, so that an action's own requests precede later ones.</summary>
     public void Drain(RequestPipeline pipeline)
     {
         lock (_gate)

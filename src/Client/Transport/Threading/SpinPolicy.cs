@@ -1,8 +1,9 @@
 namespace Coordination.Client;
 
 /// <summary>
-/// Decides whether to spin for a response before sleeping. A nearby server responds sooner than a sleeping thread wakes up, but spinning for
-/// a distant server wastes CPU time. After two failed spins the policy skips a spin, and each further failure doubles the number skipped.
+/// Decides whether to spin for a response before sleeping. A nearby server responds sooner than a sleeping thread wakes up, but spinning
+/// for a distant server wastes CPU time. After two spins without a response, the policy skips the next spin. Each further miss doubles the
+/// number of skipped spins.
 /// </summary>
 internal sealed class SpinPolicy
 {
@@ -11,7 +12,7 @@ internal sealed class SpinPolicy
     private int _nextSkips;
     private int _skipsLeft;
 
-    /// <summary>Call this once per wait, because it counts the skipped spins.</summary>
+    /// <summary>Returns whether to spin. Call it exactly once per wait, because it counts the skipped spins.</summary>
     public bool ShouldSpin()
     {
         if (_skipsLeft == 0)

@@ -5,8 +5,8 @@ using System.Net.Sockets;
 namespace Coordination.Client;
 
 /// <summary>
-/// Lets one thread wait for both a socket and other threads. A loopback datagram socket that is connected to itself becomes readable when
-/// another thread signals.
+/// Lets a thread wait for socket input or a signal from another thread. The signal is a datagram sent to a loopback socket that is
+/// connected to itself.
 /// </summary>
 internal sealed class WakeUp : IDisposable
 {
@@ -26,7 +26,7 @@ internal sealed class WakeUp : IDisposable
     }
 
     /// <summary>
-    /// Whether the thread is waiting or about to wait. If it is not, it will see everything that was written before this call.
+    /// Whether the thread is waiting or about to wait. If not, it will see all memory writes made before this property was read.
     /// </summary>
     public bool IsWaiting
     {
@@ -66,7 +66,7 @@ internal sealed class WakeUp : IDisposable
             if (other.Poll(0, SelectMode.SelectRead))
                 return true;
 
-            // A server on this machine may be waiting for this core.
+            // Yield, because a server on the same machine may need this core to send the response.
             Thread.Yield();
         }
 

@@ -1,14 +1,13 @@
 namespace Coordination.Client;
 
 /// <summary>
-/// The source of time for one client. Every timeout and retry reads it. A test can stop the timeouts while the pauses keep running, so that
-/// the client still reconnects and retries but never times out.
+/// The source of time for all timeouts and retries of one client. A test can freeze <see cref="Timeouts"/> while <see cref="Pauses"/> keeps
+/// running, so that the client still reconnects and retries but never times out.
 /// </summary>
 internal sealed class ClientTime
 {
     private static readonly TimeSpan SmallestStep = TimeSpan.FromMilliseconds(1);
 
-    /// <summary>Uses one provider for everything, unless <paramref name="pauses"/> is set.</summary>
     public ClientTime(TimeProvider timeouts, TimeProvider? pauses = null)
     {
         Timeouts = timeouts;
@@ -20,10 +19,10 @@ internal sealed class ClientTime
     /// <summary>The machine's time. Its clocks keep running while the machine is suspended.</summary>
     public static ClientTime System { get; } = new(TimeProvider.System);
 
-    /// <summary>Times the waits that end in a failure.</summary>
+    /// <summary>The time provider for timeouts, which fail an operation when they elapse.</summary>
     public TimeProvider Timeouts { get; }
 
-    /// <summary>Times the pauses between retries, housekeeping, and how long a closing client waits for the server.</summary>
+    /// <summary>The time provider for retry delays, housekeeping, and the time that a closing client waits for the server.</summary>
     public TimeProvider Pauses { get; }
 
     /// <summary>The I/O thread's clock for <see cref="Timeouts"/>, which include the heartbeats and the session deadline.</summary>
@@ -47,7 +46,7 @@ internal sealed class ClientTime
         if (Timeouts == TimeProvider.System)
             return null;
 
-        // A periodic timer would fire once for every period that was skipped.
+        // Use a one-shot timer, because a periodic one would fire once for every period that the test skips.
         ITimer? timer = null;
         timer = Timeouts.CreateTimer(_ => Advanced(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         timer.Change(SmallestStep, Timeout.InfiniteTimeSpan);
@@ -60,7 +59,9 @@ internal sealed class ClientTime
         }
     }
 
-    /// <summary>Waits for a task. A completed task never times out, although a starved thread pool runs timers before continuations.</summary>
+    /// <summary>
+    /// Waits for a task with a timeout. A completed task never times out, even if a starved thread pool fires the timer first.
+    /// </summary>
     public async Task WaitAsync(Task task, TimeSpan timeout, CancellationToken cancellationToken)
     {
         try

@@ -11,7 +11,6 @@ internal sealed class LoopTimeProvider(IClientClock clock, Action wake) : TimePr
     /// <inheritdoc/>
     public override long TimestampFrequency => TimeSpan.TicksPerSecond;
 
-    /// <summary>When the next timer is due, or null if there is none.</summary>
     public TimeSpan? NextDue
     {
         get
