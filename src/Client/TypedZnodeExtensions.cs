@@ -106,8 +106,8 @@ public static class TypedZnodeExtensions
         return client.TrySetAsync(path, ZnodeData.Json(value, type), expectedVersion, cancellationToken);
     }
 
-    // The text overloads are extension methods, so null and default still select the client's own methods. The priority keeps an argument
-    // such as new() from also matching a JSON overload, and applies only within one class.
+    // The text overloads are extension methods, so that a null or default argument still selects the client's own methods. Their
+    // OverloadResolutionPriority avoids an ambiguity with the JSON overloads for an argument such as new(). It works only within one class.
 
     /// <summary>Creates a znode that contains text as UTF-8. See <see cref="ICoordinationClient.CreateAsync"/>.</summary>
     /// <param name="client">The client.</param>

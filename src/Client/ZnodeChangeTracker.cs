@@ -13,7 +13,7 @@ public sealed class ZnodeChangeTracker : IZnodeChangeTracker, IWatchListener
     private readonly int _history;
     private readonly Lock _gate = new();
 
-    /// <summary>Server paths. Null after changes may have been missed.</summary>
+    /// <summary>The server paths that have changed, or null if changes may have been missed.</summary>
     private HashSet<string>? _changed = new(StringComparer.Ordinal);
 
     private ZnodeChangeTracker(WatchedReads reads, ZnodePath[] roots, Action onChange) =>
@@ -85,7 +85,7 @@ public sealed class ZnodeChangeTracker : IZnodeChangeTracker, IWatchListener
     /// <inheritdoc/>
     void IWatchListener.OnReconnected()
     {
-        // The suspension has already invalidated the tracker.
+        // OnSuspended has already invalidated the tracker.
     }
 
     private void Record(string? path)

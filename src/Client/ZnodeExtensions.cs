@@ -51,7 +51,7 @@ public static class ZnodeExtensions
         await LeaveContext.Now();
         await client.SyncAsync(path, cancellationToken);
 
-        // The sync has connected the client, so its session has the chroot.
+        // The session's chroot is known here, because the sync has connected the client.
         ZnodePath onServer = new PathMap(client.Session.Chroot).ToServer(path);
         if (onServer.IsAtOrBelow("/zookeeper"))
             throw new ArgumentException($"{onServer} belongs to the server and cannot be deleted.", nameof(path));
@@ -109,12 +109,12 @@ public static class ZnodeExtensions
     }
 
     /// <summary>
-    /// A transaction needs a quorum even if its check fails. A sync is not enough: an Apache leader answers it alone, and may have been
-    /// replaced.
+    /// Brings the connected server up to date with a transaction, which needs a quorum even if its check fails. A sync is not enough: an
+    /// Apache leader answers it without a quorum, even after a new leader has been elected.
     /// </summary>
     private static async Task CatchUpAsync(ICoordinationClient client, ZnodePath path, CancellationToken cancellationToken)
     {
-        // A check of the root would create a missing chroot.
+        // Check a child instead of the root, because a transaction on the root would create a missing chroot.
         ZnodePath target = path.IsRoot ? path / "any" : path;
         for (int attempt = 1; ; attempt++)
         {
@@ -130,7 +130,8 @@ public static class ZnodeExtensions
             }
             catch (CoordinationException e) when (e.Code == ErrorCode.NotReadOnly)
             {
-                // Coordination servers with a full disk reject the transaction, but confirm a sync with a quorum. Read-only servers reject both.
+                // Fall back to a sync, which a Coordination server with a full disk still confirms with a quorum. A read-only server
+                // rejects it.
                 await client.SyncAsync(path, cancellationToken);
                 return;
             }

@@ -2,7 +2,6 @@ using Coordination.Protocol;
 
 namespace Coordination.Client;
 
-/// <summary>Builds and commits a multi request.</summary>
 internal sealed class ZnodeTransaction(CoordinationClient client) : IZnodeTransaction
 {
     // Limits the retries after creating the chroot: a transaction that deletes the root and then uses it would fail every time.
@@ -73,7 +72,7 @@ internal sealed class ZnodeTransaction(CoordinationClient client) : IZnodeTransa
 
     private async ValueTask<TransactionOutcome> CommitAsync(ZnodeOperations operations, CancellationToken cancellationToken)
     {
-        // Creating the root must fail as it does when the chroot exists.
+        // Create a missing chroot first, so that a create of the root always fails with NodeExists.
         PathMap paths = operations.Paths;
         if (_operations.Exists(entry => entry.IsCreate && paths.IsChroot(entry.Path)))
             await ChrootCreator.EnsureAsync(operations, cancellationToken);

@@ -57,7 +57,7 @@ public readonly record struct Acl(Permissions Permissions, string? Scheme, strin
         writer.WriteString(Id);
     }
 
-    /// <summary>Reads a scheme or ID. Almost every ACL contains the same two strings, so they are not allocated again.</summary>
+    /// <summary>Reads a scheme or ID. The common values "world" and "anyone" are returned without allocating.</summary>
     private static string? ReadName(ref JuteReader reader)
     {
         ReadOnlySpan<byte> name = reader.ReadBufferSpan(out bool isNull);

@@ -116,7 +116,7 @@ public sealed class FrameBuffer : IBufferWriter<byte>, IDisposable
         if (_bytes.Length - _length >= space)
             return;
 
-        // The array is empty only after Dispose. Renting another one then would leak it.
+        // The array is empty only after Dispose, and an array rented after Dispose would never be returned to the pool.
         ObjectDisposedException.ThrowIf(_bytes.Length == 0, this);
         int wanted = (int)Math.Min(Array.MaxLength, Math.Max((long)_bytes.Length * 2, (long)_length + space));
         byte[] larger = ArrayPool<byte>.Shared.Rent(Math.Max(wanted, checked(_length + space)));

@@ -14,8 +14,8 @@ public interface ICoordinationEndpoint
     string ConnectionString { get; }
 
     /// <summary>
-    /// Begins to start the server if it would otherwise start with the host. A client calls it on first use, which can be
-    /// earlier. <see cref="Ready"/> reports the result. Other implementations can ignore the call.
+    /// Starts the server now if it is waiting for the host to start. A client calls this method on first use, which can be before the host
+    /// starts. <see cref="Ready"/> reports the result. Other implementations can ignore the call.
     /// </summary>
     void EnsureStarted()
     {

@@ -3,12 +3,12 @@ namespace Coordination.Protocol;
 /// <summary>The markers that a restore leaves in the data. The server writes them, and the client recognizes them.</summary>
 internal static class RestoredHistory
 {
-    /// <summary>The lowest epoch that a restore chooses. Elections alone do not reach it.</summary>
+    /// <summary>The lowest epoch after a restore. It is far higher than any epoch that elections alone would reach.</summary>
     public const int FirstEpoch = 1 << 24;
 
-    /// <summary>The znode with the ensemble's identity. Each restore writes a new one.</summary>
+    /// <summary>The znode that stores the ensemble's identity. Each restore writes a new identity.</summary>
     public const string IdentityPath = "/zookeeper";
 
-    /// <summary>The version of <see cref="IdentityPath"/> while it holds an identity.</summary>
+    /// <summary>The data version of the <see cref="IdentityPath"/> znode when it stores an identity.</summary>
     public const int IdentityVersion = 1;
 }

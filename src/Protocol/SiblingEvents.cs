@@ -1,8 +1,9 @@
 namespace Coordination.Protocol;
 
 /// <summary>
-/// An extension that saves the next holder of a lock one round trip. After a connection has sent an <c>exists</c> for <see cref="OptInPath"/>,
-/// a Coordination server may append the parent's <see cref="GetChildren2Response"/> to a delete event. Other servers only answer the read.
+/// A protocol extension that saves the next holder of a lock one round trip. After a client has sent an <c>exists</c> for
+/// <see cref="OptInPath"/>, a Coordination server may append the parent's <see cref="GetChildren2Response"/> to delete events on that
+/// connection. Other servers treat the request as an ordinary read.
 /// </summary>
 internal static class SiblingEvents
 {

@@ -1,8 +1,9 @@
 namespace Coordination.Protocol;
 
 /// <summary>
-/// An extension that reads many stats in one request. If a <c>multiRead</c> starts with a <c>getData</c> for <see cref="OptInPath"/>, a
-/// Coordination server answers that read with success and omits the values of the others. Other servers report no such znode and send them.
+/// A protocol extension that reads many stats in one request. If a <c>multiRead</c> starts with a <c>getData</c> for
+/// <see cref="OptInPath"/>, a Coordination server answers that read with success and omits the data from the other results. Other servers
+/// answer it with NoNode and include the data.
 /// </summary>
 internal static class StatOnlyReads
 {

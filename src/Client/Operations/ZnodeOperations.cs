@@ -340,7 +340,6 @@ internal sealed class ZnodeOperations(SessionLoop loop, PathMap paths, AclSelect
         _ => throw ServerErrors.Of(result.Error, "get", path),
     };
 
-
     /// <summary>Whether the calls are background work, whose spans can join a running trace but never start one.</summary>
     private bool IsBackground { get; init; }
 

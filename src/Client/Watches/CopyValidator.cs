@@ -2,29 +2,27 @@ using Coordination.Protocol;
 
 namespace Coordination.Client;
 
-/// <summary>Finds the znodes of a local copy that are still current after a reconnect, by comparing stats.</summary>
+/// <summary>Compares stats to find which znodes of a cached subtree are unchanged after a reconnect.</summary>
 /// <remarks>
-/// <para>Unless the servers' data was replaced, equal czxid and mzxid prove that a znode is the same and has the same value. Replaced data
-/// reuses zxids, so nothing is current after a history reset. The times are compared too, for a replacement that the client could not
-/// detect.</para> <para>Parents are checked before their children. A current child existed from when it was copied until its own check, and
-/// so also at its parent's check. If the parent's stat counts as many children as are current, there are no others, and no listing is
-/// needed.</para> <para><c>setWatches</c> could make Apache do the comparison. But it would leave up to two watches per znode and client on
-/// the server, which only one request per watch can remove, and it does not report changed ACLs.</para>
+/// <para>Equal czxid and mzxid prove that a znode is unchanged, unless the servers' data was replaced, which reuses zxids. So after a
+/// history reset, all znodes count as changed. The timestamps are compared too, in case the client did not detect a replacement.</para>
+/// <para>Parents are checked before their children, so an unchanged child also existed when its parent was checked. If the parent's child
+/// count equals the number of unchanged children, the parent has no new children and need not be listed.</para> <para><c>setWatches</c>
+/// could make Apache do the comparison, but it does not report changed ACLs. It would also leave up to two watches per znode on the server,
+/// and removing each takes a request.</para>
 /// </remarks>
 internal sealed class CopyValidator(ZnodeOperations operations)
 {
     private const int BatchSize = 128;
 
-    /// <summary>
-    /// The largest value to check in a batch if the server cannot omit values. A larger one costs more than a separate request.
-    /// </summary>
+    /// <summary>If the server lacks stat-only reads, a znode with more data than this is cheaper to check alone than in a batch.</summary>
     private const int MaxBatchedValue = 1024;
 
     private const int BatchPauseMilliseconds = 60_000;
 
     private static readonly MultiOperation OptIn = new(OpCode.GetData, StatOnlyReads.OptInPath);
 
-    /// <summary>The servers change quota statistics and the configuration without changing their stats.</summary>
+    /// <summary>Stats prove nothing in this subtree: servers change quota statistics and the configuration without updating them.</summary>
     private static readonly ZnodePath SystemRoot = "/zookeeper";
 
     private long _noBatchesUntil = long.MinValue;
@@ -35,7 +33,6 @@ internal sealed class CopyValidator(ZnodeOperations operations)
     /// <summary>Returns the znodes that are readable and unchanged, each with its current stat.</summary>
     /// <param name="copy">The znodes as last read.</param>
     /// <param name="history">The value of <see cref="History"/> before they were read.</param>
-    /// <param name="cancellationToken">Cancels the reads.</param>
     public async ValueTask<IReadOnlyDictionary<ZnodePath, Znode>> FindUnchangedAsync(
         IEnumerable<Znode> copy, int history, CancellationToken cancellationToken)
     {
@@ -56,19 +53,23 @@ internal sealed class CopyValidator(ZnodeOperations operations)
                 unchanged[znode.Path] = znode;
         }
 
-        // A reset is published before the first response of its connection completes.
+        // Check for a history reset last: it is published before any response on the new connection completes.
         if (History != history)
             unchanged.Clear();
         return unchanged;
     }
 
-    /// <summary>The ACL version is compared because <c>exists</c> does not check permissions on older servers.</summary>
+    /// <summary>
+    /// Also compares the ACL version, because on older servers <c>exists</c> succeeds even if read permission was revoked.
+    /// </summary>
     private static Znode? IfUnchanged(Znode known, ZnodeStat now) =>
         now with { Cversion = known.Stat.Cversion, NumChildren = known.Stat.NumChildren, Pzxid = known.Stat.Pzxid } == known.Stat
             ? known with { Stat = now }
             : null;
 
-    /// <summary>Asks the server what it supports, and returns the size of the largest value to check in a batch.</summary>
+    /// <summary>
+    /// Returns the maximum data size of a znode that is checked in a batch, or -1 if the server does not support batches.
+    /// </summary>
     private async ValueTask<int> FindMaxBatchedAsync(ZnodePath path, CancellationToken cancellationToken)
     {
         Reply<MultiResponse> reply =
@@ -97,7 +98,7 @@ internal sealed class CopyValidator(ZnodeOperations operations)
         catch (Exception e) when (e is OperationCanceledException or ConnectionUnavailableException
             or CoordinationException { Code: ErrorCode.BadArguments })
         {
-            // A request or response over a packet limit closes the connection. Repeating it after each reconnect would never end.
+            // Stop batching for a while: an oversized request or response closes the connection, and would do so after every reconnect.
             Volatile.Write(ref _noBatchesUntil, operations.Loop.Time.Milliseconds + BatchPauseMilliseconds);
             cancellationToken.ThrowIfCancellationRequested();
         }

@@ -14,12 +14,10 @@ internal sealed class DeletionWait(WatchedReads reads) : IWatchListener, IAwaite
     private volatile bool _deleted;
     private long? _czxid;
 
-    /// <summary>The listing that came with the event that ended the wait, if any.</summary>
+    /// <summary>The sibling list that came with the delete event, if any.</summary>
     public GetChildren2Response? Siblings { get; private set; }
 
-    /// <summary>Waits until the znode is deleted.</summary>
-    /// <param name="cancellationToken">Removes the watch and cancels the wait.</param>
-    /// <returns>A task that completes when the znode is absent.</returns>
+    /// <summary>Waits until the znode is deleted. Cancellation removes the watch.</summary>
     /// <exception cref="SessionLostException">The session ended during the wait.</exception>
     public async ValueTask RunAsync(ZnodePath path, CancellationToken cancellationToken)
     {
@@ -54,8 +52,8 @@ internal sealed class DeletionWait(WatchedReads reads) : IWatchListener, IAwaite
     /// <inheritdoc/>
     public void OnEvent(WatchEventType type, string path)
     {
-        // A delete event ends the wait, even if the znode was re-created. Without an event, a different czxid shows the deletion. Before
-        // the first read completes, the event refers to an earlier znode at this path that another caller waited for.
+        // A delete event ends the wait, even if the znode was re-created. If the event is missed, a different czxid reveals the deletion.
+        // Ignore an event that precedes the first read: it is for an earlier znode at this path that another caller watched.
         _deleted |= type == WatchEventType.NodeDeleted && _czxid is not null;
         reads.Loop.ReleaseLater(this);
     }
@@ -103,7 +101,7 @@ internal sealed class DeletionWait(WatchedReads reads) : IWatchListener, IAwaite
     {
         try
         {
-            // The czxid is stored under the I/O lock, so an event that directly follows the response ends the wait.
+            // Store the czxid under the I/O lock, so that a delete event that directly follows the response is not ignored.
             return await reads.GetPresentAsync(path, cancellationToken, found => _czxid ??= found.Stat.Czxid) is { } znode
                 && znode.Stat.Czxid == _czxid;
         }
@@ -114,7 +112,7 @@ internal sealed class DeletionWait(WatchedReads reads) : IWatchListener, IAwaite
         }
         catch (CoordinationException e) when (e.Code == ErrorCode.ThrottledOp && _czxid is not null)
         {
-            // The first read is not retried, because the path could be reused before the retry and the czxid is not known yet.
+            // Only later reads are retried. Until the first read returns the czxid, a retry could find a different znode at this path.
             await Task.Delay(AfterThrottling, reads.Loop.Time.Pauses, cancellationToken);
             Release();
             return true;

@@ -15,7 +15,7 @@ internal abstract class Delivery<T> : IThreadPoolWorkItem
     private bool _ending;
     private Exception? _error;
 
-    /// <summary>Creates a delivery. A <c>PullObserver</c> is only notified, and takes the values itself.</summary>
+    /// <summary>Values are not pushed to a <c>PullObserver</c>. It is only notified, and pulls the values itself.</summary>
     protected Delivery(IObserver<T> observer, ILogger log)
     {
         _observer = observer;
@@ -27,7 +27,6 @@ internal abstract class Delivery<T> : IThreadPoolWorkItem
     /// <summary>Guards the pending values.</summary>
     protected Lock Gate { get; } = new();
 
-    /// <summary>Whether delivery has stopped permanently.</summary>
     public bool IsStopped => Volatile.Read(ref _stopped);
 
     /// <summary>Ends the stream after the pending values.</summary>
@@ -95,7 +94,6 @@ internal abstract class Delivery<T> : IThreadPoolWorkItem
         }
     }
 
-    /// <summary>The error that ended the stream, if one did.</summary>
     public Exception? Error => Volatile.Read(ref _error);
 
     /// <summary>Takes the next pending value, or returns false if there is none. Called under <see cref="Gate"/>.</summary>

@@ -5,10 +5,8 @@ namespace Coordination.Client;
 /// <summary>
 /// An observable that replays its latest value to each new subscriber. Later values are delivered in order on the thread pool, so a slow
 /// subscriber delays neither the publisher nor other subscribers. No lock is held while user code runs. A subscriber that throws is
-/// unsubscribed. The recipes compile this file too, because they use only the client's public API.
+/// unsubscribed. The recipes project links this file, because it cannot use the client's internal types.
 /// </summary>
-/// <typeparam name="T">The type of the values.</typeparam>
-/// <param name="subscriberFailed">Reports the exception of a subscriber.</param>
 internal sealed class LatestValue<T>(Action<Exception> subscriberFailed) : IObservable<T>
 {
     private readonly Lock _gate = new();
@@ -18,10 +16,10 @@ internal sealed class LatestValue<T>(Action<Exception> subscriberFailed) : IObse
     private bool _completed;
     private T _value = default!;
 
-    /// <summary>Whether a new subscriber receives the latest value on the thread pool. Otherwise it does before <c>Subscribe</c> returns.</summary>
+    /// <summary>Whether a new subscriber receives the latest value on the thread pool instead of inside <c>Subscribe</c>.</summary>
     public bool ReplaysOnThreadPool { get; init; }
 
-    /// <summary>The number of values that can wait for one subscriber. Above it, the oldest is dropped.</summary>
+    /// <summary>The maximum number of values queued for one subscriber. When it is exceeded, the oldest value is dropped.</summary>
     public int Backlog { get; init; } = int.MaxValue;
 
     public T Latest
@@ -39,9 +37,10 @@ internal sealed class LatestValue<T>(Action<Exception> subscriberFailed) : IObse
 
     public IDisposable Subscribe(IObserver<T> observer) => Subscribe(observer, isInline: false);
 
-    /// <summary>Delivers values inside <see cref="Publish"/>, for a recipe whose state must not lag behind that of its parts.</summary>
+    /// <summary>
+    /// Subscribes callbacks that run synchronously in <see cref="Publish"/>, so that a recipe never lags behind its parts.
+    /// </summary>
     /// <param name="next">Receives a value. It must not block or call user code.</param>
-    /// <param name="completed">Runs after the last value.</param>
     public IDisposable Relay(Action<T> next, Action completed) => Subscribe(Observer.Create(next, completed), isInline: true);
 
     private void Notify(T value, bool isLast)
@@ -83,7 +82,7 @@ internal sealed class LatestValue<T>(Action<Exception> subscriberFailed) : IObse
         return subscription;
     }
 
-    /// <summary>The values that wait for one subscriber, guarded by the owner's lock.</summary>
+    /// <summary>One subscriber and its queue of undelivered values, guarded by the owner's lock.</summary>
     private sealed class Subscription(LatestValue<T> owner, IObserver<T> observer, bool isInline) : IDisposable
     {
         private readonly Queue<T> _pending = new();
@@ -148,7 +147,7 @@ internal sealed class LatestValue<T>(Action<Exception> subscriberFailed) : IObse
                 if (!_ended && _pending.TryDequeue(out value!))
                     return true;
 
-                // After completion the flag stays set, so that no other thread calls the observer again.
+                // After completion, _draining stays true, so that no other thread calls the observer again.
                 value = default!;
                 _draining = completed = owner._completed && !_ended;
                 return false;

@@ -2,7 +2,7 @@ namespace Coordination.Client;
 
 /// <summary>
 /// Adapts an observable for <c>await foreach</c>. It has no buffer of its own: if the loop falls behind, the values stay in the
-/// subscription's delivery, which merges them as for any slow subscriber.
+/// subscription's <see cref="Delivery{T}"/>, which merges them as it does for any slow subscriber.
 /// </summary>
 internal sealed class PulledStream<T>(IObservable<T> stream, CancellationToken cancellationToken) : IAsyncEnumerable<T>
 {
@@ -47,10 +47,8 @@ internal sealed class PullObserver<T> : IObserver<T>
     private TaskCompletionSource _available = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private Delivery<T>? _source;
 
-    /// <summary>The error that ended the stream, if one did.</summary>
     public Exception? Error => _source?.Error;
 
-    /// <summary>Sets the delivery to pull from. Called once.</summary>
     public void Attach(Delivery<T> source) => _source = source;
 
     /// <summary>Signals that a value may be available.</summary>

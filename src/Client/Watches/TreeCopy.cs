@@ -2,29 +2,26 @@ using Coordination.Protocol;
 
 namespace Coordination.Client;
 
-/// <summary>The subtree as last read. Turns new reads into changes: parents first for creates, and children first for deletes.</summary>
+/// <summary>A cached subtree. Compares new reads with the cache and reports creates parents first, and deletes children first.</summary>
 internal sealed class TreeCopy
 {
     private readonly Dictionary<ZnodePath, Znode> _znodes = [];
 
-    /// <summary>
-    /// The same paths, sorted so that a subtree is a range. This keeps the deletion of a whole tree from taking quadratic time.
-    /// </summary>
+    /// <summary>The cached paths, sorted so that each subtree is contiguous. Deleting a tree would otherwise take quadratic time.</summary>
     private readonly SortedSet<string> _order = new(StringComparer.Ordinal);
 
     public int Count => _znodes.Count;
 
-    /// <summary>The znodes, in no particular order.</summary>
     public IEnumerable<Znode> Znodes => _znodes.Values;
 
     /// <summary>
-    /// Whether two reads of one path returned different znodes. The creation time is compared too, because zxids are reused after the
-    /// servers' data is replaced.
+    /// Whether the znode was deleted and created again between two reads. The creation time is compared as well as the czxid, because zxids
+    /// are reused after the servers' data is replaced.
     /// </summary>
     public static bool IsRecreated(Znode before, Znode now) =>
         !now.Path.IsRoot && (before.Stat.Czxid != now.Stat.Czxid || before.Stat.Ctime != now.Stat.Ctime);
 
-    /// <summary>Determines whether a znode is a root that was never written. A missing chroot and a new one both look like this.</summary>
+    /// <summary>Whether the znode is a root whose data was never set, as for a chroot that is missing or was just created.</summary>
     public static bool IsBlankRoot(Znode? znode) => znode is { Path.IsRoot: true, Stat.Version: 0, Data.IsEmpty: true };
 
     public bool Contains(ZnodePath path) => _znodes.ContainsKey(path);
@@ -43,7 +40,7 @@ internal sealed class TreeCopy
             Put(znode, report);
     }
 
-    /// <summary>Applies a new read of one znode and reports the changes. Null means that it and its descendants are gone.</summary>
+    /// <summary>Updates one znode and reports the changes. A null <paramref name="read"/> deletes the znode and its descendants.</summary>
     public void Replace(ZnodePath path, Znode? read, Action<TreeChange> report)
     {
         if (read is not null)
@@ -53,7 +50,7 @@ internal sealed class TreeCopy
     }
 
     /// <summary>
-    /// Lists a subtree, parents first. The range ends at '0', which follows '/', so the filter drops a sibling with that name.
+    /// Lists a subtree, parents first. The range runs from path + "/" to path + "0", and the filter drops that upper bound.
     /// </summary>
     private IEnumerable<ZnodePath> AtOrBelow(ZnodePath path)
     {

@@ -4,18 +4,16 @@ using Microsoft.Extensions.Logging;
 namespace Coordination.Client;
 
 /// <summary>
-/// Delivers the changes of a subtree to one observer. Up to the bound, every change is delivered. Above it, the changes of one path are
-/// merged into one from the earliest state to the latest, so the observer still ends with the current state.
+/// Delivers the changes of a subtree to one observer. If too many changes are pending, those for the same path are merged into a single
+/// change from the earliest state to the latest, so the observer still ends up with the current state.
 /// </summary>
 /// <param name="bound">The number of pending changes at which merging starts.</param>
-/// <param name="log">Logs an exception from the observer.</param>
 /// <param name="onFailed">Called after the observer has thrown.</param>
 internal sealed class TreeDelivery(int bound, IObserver<TreeChange> observer, ILogger log, Action onFailed) : Delivery<TreeChange>(observer, log)
 {
     private readonly LinkedList<TreeChange> _waiting = [];
     private readonly Dictionary<ZnodePath, LinkedListNode<TreeChange>> _latest = [];
 
-    /// <summary>Queues a change for delivery.</summary>
     public void Add(TreeChange change)
     {
         lock (Gate)
@@ -47,7 +45,7 @@ internal sealed class TreeDelivery(int bound, IObserver<TreeChange> observer, IL
 
     private void Append(TreeChange change)
     {
-        // Keep only the later of two consecutive gap markers, so that they do not accumulate on an unstable connection.
+        // Keep only the later of two consecutive Suspended or Resynced changes, so that they do not pile up on an unstable connection.
         if (change.Kind >= TreeChangeKind.Suspended && _waiting.Last?.Value.Kind >= TreeChangeKind.Suspended)
             _waiting.RemoveLast();
         LinkedListNode<TreeChange> added = _waiting.AddLast(change);

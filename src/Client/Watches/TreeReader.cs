@@ -4,8 +4,6 @@ using Coordination.Protocol;
 namespace Coordination.Client;
 
 /// <summary>Reads a subtree level by level, with many pipelined requests.</summary>
-/// <param name="reads">Performs the reads, with or without watches.</param>
-/// <param name="root">The subtree's root, from which depth counts.</param>
 /// <param name="maxDepth">The number of levels to read under the root.</param>
 internal sealed class TreeReader(WatchedReads reads, ZnodePath root, int maxDepth)
 {
@@ -15,7 +13,6 @@ internal sealed class TreeReader(WatchedReads reads, ZnodePath root, int maxDept
     /// <summary>The paths for which data and child listeners are registered.</summary>
     public ConcurrentDictionary<ZnodePath, bool> Listening { get; } = new();
 
-    /// <summary>Returns the depth of a path under the namespace's root.</summary>
     public static int Slashes(ZnodePath path) => path.IsRoot ? 0 : path.Value.AsSpan().Count('/');
 
     /// <summary>Returns the depth of a path in the subtree. The root has depth 0.</summary>
@@ -34,7 +31,9 @@ internal sealed class TreeReader(WatchedReads reads, ZnodePath root, int maxDept
         return read;
     }
 
-    /// <summary>Reads the whole subtree without setting watches, and skips what <see cref="CopyValidator"/> has found unchanged.</summary>
+    /// <summary>
+    /// Reads the subtree without setting watches, except for the znodes that <see cref="CopyValidator"/> found unchanged.
+    /// </summary>
     /// <returns>The znodes that exist and are readable.</returns>
     public async ValueTask<IReadOnlyDictionary<ZnodePath, Znode>> ReadRestAsync(
         IReadOnlyDictionary<ZnodePath, Znode> unchanged, CancellationToken cancellationToken)
@@ -56,7 +55,7 @@ internal sealed class TreeReader(WatchedReads reads, ZnodePath root, int maxDept
         }
     }
 
-    /// <summary>Visits a subtree level by level. A visit adds the znode's children to the next level.</summary>
+    /// <summary>Walks a subtree level by level. <paramref name="visit"/> adds each znode's children to the next level.</summary>
     public static async Task WalkAsync(ZnodePath from, Func<ZnodePath, ConcurrentBag<ZnodePath>, Task> visit, Func<ZnodePath, bool> skips)
     {
         List<ZnodePath> level = [from];
@@ -113,7 +112,8 @@ internal sealed class TreeReader(WatchedReads reads, ZnodePath root, int maxDept
             if (znode is null)
                 return;
 
-            // The znode was created between the reads, and the failed listing set no watch. If it is gone again, its data watch fires.
+            // List again if the znode was created between the two reads, because the failed listing set no child watch. If the znode has
+            // been deleted again, its data watch fires.
             if (goesDeeper && list is null)
                 list = await ChildrenAsync(path, listener, cancellationToken);
             read[path] = znode;

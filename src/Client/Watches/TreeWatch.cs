@@ -45,7 +45,6 @@ internal sealed class TreeWatch : WatchPump
         Signal(WatchSignals.Changed);
     }
 
-    /// <summary>Ends the watch because the subscriber has unsubscribed or thrown.</summary>
     public void Stop()
     {
         _delivery.Stop();
@@ -57,8 +56,8 @@ internal sealed class TreeWatch : WatchPump
     {
         StopPump();
 
-        // Cancel before removing the listener. An unsent recursive watch would otherwise be set with no listener, and on servers before 3.9
-        // it would replace other watches on the same path.
+        // Cancel before removing the listener. Otherwise, a queued request could set a recursive watch that has no listener, and on servers
+        // before 3.9 that watch would replace other watches on the same path.
         _ended.Cancel();
         _reads.Remove(WatchKind.Recursive, _root, this);
         StopListening();
@@ -139,7 +138,7 @@ internal sealed class TreeWatch : WatchPump
         if (reply.Error == ErrorCode.Ok)
             return;
 
-        // The rejection also called OnDisarmed on this listener. Clear that flag, because the following reads set one-shot watches.
+        // The rejection also called OnDisarmed. Clear _isDisarmed, because the reads that follow set one-shot watches instead.
         _recursive = false;
         Volatile.Write(ref _isDisarmed, false);
         _log.RecursiveWatchMissing(_root.Value);
@@ -152,7 +151,8 @@ internal sealed class TreeWatch : WatchPump
         _gap |= !first;
         int history = _reads.Validator.History;
 
-        // The recursive watch is set before these reads, so it reports whatever they miss. One-shot watches need a read of every znode.
+        // A recursive watch is already set and reports later changes, so unchanged znodes can be skipped. One-shot watches require reading
+        // every znode.
         IReadOnlyDictionary<ZnodePath, Znode> read = _recursive
             ? await _reader.ReadRestAsync(await _reads.Validator.FindUnchangedAsync(_copy.Znodes, _history, cancellationToken), cancellationToken)
             : await _reader.ReadAsync(_root, this, static _ => false, cancellationToken);
@@ -197,7 +197,7 @@ internal sealed class TreeWatch : WatchPump
         }
     }
 
-    // Known descendants are skipped, because their own watches report their changes and their deletion.
+    // Skip descendants that are already cached, because their own watches report their changes and their deletion.
     private async Task ReadChangedAndRewatchAsync(ZnodePath[] paths, CancellationToken cancellationToken)
     {
         foreach (ZnodePath path in paths)

@@ -4,7 +4,7 @@ namespace Coordination.Client;
 
 /// <summary>
 /// Delivers the latest view to one observer, and merges views if the observer falls behind. Merging never hides that the znode was
-/// re-created or that there was a gap. <c>onFailed</c> is called after the observer has thrown.
+/// re-created or that the connection was lost. <c>onFailed</c> is called after the observer has thrown.
 /// </summary>
 internal sealed class ViewDelivery<TView>(ViewTraits<TView> traits, IObserver<TView> observer, ILogger log, Action onFailed)
     : Delivery<TView>(observer, log)

@@ -11,12 +11,10 @@ internal abstract class ViewTraits<TView>
     /// </summary>
     public abstract (long Czxid, long Ctime)? Identity(TView view);
 
-    /// <summary>Whether two views show the same state.</summary>
     public abstract bool SameState(TView left, TView right);
 
     public abstract Freshness FreshnessOf(TView view);
 
-    /// <summary>Returns a copy of the view with the given freshness.</summary>
     public abstract TView With(TView view, Freshness freshness);
 
     /// <summary>Returns a copy of the view in which the znode is absent.</summary>

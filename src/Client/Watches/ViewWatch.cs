@@ -57,7 +57,7 @@ internal abstract class ViewWatch<TView>(ViewTraits<TView> traits, ClientTime ti
         StopListening();
         lock (_subscribersGate)
         {
-            // Keep the first outcome for subscribers that arrive while the watch is ending.
+            // Keep the result of the first End call, for subscribers that arrive while the watch is ending.
             _error = _hasEnded ? _error : error;
             _hasEnded = true;
             foreach (ViewDelivery<TView> delivery in _subscribers)
@@ -91,10 +91,8 @@ internal abstract class ViewWatch<TView>(ViewTraits<TView> traits, ClientTime ti
     /// <inheritdoc/>
     protected override void OnFatal(Exception error) => End(error);
 
-    /// <summary>Registers the listener with the session.</summary>
     protected abstract void StartListening();
 
-    /// <summary>Unregisters the listener.</summary>
     protected abstract void StopListening();
 
     /// <summary>Reads with a watch and returns a live view.</summary>
@@ -168,7 +166,7 @@ internal sealed class ChildrenWatch(WatchedReads reads, ZnodePath path, ILogger 
     {
         lock (_parentGate)
         {
-            // A read can complete after the watch has ended, and its listener would never be removed.
+            // Do not add a listener after the watch has ended, as a late read could, because that listener would never be removed.
             if (wait == _waitsForParent || (wait && HasEnded))
                 return;
 

@@ -15,11 +15,9 @@ internal sealed class WatchEngine(WatchedReads reads, ILogger log)
     private bool _closed;
     private Exception? _error;
 
-    /// <summary>Subscribes to a znode's existence and data.</summary>
     public IDisposable Subscribe(ZnodePath path, IObserver<ZnodeView> observer) =>
         Subscribe(_znodes, path, static (engine, at) => new ZnodeWatch(engine.Reads, at, engine.Log), observer);
 
-    /// <summary>Subscribes to a znode's children.</summary>
     public IDisposable Subscribe(ZnodePath path, IObserver<ChildrenView> observer) =>
         Subscribe(_children, path, static (engine, at) => new ChildrenWatch(engine.Reads, at, engine.Log), observer);
 
@@ -47,9 +45,7 @@ internal sealed class WatchEngine(WatchedReads reads, ILogger log)
         });
     }
 
-    /// <summary>
-    /// Ends all current and future streams with the error, or normally if it is null. The first call decides the outcome.
-    /// </summary>
+    /// <summary>Fails all current and future streams with the error, or completes them if it is null. The first call wins.</summary>
     public void Close(Exception? error)
     {
         ViewWatch<ZnodeView>[] znodes;
@@ -110,7 +106,7 @@ internal sealed class WatchEngine(WatchedReads reads, ILogger log)
         return ending;
     }
 
-    // The observer can throw before Subscribe has assigned its subscription. Taking the lock waits for that assignment.
+    // The observer can throw before Subscribe has stored the subscription. Taking the lock waits until it is stored.
     private void EndFailed(Func<Ending> ending)
     {
         lock (_gate)

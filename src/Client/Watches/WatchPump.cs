@@ -3,7 +3,7 @@ using Coordination.Protocol;
 
 namespace Coordination.Client;
 
-/// <summary>The notifications that a pump has received since its last step.</summary>
+/// <summary>The notifications that a <see cref="WatchPump"/> has received and not yet processed.</summary>
 [Flags]
 internal enum WatchSignals
 {
@@ -12,7 +12,6 @@ internal enum WatchSignals
     /// <summary>The watched state may have changed. Read it again.</summary>
     Changed = 1,
 
-    /// <summary>The connection is lost.</summary>
     Suspended = 2,
 
     /// <summary>The client has reconnected. Read everything again.</summary>
@@ -20,7 +19,8 @@ internal enum WatchSignals
 }
 
 /// <summary>
-/// Processes notifications from the I/O thread on the thread pool, one step at a time. Each step handles all pending notifications.
+/// Receives watch notifications on the I/O thread and processes them on the thread pool. Calls to <see cref="StepAsync"/> never overlap,
+/// and each handles all pending notifications.
 /// </summary>
 [SuppressMessage("Design", "CA1001:Types that own disposable fields should be disposable", Justification = "The source has no timer, and its wait handle is never used.")]
 internal abstract class WatchPump(ClientTime time) : IWatchListener
@@ -62,10 +62,11 @@ internal abstract class WatchPump(ClientTime time) : IWatchListener
     {
         lock (_gate)
         {
-            // A suspension discards earlier signals, including a reconnect. A later reconnect is added to the suspension.
+            // Suspended replaces all earlier signals, even Reconnected. A later Reconnected is combined with Suspended.
             _signals = signals == WatchSignals.Suspended ? WatchSignals.Suspended : _signals | signals;
 
-            // Cancel the step, or the stream would appear live while its reads wait for a connection. Callbacks run on the thread pool.
+            // Cancel the running step, or the stream would appear live while its reads wait for a connection. Cancellation callbacks run on
+            // the thread pool.
             if (signals == WatchSignals.Suspended)
                 _ = _step?.CancelAsync();
             if (_running || _stopped)
@@ -78,9 +79,8 @@ internal abstract class WatchPump(ClientTime time) : IWatchListener
 
     protected void StopPump() => Volatile.Write(ref _stopped, true);
 
-    /// <summary>Processes the pending signals.</summary>
-    /// <param name="signals">All signals since the last step.</param>
-    /// <param name="suspended">Canceled when the connection is lost. Later steps receive the suspension and the reconnect.</param>
+    /// <summary>Processes all signals since the last step.</summary>
+    /// <param name="suspended">Canceled when the connection is lost. Later steps receive the Suspended and Reconnected signals.</param>
     protected abstract Task StepAsync(WatchSignals signals, CancellationToken suspended);
 
     /// <summary>Called when a step fails with an error that a reconnect cannot fix.</summary>
@@ -115,11 +115,11 @@ internal abstract class WatchPump(ClientTime time) : IWatchListener
             }
             catch (Exception e) when (HasEnded || e is ObjectDisposedException)
             {
-                // There are no listeners left, or the client is closed. Its streams are completed elsewhere.
+                // The watch has no listeners left, or the client is closed. In both cases, other code completes the streams.
             }
             catch (Exception e) when (ServerErrors.IsTransient(e))
             {
-                // A reconnect signals the pump anyway. The delayed retry covers failures that leave the connection open.
+                // Retry after a delay, because a failure that leaves the connection open is not followed by a Reconnected signal.
                 await Task.Delay(RetryPause, time.Pauses);
                 lock (_gate)
                     _signals |= WatchSignals.Changed;

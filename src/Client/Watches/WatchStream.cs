@@ -2,7 +2,6 @@ using Microsoft.Extensions.Logging;
 
 namespace Coordination.Client;
 
-/// <summary>An observable that delegates each subscription to a function.</summary>
 internal sealed class WatchStream<T>(Func<IObserver<T>, IDisposable> subscribe) : IObservable<T>
 {
     /// <inheritdoc/>
@@ -13,7 +12,7 @@ internal sealed class WatchStream<T>(Func<IObserver<T>, IDisposable> subscribe) 
     }
 }
 
-/// <summary>A delivery without values, which only reports an error.</summary>
+/// <summary>Ends an observer's stream without delivering any values.</summary>
 internal sealed class FailedDelivery<T>(IObserver<T> observer, ILogger log) : Delivery<T>(observer, log)
 {
     /// <inheritdoc/>

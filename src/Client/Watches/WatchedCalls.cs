@@ -6,14 +6,7 @@ namespace Coordination.Client;
 /// A read that sets a one-shot watch unless the path has a recursive watch. This is decided when the request is written, because a
 /// recursive watch may be sent while the request is queued.
 /// </summary>
-/// <typeparam name="TRequest">The request.</typeparam>
-/// <typeparam name="TResponse">The reply.</typeparam>
-/// <param name="loop">Used to remove a watch that has no listeners.</param>
-/// <param name="type">The operation.</param>
-/// <param name="kind">The kind of watch to set.</param>
-/// <param name="serverPath">The path on the server.</param>
 /// <param name="make">Builds the request, with or without the watch.</param>
-/// <param name="path">The application's path.</param>
 internal sealed class WatchedCall<TRequest, TResponse>(
     SessionLoop loop, OpCode type, WatchKind kind, string serverPath, Func<string, bool, TRequest> make, ZnodePath path)
     : Call<TRequest, TResponse>(type, DisconnectRule.Resend, make(serverPath, true), path)
@@ -38,7 +31,7 @@ internal sealed class WatchedCall<TRequest, TResponse>(
         if (error == ErrorCode.Ok)
             Found?.Invoke(response);
 
-        // Only exists sets a watch on an absent znode. Any other failed read sets none.
+        // An exists request sets a watch even if the znode is absent. Every other failed read sets no watch.
         bool absent = error == ErrorCode.NoNode;
         if (!_watched || (error != ErrorCode.Ok && !(absent && Type == OpCode.Exists)))
             return;
@@ -47,9 +40,6 @@ internal sealed class WatchedCall<TRequest, TResponse>(
     }
 }
 
-/// <summary>Adds a persistent recursive watch.</summary>
-/// <param name="serverPath">The path on the server.</param>
-/// <param name="path">The application's path.</param>
 internal sealed class AddRecursiveWatchCall(string serverPath, ZnodePath path) : Call<AddWatchRequest, EmptyRecord>(
     OpCode.AddWatch, DisconnectRule.Resend, new(serverPath, AddWatchMode.PersistentRecursive), path)
 {
@@ -75,7 +65,6 @@ internal sealed class WatchedReads(ZnodeOperations operations)
 
     public SessionLoop Loop => operations.Loop;
 
-    /// <summary>Compares copies of subtrees with the server.</summary>
     public CopyValidator Validator { get; } = new(operations);
 
     /// <summary>Reads a znode, or returns null if it is absent. Sets a data watch in both cases.</summary>
@@ -150,14 +139,15 @@ internal sealed class WatchedReads(ZnodeOperations operations)
     public void Add(WatchKind kind, ZnodePath path, IWatchListener listener) =>
         Loop.Post(() => Loop.Watches.Add(kind, operations.Paths.ToServer(path), listener));
 
-    /// <summary>Removes a listener, and the server's watch if it was the last one.</summary>
+    /// <summary>Removes a listener, and also removes the watch from the server if no other listener uses it.</summary>
     public void Remove(WatchKind kind, ZnodePath path, IWatchListener listener) => Loop.Post(() =>
     {
         string serverPath = operations.Paths.ToServer(path);
         if (!Loop.Watches.Remove(kind, serverPath, listener))
             return;
 
-        // Servers before 3.9 cannot remove only a recursive watch (type 5). Type Any works everywhere, and one-shot listeners read again.
+        // Servers before 3.9 do not support WatcherType.PersistentRecursive, so use Any. It also removes one-shot watches, whose listeners
+        // set them again by reading.
         Loop.Send(InternalRequests.RemoveWatches(serverPath, kind switch
         {
             WatchKind.Data => WatcherType.Data,

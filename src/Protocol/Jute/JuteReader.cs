@@ -39,7 +39,7 @@ public ref struct JuteReader
     public readonly int Remaining => _bytes.Length - _position;
 
     /// <summary>
-    /// Gets a value indicating whether a Boolean byte other than 0 or 1 was read (as true). Canonical writers never produce one.
+    /// Gets a value indicating whether the input had a Boolean byte other than 0 or 1, which is read as true but never written.
     /// </summary>
     public bool SawOddBoolean { get; private set; }
 
@@ -203,10 +203,7 @@ public ref struct JuteReader
     /// <summary>Decodes UTF-8, and replaces invalid bytes with U+FFFD.</summary>
     internal static string TextOf(ReadOnlySpan<byte> bytes) => Utf8.IsValid(bytes) ? Encoding.UTF8.GetString(bytes) : Repair(bytes);
 
-    /// <summary>
-    /// Decodes invalid UTF-8 without the decoder of <see cref="Encoding"/>, which allocates 38 bytes for every invalid byte of a hostile
-    /// frame.
-    /// </summary>
+    /// <summary>Decodes invalid UTF-8 without <see cref="Encoding"/>, which would allocate 38 bytes for every invalid input byte.</summary>
     private static string Repair(ReadOnlySpan<byte> bytes)
     {
         char[] rented = ArrayPool<char>.Shared.Rent(bytes.Length);

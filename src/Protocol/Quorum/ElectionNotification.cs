@@ -60,7 +60,7 @@ public readonly record struct ElectionNotification(
 
     /// <summary>
     /// Gets the sender's heartbeat timeout, in milliseconds, or 0 if the sender has no heartbeat. Only Coordination servers send this
-    /// value. It follows the configuration, where Apache ZooKeeper ignores it.
+    /// value. They write it after the configuration, where Apache ZooKeeper ignores it.
     /// </summary>
     public int HeartbeatTimeout { get; init; }
 
@@ -88,7 +88,7 @@ public readonly record struct ElectionNotification(
 
         long epoch = reader.ReadInt64();
 
-        // ZooKeeper 3.4 sends 40 bytes whether or not the last four contain a version.
+        // Ignore the version in a 40-byte message: ZooKeeper 3.4 sends 40 bytes whether or not the last four contain a version.
         if (message.Length is LengthWithoutVersion or LengthWithoutUsedVersion)
             return new(state, leader, zxid, round, epoch, 0, null);
 

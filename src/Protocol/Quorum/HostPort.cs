@@ -27,7 +27,6 @@ public readonly record struct HostPort(string Host, int Port)
     /// <returns>The host and port.</returns>
     public override string ToString() => string.Create(CultureInfo.InvariantCulture, $"{Bracketed(Host)}:{Port}");
 
-    /// <summary>Puts brackets around a host that contains a colon, which is an IPv6 address.</summary>
     internal static string Bracketed(string host) => host.Contains(':', StringComparison.Ordinal) ? $"[{host}]" : host;
 
     /// <summary>Splits a host, which may be in brackets, from the colon-separated fields after it.</summary>
@@ -57,7 +56,9 @@ public readonly record struct HostPort(string Host, int Port)
     internal static bool TryParsePort(string text, out int port) =>
         int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out port) && port <= ushort.MaxValue;
 
-    /// <summary>Formats eight groups without leading zeros, as Java does, so that the text equals that of Apache peers.</summary>
+    /// <summary>
+    /// Formats an IPv6 address as Java does (eight groups, no leading zeros), so that it matches the text from Apache peers.
+    /// </summary>
     private static string LongForm(IPAddress address)
     {
         if (address.IsIPv4MappedToIPv6)

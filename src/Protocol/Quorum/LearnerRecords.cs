@@ -26,8 +26,8 @@ public readonly record struct LearnerInfo(long ServerId, int? ProtocolVersion, l
     public const int OwnVersion = 0x10001;
 
     /// <summary>
-    /// The protocol version that Coordination servers send since 0.1.1. They use the packets added in that release only with peers that
-    /// send at least this version.
+    /// The protocol version that Coordination servers send since 0.1.1. The packet types added in 0.1.1 are sent only to peers that report
+    /// at least this version.
     /// </summary>
     public const int ExtendedVersion = 0x10002;
 
@@ -78,7 +78,7 @@ public readonly record struct LeaderInfo(int ProtocolVersion) : IJuteRecord<Lead
 
 /// <summary>The data of <see cref="QuorumPacketType.AckEpoch"/>: a promise not to follow an epoch older than the proposed one.</summary>
 /// <param name="CurrentEpoch">
-/// The epoch of the last leader whose history the learner has, or -1 if the learner has already accepted the proposed epoch.
+/// The epoch of the last leader that the learner synchronized with, or -1 if it has already accepted the proposed epoch.
 /// </param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct EpochPromise(int CurrentEpoch) : IJuteRecord<EpochPromise>

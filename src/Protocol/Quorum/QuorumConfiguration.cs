@@ -91,7 +91,8 @@ public sealed class QuorumConfiguration
     public QuorumConfiguration WithVersion(long version) => new(_members, _groups, _weights, version);
 
     /// <summary>
-    /// Determines whether another configuration is the same apart from its version. Apache ZooKeeper restarts its election if they differ.
+    /// Determines whether another configuration equals this one, ignoring the version. Apache ZooKeeper restarts its election if the two
+    /// configurations differ.
     /// </summary>
     /// <param name="other">The configuration to compare with.</param>
     /// <returns><see langword="true"/> if the members, groups and weights are equal; otherwise, <see langword="false"/>.</returns>

@@ -93,7 +93,7 @@ internal sealed class QuorumConfigurationReader
             throw Invalid(entry, $"is a duplicate weight for server {id}");
     }
 
-    /// <summary>If there are groups or weights, every participant must be in a group. Its default weight is 1.</summary>
+    /// <summary>Checks that every participant is in a group if there are groups or weights. A participant's weight defaults to 1.</summary>
     private void CheckParticipants()
     {
         if (_groups.Count == 0 && _weights.Count == 0)

@@ -50,10 +50,10 @@ public readonly ref struct QuorumPacketView
     /// <returns>The text, or an empty string if the packet has no data.</returns>
     public string ReadText() => JuteReader.TextOf(Data);
 
-    /// <summary>Gets the serialized identities. Equal bytes represent equal identities.</summary>
+    /// <summary>Gets the client's authenticated identities in serialized form. Equal bytes represent equal identities.</summary>
     public ReadOnlySpan<byte> AuthInfo => _ids;
 
-    /// <summary>Reads the identities.</summary>
+    /// <summary>Reads the client's authenticated identities.</summary>
     /// <returns>A new array, or <see langword="null"/> if the packet has no identities.</returns>
     public AuthId[]? ReadAuthInfo() => ReadAuthInfo(_ids);
 

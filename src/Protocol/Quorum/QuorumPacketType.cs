@@ -86,7 +86,7 @@ public enum QuorumPacketType
     LeaderInfo = 17,
 
     /// <summary>
-    /// Learner to leader: promises not to follow an older epoch. The zxid is the learner's last, and the data is an
+    /// Learner to leader: a promise not to follow an older epoch. The packet has the learner's last zxid, and its data is an
     /// <see cref="EpochPromise"/>.
     /// </summary>
     AckEpoch = 18,

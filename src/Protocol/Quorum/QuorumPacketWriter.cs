@@ -190,6 +190,6 @@ public static class QuorumPacketWriter
         writer.WriteInt64(zxid.Value);
     }
 
-    /// <summary>Writes a null list of identities, because only requests carry them.</summary>
+    /// <summary>Ends a packet with a null auth info list. Only Request packets carry auth info.</summary>
     private static void End(ref JuteWriter writer) => writer.WriteInt32(-1);
 }

@@ -180,7 +180,7 @@ public sealed class SnapshotStreamScanner
         Skip(length == 1 ? 0 : Length(length), length == 1 ? Part.PathByte : Part.Data);
     }
 
-    /// <summary>The path "/" terminates the list of znodes. The root itself has an empty path.</summary>
+    /// <summary>Processes a one-byte path. The path "/" ends the list of znodes, because the root is written with an empty path.</summary>
     private void TakePath(byte value)
     {
         _part = value == (byte)'/' ? Part.SignatureLength : Part.Data;

@@ -120,8 +120,8 @@ public readonly record struct MultiRequest(IReadOnlyList<MultiOperation> Operati
     }
 
     /// <summary>
-    /// Throws if the path is null. As in Apache ZooKeeper, that makes the whole multi malformed, although a setData outside a multi only
-    /// fails with BadArguments.
+    /// Throws if the path is null. As in Apache ZooKeeper, a null path makes the whole multi malformed, whereas outside a multi, setData
+    /// with a null path only fails with BadArguments.
     /// </summary>
     private static void RejectNullPath(JuteReader ahead)
     {

@@ -4,7 +4,9 @@ using System.Text;
 
 namespace Coordination.Protocol;
 
-/// <summary>The two proofs of a DIGEST-MD5 exchange (RFC 2831) with the quality of protection <c>auth</c>.</summary>
+/// <summary>
+/// The two digests with which both sides of a DIGEST-MD5 exchange (RFC 2831, <c>qop=auth</c>) prove that they know the password.
+/// </summary>
 /// <param name="Initiator">The value of the <c>response</c> directive.</param>
 /// <param name="Acceptor">The value of the <c>rspauth</c> directive.</param>
 [SuppressMessage("Security", "CA5351:Do not use broken cryptographic algorithms", Justification = "RFC 2831 requires MD5.")]
@@ -30,7 +32,7 @@ internal readonly record struct DigestProofs(string Initiator, string Acceptor)
         return new DigestProofs(Hash(prefix + Hash("AUTHENTICATE:" + digestUri)), Hash(prefix + Hash(":" + digestUri)));
     }
 
-    /// <summary>Compares two proofs in constant time.</summary>
+    /// <summary>Compares two digests in constant time.</summary>
     public static bool AreEqual(string expected, string received) =>
         CryptographicOperations.FixedTimeEquals(Encoding.Latin1.GetBytes(expected), Encoding.Latin1.GetBytes(received));
 

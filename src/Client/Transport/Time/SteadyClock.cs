@@ -2,14 +2,14 @@ namespace Coordination.Client;
 
 /// <summary>
 /// Combines a monotonic clock, which may pause while the machine is suspended, with the wall clock, which can be set. A forward jump of the
-/// wall clock counts as a suspension, and a backward jump is ignored. So this clock never runs backward, and an error makes a session count
-/// as lost too early, never too late.
+/// wall clock counts as time spent suspended, and a backward jump is ignored. This clock therefore never runs backward, and a wrong guess
+/// can only make the client presume its session lost too early, never too late.
 /// </summary>
 internal sealed class SteadyClock(Func<TimeSpan> monotonic, Func<TimeSpan> wall) : IClientClock
 {
     private static readonly TimeSpan MinJump = TimeSpan.FromSeconds(1);
 
-    // Readings within this tolerance need no lock. Gradual corrections of the wall clock eventually exceed it and only reset the baseline.
+    // Reading the time needs no lock while the two clocks drift apart by less than this. Gradual drift beyond it only updates _lead.
     private static readonly long Tolerance = TimeSpan.FromMilliseconds(50).Ticks;
 
     private readonly Lock _gate = new();
@@ -37,7 +37,7 @@ internal sealed class SteadyClock(Func<TimeSpan> monotonic, Func<TimeSpan> wall)
             long lead = (wall() - now).Ticks;
             long jump = lead - _lead;
 
-            // Write the offset first, so that a lock-free reader that sees the new baseline also sees the offset.
+            // Write _suspended first, so that a lock-free reader that sees the new _lead also sees the new _suspended.
             if (jump > MinJump.Ticks)
                 Volatile.Write(ref _suspended, _suspended + jump);
             Volatile.Write(ref _lead, lead);

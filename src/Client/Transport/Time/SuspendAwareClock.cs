@@ -4,8 +4,8 @@ using System.Runtime.InteropServices;
 namespace Coordination.Client;
 
 /// <summary>
-/// Reads <c>CLOCK_BOOTTIME</c> on 64-bit Linux, because <see cref="Stopwatch"/> does not count suspension there. Other systems use a <see
-/// cref="SteadyClock"/>.
+/// Reads <c>CLOCK_BOOTTIME</c> on 64-bit Linux, where <see cref="Stopwatch"/> stops while the machine is suspended. Other systems use a
+/// <see cref="SteadyClock"/>.
 /// </summary>
 internal sealed partial class SuspendAwareClock : IClientClock
 {

@@ -34,10 +34,8 @@ internal sealed class CipherStream(Socket socket) : Stream, IValueTaskSource<int
         set => throw new NotSupportedException();
     }
 
-    /// <summary>The number of unsent bytes.</summary>
     public int Pending => _output.Length;
 
-    /// <summary>Switches to non-blocking mode after the handshake.</summary>
     public void StopBlocking()
     {
         socket.Blocking = false;
@@ -120,7 +118,7 @@ internal sealed class CipherStream(Socket socket) : Stream, IValueTaskSource<int
     /// <inheritdoc/>
     public override void Flush()
     {
-        // The owner of the I/O lock calls Send.
+        // Does nothing, because the thread that holds the I/O lock calls Send explicitly.
     }
 
     /// <inheritdoc/>

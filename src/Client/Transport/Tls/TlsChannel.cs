@@ -5,8 +5,8 @@ using System.Runtime.ExceptionServices;
 namespace Coordination.Client;
 
 /// <summary>
-/// TLS that neither blocks the I/O thread nor needs the thread pool, so that the session survives a starved pool. Only the handshake
-/// blocks, because it may read files or call the application.
+/// A TLS channel that neither blocks the I/O thread nor needs the thread pool, so that the session survives thread pool starvation. Only
+/// the handshake blocks, because it may read files or call the application.
 /// </summary>
 internal sealed class TlsChannel : IDisposable
 {
@@ -75,7 +75,6 @@ internal sealed class TlsChannel : IDisposable
     /// <summary>Encrypts bytes and buffers them for <see cref="Send"/>.</summary>
     public void Write(ReadOnlySpan<byte> bytes) => _tls.Write(bytes);
 
-    /// <summary>Sends as much as the socket accepts.</summary>
     public SocketError Send() => _cipher.Send();
 
     /// <inheritdoc/>
@@ -90,7 +89,7 @@ internal sealed class TlsChannel : IDisposable
             _reading = ReadAsync();
         }
 
-        // The read continues inline in Feed.
+        // Feed runs the pending read's continuation inline, which can complete _reading.
         while (!_reading.IsCompleted)
         {
             if (!_cipher.Feed())
@@ -112,7 +111,7 @@ internal sealed class TlsChannel : IDisposable
         }
         finally
         {
-            // If the runtime ever completes the read on another thread, the I/O thread must notice.
+            // Wake the I/O thread, in case the runtime completed this read on another thread.
             _wake();
         }
     }

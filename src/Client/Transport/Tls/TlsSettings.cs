@@ -6,7 +6,8 @@ using System.Security.Cryptography.X509Certificates;
 namespace Coordination.Client;
 
 /// <summary>
-/// Builds the <see cref="SslStream"/> options for each connection. The application's callback runs last and can override the files.
+/// Builds the <see cref="SslStream"/> options for each connection. The application's callback runs last, so it can override the
+/// certificates that were loaded from files.
 /// </summary>
 internal sealed class TlsSettings(TlsOptions options, Action<SslClientAuthenticationOptions>? configure)
 {
@@ -14,7 +15,7 @@ internal sealed class TlsSettings(TlsOptions options, Action<SslClientAuthentica
     public static TlsSettings? Of(TlsOptions options, Action<SslClientAuthenticationOptions>? configure) =>
         options.Enabled || configure is not null ? new(options, configure) : null;
 
-    /// <summary>Reads the files and builds the options for a host of the connection string.</summary>
+    /// <summary>Reads the certificate files and builds the TLS options for connecting to a host.</summary>
     public SslClientAuthenticationOptions For(string host)
     {
         var tls = new SslClientAuthenticationOptions
