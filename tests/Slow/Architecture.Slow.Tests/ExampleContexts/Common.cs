@@ -23,5 +23,4 @@ static class Common
     public static IQueueProvider queues => null!;
     public static IJobLeaseProvider jobs => null!;
     public static ISharedValueProvider values => null!;
-    public static IServiceDirectory directory => null!;
 }

@@ -1,7 +1,6 @@
 sealed class ReportWriter
 {
     public Task WriteAsync(DateTimeOffset day, long fencingToken, CancellationToken cancellationToken) => Task.CompletedTask;
-    public Task DeleteOldAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 }
 
 sealed class FakeTimeProvider : TimeProvider

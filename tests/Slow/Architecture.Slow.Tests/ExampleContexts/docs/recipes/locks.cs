@@ -6,7 +6,6 @@ static class ExampleContext
     public static int to => 2;
     public static Task PayAsync(int order, CancellationToken cancellationToken) => Task.CompletedTask;
     public static Task<int> SendInvoicesAsync(CancellationToken cancellationToken) => Task.FromResult(0);
-    public static Task MigrateDatabaseAsync(CancellationToken cancellationToken) => Task.CompletedTask;
     public static Task ImportCatalogAsync(CancellationToken cancellationToken) => Task.CompletedTask;
     public static Task AppendAsync(long token, CancellationToken cancellationToken) => Task.CompletedTask;
     public static Task RenderAsync(CancellationToken cancellationToken) => Task.CompletedTask;
