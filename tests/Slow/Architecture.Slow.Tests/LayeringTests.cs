@@ -65,7 +65,7 @@ public sealed class LayeringTests
     [Theory]
     [InlineData("project")]
     [InlineData("folder of Server")]
-    public void The_layers_have_no_cycle(string table)
+    public void The_allowed_dependencies_contain_no_cycle(string table)
     {
         string[][] rows = [.. Repository.Table(Document, table)];
         var violations =

@@ -49,7 +49,7 @@ public sealed class PureFolderTests
 
     [Theory]
     [MemberData(nameof(Folders))]
-    public void A_pure_folder_uses_no_IO_threading_clock_or_random_API(string folder)
+    public void Deterministic_server_code_uses_no_IO_threading_clock_or_random_API(string folder)
     {
         var violations =
             from file in ServerCompilation.Folder(folder)
@@ -62,7 +62,7 @@ public sealed class PureFolderTests
 
     [Theory]
     [MemberData(nameof(Folders))]
-    public void A_pure_folder_uses_no_async_lock_or_volatile_keyword(string folder)
+    public void Deterministic_server_code_does_not_use_the_keywords_async_lock_and_volatile(string folder)
     {
         SyntaxKind[] keywords = [SyntaxKind.AsyncKeyword, SyntaxKind.AwaitKeyword, SyntaxKind.LockKeyword, SyntaxKind.VolatileKeyword];
         var violations =
@@ -76,7 +76,7 @@ public sealed class PureFolderTests
     /// <summary>A loop over a hash table needs a comment that contains "order" and explains why the order does not matter.</summary>
     [Theory]
     [MemberData(nameof(Folders))]
-    public void A_loop_over_a_hash_table_has_a_comment_about_its_order(string folder)
+    public void Each_loop_over_a_hash_table_in_deterministic_code_has_a_comment_about_iteration_order(string folder)
     {
         var violations =
             from file in ServerCompilation.Folder(folder)
@@ -88,7 +88,7 @@ public sealed class PureFolderTests
     }
 
     [Fact]
-    public void The_checks_recognize_banned_symbols_and_hash_tables()
+    public void The_purity_checks_recognize_banned_symbols_and_hash_tables()
     {
         Assert.NotNull(Banned(Symbol("System.Threading.Tasks.Task")));
         Assert.NotNull(Banned(Symbol("System.IO.File")));

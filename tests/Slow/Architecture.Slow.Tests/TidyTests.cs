@@ -140,7 +140,7 @@ public sealed class TidyTests
 
     /// <summary>In .NET 10, the runtime's flush reports success even if the fsync fails.</summary>
     [Fact]
-    public void Source_code_never_calls_the_runtimes_flush_to_disk()
+    public void Product_code_never_calls_Flush_true_or_FlushToDisk()
     {
         var violations =
             from file in Repository.Sources("src")

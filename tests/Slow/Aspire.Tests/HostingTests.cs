@@ -50,7 +50,7 @@ public sealed class HostingTests
     }
 
     [Fact]
-    public async Task The_linked_dashboard_requires_a_token_and_stays_up_while_the_server_is_stopped()
+    public async Task The_resource_dashboard_requires_a_token_and_stays_up_while_the_server_is_stopped()
     {
         IDistributedApplicationBuilder builder = CreateBuilder();
         CoordinationResource zk = builder.AddCoordination("zk").Resource;
@@ -102,7 +102,7 @@ public sealed class HostingTests
     }
 
     [Fact]
-    public async Task A_resource_whose_port_is_in_use_fails_alone_and_starts_once_the_port_is_free()
+    public async Task A_port_conflict_fails_only_the_affected_resource_which_can_start_once_the_port_is_free()
     {
         using TcpListener other = new(IPAddress.Loopback, LoopbackPort.Free());
         other.Start();

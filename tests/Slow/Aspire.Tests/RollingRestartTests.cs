@@ -30,7 +30,7 @@ public sealed class RollingRestartTests(ITestOutputHelper output)
     private volatile bool _isRestarting;
 
     [Fact]
-    public async Task Calls_are_traced_and_none_fails_during_a_rolling_restart()
+    public async Task Calls_between_the_sample_services_are_traced_and_none_fails_during_a_rolling_restart()
     {
         await using IDistributedApplicationTestingBuilder builder = await DistributedApplicationTestingBuilder.CreateAsync<Projects.AppHost>(Cancellation);
         builder.Services.AddLogging(static logging => logging.ClearProviders());

@@ -8,7 +8,7 @@ namespace Coordination.Browser.Tests;
 public sealed class EnsembleTests(Chromium chromium)
 {
     [Fact]
-    public async Task Killing_the_leader_server_keeps_the_session_lock_and_elected_instance()
+    public async Task Killing_the_ensemble_leader_does_not_change_the_session_the_lock_holder_or_the_elected_instance()
     {
         using TempDirectory directory = new("liveboard-ensemble-");
         await using Board host = await Board.HostEnsembleAsync(chromium, directory.Combine("data"), 3);
@@ -45,7 +45,7 @@ public sealed class EnsembleTests(Chromium chromium)
     }
 
     [Fact]
-    public async Task Page_reloaded_without_a_quorum_shows_the_outage_and_can_restart_a_server()
+    public async Task A_page_opened_while_there_is_no_quorum_shows_the_outage_and_can_restart_a_server()
     {
         using TempDirectory directory = new("liveboard-quorum-");
         await using Board host = await Board.HostEnsembleAsync(chromium, directory.Combine("data"), 3);

@@ -7,7 +7,7 @@ namespace Coordination.Browser.Tests;
 public sealed class LiveBoardTests(ThreeBoards fixture) : IClassFixture<ThreeBoards>
 {
     [Fact]
-    public async Task Every_page_shows_its_session_the_elected_instance_and_all_instances()
+    public async Task The_page_of_each_instance_shows_its_session_the_elected_instance_and_the_instance_list()
     {
         Board[] boards = await fixture.GetAsync();
         Board elected = await Board.FindElectedAsync(boards);
@@ -39,7 +39,7 @@ public sealed class LiveBoardTests(ThreeBoards fixture) : IClassFixture<ThreeBoa
     }
 
     [Fact]
-    public async Task Saved_value_reaches_every_page_as_text()
+    public async Task A_saved_motto_appears_on_every_page_as_plain_text()
     {
         Board[] boards = await fixture.GetAsync();
         await boards[1]["motto-input"].FillAsync("Hello from the second instance");
@@ -54,7 +54,7 @@ public sealed class LiveBoardTests(ThreeBoards fixture) : IClassFixture<ThreeBoa
     }
 
     [Fact]
-    public async Task Released_lock_passes_to_the_waiting_instance()
+    public async Task Releasing_the_lock_passes_it_to_the_waiting_instance()
     {
         Board[] boards = await fixture.GetAsync();
         (Board observer, Board holder, Board waiter) = (boards[0], boards[1], boards[2]);
@@ -80,7 +80,7 @@ public sealed class LiveBoardTests(ThreeBoards fixture) : IClassFixture<ThreeBoa
     }
 
     [Fact]
-    public async Task Resigning_elects_another_instance()
+    public async Task Another_instance_is_elected_when_the_elected_instance_resigns()
     {
         Board[] boards = await fixture.GetAsync();
         Board former = await Board.FindElectedAsync(boards);

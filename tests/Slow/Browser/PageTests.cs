@@ -62,7 +62,7 @@ public sealed class PageTests(ScriptedPage fixture) : IClassFixture<ScriptedPage
     [Theory]
     [InlineData("true")]
     [InlineData("false")]
-    public async Task The_words_leader_and_follower_appear_only_for_servers(string isElected)
+    public async Task The_page_uses_the_words_leader_and_follower_only_in_the_server_table(string isElected)
     {
         IPage page = await fixture.OpenAsync();
         await SendAsync(page, $"board.leadership.leads = {isElected}");
@@ -123,7 +123,7 @@ public sealed class PageTests(ScriptedPage fixture) : IClassFixture<ScriptedPage
     }
 
     [Fact]
-    public async Task Update_keeps_the_keyboard_focus_on_a_link()
+    public async Task A_focused_link_keeps_the_keyboard_focus_when_the_page_updates()
     {
         IPage page = await fixture.OpenAsync();
         await SendAsync(page);

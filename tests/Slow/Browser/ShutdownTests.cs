@@ -9,7 +9,7 @@ namespace Coordination.Browser.Tests;
 public sealed class ShutdownTests(Chromium chromium)
 {
     [Fact]
-    public async Task Killing_the_elected_instance_elects_another_and_marks_its_page_offline()
+    public async Task When_the_elected_instance_is_killed_its_page_shows_offline_and_another_instance_is_elected()
     {
         using TempDirectory directory = new("liveboard-kill-");
         await using Board host = await Board.HostAsync(chromium, directory.Combine("data"));

@@ -7,7 +7,7 @@ namespace Coordination.Compatibility.Tests;
 public sealed class ApacheServerTests
 {
     [Fact]
-    public async Task Apaches_server_responds_on_the_same_port_after_a_kill_and_restart()
+    public async Task The_Apache_server_responds_on_the_same_port_after_a_kill_and_restart()
     {
         CancellationToken cancellationToken = TestContext.Current.CancellationToken;
         await using ApacheServer server = await ApacheServer.StartAsync(cancellationToken: cancellationToken);

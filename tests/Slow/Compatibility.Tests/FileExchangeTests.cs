@@ -16,7 +16,7 @@ public sealed class FileExchangeTests
     [InlineData(true, 100_000)]
     [InlineData(false, 25)]
     [InlineData(false, 100_000)]
-    public async Task Both_servers_show_the_same_tree_from_one_data_directory(bool startsWithOwn, int snapCount)
+    public async Task Apache_and_Coordination_load_the_same_tree_from_the_same_data_directory(bool startsWithOwn, int snapCount)
     {
         Peers.Require(Peer.Apache, Peer.Kazoo);
         using var first = new TempDirectory();

@@ -12,7 +12,7 @@ public sealed class KerberosServerTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task Only_a_client_with_a_valid_ticket_authenticates_and_gets_its_mapped_id(bool own)
+    public async Task Kerberos_login_requires_a_valid_ticket_and_maps_the_principal_to_a_SASL_id(bool own)
     {
         Peers.Require(Peer.Apache);
         await using KerberosRealm realm = await KerberosRealm.StartAsync(Cancellation);

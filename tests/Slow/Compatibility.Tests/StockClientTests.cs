@@ -10,7 +10,7 @@ public sealed class StockClientTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task Kazoo_operations_and_recipes_work_unchanged(bool own)
+    public async Task The_operations_and_recipes_of_unmodified_kazoo_work_with_the_server(bool own)
     {
         Peers.Require(Peer.Kazoo);
         await using ServerProcess server = await StartAsync(own);
@@ -22,7 +22,7 @@ public sealed class StockClientTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task Apaches_shell_works_unchanged(bool own)
+    public async Task Unmodified_Apache_zkCli_works_with_the_server(bool own)
     {
         Peers.Require(Peer.ZkCli);
         await using ServerProcess server = await StartAsync(own);
@@ -68,7 +68,7 @@ public sealed class StockClientTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task The_C_clients_shell_works_unchanged(bool own)
+    public async Task The_unmodified_shell_of_the_ZooKeeper_C_client_works_with_the_server(bool own)
     {
         Peers.Require(Peer.CClient);
         await using ServerProcess server = await StartAsync(own);

@@ -39,7 +39,7 @@ public sealed class TlsClientTests : IDisposable
     [Theory]
     [InlineData("TLSv1.2")]
     [InlineData("TLSv1.3")]
-    public async Task Apaches_shell_connects_over_TLS(string version)
+    public async Task Apache_zkCli_connects_over_TLS(string version)
     {
         Peers.Require(Peer.ZkCli);
         await using CoordinationProcess server = await StartAsync();

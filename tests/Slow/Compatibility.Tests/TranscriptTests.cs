@@ -50,14 +50,14 @@ public sealed class TranscriptTests
     ];
 
     [Fact]
-    public async Task Apaches_shell_prints_the_same_output_on_both_servers()
+    public async Task ZkCli_prints_the_same_output_for_an_Apache_and_a_Coordination_server()
     {
         Peers.Require(Peer.ZkCli);
         Assert.Equal(await ShellAsync(own: false), await ShellAsync(own: true));
     }
 
     [Fact]
-    public async Task The_C_clients_shell_prints_the_same_output_on_both_servers()
+    public async Task The_C_client_shell_prints_the_same_output_for_an_Apache_and_a_Coordination_server()
     {
         Peers.Require(Peer.CClient);
         Assert.Equal(await ShellOfCAsync(own: false), await ShellOfCAsync(own: true));
@@ -68,14 +68,14 @@ public sealed class TranscriptTests
     [InlineData("a\nb\n\nWATCHER::\n\nWatchedEvent one\nc\n")]
     [InlineData("a\n\nWATCHER::\nb\n\nWatchedEvent one\nc\n")]
     [InlineData("a\nb\n\nWATCHER::\nc\n\nWatchedEvent one\n")]
-    public void Normalization_moves_events_to_the_end(string output) =>
+    public void Normalizing_a_transcript_moves_watch_events_to_the_end(string output) =>
         Assert.Equal("a\nb\nc\n--- events\nWatchedEvent one", Transcript.Normalize(output, 1));
 
     [Theory]
     [InlineData("a\n\nWATCHER::\n\nWatchedEvent one\n")]
     [InlineData("a\n\nWATCHER::\n\nWatchedEvent one\n\nWATCHER::\n\nWatchedEvent state:Closed type:None path:null\n")]
     [InlineData("a\n\nWATCHER::\n\nWatchedEvent state:Disconnected type:None path:null\n\nWATCHER::\n\nWatchedEvent one\n")]
-    public void Normalization_removes_the_clients_closing_events(string output) =>
+    public void Normalizing_a_transcript_removes_the_events_printed_when_the_client_closes(string output) =>
         Assert.Equal("a\n--- events\nWatchedEvent one", Transcript.Normalize(output, 1));
 
     private static async Task<string> ShellAsync(bool own)

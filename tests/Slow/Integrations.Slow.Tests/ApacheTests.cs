@@ -14,7 +14,7 @@ namespace Coordination.Integrations.Slow.Tests;
 public sealed class ApacheTests
 {
     [Fact]
-    public async Task The_membership_table_and_the_lock_adapter_work_on_apache_zookeeper()
+    public async Task The_Orleans_membership_table_and_the_DistributedLock_adapter_work_with_Apache_ZooKeeper()
     {
         Peers.Require(Peer.Apache);
         await using ApacheServer server = await ApacheServer.StartAsync();

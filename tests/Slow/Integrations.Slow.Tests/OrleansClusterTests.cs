@@ -50,7 +50,7 @@ public sealed class OrleansClusterTests(ServerFixture fixture) : IClassFixture<S
     }
 
     [Fact]
-    public async Task Configuration_can_name_a_keyed_client()
+    public async Task The_Orleans_ServiceKey_setting_selects_a_keyed_Coordination_client()
     {
         using IHost host = BuildClient(
             new() { ["Orleans:Clustering:ServiceKey"] = "zk" },

@@ -67,11 +67,11 @@ public sealed class PlantedTests
     public void Every_defect_patch_applies_to_the_server_source() => Assert.Empty(Missing.Defects);
 
     [Fact]
-    public void A_run_without_a_defect_violates_no_invariant() => Assert.Null(new SimulationRun(1).Run().Failure);
+    public void A_simulation_without_a_planted_defect_violates_no_invariant() => Assert.Null(new SimulationRun(1).Run().Failure);
 
     [Theory]
     [MemberData(nameof(Defects))]
-    public void A_planted_defect_is_found_within_its_run_limit(int number, int within, string rules, string what)
+    public void The_simulator_finds_each_planted_defect_within_the_allowed_number_of_runs(int number, int within, string rules, string what)
     {
         int budget = TestScale.Of("COORDINATION_PLANTED_RUNS", within, within, within);
         (int runs, string? found, string others) = Find(number, rules, budget);
@@ -82,7 +82,7 @@ public sealed class PlantedTests
     }
 
     [Fact]
-    public void The_shrinker_minimizes_a_failing_run()
+    public void The_shrinker_minimizes_a_failing_simulation_run()
     {
         ulong seed = (ulong)Find(2, "", 300).Runs;
         Server.Planted.Active = 2;

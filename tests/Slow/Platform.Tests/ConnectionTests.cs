@@ -9,6 +9,6 @@ public sealed class ConnectionTests(Launcher launcher)
         Assert.Equal("connected", await launcher.RunAsync(target, 0, "dead-servers"));
 
     [Fact]
-    public async Task A_link_that_refuses_connections_frees_its_port_and_can_be_restored() =>
+    public async Task An_EmbeddedLink_that_refuses_connections_frees_its_port_and_can_be_restored() =>
         Assert.Equal("znodes 2\ndirectory exists: False", await launcher.RunAsync(Target.Wine, 0, "link"));
 }

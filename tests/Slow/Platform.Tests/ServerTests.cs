@@ -16,7 +16,7 @@ public sealed class ServerTests(Launcher launcher) : IDisposable
     [InlineData(Target.PortableWithoutFileLocking, Target.PortableWithoutFileLocking)]
     [InlineData(Target.LinuxWithoutStatx, Target.LinuxWithoutStatx)]
     [InlineData(Target.Wine, Target.Wine)]
-    public async Task A_second_process_is_refused_until_the_first_is_killed_and_then_recovers_its_data(Target first, Target second)
+    public async Task A_second_server_can_open_a_data_directory_only_after_the_first_is_killed(Target first, Target second)
     {
         string data = Launcher.PathOn(first, _directory.Path);
         await using (RunningProcess owner = await launcher.StartAsync(first, Application.Probe, "serve", data))
@@ -65,7 +65,7 @@ public sealed class ServerTests(Launcher launcher) : IDisposable
 
     /// <summary>Wine implements FlushFileBuffers with fsync, so strace can observe the flush.</summary>
     [Fact]
-    public async Task The_Windows_code_flushes_the_directory_of_a_new_log()
+    public async Task On_Windows_the_server_flushes_the_directory_after_creating_a_log_file()
     {
         Peers.Require(Peer.Strace);
         WinePrefix wine = await launcher.GetWineAsync();
@@ -78,7 +78,7 @@ public sealed class ServerTests(Launcher launcher) : IDisposable
     }
 
     [Fact]
-    public async Task A_named_pipe_among_the_data_files_is_refused_without_statx()
+    public async Task A_named_pipe_in_the_data_directory_is_rejected_even_if_statx_is_unavailable()
     {
         Directory.CreateDirectory(_directory.Combine("version-2"));
         await ProcessRunner.CheckAsync("mkfifo", [_directory.Combine("version-2/snapshot.1")]);

@@ -44,7 +44,7 @@ public sealed class LocalDeadlineTests
     /// Shows that the test can fail: a deadline counted from the last response expires after the other client acquires the lock.
     /// </summary>
     [Fact]
-    public async Task A_deadline_counted_from_the_last_response_is_detected_as_too_late()
+    public async Task The_checker_detects_a_holder_that_counts_its_session_timeout_from_the_last_response()
     {
         await using CoordinationProcess server = await ServerResourceUsage.StartAsync(TickTime, Cancellation);
         await using CoordinationClient client = await Clients.ConnectAsync(server.ConnectionString, TimeSpan.FromSeconds(20), Cancellation);

@@ -21,10 +21,10 @@ public sealed class ScheduledJobTests
     private ScheduledJobManager _jobs = null!;
 
     [Fact]
-    public Task A_job_survives_faults_on_Coordinations_servers() => RunAsync(MemberKind.Current);
+    public Task A_scheduled_job_survives_faults_when_using_Coordination_servers() => RunAsync(MemberKind.Current);
 
     [Fact]
-    public Task A_job_survives_faults_on_Apaches_servers() => RunAsync(MemberKind.Apache);
+    public Task A_scheduled_job_survives_faults_when_using_Apache_servers() => RunAsync(MemberKind.Apache);
 
     private static WorkerProcess StartWorker(ProcessEnsemble ensemble, int index) =>
         WorkerProcess.Start("jobs", $"server={ensemble.ConnectionString}", $"offset={(index - 1) * 2500}", "session-timeout=4000");

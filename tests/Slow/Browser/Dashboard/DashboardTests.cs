@@ -106,7 +106,7 @@ public sealed class DashboardTests(Chromium chromium)
     }
 
     [Fact]
-    public async Task A_key_can_be_added_found_and_deleted()
+    public async Task A_configuration_key_can_be_added_found_and_deleted()
     {
         await using Site site = await Site.WritableAsync();
         await using DashboardWindow window = await DashboardWindow.OpenAsync(chromium, site, "configuration");
@@ -132,7 +132,7 @@ public sealed class DashboardTests(Chromium chromium)
     }
 
     [Fact]
-    public async Task Stored_markup_is_shown_as_text_and_fits_a_phone_screen()
+    public async Task HTML_in_stored_data_is_shown_as_text_and_fits_a_phone_screen()
     {
         const string Markup = "<img src=x onerror=alert(1)>";
         string name = $"{Markup}\u202egpj.exe{new string('w', 1000)}";
@@ -179,7 +179,7 @@ public sealed class DashboardTests(Chromium chromium)
     }
 
     [Fact]
-    public async Task Every_page_works_against_Apache()
+    public async Task Every_dashboard_page_works_with_an_Apache_ZooKeeper_server()
     {
         await using ApacheServer apache = await ApacheServer.StartAsync(new() { TickTime = 3000 });
         await using Site site = await Site.StartAsync(static options => options.WritePolicy = Site.Everyone, connectionString: apache.ConnectionString);

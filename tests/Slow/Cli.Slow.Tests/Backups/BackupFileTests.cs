@@ -9,7 +9,7 @@ namespace Coordination.Cli.Tests.Backups;
 public sealed class BackupFileTests
 {
     [Fact]
-    public async Task A_backup_file_is_owner_only_and_a_failed_backup_or_restore_changes_no_file()
+    public async Task Only_the_owner_can_read_a_backup_file_and_a_failed_backup_or_restore_changes_no_file()
     {
         await using TestTool tool = new();
         await using EmbeddedEnsemble server = await EmbeddedEnsemble.StartAsync(1, new EmbeddedEnsembleOptions { Configure = Configure }, Cancellation);
@@ -36,7 +36,7 @@ public sealed class BackupFileTests
     [Theory]
     [InlineData(1, "b")]
     [InlineData(3, "b.gz")]
-    public async Task Overwrite_keeps_a_file_that_is_not_an_earlier_backup_of_the_same_ensemble(int members, string name)
+    public async Task Backup_with_overwrite_renames_an_existing_file_unless_it_is_an_older_backup_of_the_same_ensemble(int members, string name)
     {
         await using TestTool tool = new();
         (tool.Variables["COORDINATION_USER"], tool.Variables["COORDINATION_PASSWORD"]) = ("super", "secret");

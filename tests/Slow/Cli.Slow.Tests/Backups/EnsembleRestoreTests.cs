@@ -36,7 +36,7 @@ public sealed class EnsembleRestoreTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_subtree_is_restored_from_a_member_that_keeps_writing_and_purging()
+    public async Task A_subtree_can_be_restored_from_a_running_member_while_it_writes_and_purges_files()
     {
         await using CoordinationClient client = Connect();
         await client.CreateAsync("/load", cancellationToken: Cancellation);
@@ -65,7 +65,7 @@ public sealed class EnsembleRestoreTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Each_restore_of_one_backup_raises_fencing_tokens_and_notifies_clients()
+    public async Task Restoring_the_same_backup_twice_raises_fencing_tokens_and_notifies_clients_each_time()
     {
         // After a restore, new sessions are refused for the longest session timeout in the backup, so use a short timeout. A busy machine
         // may expire such a short session, so every call is retried.
@@ -106,7 +106,7 @@ public sealed class EnsembleRestoreTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task An_unrestored_member_is_rejected_and_a_new_member_enforces_the_restore_hold()
+    public async Task After_a_restore_a_member_with_old_data_is_rejected_and_an_empty_one_inherits_the_restore_hold()
     {
         await using (CoordinationClient client = Connect())
             await SetAsync(client, 1);

@@ -34,7 +34,7 @@ public sealed class RestoreMistakeTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_snapshot_restored_over_a_day_ago_is_accepted_only_without_the_join_option()
+    public async Task Restore_with_join_rejects_the_snapshot_of_a_restore_that_is_over_a_day_old()
     {
         string snapshot = WriteRestoredSnapshot("old", TimeSpan.FromDays(2));
 
@@ -55,7 +55,7 @@ public sealed class RestoreMistakeTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Repeating_a_restore_with_join_leaves_the_moved_aside_data_unchanged()
+    public async Task Repeating_a_restore_with_join_does_not_modify_the_old_data_saved_by_the_first_restore()
     {
         long last = await WriteHistoryAsync("data");
         new CommitRecordFile(PhysicalDisk.Instance, Storage("data")).Replace(CommitRecord.None with { Committed = new Zxid(last) });
@@ -68,7 +68,7 @@ public sealed class RestoreMistakeTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_second_restore_attempt_reports_where_the_earlier_history_is()
+    public async Task Repeating_an_in_place_restore_fails_and_names_the_directory_with_the_original_data()
     {
         string[] restore = ["restore", "data", "--to", $"{await WriteHistoryAsync("data")}", "--data-dir", "data", "--overwrite", "--json"];
         string previous = (await _tool.SucceedAsync(restore)).Json.GetProperty("movedAside")[0].GetString()!;

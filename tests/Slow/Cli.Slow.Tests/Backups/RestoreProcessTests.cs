@@ -77,7 +77,7 @@ public sealed class RestoreProcessTests : IAsyncLifetime
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task The_old_logs_of_a_separate_log_directory_remain_restorable(bool readsConfiguration)
+    public async Task Logs_replaced_by_a_restore_in_a_separate_log_directory_can_still_be_restored(bool readsConfiguration)
     {
         await using ProcessEnsemble ensemble = await ProcessEnsemble.StartAsync(
             new() { Kinds = [MemberKind.Current], SeparateLogDirectory = true, Configuration = Settings(("standaloneEnabled", "false")) }, Cancellation);
@@ -99,7 +99,7 @@ public sealed class RestoreProcessTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_restore_over_HTTP_keeps_the_previous_data()
+    public async Task A_restore_over_HTTP_saves_the_previous_data_in_a_before_restore_directory()
     {
         int port = LoopbackPort.Free();
         await using CoordinationProcess server = await CoordinationProcess.StartAsync(Standalone("data", Admin(port)), Cancellation);
@@ -153,7 +153,7 @@ public sealed class RestoreProcessTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_restore_by_root_gives_every_new_file_the_owner_of_the_directory()
+    public async Task Files_created_by_a_restore_run_as_root_belong_to_the_owner_of_the_data_directory()
     {
         LinuxOnly.Require();
         string data = _tool.Directory.Combine("source");

@@ -71,7 +71,7 @@ public sealed class SequenceCounterTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Import_raises_sequence_counters_but_warns_and_skips_one_that_is_past_the_limit()
+    public async Task Import_raises_sequence_counters_but_only_warns_if_a_sequence_number_is_too_large()
     {
         const string Export = """{ "znodes": [ { "path": "/users/0612345678" }, { "path": "/queue/item-0000000020" } ] }""";
         await StartAsync(isApache: false);

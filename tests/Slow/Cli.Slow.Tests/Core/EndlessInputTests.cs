@@ -21,7 +21,7 @@ public sealed class EndlessInputTests
     [InlineData("ls / --tls-cert /dev/zero")]
     [InlineData("ls / --tls-cert /dev/null --tls-key /dev/zero")]
     [InlineData("serve /dev/zero")]
-    public async Task Endless_input_is_refused(string command)
+    public async Task Commands_reject_endless_input_at_their_size_limit(string command)
     {
         LinuxOnly.Require();
         await using TestTool tool = await TestTool.StartAsync();

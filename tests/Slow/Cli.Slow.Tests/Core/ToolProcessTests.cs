@@ -33,7 +33,7 @@ public sealed class ToolProcessTests
     private static readonly string Program = ToolProgram.Executable;
 
     [Fact]
-    public async Task The_shell_completes_recalls_and_survives_Ctrl_C_on_a_terminal()
+    public async Task The_interactive_shell_supports_tab_completion_and_history_and_survives_Ctrl_C()
     {
         Peers.Require(Peer.Kazoo);
         await using TestTool tool = await TestTool.StartAsync();
@@ -59,7 +59,7 @@ public sealed class ToolProcessTests
     }
 
     [Fact]
-    public async Task A_signal_ends_a_piped_shell_and_closes_its_session()
+    public async Task SIGTERM_ends_a_shell_that_reads_from_a_pipe_and_closes_its_session()
     {
         await using TestTool tool = await TestTool.StartAsync();
         await using RunningProcess shell = RunningProcess.Start(Program, ["shell"], OptionsOf(tool));

@@ -9,7 +9,7 @@ namespace Coordination.Cli.Slow.Tests.Ensembles;
 public sealed class ApacheEnsembleTests
 {
     [Fact]
-    public async Task Status_doctor_and_members_work_from_the_address_of_one_Apache_member()
+    public async Task The_status_doctor_and_members_commands_need_only_one_address_of_an_Apache_ensemble()
     {
         Peers.Require(Peer.Apache);
         int[] ports = LoopbackPort.Free(8);

@@ -64,7 +64,7 @@ public sealed class DiagnosisTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Doctor_reports_why_a_member_is_not_serving_and_omits_resolved_causes()
+    public async Task Doctor_reports_why_a_member_is_not_serving_and_omits_problems_that_were_fixed()
     {
         await using ProcessEnsemble earlier =
             await ProcessEnsemble.StartAsync(new() { Kinds = [MemberKind.Current, MemberKind.Current] }, Cancellation);

@@ -19,7 +19,7 @@ public sealed class ChartLifecycleTests(ControlPlane plane) : IDisposable
     private readonly TempDirectory _directory = new();
 
     [Fact]
-    public async Task An_upgrade_and_a_rollback_keep_the_lock_and_every_write()
+    public async Task A_held_lock_and_all_writes_survive_a_Helm_upgrade_and_rollback()
     {
         await using Installation zk = await Installation.CreateAsync(plane);
         await zk.InstallAsync(3);
@@ -47,7 +47,7 @@ public sealed class ChartLifecycleTests(ControlPlane plane) : IDisposable
     }
 
     [Fact]
-    public async Task After_an_installation_a_member_without_data_does_not_vote()
+    public async Task After_helm_install_a_member_that_lost_its_volume_does_not_vote()
     {
         await using Installation zk = await Installation.CreateAsync(plane);
         await zk.InstallAsync(3);
@@ -74,7 +74,7 @@ public sealed class ChartLifecycleTests(ControlPlane plane) : IDisposable
     }
 
     [Fact]
-    public async Task After_a_rollback_a_member_without_data_does_not_vote()
+    public async Task After_helm_rollback_a_member_that_lost_its_volume_does_not_vote()
     {
         await using Installation zk = await Installation.CreateAsync(plane);
         await zk.InstallAsync(3);
@@ -114,7 +114,7 @@ public sealed class ChartLifecycleTests(ControlPlane plane) : IDisposable
     }
 
     [Fact]
-    public async Task The_chart_starts_as_a_new_dependency_of_an_existing_release()
+    public async Task The_ensemble_starts_when_the_chart_is_added_as_a_dependency_to_an_existing_Helm_release()
     {
         await using Installation zk = await Installation.CreateAsync(plane);
         string shop = Directory.CreateDirectory(_directory.Combine("shop")).FullName;
@@ -186,7 +186,7 @@ public sealed class ChartLifecycleTests(ControlPlane plane) : IDisposable
     }
 
     [Fact]
-    public async Task The_documented_steps_grow_three_voters_to_five_and_back()
+    public async Task The_documented_steps_scale_the_ensemble_from_three_voters_to_five_and_back()
     {
         await using Installation zk = await Installation.CreateAsync(plane);
         await zk.InstallAsync(3, Chart, await zk.CreateSuperuserAsync());

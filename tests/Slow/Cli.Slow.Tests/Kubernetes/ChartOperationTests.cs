@@ -26,7 +26,7 @@ public sealed class ChartOperationTests(ControlPlane plane)
     }
 
     [Fact]
-    public async Task The_image_restores_the_ensemble_from_the_file_of_a_backup_job()
+    public async Task The_CLI_in_the_container_image_restores_the_ensemble_from_a_file_written_by_the_backup_job()
     {
         const string Claim = """
             apiVersion: v1
@@ -58,7 +58,7 @@ public sealed class ChartOperationTests(ControlPlane plane)
     }
 
     [Fact]
-    public async Task Three_upgrades_turn_on_TLS_between_members_without_losing_the_lock()
+    public async Task Three_Helm_upgrades_enable_TLS_between_members_while_a_client_keeps_its_lock()
     {
         await using Installation zk = await Installation.CreateAsync(plane);
         using var authority = new TestAuthority();

@@ -61,7 +61,7 @@ public sealed class LockProcessTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Missing_base_path_is_reported_and_the_command_runs()
+    public async Task Lock_warns_but_runs_the_command_if_the_lock_base_path_exists_only_under_a_chroot()
     {
         await using IDistributedLockHandle held = await _client.CreateLock("/shop/locks/job").AcquireAsync();
 
@@ -75,7 +75,7 @@ public sealed class LockProcessTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Missing_base_path_is_not_reported_unless_it_exists_under_a_chroot()
+    public async Task Lock_does_not_warn_if_the_lock_base_path_does_not_exist_under_any_chroot()
     {
         await _client.CreateAsync("/shop");
 
@@ -86,7 +86,7 @@ public sealed class LockProcessTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Signal_is_forwarded_and_the_lock_is_held_until_the_command_ends()
+    public async Task Lock_forwards_a_signal_to_the_command_and_holds_the_lock_until_the_command_exits()
     {
         await using RunningProcess tool = Start("trap 'echo cleaning; read -r line; exit 7' TERM; sleep 600 & echo \"ids $!\"; wait");
         int[] ids = await IdsAsync(tool);
@@ -103,7 +103,7 @@ public sealed class LockProcessTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Deleted_lock_stops_the_command_and_all_its_descendants()
+    public async Task Deleting_the_lock_znode_stops_the_command_and_all_its_descendant_processes()
     {
         await using RunningProcess tool = Start(StubbornFamily);
         int[] ids = await IdsAsync(tool);

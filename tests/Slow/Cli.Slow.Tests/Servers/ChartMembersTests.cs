@@ -47,7 +47,7 @@ public sealed class ChartMembersTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task After_scaling_to_five_and_back_to_three_the_old_volumes_rejoin_without_a_vote()
+    public async Task After_scaling_down_and_up_again_the_pods_with_leftover_volumes_join_without_a_vote()
     {
         await InstallAsync(3);
         await _pods.RenderAsync("replicas=5");
@@ -96,7 +96,7 @@ public sealed class ChartMembersTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Old_members_do_not_serve_while_a_new_ensemble_runs_at_a_voters_address()
+    public async Task Members_do_not_serve_while_one_of_their_voters_belongs_to_a_newly_created_ensemble()
     {
         await InstallAsync(3);
         await _pods.KillAsync(2, 3);
@@ -119,7 +119,7 @@ public sealed class ChartMembersTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Old_members_with_their_own_leader_stop_serving_when_they_detect_a_new_ensemble()
+    public async Task Members_with_a_quorum_stop_serving_when_one_of_their_voters_returns_as_a_new_ensemble()
     {
         await InstallAsync(3);
         await _pods.KillAsync(2, 3);
@@ -178,7 +178,7 @@ public sealed class ChartMembersTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Members_use_the_files_of_TLS_and_session_Secrets()
+    public async Task Members_read_their_TLS_certificates_and_session_secret_from_Kubernetes_Secrets()
     {
         using TestAuthority authority = new();
         using X509Certificate2 certificate = authority.Issue("CN=member", TestAuthority.AddLocalNames);

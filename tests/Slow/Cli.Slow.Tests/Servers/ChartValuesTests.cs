@@ -49,7 +49,7 @@ public sealed class ChartValuesTests : IDisposable
     [Theory]
     [InlineData("replicas=3")]
     [InlineData(Everything)]
-    public async Task The_defaults_of_the_last_release_render_the_same_manifests(string values)
+    public async Task The_default_values_of_the_previous_chart_version_render_the_same_manifests_as_the_current_ones(string values)
     {
         string copy = CopyChartTo("coordination");
         await File.WriteAllTextAsync(Path.Combine(copy, "values.yaml"), ReleasedValues, TestContext.Current.CancellationToken);
@@ -85,7 +85,7 @@ public sealed class ChartValuesTests : IDisposable
     [InlineData(@"config.db\.autocreate=true", "Remove db.autocreate from config")]
     [InlineData(@"config.coordination\.membersInDataDir=false", "Remove coordination.membersInDataDir from config")]
     [InlineData(@"podLabels.app\.kubernetes\.io/name=other", "podLabels must not set app.kubernetes.io/name")]
-    public async Task A_value_that_would_be_ignored_or_unsafe_is_refused(string values, string message)
+    public async Task Rendering_fails_for_a_chart_value_that_is_unsafe_or_would_be_ignored(string values, string message)
     {
         InvalidOperationException rejection = await Assert.ThrowsAsync<InvalidOperationException>(() => HelmChart.RenderAsync(_home, values));
 

@@ -27,7 +27,7 @@ public sealed class DeploymentTests : IAsyncDisposable
     private readonly Dictionary<(int Member, string Port), int> _ports = [];
 
     [Fact]
-    public async Task The_charts_members_form_a_quorum_and_pass_its_probes()
+    public async Task Servers_configured_by_the_Helm_chart_form_a_quorum_and_pass_the_pod_probes()
     {
         await HelmChart.RunAsync(_tool.Directory, "lint", "--strict", HelmChart.Folder);
         string manifests = await HelmChart.RunAsync(_tool.Directory, "template", "shop", HelmChart.Folder, "--namespace", "prod");
@@ -71,7 +71,7 @@ public sealed class DeploymentTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task The_variables_of_the_image_and_the_Compose_file_form_a_quorum()
+    public async Task Servers_started_with_the_environment_variables_of_the_Dockerfile_and_Compose_file_form_a_quorum()
     {
         string compose = await File.ReadAllTextAsync(Path.Combine(Root, "deploy/compose.yaml"), Cancellation);
         string image = await File.ReadAllTextAsync(Path.Combine(Root, "deploy/Dockerfile"), Cancellation);

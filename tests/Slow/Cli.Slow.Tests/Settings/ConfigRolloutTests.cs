@@ -14,7 +14,7 @@ public sealed class ConfigRolloutTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public Task Rollback_restores_every_kept_revision_despite_lost_replies(bool onApache) => OnServerAsync(onApache, static async (tool, server) =>
+    public Task Config_rollback_can_restore_every_retained_revision_even_if_replies_are_lost(bool onApache) => OnServerAsync(onApache, static async (tool, server) =>
     {
         foreach (string layout in Layouts)
             await new RandomEdits(tool, layout, seed: 2).RunAsync(server, edits: 70);
@@ -23,7 +23,7 @@ public sealed class ConfigRolloutTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public Task The_tool_reports_the_rollout_status_of_each_host(bool onApache) => OnServerAsync(onApache, static async (tool, server) =>
+    public Task The_CLI_reports_the_configuration_rollout_status_of_each_host(bool onApache) => OnServerAsync(onApache, static async (tool, server) =>
     {
         await tool.SucceedAsync("config", "set", "Prices:Vat", "19");
         await using var observer = TestClient.Create(server, clock: TimeProvider.System);

@@ -94,7 +94,7 @@ public sealed class QuotaTests : IAsyncDisposable
     [Theory]
     [InlineData(MemberKind.Current)]
     [InlineData(MemberKind.Apache)]
-    public async Task Du_adds_up_each_subtree_and_reports_what_it_cannot_read(MemberKind kind)
+    public async Task The_du_command_totals_each_subtree_and_reports_unreadable_znodes(MemberKind kind)
     {
         await using ServerProcess server = await StartAsync(kind, new());
         await _tool.SucceedAsync("create", "-p", "/app/a/x", "1");

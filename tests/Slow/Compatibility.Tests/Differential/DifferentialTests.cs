@@ -12,7 +12,7 @@ namespace Coordination.Compatibility.Tests.Differential;
 public sealed class DifferentialTests
 {
     [Fact]
-    public async Task Both_servers_send_the_same_responses_except_for_the_accepted_differences()
+    public async Task Apache_and_Coordination_send_the_same_responses_except_for_the_accepted_differences()
     {
         CancellationToken cancellationToken = TestContext.Current.CancellationToken;
         ServerProcessOptions options = new()
@@ -38,7 +38,7 @@ public sealed class DifferentialTests
     }
 
     [Fact]
-    public void The_documented_differences_match_the_accepted_ones()
+    public void The_compatibility_page_lists_exactly_the_differences_from_Apache_that_the_tests_accept()
     {
         IEnumerable<string> accepted = AcceptedDifference.All.Select(static difference => difference.Request)
             .Union(ScriptDifference.All.Select(static difference => difference.Row), StringComparer.Ordinal);

@@ -13,7 +13,7 @@ namespace Coordination.Compatibility.Tests.Ensembles;
 public sealed class HostedMemberTests(ITestOutputHelper output)
 {
     [Fact]
-    public async Task Hosted_members_keep_a_changed_membership_across_restarts()
+    public async Task Members_hosted_in_applications_keep_a_reconfigured_membership_across_restarts()
     {
         await using HostedMembers members = new(servers: 3, more: 1);
         try
@@ -128,7 +128,7 @@ public sealed class HostedMemberTests(ITestOutputHelper output)
     [Theory]
     [InlineData(MemberKind.Current)]
     [InlineData(MemberKind.Apache)]
-    public async Task A_hosted_member_replaces_a_server_process_and_keeps_its_data(MemberKind others)
+    public async Task A_member_hosted_in_an_application_can_take_over_the_data_directory_of_a_server_process(MemberKind others)
     {
         await using ProcessEnsemble ensemble = await ProcessEnsemble.StartAsync(
             new ProcessEnsembleOptions { Kinds = [others, others, MemberKind.Current] }, Cancellation);

@@ -15,7 +15,7 @@ public sealed class MigrationTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Servers_are_replaced_one_at_a_time_and_clients_lose_nothing(bool emptied)
+    public async Task Replacing_Apache_servers_one_at_a_time_loses_no_write_and_no_session(bool emptied)
     {
         Peers.Require(Peer.Apache);
         int passes = TestScale.Of(quick: 1, middle: 1, full: 5);

@@ -13,7 +13,7 @@ public sealed partial class FourLetterWordsTests(CommandServers servers) : IClas
     private readonly CommandFixture _coordinationFixture = servers.Coordination;
 
     [Fact]
-    public async Task Simple_commands_return_the_same_output_as_Apache()
+    public async Task Simple_four_letter_commands_return_the_same_output_as_Apache()
     {
         foreach (string word in (string[])["conf", "dirs", "gtmk", "isro", "ruok", "wchs"])
             Assert.Equal(await _apacheFixture.SendMaskedAsync(word), await _coordinationFixture.SendMaskedAsync(word));
@@ -41,7 +41,7 @@ public sealed partial class FourLetterWordsTests(CommandServers servers) : IClas
     }
 
     [Fact]
-    public async Task Dump_lists_the_same_sessions_ephemerals_and_connections_as_Apache()
+    public async Task The_dump_command_lists_the_same_sessions_ephemerals_and_connections_as_Apache()
     {
         string[] apache = (await _apacheFixture.SendMaskedAsync("dump")).Split('\n');
         string[] coordination = (await _coordinationFixture.SendMaskedAsync("dump")).Split('\n');
@@ -62,7 +62,7 @@ public sealed partial class FourLetterWordsTests(CommandServers servers) : IClas
 
     /// <summary>The digests themselves depend on session ids and times.</summary>
     [Fact]
-    public async Task Hash_lists_digests_for_the_same_zxids_as_Apache()
+    public async Task The_hash_command_lists_digests_for_the_same_zxids_as_Apache()
     {
         string apache = DigestValue().Replace(await _apacheFixture.SendCommandAsync("hash"), ": D\n");
         Assert.Equal("80: D\n100: D\n", apache);
@@ -78,7 +78,7 @@ public sealed partial class FourLetterWordsTests(CommandServers servers) : IClas
     }
 
     [Fact]
-    public async Task Mntr_uses_Apaches_names_and_matches_the_values_that_do_not_depend_on_time()
+    public async Task Mntr_matches_Apache_in_metric_names_and_in_all_values_that_do_not_depend_on_time()
     {
         Dictionary<string, string> apache = Lines(await _apacheFixture.SendCommandAsync("mntr"));
         Dictionary<string, string> coordination = Lines(await _coordinationFixture.SendCommandAsync("mntr"));
@@ -105,7 +105,7 @@ public sealed partial class FourLetterWordsTests(CommandServers servers) : IClas
 
     /// <summary>The documentation lists exactly the <c>mntr</c> lines that Apache's server has and Coordination lacks.</summary>
     [Fact]
-    public async Task The_omitted_mntr_lines_are_documented()
+    public async Task The_Apache_mntr_lines_that_Coordination_omits_are_documented()
     {
         IEnumerable<string> apache = Lines(await _apacheFixture.SendCommandAsync("mntr")).Keys;
         Regex[] reported =

@@ -4,7 +4,7 @@ namespace Coordination.Compatibility.Tests.FourLetter;
 public sealed class ResetCommandTests(CommandServers servers) : IClassFixture<CommandServers>
 {
     [Fact]
-    public async Task Both_servers_report_the_same_statistics_after_a_reset()
+    public async Task Apache_and_Coordination_report_the_same_statistics_after_a_statistics_reset()
     {
         foreach (string word in (string[])["crst", "srst"])
             Assert.Equal(await servers.Apache.SendMaskedAsync(word), await servers.Coordination.SendMaskedAsync(word));

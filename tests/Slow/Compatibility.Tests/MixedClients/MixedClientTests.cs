@@ -32,7 +32,7 @@ public sealed class MixedClientTests
     [InlineData(PeerServerKind.Embedded)]
     [InlineData(PeerServerKind.Program)]
     [InlineData(PeerServerKind.Apache)]
-    public async Task Recipes_keep_mutual_exclusion_progress_and_all_updates_while_clients_are_killed_and_paused(PeerServerKind kind)
+    public async Task Recipes_stay_exclusive_make_progress_and_lose_no_update_while_clients_are_killed_and_paused(PeerServerKind kind)
     {
         Peers.Require(Peer.Curator, Peer.Kazoo);
         await using PeerServer server = await PeerServer.StartAsync(kind);

@@ -27,6 +27,6 @@ public sealed class IncompatiblePairsTests
     }
 
     [Fact]
-    public void The_documented_table_lists_exactly_the_tested_pairs() =>
+    public void The_documentation_lists_exactly_the_incompatible_recipe_pairs_that_are_tested() =>
         Assert.Equal(IncompatiblePairs.All.Keys.Order(StringComparer.Ordinal), CompatibilityPage.Cases("pair"));
 }

@@ -13,7 +13,7 @@ public sealed class ServerRestartTests
     private const int SessionTimeout = 30;
 
     [Fact]
-    public async Task A_restart_preserves_the_locks_holder_and_the_order_of_its_waiters()
+    public async Task A_server_restart_preserves_the_lock_holder_and_the_order_of_the_waiters()
     {
         Peers.Require(Peer.Curator, Peer.Kazoo);
         await using CoordinationProcess server = await CoordinationProcess.StartAsync();

@@ -160,7 +160,7 @@ public sealed class SharedRecipeTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Curator_and_Coordination_acquire_several_leases_of_one_semaphore(bool apache)
+    public async Task Curator_and_Coordination_can_each_acquire_multiple_leases_from_the_same_semaphore(bool apache)
     {
         await using MixedRecipeFixture fixture = await MixedRecipeFixture.SetAsync(apache, Peer.Curator);
         IDistributedSemaphore semaphore = fixture.Client.CreateSemaphore("/leases", 3);

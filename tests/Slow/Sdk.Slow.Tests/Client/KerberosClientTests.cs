@@ -17,7 +17,7 @@ public sealed class ApacheKerberosClientTests(ApacheKerberosClientTests.Fixture 
     private static SaslOptions ProcessLogin => new() { Mechanism = SaslMechanism.Kerberos, ServerName = "localhost" };
 
     [Fact]
-    public async Task Client_keytab_of_the_process_is_used_without_a_password()
+    public async Task Client_without_a_password_authenticates_with_the_default_client_keytab()
     {
         using IDisposable keytab = await UseKeytabAsync("carol");
         await using CoordinationClient client = NewClient(ProcessLogin);
@@ -26,7 +26,7 @@ public sealed class ApacheKerberosClientTests(ApacheKerberosClientTests.Fixture 
     }
 
     [Fact]
-    public async Task Outdated_keytab_closes_the_client()
+    public async Task Client_closes_if_its_keytab_is_outdated()
     {
         using IDisposable keytab = await UseKeytabAsync("dave");
         await Kdc.ChangeKeyAsync("dave", Cancellation);
@@ -38,7 +38,7 @@ public sealed class ApacheKerberosClientTests(ApacheKerberosClientTests.Fixture 
     }
 
     [Fact]
-    public async Task Missing_ticket_cache_is_reported_and_retried()
+    public async Task Client_reports_a_missing_ticket_cache_and_retries_the_login()
     {
         await using CoordinationClient client = NewClient(ProcessLogin);
 
@@ -46,7 +46,7 @@ public sealed class ApacheKerberosClientTests(ApacheKerberosClientTests.Fixture 
     }
 
     [Fact]
-    public async Task Unknown_server_principal_is_reported_and_retried()
+    public async Task Client_reports_an_unknown_server_principal_and_retries_the_login()
     {
         SaslOptions sasl = Login("bob", BobPassword);
         sasl.ServiceName = "other";
@@ -73,7 +73,7 @@ public sealed class ApacheKerberosClientTests(ApacheKerberosClientTests.Fixture 
     }
 
     [Fact]
-    public async Task Silent_KDC_does_not_block_the_IO_thread()
+    public async Task Unresponsive_KDC_does_not_block_the_IO_thread()
     {
         await using var server = new ScriptedServer();
         using var silent = new TcpListener(IPAddress.Loopback, 0);

@@ -11,7 +11,7 @@ public sealed class ThreadingTests(ApacheFixture server) : IClassFixture<ApacheF
     /// Without heartbeats, the session would be lost a second before its timeout. The timeout is long enough to survive a busy machine.
     /// </summary>
     [Fact]
-    public async Task A_held_session_survives_a_thread_pool_blocked_for_longer_than_its_timeout()
+    public async Task A_session_survives_when_the_thread_pool_is_blocked_for_longer_than_the_session_timeout()
     {
         await using CoordinationClient client = server.Connect(TimeSpan.FromSeconds(4));
         using IDisposable hold = client.HoldSession();
@@ -28,7 +28,7 @@ public sealed class ThreadingTests(ApacheFixture server) : IClassFixture<ApacheF
     }
 
     [Fact]
-    public async Task A_blocked_synchronization_context_blocks_no_call()
+    public async Task Client_calls_complete_while_the_synchronization_context_of_the_caller_is_blocked()
     {
         await using CoordinationClient client = server.Connect();
         var result = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);

@@ -54,7 +54,7 @@ public sealed class BlockedPoolTests
     }
 
     [Fact]
-    public async Task Linked_sources_are_canceled_while_the_thread_pool_is_blocked()
+    public async Task Token_sources_linked_to_a_lost_lock_are_canceled_even_if_the_thread_pool_is_blocked()
     {
         var clock = new FakeTimeProvider();
         await using EmbeddedServer server = await FrozenTime.StartServerAsync();
@@ -99,7 +99,7 @@ public sealed class BlockedPoolTests
     }
 
     [Fact]
-    public async Task A_timeout_names_the_starved_thread_pool_instead_of_the_server()
+    public async Task A_timeout_caused_by_thread_pool_starvation_blames_the_thread_pool_and_not_the_server()
     {
         await using EmbeddedServer server = await FrozenTime.StartServerAsync();
         await using CoordinationClient client =
@@ -130,7 +130,7 @@ public sealed class BlockedPoolTests
     }
 
     [Fact]
-    public async Task A_connection_that_is_established_in_time_succeeds_while_the_thread_pool_is_blocked()
+    public async Task ConnectAsync_does_not_time_out_if_it_connected_in_time_but_the_thread_pool_is_blocked()
     {
         var clock = new FakeTimeProvider();
         await using EmbeddedServer server = await FrozenTime.StartServerAsync();

@@ -15,7 +15,7 @@ public sealed class ReleasedClientTests
 
     [Theory]
     [MemberData(nameof(Pairs))]
-    public async Task Released_and_current_clients_exclude_each_other_on_every_lock_type(ContenderNaming naming, bool releasedHolds)
+    public async Task Previous_and_current_client_versions_exclude_each_other_on_every_lock_type(ContenderNaming naming, bool releasedHolds)
     {
         await using EmbeddedServer server = await EmbeddedServer.StartAsync();
         await using var holder = new VersionedLocks(releasedHolds, server.ConnectionString, naming);
@@ -31,7 +31,7 @@ public sealed class ReleasedClientTests
     }
 
     [Fact]
-    public async Task A_released_clients_nested_lock_neither_blocks_the_parent_lock_nor_hides_its_holder()
+    public async Task A_nested_lock_of_the_previous_client_version_neither_blocks_the_parent_lock_nor_hides_its_holder()
     {
         await using EmbeddedServer server = await EmbeddedServer.StartAsync();
         await using var released = new VersionedLocks(released: true, server.ConnectionString, ContenderNaming.Curator);

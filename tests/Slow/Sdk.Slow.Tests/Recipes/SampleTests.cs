@@ -33,7 +33,7 @@ public sealed class SampleTests
     }
 
     [Fact]
-    public async Task Discovery_sample_keeps_calling_after_an_instance_stops()
+    public async Task Discovery_sample_calls_only_the_remaining_instances_after_one_stops()
     {
         string[] lines = await RunAsync("Discovery");
 
@@ -56,7 +56,7 @@ public sealed class SampleTests
     }
 
     [Fact]
-    public async Task ElectedWorker_sample_resumes_counting_in_the_next_leader()
+    public async Task ElectedWorker_sample_continues_its_counter_after_a_leader_change()
     {
         await using EmbeddedServer server = await EmbeddedServer.StartAsync(cancellationToken: TestContext.Current.CancellationToken);
         await using RunningProcess first = Start("ElectedWorker", "--connect", server.ConnectionString);

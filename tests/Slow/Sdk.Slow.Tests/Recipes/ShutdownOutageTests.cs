@@ -14,7 +14,7 @@ public sealed class ShutdownOutageTests(ITestOutputHelper output)
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Host_with_leaders_and_a_registration_stops_before_its_session_is_lost(bool isSilent)
+    public async Task Stopping_a_host_with_elected_services_during_an_outage_does_not_wait_for_the_session_timeout(bool isSilent)
     {
         await using EmbeddedServer server = await EmbeddedServer.StartAsync();
         await using FaultProxy proxy = FaultProxy.Start(server.ConnectionString);

@@ -34,7 +34,7 @@ public sealed class CheckerTests
 
     [Theory]
     [MemberData(nameof(PlantedViolations))]
-    public void Both_checkers_detect_a_planted_anomaly(string lie)
+    public void The_zxid_checker_and_the_search_checker_detect_a_planted_anomaly(string lie)
     {
         int planted = 0;
         for (int seed = 0; planted < Histories / 5; seed++)

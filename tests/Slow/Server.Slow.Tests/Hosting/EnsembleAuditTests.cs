@@ -9,7 +9,7 @@ namespace Coordination.Server.Tests.Hosting;
 public sealed class EnsembleAuditTests
 {
     [Fact]
-    public async Task Only_the_clients_server_audits_a_write_but_every_member_audits_an_ephemeral_deletion()
+    public async Task A_write_is_audited_only_by_the_member_that_received_it_but_ephemeral_cleanup_by_every_member()
     {
         CancellationToken cancellation = TestContext.Current.CancellationToken;
         using var log = new FakeLoggerProvider();

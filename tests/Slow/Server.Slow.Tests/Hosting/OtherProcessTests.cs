@@ -66,7 +66,7 @@ public sealed class OtherProcessTests : IDisposable
 
     /// <summary>Between fork and exec, a child process has a copy of every descriptor, including the one that holds the lock.</summary>
     [Fact]
-    public async Task A_directory_lock_is_released_immediately_while_child_processes_start()
+    public async Task The_data_directory_lock_is_released_immediately_even_while_child_processes_are_starting()
     {
         Task starts = Task.Run(
             static () =>

@@ -59,7 +59,7 @@ public sealed partial class ProgramTests : IDisposable
     }
 
     [Fact]
-    public async Task A_second_server_on_the_same_directory_names_the_first_and_exits_with_code_3()
+    public async Task A_second_server_on_the_same_data_directory_reports_the_owning_process_and_exits_with_code_3()
     {
         (RunningProcess process, _) = await StartAsync();
         await using RunningProcess first = process;
@@ -73,7 +73,7 @@ public sealed partial class ProgramTests : IDisposable
     [InlineData("tickTime=never", 2)]
     [InlineData("server.1=a:1:2\nserver.2=a:1:3", 2)]
     [InlineData("clientPortAddress=192.0.2.77", 5)]
-    public async Task A_failed_start_exits_with_its_code_and_an_error_message(string line, int code)
+    public async Task A_server_that_cannot_start_prints_an_error_and_exits_with_the_code_for_that_failure(string line, int code)
     {
         await using RunningProcess server = Run(WriteConfiguration(line));
         await server.WaitForExitAsync(TestContext.Current.CancellationToken).WaitAsync(Hang.Limit, TestContext.Current.CancellationToken);
@@ -106,7 +106,7 @@ public sealed partial class ProgramTests : IDisposable
     }
 
     [Fact]
-    public async Task A_connection_flood_leaves_file_descriptors_for_new_log_files()
+    public async Task The_server_reserves_file_descriptors_for_new_log_files_during_a_connection_flood()
     {
         if (!OperatingSystem.IsLinux())
             return;

@@ -15,7 +15,7 @@ public sealed class RealDiskFullTests : IDisposable
     public void Dispose() => _directory.Dispose();
 
     [Fact]
-    public async Task A_full_disk_rejects_writes_at_the_reserve_and_accepts_them_after_space_is_freed()
+    public async Task The_server_rejects_writes_while_free_disk_space_is_below_the_reserve_and_then_recovers()
     {
         const long reserve = 4 << 20;
         await using ProgramProcess program = StartOnItsOwnDisk("size=32m", $"coordination.diskReserveInKb={reserve >> 10}", others: 16 << 20);
@@ -47,7 +47,7 @@ public sealed class RealDiskFullTests : IDisposable
     /// The logs contain only overwritten values. The server must take a snapshot to purge them, although no snapshot is due.
     /// </summary>
     [Fact]
-    public async Task A_disk_full_of_logs_accepts_writes_again_without_an_operator()
+    public async Task A_server_whose_logs_fill_the_disk_accepts_writes_again_without_operator_action()
     {
         await using ProgramProcess program = StartOnItsOwnDisk("size=32m");
         IPEndPoint endpoint = Assert.IsType<IPEndPoint>(await program.ServesAsync());
@@ -63,7 +63,7 @@ public sealed class RealDiskFullTests : IDisposable
 
     /// <summary>The snapshot is larger than the logs that it replaces, but writes must still resume.</summary>
     [Fact]
-    public async Task A_disk_filled_by_a_log_smaller_than_the_tree_accepts_writes_again()
+    public async Task The_server_recovers_from_a_full_disk_even_if_its_log_is_smaller_than_its_tree()
     {
         await using ProgramProcess program = StartOnItsOwnDisk("size=64m", $"coordination.diskReserveInKb={16 << 10}", others: 34 << 20);
         IPEndPoint endpoint = Assert.IsType<IPEndPoint>(await program.ServesAsync());
@@ -84,7 +84,7 @@ public sealed class RealDiskFullTests : IDisposable
 
     /// <summary>The current log could still grow, but neither a log roll nor a restart could create a file.</summary>
     [Fact]
-    public async Task A_disk_without_free_inodes_rejects_writes_until_inodes_are_freed()
+    public async Task The_server_rejects_writes_while_the_disk_has_no_free_inodes()
     {
         await using ProgramProcess program = StartOnItsOwnDisk("size=32m,nr_inodes=64");
         IPEndPoint endpoint = Assert.IsType<IPEndPoint>(await program.ServesAsync());

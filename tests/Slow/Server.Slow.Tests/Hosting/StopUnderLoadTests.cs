@@ -85,7 +85,7 @@ public sealed class StopUnderLoadTests : IDisposable
     }
 
     [Fact]
-    public async Task A_stop_with_a_canceled_token_completes_cleanly()
+    public async Task StopAsync_with_a_canceled_token_stops_the_server_cleanly()
     {
         FailingDisk disk = new() { Delay = static () => 20 };
         TestServer server = await TestServer.StartAsync(TestServer.Options(_directory.Path), disk, time: TimeProvider.System).WaitAsync(Hang.Limit);
@@ -100,7 +100,7 @@ public sealed class StopUnderLoadTests : IDisposable
 
     /// <summary>Each container deletion is a separate transaction, so on a slow disk there is always a deletion in flight.</summary>
     [Fact]
-    public async Task A_stop_does_not_wait_until_all_empty_containers_are_deleted()
+    public async Task Stopping_the_server_does_not_wait_until_all_empty_container_znodes_are_deleted()
     {
         const int Containers = 1000;
         CoordinationServerOptions options = TestServer.Options(_directory.Path);

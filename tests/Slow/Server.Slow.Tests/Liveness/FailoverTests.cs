@@ -57,7 +57,7 @@ public sealed class FailoverTests
     }
 
     [Fact]
-    public async Task The_only_member_of_five_that_reaches_all_others_becomes_the_leader()
+    public async Task In_a_five_member_ensemble_the_only_member_that_can_reach_all_others_becomes_the_leader()
     {
         await using DividedNetwork network = await DividedNetwork.CreateAsync(5);
         await using ProcessEnsemble ensemble = await StartAsync(5, network);

@@ -7,7 +7,7 @@ namespace Coordination.Server.Slow.Tests.Liveness;
 public sealed class ObserverPromotionTests
 {
     [Fact]
-    public async Task The_observer_of_a_one_voter_ensemble_is_removed_and_added_as_a_participant()
+    public async Task The_observer_of_a_one_voter_ensemble_can_be_promoted_by_removing_it_and_adding_it_as_a_voter()
     {
         ProcessEnsembleOptions options = new()
         {

@@ -51,7 +51,7 @@ public sealed class LoadTests
     }
 
     [Fact]
-    public void Thousands_of_sessions_reconnect_in_one_loop_iteration_and_expire_within_ten()
+    public void Thousands_of_sessions_reconnect_in_one_loop_iteration_and_expire_within_ten_iterations()
     {
         const int Timeout = 20_000;
         int count = TestScale.Of(quick: 3_000, middle: 20_000, full: 200_000);

@@ -33,7 +33,7 @@ public sealed class MemoryLimitTests(ITestOutputHelper output) : IAsyncDisposabl
     [Theory]
     [InlineData(1, 20_000)]
     [InlineData(3, Megabyte)]
-    public async Task A_server_with_a_full_tree_rejects_growth_but_keeps_serving_and_can_restart(int count, int size)
+    public async Task A_server_at_its_tree_size_limit_rejects_more_data_but_keeps_serving_and_can_restart(int count, int size)
     {
         CappedServers servers = _servers = await CappedServers.StartAsync(count, heapMiB: 192);
         int leader = await servers.ServeAsync();
@@ -145,7 +145,7 @@ public sealed class MemoryLimitTests(ITestOutputHelper output) : IAsyncDisposabl
     /// ran without a write in between. The longest write latency is reported, not asserted.
     /// </summary>
     [Fact]
-    public async Task Many_large_listings_are_interleaved_with_writes()
+    public async Task Writes_complete_between_many_large_getChildren_requests()
     {
         int children = TestScale.Of(100_000, 100_000, 500_000);
         CappedServers servers = _servers = await CappedServers.StartAsync(3, TestScale.Of(192, 192, 4096));

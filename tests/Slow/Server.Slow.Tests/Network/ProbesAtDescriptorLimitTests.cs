@@ -24,7 +24,7 @@ public sealed class ProbesAtDescriptorLimitTests : IDisposable
     [Theory]
     [InlineData("polling")]
     [InlineData("streams")]
-    public async Task Four_letter_commands_are_answered_while_new_sessions_are_rejected(string transport)
+    public async Task At_the_file_descriptor_limit_four_letter_commands_work_while_new_sessions_are_rejected(string transport)
     {
         await using ProgramProcess server = Start($"coordination.transport={transport}");
         IPEndPoint endpoint = await FillAsync(server);
@@ -38,7 +38,7 @@ public sealed class ProbesAtDescriptorLimitTests : IDisposable
     }
 
     [Fact]
-    public async Task The_HTTP_ports_answer_while_new_sessions_are_rejected()
+    public async Task At_the_file_descriptor_limit_the_HTTP_ports_respond_while_new_sessions_are_rejected()
     {
         await using ProgramProcess server = Start(
             "admin.serverAddress=127.0.0.1\nadmin.serverPort=0\nmetricsProvider.httpHost=127.0.0.1\nmetricsProvider.httpPort=0");

@@ -21,7 +21,7 @@ public sealed class KeytoolTests : IDisposable
     [Theory]
     [InlineData("JKS", "a.jks")]
     [InlineData("PKCS12", "b.p12")]
-    public async Task A_store_written_by_keytool_is_loaded(string type, string name)
+    public async Task The_server_loads_a_key_store_written_by_Java_keytool(string type, string name)
     {
         Peers.Require(Peer.Apache);
         File.WriteAllBytes(_directory.Combine("source.p12"), _authority.Issue("CN=a").Export(X509ContentType.Pkcs12, "secret"));

@@ -47,7 +47,7 @@ public sealed class TlsHostilityTests
     }
 
     [Fact]
-    public async Task Stalled_handshakes_in_all_slots_do_not_lock_out_other_clients()
+    public async Task Stalled_TLS_handshakes_that_exhaust_MaxHandshakes_do_not_lock_out_other_clients()
     {
         const int Slots = 4;
         await using TlsFixture fixture = await TlsFixture.StartAsync((options, _) => options.Tls.MaxHandshakes = Slots, TimeProvider.System);
@@ -107,7 +107,7 @@ public sealed class TlsHostilityTests
     }
 
     [Fact]
-    public async Task The_connection_limit_counts_both_ports_together()
+    public async Task The_connection_limit_counts_TLS_and_plaintext_connections_together()
     {
         await using TlsFixture fixture = await TlsFixture.StartAsync((options, _) => options.MaxConnectionsPerAddress = 2);
         X509Certificate2 bob = fixture.Authority.Issue("CN=bob");
@@ -121,7 +121,7 @@ public sealed class TlsHostilityTests
     }
 
     [Fact]
-    public async Task The_limits_of_the_plaintext_port_apply_over_TLS()
+    public async Task The_sessionless_timeout_and_the_request_size_limit_also_apply_over_TLS()
     {
         FakeTimeProvider time = new();
         await using TlsFixture fixture = await TlsFixture.StartAsync((options, _) => options.SessionlessTimeout = TimeSpan.FromMilliseconds(500), time);

@@ -19,7 +19,7 @@ public sealed class ScenarioTests
 
     [Theory]
     [MemberData(nameof(Names))]
-    public void A_scenario_violates_no_invariant_and_hits_its_probes(string name)
+    public void Each_simulated_scenario_violates_no_invariant_and_reaches_its_coverage_probes(string name)
     {
         Scenario scenario = Array.Find(ScenarioCatalog.All, scenario => scenario.Name == name)!;
         HashSet<string> missing = [.. scenario.CoverageProbes];
@@ -34,7 +34,7 @@ public sealed class ScenarioTests
     }
 
     [Fact]
-    public void Two_connected_servers_make_progress_in_every_partition_of_three()
+    public void Three_servers_make_progress_under_any_partition_that_leaves_two_of_them_connected()
     {
         int seeds = TestScale.Of(1, 1, 5);
         for (int i = 0; i < LinkStateCount; i++)

@@ -31,7 +31,7 @@ public sealed class SeedTests
 
     /// <summary>Repeats every fiftieth run, and every failed run, in a second process.</summary>
     [Fact]
-    public void A_seed_gives_the_same_run_in_another_process()
+    public void The_same_seed_produces_the_same_simulation_in_another_process()
     {
         Assert.NotEmpty(Sample.Value.Kept);
         Assert.Empty(SecondProcess.FindDifferences(Sample.Value));

@@ -19,7 +19,7 @@ public sealed class ApacheOpensMemberFilesTests : IDisposable
     public void Dispose() => _directory.Dispose();
 
     [Fact]
-    public async Task After_a_truncation_Apache_recovers_the_same_zxid()
+    public async Task After_a_log_truncation_Apache_recovers_the_same_zxid_as_Coordination()
     {
         Peers.Require(Peer.Apache);
         SimulatedDisk disk = Member();
@@ -30,7 +30,7 @@ public sealed class ApacheOpensMemberFilesTests : IDisposable
     [Theory]
     [InlineData(3)]
     [InlineData(7)]
-    public async Task After_an_interrupted_truncation_Apache_recovers_the_same_zxid(int operation)
+    public async Task After_a_crash_during_log_truncation_Apache_recovers_the_same_zxid_as_Coordination(int operation)
     {
         Peers.Require(Peer.Apache);
         SimulatedDisk disk = Member();
@@ -66,7 +66,7 @@ public sealed class ApacheOpensMemberFilesTests : IDisposable
     [Theory]
     [InlineData(8)]
     [InlineData(10)]
-    public async Task After_an_interrupted_snapshot_installation_Apache_recovers_the_same_zxid(int operation)
+    public async Task After_a_crash_during_snapshot_installation_Apache_recovers_the_same_zxid_as_Coordination(int operation)
     {
         Peers.Require(Peer.Apache);
         SimulatedDisk disk = Member();

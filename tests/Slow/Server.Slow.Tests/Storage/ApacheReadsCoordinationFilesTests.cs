@@ -49,7 +49,7 @@ public sealed class ApacheReadsCoordinationFilesTests : IDisposable
     /// The test shrinks the data until the server accepts the request. The logged record is then a few hundred bytes below Apache's limit.
     /// </summary>
     [Fact]
-    public async Task Apache_opens_a_log_with_the_largest_transaction()
+    public async Task Apache_opens_a_log_that_contains_a_transaction_of_the_maximum_size()
     {
         Peers.Require(Peer.Apache);
         await using (EmbeddedServer server = await EmbeddedServer.StartAsync(new() { DataDirectory = _directory.Path }, TestContext.Current.CancellationToken))

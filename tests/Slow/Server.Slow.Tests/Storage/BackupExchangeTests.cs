@@ -10,7 +10,7 @@ namespace Coordination.Server.Tests.Storage;
 public sealed class BackupExchangeTests
 {
     [Fact]
-    public async Task A_live_restore_is_refused_by_members_but_works_standalone_and_Apache_opens_the_result()
+    public async Task An_online_restore_works_only_on_a_standalone_server_and_Apache_can_open_the_restored_data()
     {
         Peers.Require(Peer.Apache);
         CancellationToken cancellation = TestContext.Current.CancellationToken;

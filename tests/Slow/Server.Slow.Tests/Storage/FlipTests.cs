@@ -34,14 +34,14 @@ public sealed class FlipTests : IDisposable
     [InlineData("plain")]
     [InlineData("restarted")]
     [InlineData("special")]
-    public void A_damaged_Apache_directory_is_never_misread(string name) => Damage(new GoldenStates(name, Golden.Source(name)));
+    public void Corruption_in_an_Apache_data_directory_never_loads_as_wrong_data(string name) => Damage(new GoldenStates(name, Golden.Source(name)));
 
     [Theory]
     [InlineData("empty", 0, 100_000, true)]
     [InlineData("one", 1, 100_000, false)]
     [InlineData("closed", 12, 100_000, true)]
     [InlineData("rolled", 90, 30, false)]
-    public async Task A_damaged_Coordination_directory_is_never_misread(string name, int writes, int snapshotEvery, bool inOrder)
+    public async Task Corruption_in_a_Coordination_data_directory_never_loads_as_wrong_data(string name, int writes, int snapshotEvery, bool inOrder)
     {
         CoordinationServerOptions options = TestServer.Options(_directory.Path);
         options.SnapshotEvery = snapshotEvery;

@@ -90,7 +90,7 @@ public sealed class LargeTreeTests
     }
 
     [Fact]
-    public void Znodes_created_during_a_snapshot_are_skipped_in_bounded_slices()
+    public void A_snapshot_skips_znodes_created_after_it_began_and_still_limits_the_work_per_slice()
     {
         Make("/p");
         TreeSnapshot snapshot = _tree.BeginSnapshot(new Zxid(_zxid), []);

@@ -15,7 +15,7 @@ public sealed class ScriptTests
     private static readonly TimeSpan TimeForShrinking = TimeSpan.FromMinutes(1);
 
     [Fact]
-    public async Task Random_scripts_produce_the_same_results_on_both_servers()
+    public async Task Random_request_sequences_produce_the_same_results_on_Apache_and_Coordination()
     {
         int operations = TestScale.Of("COORDINATION_LOCKSTEP_OPERATIONS", quick: 6_000, middle: 200_000, full: 500_000);
         int seed = TestSeed.Value;

@@ -20,12 +20,12 @@ public sealed class EveryAwaitTests
 
     [Theory]
     [MemberData(nameof(Recipes))]
-    public Task Cancellation_at_any_call_leaves_no_znode(string recipe) =>
+    public Task Canceling_a_recipe_during_any_client_call_leaves_no_znode_behind(string recipe) =>
         AtEveryCallAsync(recipe, static (_, _, cancel, _, _) => cancel.Cancel());
 
     [Theory]
     [MemberData(nameof(Recipes))]
-    public Task A_recipe_continues_with_a_new_session_after_an_expiry_at_any_call(string recipe) =>
+    public Task A_recipe_continues_with_a_new_session_if_its_session_expires_during_any_client_call(string recipe) =>
         AtEveryCallAsync(recipe, static (context, client, _, _, _) =>
         {
             context.MarkExpiring(client.Session.Id);
@@ -35,12 +35,12 @@ public sealed class EveryAwaitTests
     /// <summary>A holder must consider its lock lost before another client can acquire it.</summary>
     [Theory]
     [MemberData(nameof(Recipes))]
-    public Task A_session_presumed_lost_at_any_call_preserves_mutual_exclusion(string recipe) =>
+    public Task Mutual_exclusion_holds_if_the_session_is_presumed_lost_during_any_client_call(string recipe) =>
         AtEveryCallAsync(recipe, static (_, client, _, _, _) => _ = client.NoticeLossInTimeAsync());
 
     [Theory]
     [MemberData(nameof(Recipes))]
-    public Task A_response_lost_at_any_call_preserves_the_recipes_guarantees(string recipe) =>
+    public Task A_recipe_keeps_its_guarantees_if_the_response_to_any_client_call_is_lost(string recipe) =>
         AtEveryCallAsync(recipe, static (_, _, _, path, isResponse) =>
         {
             // Only write responses are dropped, because the client retries reads itself.

@@ -20,12 +20,12 @@ public sealed class EveryCutTests
 
     [Theory]
     [MemberData(nameof(Recipes))]
-    public Task A_connection_cut_at_any_frame_preserves_the_recipes_guarantees(string recipe) =>
+    public Task A_recipe_keeps_its_guarantees_if_the_connection_is_cut_at_any_protocol_frame(string recipe) =>
         AtEveryFrameAsync(recipe, static (_, _, _) => FrameVerdict.Cut);
 
     [Theory]
     [MemberData(nameof(Recipes))]
-    public Task Session_expiry_at_any_frame_is_handled_safely(string recipe) => AtEveryFrameAsync(recipe, static (server, trial, _) =>
+    public Task A_recipe_keeps_its_guarantees_if_its_session_expires_at_any_protocol_frame(string recipe) => AtEveryFrameAsync(recipe, static (server, trial, _) =>
     {
         // Withholds this frame and all later ones until the session has expired.
         trial.Proxy.BlackHole();
@@ -41,7 +41,7 @@ public sealed class EveryCutTests
 
     [Theory]
     [MemberData(nameof(Recipes))]
-    public Task Cancellation_at_any_frame_is_handled_safely(string recipe) => AtEveryFrameAsync(recipe, static (_, trial, cancel) =>
+    public Task A_recipe_keeps_its_guarantees_if_it_is_canceled_at_any_protocol_frame(string recipe) => AtEveryFrameAsync(recipe, static (_, trial, cancel) =>
     {
         trial.Fault = cancel.CancelAsync();
         return FrameVerdict.Forward;

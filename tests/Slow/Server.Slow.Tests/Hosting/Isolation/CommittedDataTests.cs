@@ -22,7 +22,7 @@ public sealed class CommittedDataTests
     }
 
     [Fact]
-    public async Task A_former_standalone_server_in_the_first_quorum_replicates_its_data_to_the_ensemble()
+    public async Task A_former_standalone_server_replicates_its_data_if_it_is_part_of_the_first_quorum()
     {
         await using IsolationRun run = new();
         await run.ServeStandaloneAsync(run[1]);

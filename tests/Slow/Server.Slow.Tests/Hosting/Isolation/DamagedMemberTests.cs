@@ -96,7 +96,7 @@ public sealed class DamagedMemberTests
     }
 
     [Fact]
-    public async Task A_member_with_a_full_quarantine_does_not_join_until_the_operator_empties_it()
+    public async Task A_damaged_member_does_not_join_until_the_operator_empties_its_full_quarantine_directory()
     {
         Dictionary<string, string> settings = new(StringComparer.Ordinal) { ["coordination.quarantineLimit"] = "1" };
         await using IsolationRun run = new(new() { Configuration = settings });

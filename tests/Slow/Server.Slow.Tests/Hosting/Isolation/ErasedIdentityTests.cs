@@ -56,7 +56,7 @@ public sealed class ErasedIdentityTests
     }
 
     [Fact]
-    public async Task An_upgrade_keeps_the_znode_data_of_an_ensemble_that_never_had_an_identity()
+    public async Task An_upgrade_keeps_user_data_in_the_zookeeper_znode_if_the_ensemble_never_had_an_identity()
     {
         await using IsolationRun run = new(new() { Kinds = [MemberKind.Released, MemberKind.Released, MemberKind.Released] });
         await run.ServeAsync(run[1], run[2]);

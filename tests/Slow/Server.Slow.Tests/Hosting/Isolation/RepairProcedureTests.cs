@@ -53,7 +53,7 @@ public sealed class RepairProcedureTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task An_empty_member_syncs_from_the_correct_member_instead_of_the_diverged_one(bool inSnapshot)
+    public async Task An_empty_member_syncs_from_the_intact_member_instead_of_the_diverged_one(bool inSnapshot)
     {
         await using IsolationRun run = new();
         (MemberProcess wrong, MemberProcess right, MemberProcess empty) = (run[3], run[2], run[1]);
@@ -79,7 +79,7 @@ public sealed class RepairProcedureTests
     }
 
     [Fact]
-    public async Task The_correct_member_keeps_its_data_when_a_diverged_leader_syncs_an_empty_member()
+    public async Task The_intact_member_keeps_its_data_when_a_diverged_leader_syncs_an_empty_member()
     {
         await using IsolationRun run = new();
         (MemberProcess empty, MemberProcess wrong, MemberProcess right) = await run.ServeAllAsync();

@@ -12,6 +12,6 @@ public sealed class RollbackTests
         RollingChange.VerifyAsync(leaderFirst, MemberKind.LatestRelease, MemberKind.Current, MemberKind.LatestRelease);
 
     [Fact]
-    public Task A_new_ensemble_can_move_to_the_latest_release_and_back() =>
+    public Task An_ensemble_created_by_this_build_can_be_downgraded_to_the_latest_release_and_upgraded_again() =>
         RollingChange.VerifyAsync(leaderFirst: false, MemberKind.Current, MemberKind.LatestRelease, MemberKind.Current);
 }

@@ -13,7 +13,7 @@ public sealed class SessionSecretTests
     private const int OlderSessionsExposed = 763;
 
     [Fact]
-    public async Task An_ensemble_created_with_a_secret_never_accepts_Apaches_predictable_session_password()
+    public async Task An_ensemble_created_with_a_session_secret_never_accepts_Apaches_predictable_session_password()
     {
         await using IsolationRun run = new();
         Array.ForEach(run.All, GiveSecret);
@@ -33,7 +33,7 @@ public sealed class SessionSecretTests
     [Theory]
     [InlineData(MemberKind.Apache)]
     [InlineData(MemberKind.Released)]
-    public async Task Sessions_from_before_the_secret_survive_and_later_ones_are_protected(MemberKind kind)
+    public async Task Adding_a_session_secret_keeps_existing_sessions_and_protects_new_ones(MemberKind kind)
     {
         await using IsolationRun run = new(new() { Kinds = [kind, kind, kind] });
         await run.ServeAllAsync();
@@ -53,7 +53,7 @@ public sealed class SessionSecretTests
     }
 
     [Fact]
-    public async Task A_session_opened_on_Apache_can_be_resumed_on_a_new_member_that_has_a_secret()
+    public async Task A_session_opened_on_Apache_can_be_resumed_on_a_new_member_that_has_a_session_secret()
     {
         await using IsolationRun run = new(new() { Kinds = [MemberKind.Apache, MemberKind.Apache, MemberKind.Current] });
         await run.ServeAsync(run[1], run[2]);
@@ -65,7 +65,7 @@ public sealed class SessionSecretTests
     }
 
     [Fact]
-    public async Task A_session_opened_before_the_secret_survives_a_rejected_reconnect_to_a_new_member()
+    public async Task A_session_older_than_the_session_secret_can_still_be_resumed_after_a_new_member_rejects_it()
     {
         await using IsolationRun run = new();
         await run.ServeAsync(run[1], run[2]);

@@ -7,7 +7,7 @@ namespace Coordination.Server.Tests.Network.Ensemble;
 public sealed class ApacheElectionTests
 {
     [Fact]
-    public async Task A_voter_finds_the_Apache_leader_before_and_after_an_Apache_server_fails()
+    public async Task A_Coordination_voter_elects_an_Apache_leader_before_and_after_one_Apache_server_is_killed()
     {
         await using var coordination = new ElectingServer(1);
         await coordination.ListenAsync();
