@@ -61,7 +61,7 @@ public sealed class LayeringTests
         Rule.HasNoViolations(violations);
     }
 
-    /// <summary>Each row may use only earlier rows, which rules out cycles.</summary>
+    /// <summary>Each row of an architecture table may depend only on earlier rows, which rules out cycles.</summary>
     [Theory]
     [InlineData("project")]
     [InlineData("folder of Server")]

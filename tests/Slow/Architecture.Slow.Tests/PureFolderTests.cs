@@ -5,8 +5,8 @@ using Microsoft.CodeAnalysis.CSharp.Syntax;
 namespace Coordination.Architecture.Tests;
 
 /// <summary>
-/// The pure folders must be deterministic: no tasks, threads, locks, clocks, randomness, files, sockets or loggers, and no dependence on
-/// the order of a hash table. They take time as an argument and return effects as values.
+/// The server's pure folders must be deterministic: no tasks, threads, locks, clocks, randomness, files, sockets or loggers, and no
+/// dependence on hash table order. Their code takes the time as an argument and returns effects as values.
 /// </summary>
 [Trait("Category", "Gate")]
 public sealed class PureFolderTests

@@ -6,7 +6,6 @@ using Microsoft.CodeAnalysis.CSharp;
 
 namespace Coordination.Architecture.Tests;
 
-/// <summary>The examples in the README and the getting-started guide compile against the current packages.</summary>
 [Trait("Category", "Gate")]
 public sealed partial class ReadmeTests
 {

@@ -125,7 +125,7 @@ public sealed class TidyTests
         Rule.HasNoViolations(violations);
     }
 
-    /// <summary>Without this option, completing a <c>TaskCompletionSource</c> runs arbitrary continuations inline.</summary>
+    /// <summary>Without <c>RunContinuationsAsynchronously</c>, completing a task runs arbitrary continuations inline.</summary>
     [Fact]
     public void Completion_sources_run_their_continuations_asynchronously()
     {
@@ -138,7 +138,7 @@ public sealed class TidyTests
         Rule.HasNoViolations(violations);
     }
 
-    /// <summary>In .NET 10, the runtime's flush reports success even if the fsync fails.</summary>
+    /// <summary>In .NET 10, these methods report success even if the fsync fails.</summary>
     [Fact]
     public void Product_code_never_calls_Flush_true_or_FlushToDisk()
     {
@@ -198,7 +198,9 @@ public sealed class TidyTests
         return properties + parameters.Intersect(members.SelectMany(NamesUsedBy), StringComparer.Ordinal).Count();
     }
 
-    /// <summary>The names that a member uses, except its own parameters. Initializers are skipped, because they capture nothing.</summary>
+    /// <summary>
+    /// The identifiers that a member uses, except its own parameters. Skips initializers, which capture no constructor parameter.
+    /// </summary>
     private static IEnumerable<string> NamesUsedBy(MemberDeclarationSyntax member)
     {
         SyntaxNode[] nodes = member is BaseFieldDeclarationSyntax
@@ -241,7 +243,7 @@ public sealed class TidyTests
     };
 
     /// <summary>
-    /// Reads the allowed exceptions to a size limit. Each entry gives the exact current size, so the code cannot grow unnoticed.
+    /// Reads the exemptions from a size limit. Each exemption states the exact current size, so the code cannot grow unnoticed.
     /// </summary>
     private static Dictionary<string, int> Allowed(string kind) =>
         Repository.Text(Allowances).Split('\n')

@@ -144,7 +144,7 @@ public sealed class HostingTests
 
     private static IDistributedApplicationBuilder CreateBuilder(params string[] arguments)
     {
-        // The sample's assembly records where the orchestrator is installed.
+        // Aspire finds its orchestrator through metadata in the sample's assembly.
         IDistributedApplicationBuilder builder = DistributedApplication.CreateBuilder(new DistributedApplicationOptions
         {
             Args = [.. arguments, "--DcpPublisher:WaitForResourceCleanup=true"],

@@ -24,7 +24,7 @@ public sealed class RollingRestartTests(ITestOutputHelper output)
     private readonly ConcurrentQueue<string> _failures = new();
     private readonly ConcurrentQueue<string> _startupFailures = new();
 
-    // Records which processes have responded on each hop of a request.
+    // The IDs of the processes that have responded, for each service hop that a request passes through.
     private readonly ConcurrentDictionary<(string Hop, int Process), bool> _answered = new();
     private int _calls;
     private volatile bool _isRestarting;
@@ -70,7 +70,7 @@ public sealed class RollingRestartTests(ITestOutputHelper output)
         using HttpResponseMessage response = await gateway.SendAsync(order, Cancellation);
         response.EnsureSuccessStatusCode();
 
-        // The gateway's span, the lock in the orders service, and the route of the stock service.
+        // The trace must include the gateway's route, the lock taken by the orders service, and the call to the stock service.
         foreach (string text in (string[])["/orders/{**rest}", "/locks/products/apples", "stock"])
             await Eventually.HoldsAsync(() => traces.Has(TraceId, text), Hang.Limit, () => $"The trace has no span with {text}.", Cancellation);
     }
@@ -123,7 +123,7 @@ public sealed class RollingRestartTests(ITestOutputHelper output)
 
     private async Task<Reply?> GetAsync(HttpClient gateway, string path)
     {
-        // A call that began before the instances were known can wait for DNS and fail much later.
+        // A call that began before the gateway discovered the instances can wait for DNS and fail much later.
         ConcurrentQueue<string> failures = _isRestarting ? _failures : _startupFailures;
         Interlocked.Increment(ref _calls);
         try

@@ -3,7 +3,7 @@ using Coordination.Testing;
 
 [assembly: AssemblyFixture(typeof(TemporaryHome))]
 
-// Each test starts an orchestrator, and the sample starts five more processes.
+// Run the tests one at a time, because each starts an Aspire orchestrator and the sample starts five more processes.
 [assembly: CollectionBehavior(DisableTestParallelization = true)]
 
 namespace Coordination.Aspire.Tests;
@@ -15,7 +15,7 @@ public sealed class TemporaryHome : IDisposable
 
     public TemporaryHome()
     {
-        // The orchestrator starts projects with "dotnet run", which would repeat its first-use setup in a new home.
+        // The orchestrator starts projects with "dotnet run", which would repeat its first-use setup in the new home directory.
         Environment.SetEnvironmentVariable(
             "DOTNET_CLI_HOME",
             Environment.GetEnvironmentVariable("DOTNET_CLI_HOME") ?? Environment.GetFolderPath(Environment.SpecialFolder.UserProfile));

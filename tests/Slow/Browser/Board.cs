@@ -36,7 +36,6 @@ internal sealed class Board : IAsyncDisposable
 
     public IPage Page { get; }
 
-    /// <summary>The name under which the pages show this instance.</summary>
     public string Name => $"board-{_process.Id}";
 
     public ILocator this[string id] => Page.Locator($"#{id}");
@@ -47,10 +46,8 @@ internal sealed class Board : IAsyncDisposable
     public static Task<Board> HostEnsembleAsync(Chromium chromium, string directory, int servers) =>
         StartAsync(chromium, "--port", "0", "--data", directory, "--ensemble", $"{servers}");
 
-    /// <summary>Starts an instance that connects to an existing server.</summary>
     public static Task<Board> JoinAsync(Chromium chromium, string server) => StartAsync(chromium, "--connect", server);
 
-    /// <summary>Waits until one of the instances reports that it is elected, and returns that instance.</summary>
     public static async Task<Board> FindElectedAsync(params Board[] boards)
     {
         Board? elected = null;

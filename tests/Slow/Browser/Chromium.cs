@@ -3,7 +3,7 @@ using Microsoft.Playwright;
 
 [assembly: AssemblyFixture(typeof(Coordination.Browser.Tests.Chromium))]
 
-// The tests spend much of their time waiting for sessions and elections, so more of them run at once than a small machine has cores.
+// The tests mostly wait for sessions and elections, so run more tests in parallel than a small machine has cores.
 [assembly: CollectionBehavior(MaxParallelThreads = 3)]
 
 namespace Coordination.Browser.Tests;
@@ -31,8 +31,8 @@ public sealed class Chromium : IAsyncLifetime
                 "--no-sandbox", "--disable-gpu", "--disable-quic", "--no-first-run", "--disable-background-networking",
                 "--disable-component-update", "--disable-sync",
 
-                // Renderers for the browser's own user interface cost more than the tests themselves. This switch replaces Playwright's
-                // list, so it repeats the features from that list that delay input or contact other hosts.
+                // Disables the renderers for Chromium's own UI, which use more CPU than the tests. This switch overrides Playwright's list
+                // of disabled features, so it repeats the entries for features that delay input or contact other hosts.
                 "--disable-features=WebUIOmniboxPopup,WebUIOmniboxAimPopup,SpareRendererForSitePerProcess,"
                     + "PaintHolding,AimEnabled,MediaRouter,NetworkTimeServiceQuerying,OptimizationHints,Translate",
             ],

@@ -3,7 +3,7 @@ using static Microsoft.Playwright.Assertions;
 
 namespace Coordination.Browser.Tests;
 
-/// <summary>Uses each recipe from the pages of three running instances.</summary>
+/// <summary>Exercises each recipe through the web pages of three running LiveBoard instances.</summary>
 public sealed class LiveBoardTests(ThreeBoards fixture) : IClassFixture<ThreeBoards>
 {
     [Fact]

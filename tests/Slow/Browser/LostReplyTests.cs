@@ -18,7 +18,7 @@ public sealed class LostReplyTests(Chromium chromium)
         await using Board standby = await Board.JoinAsync(chromium, server.ConnectionString);
         await Expect(standby["participants"].Locator("li")).ToHaveCountAsync(2);
 
-        // Only the elected instance increments the counter, so a second increment proves that it stayed elected after the lost reply.
+        // Only the elected instance increments the counter, so a second increment proves that the lost reply did not end its term.
         int counts = 0;
         TaskCompletionSource countedAgain = new(TaskCreationOptions.RunContinuationsAsynchronously);
         proxy.Filter = frame =>

@@ -3,7 +3,7 @@ using Microsoft.Playwright;
 
 namespace Coordination.Browser.Tests;
 
-/// <summary>Opens LiveBoard's page with a fake event stream and a paused clock, so that a test controls every state it shows.</summary>
+/// <summary>Opens the LiveBoard page with a fake event stream and a paused clock, so that the test controls what the page shows.</summary>
 public sealed class ScriptedPage(Chromium chromium) : IAsyncLifetime
 {
     private const string Script = """
@@ -27,7 +27,7 @@ public sealed class ScriptedPage(Chromium chromium) : IAsyncLifetime
 
     public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
-    /// <summary>Reloads the page and returns it before it has received any event.</summary>
+    /// <summary>Reloads and returns the page, which has received no event yet.</summary>
     public async Task<IPage> OpenAsync(int width = 1180)
     {
         if (_host is null)
@@ -44,7 +44,7 @@ public sealed class ScriptedPage(Chromium chromium) : IAsyncLifetime
         return _host.Page;
     }
 
-    /// <summary>Runs a script that can modify <c>board</c>, and then delivers <c>board</c> as an event.</summary>
+    /// <summary>Runs the JavaScript in <paramref name="change"/>, and then sends the <c>board</c> object to the page as an event.</summary>
     public static Task SendAsync(IPage page, string change = "") =>
         page.EvaluateAsync($"() => {{ {change}; feed.onopen?.(); feed.onmessage({{ data: JSON.stringify(board) }}); }}");
 

@@ -2,7 +2,7 @@ using Coordination.Testing;
 
 namespace Coordination.Browser.Tests;
 
-/// <summary>Three instances that the tests of one class share. The first instance hosts the server.</summary>
+/// <summary>Three LiveBoard instances shared by the tests of one class. The first instance hosts the server.</summary>
 public sealed class ThreeBoards(Chromium chromium) : IAsyncLifetime
 {
     private readonly TempDirectory _directory = new("liveboard-");

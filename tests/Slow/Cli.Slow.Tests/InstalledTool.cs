@@ -36,10 +36,9 @@ internal sealed class InstalledTool : IAsyncDisposable
 
     public Task<ProcessResult> RunAsync(params string[] arguments) => ProcessRunner.RunAsync(Program, arguments, Options);
 
-    /// <summary>Runs a command that must succeed, and returns its output.</summary>
     public Task<string> SucceedAsync(params string[] arguments) => ProcessRunner.CheckAsync(Program, arguments, Options);
 
-    /// <summary>Starts a command that runs until it ends or the tool is disposed.</summary>
+    /// <summary>Starts a command in the background. Disposing this object stops the command if it is still running.</summary>
     public RunningProcess Start(params string[] arguments)
     {
         _started.Add(RunningProcess.Start(Program, arguments, Options));

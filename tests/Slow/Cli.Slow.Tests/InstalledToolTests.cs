@@ -12,7 +12,6 @@ using Microsoft.Extensions.Hosting;
 
 namespace Coordination.Cli.Slow.Tests;
 
-/// <summary>Uses only the installed tool to set up an ensemble, work with it and undo an accidental delete.</summary>
 public sealed class InstalledToolTests
 {
     // Generous timeouts, so that a busy machine does not cause an election.

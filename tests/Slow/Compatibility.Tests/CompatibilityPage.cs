@@ -13,7 +13,7 @@ internal static class CompatibilityPage
         return File.ReadAllLines(Path.Combine(root ?? throw new FileNotFoundException($"The tests cannot find {Page}."), Page));
     }
 
-    /// <summary>Returns the sorted test cases that table rows name in hidden comments: <c>&lt;!-- kind: name --&gt;</c>.</summary>
+    /// <summary>Returns the sorted test case names from the page's HTML comments of the form <c>&lt;!-- kind: name --&gt;</c>.</summary>
     public static IEnumerable<string> Cases(string kind) =>
         Lines().Where(static line => line.StartsWith('|'))
             .SelectMany(row => row.Split($"<!-- {kind}: ").Skip(1))

@@ -5,7 +5,7 @@ using Coordination.Testing;
 namespace Coordination.Compatibility.Tests;
 
 /// <summary>
-/// Checks mutual exclusion against a peer process. The peer prints a line after each step, and waits for an input line before the next.
+/// Checks mutual exclusion against a Curator or kazoo process (the peer). After each step, the peer prints a line and waits for input.
 /// </summary>
 internal static class Exclusion
 {
@@ -41,11 +41,9 @@ internal static class Exclusion
         Assert.True(await handle!.ConfirmAsync());
     }
 
-    /// <summary>Waits until a peer prints a line.</summary>
     public static Task<string> ExpectLineAsync(RunningProcess peer, string line) =>
         peer.WaitForLineAsync(text => text.Equals("> " + line, StringComparison.Ordinal), Hang.Limit, TestContext.Current.CancellationToken);
 
-    /// <summary>Waits until two contenders are queued for the lock.</summary>
     public static async Task BothQueueAsync(PeerServer server, string path)
     {
         using var limit = new CancellationTokenSource(Hang.Limit);

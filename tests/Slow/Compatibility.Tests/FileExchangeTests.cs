@@ -4,7 +4,9 @@ using Coordination.Testing;
 
 namespace Coordination.Compatibility.Tests;
 
-/// <summary>A data directory moves between Apache's server and Coordination's and back, and keeps every znode, stat and ACL.</summary>
+/// <summary>
+/// Moves a data directory between Apache and Coordination and back, and checks that every znode, stat and ACL is preserved.
+/// </summary>
 [Trait("Category", "Gate")]
 public sealed class FileExchangeTests
 {
@@ -38,7 +40,7 @@ public sealed class FileExchangeTests
             Assert.Equal(grown, await DumpAsync(server));
     }
 
-    /// <summary>Fills and dumps the tree, and then kills the server, so that the disk has only what the server had flushed.</summary>
+    /// <summary>Fills and dumps the tree, and then kills the server, so that the data directory contains only flushed data.</summary>
     private static async Task<string> FillAndDumpAsync(bool own, string dataDirectory, string root, int snapCount)
     {
         await using ServerProcess server = await StartAsync(own, dataDirectory, snapCount);
@@ -49,7 +51,7 @@ public sealed class FileExchangeTests
         return dump;
     }
 
-    /// <summary>Creates what kazoo cannot: containers, znodes with a time to live, and a quota with its counters.</summary>
+    /// <summary>Creates the znodes that kazoo cannot create: containers, TTL znodes, and a quota with its counters.</summary>
     private static async Task FillSpecialAsync(ServerProcess server, string root)
     {
         using RawClient client = await RawClient.ConnectAsync(new IPEndPoint(IPAddress.Loopback, server.Port), 60_000);

@@ -5,8 +5,8 @@ using Coordination.Testing;
 namespace Coordination.Compatibility.Tests;
 
 /// <summary>
-/// Tests kazoo 2.8's locks against Coordination's locks. kazoo subclasses with Curator's znode names are paired with the default naming,
-/// and stock kazoo locks with <see cref="ContenderNaming.Kazoo"/>. One test shows the combination that gives no mutual exclusion.
+/// Tests kazoo 2.8's locks against Coordination's. Stock kazoo locks need <see cref="ContenderNaming.Kazoo"/>, and kazoo subclasses that
+/// use Curator's znode names work with the default naming. One test shows that mismatched naming gives no mutual exclusion.
 /// </summary>
 [Trait("Category", "Gate")]
 public sealed class KazooLockTests

@@ -4,7 +4,9 @@ using Coordination.Testing;
 
 namespace Coordination.Compatibility.Tests;
 
-/// <summary>Java clients authenticate with tickets from a private KDC. The same run against Apache's server confirms the expectations.</summary>
+/// <summary>
+/// Java clients authenticate with tickets from a private KDC. The test also runs against Apache to confirm the expected results.
+/// </summary>
 public sealed class KerberosServerTests
 {
     private const string Canary = "canary-4711";

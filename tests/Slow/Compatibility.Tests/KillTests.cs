@@ -6,7 +6,6 @@ using Coordination.Testing;
 
 namespace Coordination.Compatibility.Tests;
 
-/// <summary>An acknowledged write survives a kill of the server at any moment.</summary>
 public sealed class KillTests
 {
     private const int Window = 16;
@@ -88,7 +87,7 @@ public sealed class KillTests
     }
 
     /// <summary>
-    /// Asserts that Apache's server shows exactly the same state. By now, the outcome of the last unacknowledged change is known.
+    /// Asserts that Apache loads exactly the same state. The caller has already resolved the outcome of the last unacknowledged change.
     /// </summary>
     private static async Task RequireSameAtApacheAsync(MixedHistory mixed, string directory, string where)
     {
@@ -98,7 +97,7 @@ public sealed class KillTests
         Assert.Contains("zk_digest_mismatches_count\t0\n", await apache.SendCommandAsync("mntr", TestContext.Current.CancellationToken), StringComparison.Ordinal);
     }
 
-    /// <summary>Asserts that old snapshots are purged. A slow machine may need more writes before that happens.</summary>
+    /// <summary>Asserts that old snapshots are purged. On a slow machine, more writes may be needed to trigger a purge.</summary>
     private static async Task RequireRetentionAsync(CoordinationProcess server)
     {
         string directory = Path.Combine(server.DataDirectory, "version-2");
@@ -124,7 +123,7 @@ public sealed class KillTests
         return 0;
     }
 
-    /// <summary>Creates znodes one after the other with a full pipeline until the connection breaks.</summary>
+    /// <summary>Sends pipelined creates until the connection breaks.</summary>
     private async Task WriteAsync(CoordinationProcess server, int first, TaskCompletionSource firstAcknowledged)
     {
         try

@@ -5,8 +5,8 @@ using Coordination.Testing;
 namespace Coordination.Compatibility.Tests;
 
 /// <summary>
-/// The Coordination client deletes empty lock parent znodes while Curator and kazoo use them. Apache's own container check runs only once a
-/// minute.
+/// Tests Curator and kazoo locks while the Coordination client deletes their empty parent znodes. Apache's server would delete empty
+/// containers only once a minute.
 /// </summary>
 public sealed class LockParentTests
 {
@@ -16,7 +16,7 @@ public sealed class LockParentTests
         await using MixedRecipeFixture fixture = await MixedRecipeFixture.SetAsync(apache: true, Peer.Curator, Peer.Kazoo);
         (CoordinationClient client, RecipePeer curator, RecipePeer kazoo) = (fixture.Client, fixture[0], fixture[1]);
 
-        // The peers create two lock parents. The Coordination client creates two more, under which the peers then queue.
+        // Curator and kazoo each create one lock parent. Then they queue under two more parents that the Coordination client creates.
         foreach ((RecipePeer peer, string name) in new[] { (curator, "curator"), (kazoo, "kazoo") })
         {
             Assert.Equal("taken", await peer.SendCommandAsync($"mutex-take /locks/by-{name}"));
@@ -34,7 +34,7 @@ public sealed class LockParentTests
             async i => await (await client.CreateLock($"/locks/tenants/{i % 100}/orders/{i}").AcquireAsync()).DisposeAsync()));
         await UntilAsync(async () => await client.ExistsAsync("/locks/tenants") is null);
 
-        // Curator's empty parent is a container, so the server may have deleted it.
+        // Curator creates the lock parent as a container, so the server may already have deleted it.
         Assert.Equal(
             ["by-kazoo", "held-by-curator", "held-by-kazoo"], (await client.GetChildrenAsync("/locks")).Names.Where(static name => name != "by-curator"));
         foreach (RecipePeer peer in new[] { curator, kazoo })
@@ -44,7 +44,7 @@ public sealed class LockParentTests
             Assert.Equal("given", await peer.SendCommandAsync("mutex-give /locks/tenants/7/orders/7"));
         }
 
-        // A kazoo lock object creates its parent only once. After the parent is deleted, only a new object works.
+        // A kazoo Lock object creates its parent znode only once. After that znode is deleted, only a new Lock object works.
         await using (await client.CreateLock("/locks/reused").AcquireAsync())
             Assert.Equal("False", await kazoo.SendCommandAsync("mutex-try-again /locks/reused"));
         await client.DeleteAsync("/locks/reused");

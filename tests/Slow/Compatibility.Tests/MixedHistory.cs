@@ -7,9 +7,9 @@ using Coordination.Testing;
 namespace Coordination.Compatibility.Tests;
 
 /// <summary>
-/// Makes random changes in one session, one at a time, and tracks the expected data, stats and ACLs of containers, znodes with a time to
-/// live, and ordinary znodes under a quota. Only the last unacknowledged change may have either outcome. It also leaves emptied containers
-/// and expired znodes for the server to delete.
+/// Makes random changes in one session, one at a time, to containers, TTL znodes and ordinary znodes under a quota, and tracks their
+/// expected data, stats and ACLs. Only the last, unacknowledged change has an unknown outcome. Also leaves empty containers and expired TTL
+/// znodes for the server to delete.
 /// </summary>
 internal sealed class MixedHistory(string root, int seed)
 {
@@ -23,7 +23,6 @@ internal sealed class MixedHistory(string root, int seed)
     private Attempt? _unknown;
     private long _lastZxid;
 
-    /// <summary>Changes acknowledged so far.</summary>
     public int Acknowledged { get; private set; }
 
     private string Beside => root + "-leftovers";
@@ -90,7 +89,7 @@ internal sealed class MixedHistory(string root, int seed)
     /// <returns>The number of those znodes.</returns>
     public async Task<int> RequireReapedAsync(RawClient client)
     {
-        // With a slow disk, every kill may have come before any such znode was created.
+        // With a slow disk, the server may always have been killed before an empty container or expiring znode was created.
         await LeaveAsync(client, "last");
         string[] there = [];
         await Eventually.HoldsAsync(
@@ -105,7 +104,8 @@ internal sealed class MixedHistory(string root, int seed)
     }
 
     /// <summary>
-    /// The server deletes only containers that have had a child, so a container may remain if the server is killed during this method.
+    /// Creates an empty container and a TTL znode for the server to delete. If the server is killed before the container has had a child,
+    /// the container is never deleted.
     /// </summary>
     private async Task LeaveAsync(RawClient client, string name)
     {
@@ -118,7 +118,7 @@ internal sealed class MixedHistory(string root, int seed)
         _leftovers.Add("t" + name);
     }
 
-    /// <summary>No other client writes under the root, so the expected usage is always known.</summary>
+    /// <summary>Asserts the quota's usage counters. No other client writes under the root, so the expected usage is always known.</summary>
     private async Task RequireUsageAsync(RawClient client, string where)
     {
         RawReply reply = await client.CallAsync(OpCode.GetData, new GetDataRequest($"/zookeeper/quota{root}/zookeeper_stats", Watch: false));
@@ -151,7 +151,7 @@ internal sealed class MixedHistory(string root, int seed)
     {
         byte[] data = Data();
 
-        // Clients cannot read a znode's kind. The tree digest includes the kind, and the server verifies the digest at every start.
+        // Clients cannot read a znode's create mode. It is still checked: the tree digest covers it, and every start verifies the digest.
         Attempt attempt = new(path, zxid => new Expected(zxid, zxid, 0, 0, 0, Convert.ToHexString(data), Text(Acl.Open)));
         return _random.Next(3) switch
         {

@@ -12,7 +12,6 @@ public enum PeerServerKind
     /// <summary>Coordination, in its own process.</summary>
     Program,
 
-    /// <summary>Apache ZooKeeper.</summary>
     Apache,
 }
 
@@ -32,7 +31,6 @@ internal sealed class PeerServer : IAsyncDisposable
 
     public CoordinationClient Client { get; }
 
-    /// <summary>The embedded server, or null for the other kinds.</summary>
     public EmbeddedServer? Embedded => _server as EmbeddedServer;
 
     /// <summary>The server's process, or null if it is embedded.</summary>

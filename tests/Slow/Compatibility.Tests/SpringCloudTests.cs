@@ -6,8 +6,7 @@ using Coordination.Testing;
 namespace Coordination.Compatibility.Tests;
 
 /// <summary>
-/// Curator's classes, called as Spring Cloud Zookeeper calls them, can build a URI for a service instance registered without a URI
-/// template.
+/// Calls Curator's classes as Spring Cloud Zookeeper does, to build a URI for a service instance that has no URI template.
 /// </summary>
 public sealed class SpringCloudTests
 {

@@ -3,7 +3,7 @@ using Coordination.Testing;
 namespace Coordination.Compatibility.Tests;
 
 /// <summary>
-/// Stock clients work unchanged with the Coordination server. The same scripts also run against Apache's server, to validate the scripts.
+/// Runs unmodified third-party clients against Coordination. The scripts also run against Apache, to show that they are correct.
 /// </summary>
 public sealed class StockClientTests
 {

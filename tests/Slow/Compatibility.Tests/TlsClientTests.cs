@@ -4,7 +4,7 @@ using Coordination.Testing;
 
 namespace Coordination.Compatibility.Tests;
 
-/// <summary>Stock clients connect over TLS with client certificates, configured as their manuals describe.</summary>
+/// <summary>Unmodified third-party clients connect over TLS with client certificates, configured as their manuals describe.</summary>
 public sealed class TlsClientTests : IDisposable
 {
     private readonly TempDirectory _directory = new();

@@ -4,9 +4,9 @@ using System.Text.RegularExpressions;
 namespace Coordination.Compatibility.Tests;
 
 /// <summary>
-/// Normalizes a shell's output so that two servers can be compared. Zxids and session IDs are numbered in order of appearance, and times,
-/// ports and the shell's own messages are removed. Watch events are asynchronous, so they are moved to the end. The client's own closing
-/// events are removed, because it may exit before it prints them.
+/// Normalizes a ZooKeeper shell's output so that two servers can be compared. Zxids and session IDs are numbered in order of appearance.
+/// Times, ports and the shell's own messages are removed. Watch events are asynchronous, so they are moved to the end. Events caused by
+/// closing the client are removed, because the shell may exit before it prints them.
 /// </summary>
 internal static partial class Transcript
 {
@@ -28,7 +28,7 @@ internal static partial class Transcript
         return $"{text.Trim()}\n--- events\n{string.Join('\n', reported)}";
     }
 
-    /// <summary>Replaces an identifier with a stable name. Zero is kept.</summary>
+    /// <summary>Replaces a nonzero zxid or session ID with a placeholder that is the same in every run.</summary>
     private static string Name(Dictionary<string, string> names, Match found)
     {
         string value = found.Groups["value"].Value;

@@ -6,8 +6,8 @@ namespace Coordination.Compatibility.Tests;
 public sealed class TranscriptTests
 {
     /// <summary>
-    /// Every command of the shell with every option, used correctly and incorrectly. SERVER is replaced by the address, and FILE by a file
-    /// of members.
+    /// Every zkCli command with every option, used correctly and incorrectly. SERVER stands for the server's address, and FILE for a file
+    /// that lists ensemble members.
     /// </summary>
     private static readonly string[] ShellCommands =
     [
@@ -96,10 +96,10 @@ public sealed class TranscriptTests
     }
 
     /// <summary>
-    /// Runs one command at a time, each followed by a create that must fail. The create's error shows that all earlier results have been
-    /// printed. A read cannot serve as this marker, because the main thread prints its result. The shell's two threads interleave their
-    /// output, so each command's lines are sorted. All output goes to standard error, except the session IDs, which the shell buffers until
-    /// it exits.
+    /// Runs the C client's shell one command at a time. Each command is followed by a failing create, whose error marks the end of that
+    /// command's output. A read cannot be the marker, because the shell's main thread prints read results. The shell's two threads
+    /// interleave their output, so each command's lines are sorted. All output goes to standard error, except the session IDs, which the
+    /// shell buffers until it exits.
     /// </summary>
     private static async Task<string> ShellOfCAsync(bool own)
     {

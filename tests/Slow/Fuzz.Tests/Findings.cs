@@ -1,6 +1,6 @@
 namespace Coordination.Fuzz.Tests;
 
-/// <summary>Saves each input that violated a rule to a file, and returns the file's path.</summary>
+/// <summary>Saves fuzzer inputs that violated a rule to files.</summary>
 internal static class Findings
 {
     private static readonly string Folder = Path.Combine(AppContext.BaseDirectory, "TestResults", "fuzz");

@@ -80,7 +80,9 @@ public sealed class OrleansClusterTests(ServerFixture fixture) : IClassFixture<S
         return builder.Build();
     }
 
-    /// <summary>Calls a grain. Orleans fails the calls that it routes to a silo before it learns that the silo is dead, so this retries.</summary>
+    /// <summary>
+    /// Calls a grain with retries, because calls routed to a killed silo fail until Orleans learns that the silo is dead.
+    /// </summary>
     private async Task<int> LocateAsync(IClusterClient cluster, int grain)
     {
         int processId = 0;

@@ -7,7 +7,7 @@ using StackExchange.Redis;
 namespace Coordination.Integrations.Slow.Tests;
 
 /// <summary>
-/// Runs the adapter's contract tests against DistributedLock's Redis provider, to confirm that they match the library's behavior.
+/// Runs the adapter's contract tests against DistributedLock's Redis provider, to confirm that the tests expect the right behavior.
 /// </summary>
 public sealed class RedisContractTests(RedisContractTests.RedisFixture redis)
     : ProviderContract<RedisDistributedSynchronizationProvider>, IClassFixture<RedisContractTests.RedisFixture>, IAsyncLifetime
@@ -26,7 +26,7 @@ public sealed class RedisContractTests(RedisContractTests.RedisFixture redis)
 
     protected override Task RevokeFirstAsync() => redis.Connections[0].GetDatabase().ExecuteAsync("FLUSHDB");
 
-    // Long leases never expire during a test, and frequent extensions detect a deleted key quickly.
+    // Use a lease that outlasts any test, and extend it often so that a deleted Redis key is detected quickly.
     private static RedisDistributedSynchronizationProvider Provider(ConnectionMultiplexer connection) => new(
         connection.GetDatabase(),
         static options => options

@@ -7,7 +7,7 @@ public interface ILocationGrain : IGrainWithIntegerKey
     Task<int> GetProcessIdAsync();
 }
 
-/// <summary>Random placement puts grains on every silo, whatever its load.</summary>
+/// <summary>Uses random placement, so that every silo gets grains regardless of its load.</summary>
 [RandomPlacement]
 public sealed class LocationGrain : Grain, ILocationGrain
 {

@@ -8,7 +8,7 @@ using Orleans.Configuration;
 
 namespace Coordination.OrleansSilo;
 
-/// <summary>A silo on loopback that the command line configures. It stops gracefully when its standard input is closed.</summary>
+/// <summary>An Orleans silo on loopback, configured from the command line. It stops gracefully when its standard input is closed.</summary>
 internal static class Program
 {
     private static async Task Main(string[] args)
@@ -33,14 +33,14 @@ internal static class Program
     }
 
     /// <summary>
-    /// Not inlined, so that a silo set up by configuration alone does not load the provider's assembly through this call.
+    /// Not inlined, so that this call does not load the provider's assembly in a silo that is set up by configuration alone.
     /// </summary>
     [MethodImpl(MethodImplOptions.NoInlining)]
     private static void UseClustering(ISiloBuilder silo) => silo.UseCoordinationClustering();
 
     /// <summary>
-    /// Orleans casts no vote against a silo whose open connection delivered a message within MaxProbeTimeout * NumMissedProbesLimit, which
-    /// is two minutes here. A slow silo is therefore safe. A killed silo's connections close, and two short probes detect it.
+    /// Orleans does not vote a silo dead if an open connection to it delivered a message within MaxProbeTimeout * NumMissedProbesLimit (two
+    /// minutes here), so a slow silo is not evicted. A killed silo's connections close, and two short probes detect the failure.
     /// </summary>
     private static void DetectOnlyClosedConnections(ClusterMembershipOptions options)
     {

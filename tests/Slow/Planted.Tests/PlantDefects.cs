@@ -11,7 +11,7 @@ using Microsoft.Build.Utilities;
 /// </summary>
 public class PlantDefects : Task
 {
-    /// <summary>The folder that contains the defect lists.</summary>
+    /// <summary>The folder that contains the defect patches.</summary>
     public string Defects { get; set; }
 
     /// <summary>The folder with the server's source.</summary>
@@ -20,7 +20,7 @@ public class PlantDefects : Task
     /// <summary>The folder for the modified copy.</summary>
     public string Output { get; set; }
 
-    /// <summary>Writes the modified copy.</summary>
+    /// <inheritdoc/>
     public override bool Execute()
     {
         var texts = new Dictionary<string, string>();
@@ -77,7 +77,9 @@ public class PlantDefects : Task
         }
     }
 
-    /// <summary>The project compiles the whole output folder, so the copy of a deleted file would define its members twice.</summary>
+    /// <summary>
+    /// Deletes copies of source files that no longer exist. The whole output folder is compiled, so they would cause duplicate members.
+    /// </summary>
     private void RemoveStaleCopies(IEnumerable<string> names)
     {
         Directory.CreateDirectory(Output);

@@ -7,8 +7,8 @@ using Coordination.Testing;
 namespace Coordination.Planted.Tests;
 
 /// <summary>
-/// Mutation tests for the simulator: it must find each planted server defect within a given number of runs. A surviving defect shows a gap
-/// in the simulator.
+/// Mutation tests for the simulator, which must find each planted server defect within a given number of runs. An undetected defect shows a
+/// gap in the simulator.
 /// </summary>
 [Trait("Category", "Gate")]
 public sealed class PlantedTests

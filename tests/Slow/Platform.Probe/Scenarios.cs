@@ -7,7 +7,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Coordination.Platform.Probe;
 
-/// <summary>Each scenario prints what it observed. The tests make the assertions.</summary>
+/// <summary>Scenarios that run on the platform under test and print what they observe. Platform.Tests asserts on that output.</summary>
 internal static class Scenarios
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
@@ -51,8 +51,9 @@ internal static class Scenarios
     }
 
     /// <summary>
-    /// With this long session timeout, one dead server can use up the whole connect timeout, so the scenario fails if the client does not
-    /// detect a refused connection. It connects several times because the client shuffles the servers.
+    /// Connects with dead servers in the connection string. With this long session timeout, waiting for one dead server can use up the
+    /// whole connect timeout, so the client must detect refused connections. Connects several times, because the client shuffles the
+    /// servers.
     /// </summary>
     public static async Task ConnectPastDeadServersAsync()
     {
@@ -136,7 +137,7 @@ internal static class Scenarios
         }
     }
 
-    /// <summary>Adds znodes and returns how many there are.</summary>
+    /// <summary>Adds znodes under /items and returns their total number.</summary>
     private static async Task<int> AddAsync(ICoordinationClient client, int count)
     {
         // Start with a read, which the client retries after a server restart. A write on the old connection would have an unknown outcome.

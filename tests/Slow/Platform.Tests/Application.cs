@@ -14,12 +14,13 @@ public sealed record Application(string Name)
 
     public string AssemblyPath => BuildValue(Name);
 
-    /// <summary>Reads a value that the project file has recorded in this assembly.</summary>
+    /// <summary>Reads an assembly metadata value that the project file sets.</summary>
     public static string BuildValue(string key) =>
         typeof(Application).Assembly.GetCustomAttributes<AssemblyMetadataAttribute>().Single(entry => entry.Key == key).Value!;
 
-    /// <summary>Writes the application's runtime configuration, with one more switch, to a directory.</summary>
-    /// <returns>The path of the new file.</returns>
+    /// <summary>
+    /// Writes a copy of the application's runtimeconfig.json with one added switch to a directory, and returns the copy's path.
+    /// </summary>
     public string WriteRuntimeConfiguration(string directory, string name, bool value)
     {
         string original = Path.ChangeExtension(AssemblyPath, "runtimeconfig.json");

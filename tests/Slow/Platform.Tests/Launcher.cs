@@ -5,7 +5,7 @@ using Coordination.Testing;
 
 namespace Coordination.Platform.Tests;
 
-/// <summary>Where and how an application runs.</summary>
+/// <summary>The platform and runtime configuration on which a test runs an application.</summary>
 public enum Target
 {
     /// <summary>Linux, with direct system calls.</summary>
@@ -61,7 +61,7 @@ public sealed class Launcher : IAsyncDisposable
         return RunningProcess.Start("dotnet", command, new() { Environment = environment });
     }
 
-    /// <summary>Runs a scenario of the probe to its end, checks the exit code, and returns the output.</summary>
+    /// <summary>Runs a Platform.Probe scenario to completion, checks the exit code, and returns the output.</summary>
     public async Task<string> RunAsync(Target target, int exitCode, params string[] arguments)
     {
         await using RunningProcess probe = await StartAsync(target, Application.Probe, arguments);
@@ -77,7 +77,7 @@ public sealed class Launcher : IAsyncDisposable
         _directory.Dispose();
     }
 
-    /// <summary>Copies this process's C library to a directory and renames the symbol in the copy.</summary>
+    /// <summary>Copies this process's C library to a directory, and renames the statx symbol in the copy.</summary>
     private static string CopyCLibraryWithoutStatx(string directory)
     {
         string mapping = File.ReadLines("/proc/self/maps").First(static line => line.EndsWith("/libc.so.6", StringComparison.Ordinal));

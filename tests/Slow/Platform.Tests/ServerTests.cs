@@ -31,7 +31,7 @@ public sealed class ServerTests(Launcher launcher) : IDisposable
         Assert.EndsWith("znodes 2", await launcher.RunAsync(second, 0, "serve", data), StringComparison.Ordinal);
     }
 
-    /// <summary>Version 0.1.0 takes an exclusive flock on this file, as the flock command does.</summary>
+    /// <summary>Version 0.1.0 takes an exclusive flock on the lock file, so the flock command can stand in for that version.</summary>
     [Theory]
     [InlineData(Target.Linux)]
     [InlineData(Target.Portable)]

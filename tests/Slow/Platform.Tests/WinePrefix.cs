@@ -63,7 +63,7 @@ public sealed class WinePrefix : IAsyncDisposable
     {
         if (_server is not null)
         {
-            // Ends the processes of this prefix only.
+            // Kills only the processes of this Wine prefix.
             await ProcessRunner.RunAsync(Peers.WineServer, ["--kill"], new() { Environment = _environment });
             await _server.DisposeAsync();
         }

@@ -17,8 +17,8 @@ namespace Coordination.Proof.Tests;
 public sealed class CutOffServerTests
 {
     /// <summary>
-    /// In milliseconds. With <see cref="SyncLimit"/>, a server without a quorum keeps serving for a minute, far longer than any session
-    /// here lasts.
+    /// The tick time in milliseconds. With this <see cref="SyncLimit"/>, a server that has lost its quorum keeps serving for a minute, far
+    /// longer than any session timeout in these tests.
     /// </summary>
     private const int TickTime = 200;
 
@@ -51,8 +51,8 @@ public sealed class CutOffServerTests
                     ["initLimit"] = $"{SyncLimit}",
                     ["syncLimit"] = $"{SyncLimit}",
 
-                    // With the member heartbeat on, the partitioned server would stop serving within two seconds. The client must be safe
-                    // without that.
+                    // With heartbeats between members, the partitioned server would stop serving within two seconds. The client must not
+                    // rely on that.
                     ["coordination.heartbeatTimeout"] = "0",
                 },
             },
@@ -73,7 +73,7 @@ public sealed class CutOffServerTests
         await trial.Naive.WaitForResponseAsync(Cancellation).WaitAsync(Hang.Limit, Cancellation);
         bool naiveBelieved = trial.Naive.SafeFor > TimeSpan.Zero;
 
-        // A lost token that fires late is already a violation. The test waits only to report the delay.
+        // A lost token that has not fired yet is already a violation. The test waits only so that it can report the delay.
         await Task.WhenAll(trial.Holders.Select(static one => one.FiresAsync()));
         (Held[] held, TimeSpan cutOff) = (trial.Holders, trial.CheckedAt);
         TimeSpan?[] margins = [.. held.Zip(acquired, static (one, at) => at - one.Fired)];
@@ -85,11 +85,13 @@ public sealed class CutOffServerTests
         Assert.All(margins, lead => Assert.True(lead >= TimeSpan.Zero, $"a lost token fired {-lead} after a waiter acquired\n{ensemble}"));
         Assert.All(held, one => Assert.True(one.Fired >= cutOff, "a lost token fired before the partition"));
 
-        // The test is meaningful only if a deadline counted from the last response would have been wrong.
+        // The trial is conclusive only if the naive holder, which counts its deadline from the last response, still trusted its lock.
         Assert.True(naiveBelieved, $"the partitioned server stopped responding\n{ensemble}");
     }
 
-    /// <summary>Retries the setup, because a half-second stall can legitimately end these short sessions before the test begins.</summary>
+    /// <summary>
+    /// Sets up a trial with retries, because a half-second stall can expire these short sessions before the partition begins.
+    /// </summary>
     private static async Task<Trial> PrepareTrialAsync(CoordinationClient competitor, string server)
     {
         for (int number = 1; ; number++)
@@ -129,7 +131,7 @@ public sealed class CutOffServerTests
     /// </summary>
     private sealed record Trial(NaiveHolder Naive, Task<TimeSpan> NaiveCompetitor, Held[] Holders, Task<TimeSpan>[] Competitors) : IAsyncDisposable
     {
-        /// <summary>The time of the last check that no holder has lost its lock.</summary>
+        /// <summary>The last time at which every holder was seen to still have its lock.</summary>
         public TimeSpan CheckedAt { get; private set; }
 
         public static async Task<Trial> SetAsync(CoordinationClient competitor, string server, int number)

@@ -5,7 +5,6 @@ using Coordination.Testing;
 
 namespace Coordination.Proof.Tests;
 
-/// <summary>A server that runs out of file descriptors pauses accepting and keeps serving its existing connections.</summary>
 public sealed class DescriptorTests
 {
     private const int Spare = 3;

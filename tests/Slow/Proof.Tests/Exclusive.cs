@@ -1,7 +1,5 @@
 namespace Coordination.Proof.Tests;
 
-/// <summary>
-/// The collection of tests that must run alone: those that measure or block the whole process, and real-time safety checks.
-/// </summary>
+/// <summary>Tests that must run alone, because they measure or block the whole process or depend on real time.</summary>
 [CollectionDefinition(nameof(Exclusive), DisableParallelization = true)]
 public sealed class Exclusive;

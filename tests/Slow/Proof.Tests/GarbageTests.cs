@@ -23,8 +23,8 @@ public sealed class GarbageTests
     private const long GrowthPerWaves = 48L * 1024 * 1024;
 
     /// <summary>
-    /// The log lines allowed per wave of connections. Each kind of problem is logged when it starts and summarized when it ends, and some
-    /// span two log intervals.
+    /// The number of log lines allowed per wave of connections. The server logs each kind of problem when it starts and summarizes it when
+    /// it ends, and a problem can span two rate-limit intervals.
     /// </summary>
     private const int MaxLogLines = 40;
 
@@ -130,7 +130,9 @@ public sealed class GarbageTests
         return reports;
     }
 
-    /// <summary>Returns the server's memory after giving it time to shrink. An idle runtime collects only when it next allocates.</summary>
+    /// <summary>
+    /// Waits for the server's memory usage to drop and returns it. An idle .NET process runs a GC only when it next allocates.
+    /// </summary>
     private static async Task<long> SettledMemoryAsync(CoordinationProcess server, long goal)
     {
         using var checks = new PeriodicTimer(TimeSpan.FromMilliseconds(500));

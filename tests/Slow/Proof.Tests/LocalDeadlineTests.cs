@@ -7,8 +7,8 @@ using Coordination.Testing;
 namespace Coordination.Proof.Tests;
 
 /// <summary>
-/// However a lock holder's connection fails, its lost token fires before another client acquires the lock. Both times come from one clock
-/// in one process: the first in the token's callback, and the second when the acquisition returns.
+/// Tests that a holder's lost token fires before another client acquires the lock, however the holder's connection fails. Both events are
+/// timed by one clock in one process: in the token's callback, and when the other client's acquire call returns.
 /// </summary>
 [Collection(nameof(Exclusive))]
 [Trait("Category", "Safety")]
@@ -22,7 +22,7 @@ public sealed class LocalDeadlineTests
     private const int MaxTrials = 4;
 
     /// <summary>
-    /// The safety margin is max(1 s, a quarter of the timeout), so a timeout under 2 s would leave too little usable time.
+    /// Session timeouts. The client's safety margin is max(1 s, timeout / 4), so less than 2 s would leave too little usable time.
     /// </summary>
     private static readonly TimeSpan[] Timeouts = [TimeSpan.FromSeconds(2), TimeSpan.FromSeconds(2.5), TimeSpan.FromSeconds(3)];
 

@@ -4,7 +4,6 @@ using Coordination.Testing;
 
 namespace Coordination.Proof.Tests;
 
-/// <summary>Samples the memory usage of the server process.</summary>
 internal sealed class MemoryGauge : IAsyncDisposable
 {
     private readonly CoordinationProcess _server;

@@ -7,7 +7,9 @@ using Coordination.Testing;
 
 namespace Coordination.Proof.Tests;
 
-/// <summary>Tests mutual exclusion while processes are killed. <see cref="SectionHistory"/> defines sections and overlaps.</summary>
+/// <summary>
+/// Tests mutual exclusion while processes are killed. <see cref="SectionHistory"/> defines when critical sections overlap.
+/// </summary>
 [Collection(nameof(Exclusive))]
 [Trait("Category", "Safety")]
 public sealed class MutualExclusionTests : IAsyncLifetime
@@ -16,9 +18,7 @@ public sealed class MutualExclusionTests : IAsyncLifetime
     private const int MinSectionsPerSecond = 2;
     private static readonly TimeSpan SessionTimeout = TimeSpan.FromSeconds(2);
 
-    /// <summary>
-    /// A holder that has been in the critical section for longer than this is running one of the deliberately long sections.
-    /// </summary>
+    /// <summary>A critical section that lasts longer than this is one of the deliberately long ones.</summary>
     private static readonly TimeSpan ShortStay = TimeSpan.FromMilliseconds(50);
 
     private readonly Random _random = new(TestSeed.Value);
@@ -112,7 +112,7 @@ public sealed class MutualExclusionTests : IAsyncLifetime
 
     private async Task KillWorkerAsync(WorkerFleet fleet)
     {
-        // Every other kill targets the current holder, which is the harder case. There may be no holder after an outage.
+        // Every second kill targets the current lock holder, which is the harder case. After an outage, there may be no holder.
         int index = -1;
         TimeSpan begun = BootClock.Now;
         while (index < 0 && _killedWorkers % 2 == 0 && BootClock.Now - begun < SessionTimeout)

@@ -39,7 +39,7 @@ public sealed class PauseTests
     [Fact]
     public async Task The_checker_detects_a_stale_write_if_the_resource_ignores_fencing_tokens()
     {
-        // A holder paused after its last write does no harm, so one violation in several trials is enough.
+        // A pause after the holder's last write causes no stale write, so one violation in several trials is enough.
         IReadOnlyList<string> violations = [];
         for (int trial = 1; trial <= 3 && !violations.Any(IsHarm); trial++)
             violations = (await RunAsync(pauses: 2, fences: false)).Violations();

@@ -8,7 +8,7 @@ using Coordination.Testing;
 namespace Coordination.Proof.Tests;
 
 /// <summary>
-/// Three processes with clocks 2.5 s apart run a job every second, while processes are killed and paused and the servers fail over.
+/// Three processes with clocks 2.5 s apart share a job that runs every second. The test kills and pauses them and fails over servers.
 /// </summary>
 [Collection(nameof(Exclusive))]
 public sealed class ScheduledJobTests
@@ -43,7 +43,7 @@ public sealed class ScheduledJobTests
             DateTimeOffset end = DateTimeOffset.UtcNow + WorkloadSizes.ScheduledJobs;
             for (int round = 0; round < 3 || DateTimeOffset.UtcNow < end; round++)
             {
-                // Without a fault, no occurrence may be missed.
+                // While there is no fault, no scheduled run may be missed.
                 await SucceedAsync(3);
                 DateTimeOffset from = DateTimeOffset.UtcNow;
                 await ((round % 3) switch { 0 => KillRunAsync(ensemble), 1 => PauseRunAsync(), _ => FailOverAsync(ensemble) });
@@ -113,7 +113,7 @@ public sealed class ScheduledJobTests
             (int index, long token) = await CatchRunAsync();
             await _workers[index].PauseAsync(() => UntilAsync(job => job.Runs[0].FencingToken > token), static () => true, Cancellation);
 
-            // On a busy machine, the run can finish before the signal arrives.
+            // On a busy machine, the job run can finish before SIGSTOP arrives.
             string refused = $"refused and canceled {token}.";
             if (await _workers[index].Process.WaitForLineAsync(line => line == refused || line == $"finished {token}.", Hang.Limit, Cancellation) == refused)
                 return;
@@ -149,7 +149,7 @@ public sealed class ScheduledJobTests
         _faults.Add((from, DateTimeOffset.UtcNow));
     }
 
-    /// <summary>Waits until a number of new attempts have succeeded.</summary>
+    /// <summary>Waits until <paramref name="count"/> more job attempts have succeeded.</summary>
     private Task<ScheduledJobStatus> SucceedAsync(int count)
     {
         long seen = _runs.Keys.LastOrDefault();

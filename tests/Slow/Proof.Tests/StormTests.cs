@@ -8,7 +8,9 @@ using Coordination.Testing;
 
 namespace Coordination.Proof.Tests;
 
-/// <summary>Events that affect all clients at once: a change that thousands watch, and thousands of sessions reconnecting.</summary>
+/// <summary>
+/// Tests load spikes: a change to a znode that thousands of sessions watch, and thousands of sessions reconnecting at once.
+/// </summary>
 public sealed class StormTests
 {
     private const int SessionTimeout = 40_000;

@@ -8,8 +8,8 @@ using Coordination.Testing;
 namespace Coordination.Proof.Tests;
 
 /// <summary>
-/// A client that keeps working while others misbehave. It creates, sets, reads and deletes one znode and watches another, checks every
-/// response and measures every operation. An exception or a wrong response stops it.
+/// A client that keeps working while other clients misbehave. It repeatedly creates, sets, reads and deletes one znode and watches another.
+/// It validates every response, measures every latency, and stops at the first exception or wrong response.
 /// </summary>
 internal sealed class WellBehavedClient : IAsyncDisposable
 {

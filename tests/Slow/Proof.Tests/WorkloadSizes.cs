@@ -2,7 +2,7 @@ using Coordination.Testing;
 
 namespace Coordination.Proof.Tests;
 
-/// <summary>The workload of each test. <c>COORDINATION_PROOF</c> selects the scale: see <see cref="TestScale"/>.</summary>
+/// <summary>The workload size of each test. <c>COORDINATION_PROOF</c> selects the scale: see <see cref="TestScale"/>.</summary>
 internal static class WorkloadSizes
 {
     public const int ContendersPerWorker = 4;
@@ -23,13 +23,13 @@ internal static class WorkloadSizes
     /// <summary>The minimum number of lock handle checks that must be observed after pauses longer than the session timeout.</summary>
     public static int ChecksAfterLongPauses => TestScale.Of(quick: 1, middle: 1, full: 50);
 
-    /// <summary>The number of connections whose traffic is dropped, per kind of server.</summary>
+    /// <summary>The number of trials that drop a lock holder's traffic, for each server implementation.</summary>
     public static int BlackHoles => TestScale.Of(quick: 8, middle: 10, full: 200);
 
     /// <summary>The number of dropped-traffic trials that run concurrently.</summary>
     public static int BlackHolesAtOnce => TestScale.Of(quick: 8, middle: 10, full: 10);
 
-    /// <summary>The number of lock holders on the partitioned server, per kind of server and role.</summary>
+    /// <summary>The number of lock holders on the partitioned server, for each server implementation and role.</summary>
     public static int CutOffHolders => TestScale.Of(quick: 4, middle: 8, full: 25);
 
     public static int SilentSockets => TestScale.Of(quick: 500, middle: 2_000, full: 10_000);
@@ -53,7 +53,7 @@ internal static class WorkloadSizes
     /// </summary>
     public static int GarbageWaves => TestScale.Of(quick: 1, middle: 2, full: 3);
 
-    /// <summary>The timeout of the idle sessions in milliseconds. They ping three times per timeout.</summary>
+    /// <summary>The timeout of the idle sessions in milliseconds. Each session pings three times per timeout period.</summary>
     public static int IdleSessionTimeout => TestScale.Of(quick: 4_000, middle: 12_000, full: 12_000);
 
     /// <summary>How many ping responses each idle session receives before the test ends the sessions.</summary>

@@ -5,8 +5,8 @@ using Coordination.Proof.Worker.LoadGenerators;
 namespace Coordination.Proof.Worker;
 
 /// <summary>
-/// The worker processes that tests kill, pause or use to load the server. The first argument is the role, and the others are settings as
-/// <c>name=value</c>. A worker exits when its standard input closes, so that it cannot outlive its test.
+/// A worker process that tests kill, pause or use to generate load. The first argument selects its role, and the others are
+/// <c>name=value</c> settings. The worker exits when its standard input closes, so that it cannot outlive its test.
 /// </summary>
 internal static class Program
 {
@@ -44,7 +44,7 @@ internal static class Program
         {
             while (Console.In.ReadLine() is not null)
             {
-                // Only the end of the input matters.
+                // Discards the input and waits for standard input to close.
             }
 
             try

@@ -1,5 +1,5 @@
 namespace Coordination.Server.Slow.Tests;
 
-/// <summary>Tests that measure or block the whole process, and real-time safety tests, run without other tests in parallel.</summary>
+/// <summary>Tests that must run alone, because they measure or block the whole process or depend on real time.</summary>
 [CollectionDefinition(nameof(Exclusive), DisableParallelization = true)]
 public sealed class Exclusive;

@@ -5,7 +5,7 @@ using Microsoft.Playwright;
 
 namespace Coordination.Browser.Tests.Dashboard;
 
-/// <summary>A browser window on a dashboard. Closing it asserts that no script failed or violated the content security policy.</summary>
+/// <summary>A browser window that shows the dashboard. Disposing it asserts that there was no script error or CSP violation.</summary>
 internal sealed class DashboardWindow : IAsyncDisposable
 {
     private readonly ConcurrentQueue<string> _errors = new();
@@ -17,7 +17,7 @@ internal sealed class DashboardWindow : IAsyncDisposable
         page.PageError += (_, error) => _errors.Enqueue(error);
         page.Console += (_, message) =>
         {
-            // The browser also logs refused and failed requests, which some tests cause.
+            // The browser also logs failed HTTP requests as errors. Ignore those, because some tests cause them deliberately.
             if (message.Type == "error" && !message.Text.StartsWith("Failed to load resource", StringComparison.Ordinal))
                 _errors.Enqueue(message.Text);
         };
@@ -25,7 +25,7 @@ internal sealed class DashboardWindow : IAsyncDisposable
 
     public IPage Page { get; }
 
-    /// <summary>Opens an address without a trailing slash, as a user would type it.</summary>
+    /// <summary>Opens the dashboard's URL without a trailing slash, as a user would type it.</summary>
     public static Task<DashboardWindow> OpenAsync(Chromium chromium, Site site, string route) =>
         OpenAsync(chromium, $"{site.Http.BaseAddress!.AbsoluteUri.TrimEnd('/')}#/{route}");
 

@@ -8,8 +8,8 @@ namespace Coordination.Browser.Tests.Dashboard;
 public sealed class ProxyTests(Chromium chromium)
 {
     /// <summary>
-    /// With this configuration, proxied requests look like those of a local browser: HTTP/1.1, no forwarding header, and the application's
-    /// own address as the host.
+    /// With this nginx configuration, a proxied request looks as if it came from a local browser: it uses HTTP/1.1, has no forwarding
+    /// header, and has the application's own address as its Host header.
     /// </summary>
     [Fact]
     public async Task The_dashboard_requires_the_login_token_behind_a_minimal_nginx_proxy()

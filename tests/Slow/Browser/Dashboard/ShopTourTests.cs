@@ -63,7 +63,7 @@ public sealed class ShopTourTests(Chromium chromium)
         await VisitAsync(window, "editor");
     }
 
-    /// <summary>Saves each screenshot next to the test assembly for review, and replaces those that the docs use.</summary>
+    /// <summary>Saves a screenshot next to the test assembly for review. If requested, also updates the copy in the docs.</summary>
     internal static async Task SaveAsync(IPage page, string name, ColorScheme scheme)
     {
         if (!Chromium.SavesScreenshot)

@@ -5,7 +5,6 @@ using Coordination.Testing;
 
 namespace Coordination.Cli.Tests.Backups;
 
-/// <summary>Tests backup files, and moving data directories between Coordination and Apache ZooKeeper.</summary>
 public sealed class BackupFileTests
 {
     [Fact]
@@ -49,7 +48,7 @@ public sealed class BackupFileTests
             Assert.Null(await WriteAndBackUpAsync(lost, 1, ""));
         }
 
-        // The new ensemble writes past the good backup's zxid, so comparing zxids alone would allow the overwrite.
+        // The new ensemble's zxid exceeds the existing backup's, so a check of zxids alone would allow overwriting that backup.
         byte[] good = await File.ReadAllBytesAsync(path, Cancellation);
         await using EmbeddedEnsemble fresh = await StartAsync();
         Assert.Equal($"kept-2-{name}", await WriteAndBackUpAsync(fresh, 20, "a different ensemble"));

@@ -67,8 +67,8 @@ public sealed class EnsembleRestoreTests : IAsyncLifetime
     [Fact]
     public async Task Restoring_the_same_backup_twice_raises_fencing_tokens_and_notifies_clients_each_time()
     {
-        // After a restore, new sessions are refused for the longest session timeout in the backup, so use a short timeout. A busy machine
-        // may expire such a short session, so every call is retried.
+        // After a restore, the servers refuse new sessions until the longest session timeout in the backup has passed, so use a short
+        // timeout. Such a short session can expire on a busy machine, so the test retries every call.
         _maxSessionTimeout = TimeSpan.FromSeconds(2);
         await using CoordinationClient client = Connect(_maxSessionTimeout);
         await SetAsync(client, 1);
@@ -98,7 +98,7 @@ public sealed class EnsembleRestoreTests : IAsyncLifetime
                 && Convert.ToInt64(Path.GetExtension(snapshot)[1..], 16) > token);
         }
 
-        // An ordinary expiry after an election is not reported as a reset.
+        // An ordinary session expiry after an election must not be reported as a history reset.
         await _ensemble.TransferLeadershipAsync(((await _ensemble.WaitForLeaderAsync(Cancellation)).Id % 3) + 1, Cancellation);
         await _ensemble.ExpireSessionAsync(client.Session.Id, Cancellation);
         await SetAsync(client, 5);

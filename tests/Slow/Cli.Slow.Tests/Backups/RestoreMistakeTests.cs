@@ -90,7 +90,7 @@ public sealed class RestoreMistakeTests : IAsyncLifetime
 
     private StorageOptions Storage(string name) => new() { DataDirectory = _tool.Directory.Combine(name) };
 
-    /// <summary>Creates a data directory with one znode, and returns the zxid of the create.</summary>
+    /// <summary>Creates a data directory that contains one znode, and returns that znode's czxid.</summary>
     private async Task<long> WriteHistoryAsync(string data, string? logs = null)
     {
         EmbeddedServerOptions options = new()

@@ -17,7 +17,7 @@ public sealed class RestoreProcessTests : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        // Creates the data that every test restores. The short session timeout keeps the restore hold short.
+        // Creates the data that every test restores. The restore hold depends on the session timeout, so use a short timeout.
         await using CoordinationProcess server = await CoordinationProcess.StartAsync(Standalone("source", ("maxSessionTimeout", "2000")), Cancellation);
         await Eventually.HoldsAsync(
             async () => (await _tool.RunAsync("create", "/key", "--server", server.ConnectionString)).ExitCode is ExitCodes.Success or ExitCodes.Conflict,
@@ -196,7 +196,7 @@ public sealed class RestoreProcessTests : IAsyncLifetime
     }
 
     /// <summary>
-    /// Starts two of three members, and asserts that they elect no leader and that the joined member logs why it does not vote.
+    /// Starts two of three members. Asserts that they elect no leader and that the member restored with --join logs why it does not vote.
     /// </summary>
     private static async Task AssertNoLeaderAsync(MemberProcess other, MemberProcess joined)
     {
@@ -227,7 +227,9 @@ public sealed class RestoreProcessTests : IAsyncLifetime
     private ServerProcessOptions Standalone(string directory, params (string Key, string Value)[] settings) =>
         new() { DataDirectory = _tool.Directory.Combine(directory), Configuration = Settings(settings) };
 
-    /// <summary>Restores into a directory, and returns a copy of the resulting snapshot for the other members to join with.</summary>
+    /// <summary>
+    /// Restores into a directory, and returns a copy of the resulting snapshot, which the other members pass to <c>restore --join</c>.
+    /// </summary>
     private async Task<string> RestoreAsync(string directory)
     {
         string snapshot = (await _tool.SucceedAsync("restore", "source", "--data-dir", directory, "--json")).Json.GetProperty("snapshot").GetString()!;

@@ -3,7 +3,7 @@ using Coordination.Testing;
 
 namespace Coordination.Cli.Tests.Backups;
 
-/// <summary>A queue that was restored or imported accepts new items, and they sort after the old ones.</summary>
+/// <summary>After a queue is restored or imported, new items must sort after the existing ones.</summary>
 public sealed class SequenceCounterTests : IAsyncLifetime
 {
     private readonly TestTool _tool = new();
@@ -33,7 +33,7 @@ public sealed class SequenceCounterTests : IAsyncLifetime
         for (int i = 1; i <= 3; i++)
             await client.DeleteAsync($"/shop/queue/item-{i:D10}", cancellationToken: Cancellation);
 
-        // This name only looks sequential: the counter never reached it.
+        // This name looks sequential but was chosen by the client: the parent's sequence counter is far lower.
         long point = (await client.CreateAsync("/shop/queue/order-0099999999", cancellationToken: Cancellation)).Stat.Czxid;
         await _tool.SucceedAsync("rm", "-ry", "/shop/queue");
         string[] restore = ["restore", _server.DataDirectory, "--to", $"{point}", "--server", $"{_server.ConnectionString}/shop", "--subtree"];

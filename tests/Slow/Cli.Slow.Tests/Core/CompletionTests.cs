@@ -5,7 +5,7 @@ namespace Coordination.Cli.Slow.Tests.Core;
 
 public sealed class CompletionTests
 {
-    // The script types a command with tabs, wraps the completed line in "echo ... | tr a-z A-Z", and waits for the uppercase output.
+    // The script types a command using tab completion, wraps the line in "echo ... | tr a-z A-Z", and waits for the uppercase output.
     private const string Typist = """
         import os, pty, sys
         pid, terminal = pty.fork()

@@ -3,10 +3,10 @@ using Coordination.Testing;
 
 namespace Coordination.Cli.Slow.Tests.Core;
 
-/// <summary>Behavior that needs a real process: signals, pipes and a terminal.</summary>
+/// <summary>Tests CLI behavior that needs a real process: signals, pipes and a terminal.</summary>
 public sealed class ToolProcessTests
 {
-    // Runs the tool's shell on a pseudo-terminal. Each step waits for the expected output and then types its keys.
+    // Runs the CLI's shell on a pseudo-terminal. Each step waits for the expected output and then sends keystrokes.
     private const string Typist = """
         import os, pty, signal, sys
         pid, terminal = pty.fork()

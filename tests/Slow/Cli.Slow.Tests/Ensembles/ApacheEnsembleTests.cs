@@ -5,7 +5,7 @@ using Coordination.Testing;
 
 namespace Coordination.Cli.Slow.Tests.Ensembles;
 
-/// <summary>The ensemble commands work with Apache's servers and their default whitelist.</summary>
+/// <summary>Tests the CLI's ensemble commands against Apache servers that allow only the default four-letter commands.</summary>
 public sealed class ApacheEnsembleTests
 {
     [Fact]

@@ -3,7 +3,7 @@ using Coordination.Testing;
 
 namespace Coordination.Cli.Slow.Tests.Ensembles;
 
-/// <summary><c>members</c> refuses changes that leave too few running voters.</summary>
+/// <summary>Tests that the <c>members</c> command refuses changes that would leave too few running voters.</summary>
 public sealed class MemberChangeTests
 {
     [Theory]
@@ -39,13 +39,13 @@ public sealed class MemberChangeTests
         (await tool.RunAsync("members", "add", line, "--observer", "--replace")).Expect(ExitCodes.CheckFailed, "next failure");
         Assert.Equal(before, (await tool.SucceedAsync("members", "list", "--json")).Output);
 
-        // Forcing in a voter that does not exist uses up the fault tolerance, until that voter is removed.
+        // After a nonexistent voter is added with --force, the ensemble tolerates no failure until that voter is removed.
         await tool.SucceedAsync("members", "add", $"4={nowhere}", "--force");
         await ensemble.ServesAsync(Cancellation);
         (await tool.RunAsync("members", "add", $"5=127.0.0.1:{unused[2]}:{unused[3]}")).Expect(ExitCodes.CheckFailed, "Server 5");
         await tool.SucceedAsync("members", "remove", "4");
 
-        // A server that follows the leader can be added, but not under a wrong address.
+        // A server that already follows the leader can be added as a member, but only with its correct address.
         await tool.SucceedAsync("members", "remove", $"{moved.Id}", "--force");
         await moved.KillAsync();
         moved.WriteConfiguration();

@@ -6,7 +6,6 @@ using Microsoft.Extensions.Configuration;
 
 namespace Coordination.Cli.Slow.Tests.Ensembles;
 
-/// <summary>Starts and operates an ensemble created by <c>init</c>, using only the tool.</summary>
 public sealed class SecureEnsembleTests
 {
     // Generous timeouts, so that a busy machine does not cause an election.

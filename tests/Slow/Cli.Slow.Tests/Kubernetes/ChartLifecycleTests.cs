@@ -2,13 +2,13 @@ using Coordination.Testing;
 
 namespace Coordination.Cli.Slow.Tests.Kubernetes;
 
-/// <summary>
-/// The tests of the Helm chart on a real Kubernetes control plane. Sessions expire in real time, so these tests run alone.
-/// </summary>
+/// <summary>Groups the tests that use a real Kubernetes control plane. They run alone, because sessions expire in real time.</summary>
 [CollectionDefinition(nameof(OnControlPlane), DisableParallelization = true)]
 public sealed class OnControlPlane : ICollectionFixture<ControlPlane>;
 
-/// <summary>No installation, upgrade, rollback or change of <c>replicas</c> breaks a lock or loses an acknowledged write.</summary>
+/// <summary>
+/// Tests that installing, upgrading, rolling back or scaling the Helm chart never breaks a lock or loses an acknowledged write.
+/// </summary>
 [Collection(nameof(OnControlPlane))]
 public sealed class ChartLifecycleTests(ControlPlane plane) : IDisposable
 {

@@ -86,7 +86,7 @@ public sealed class ChartOperationTests(ControlPlane plane)
         Assert.Equal(1, zk.Workload.Holds);
     }
 
-    /// <summary>A JSON patch that mounts each claim at its name.</summary>
+    /// <summary>Returns a JSON patch that mounts each PersistentVolumeClaim in a directory named after the claim.</summary>
     private static string Mounting(string[] claims)
     {
         object Add(string path, Func<string, object> entry) => new { op = "add", path, value = claims.Select(entry) };

@@ -7,8 +7,9 @@ using Coordination.Testing;
 namespace Coordination.Cli.Slow.Tests.Kubernetes;
 
 /// <summary>
-/// Starts a container as a process in a private mount namespace, with its own root directory, host name and user. The entry point and the
-/// variables come from <c>deploy/Dockerfile</c>, and the programs from this build, or from release 0.1.1 if that is the image's tag.
+/// Starts a container as a process in a private mount namespace, with its own root directory, host name and user. The entry point and
+/// environment variables come from <c>deploy/Dockerfile</c>. The programs come from this build, or from release 0.1.1 if the image tag is
+/// 0.1.1.
 /// </summary>
 internal sealed class ContainerRuntime(string directory)
 {
@@ -66,14 +67,14 @@ internal sealed class ContainerRuntime(string directory)
         new(Find(@"(?<key>ZOO_\w+)=(?<value>\S+)").ToDictionary(static match => match.Groups["key"].Value, ValueOf))
         {
             ["PATH"] = "/opt/coordination",
-            // A container runtime sets this for a user without a home directory. .NET needs it to build a certificate chain.
+            // A real container runtime sets HOME for a user without a home directory. .NET needs HOME to build a certificate chain.
             ["HOME"] = "/",
             ["DOTNET_ROOT"] = "/image/dotnet",
             ["LD_PRELOAD"] = "/etc/pod-network.so",
             ["TEST_POD_ADDRESS"] = address,
         };
 
-    /// <summary>The command of an instruction such as <c>ENTRYPOINT</c>.</summary>
+    /// <summary>Returns the command line of a Dockerfile instruction such as <c>ENTRYPOINT</c>.</summary>
     public static string[] CommandOf(string instruction) =>
         [.. JsonNode.Parse(ValueOf(Find($@"(?m)^{instruction} [^\[]*(?<value>\[.*\])").Single()))!.AsArray().GetValues<string>()];
 
@@ -99,7 +100,7 @@ internal sealed class ContainerRuntime(string directory)
         File.Move(path + "~", path, overwrite: true);
     }
 
-    /// <summary>Starts a container. Each volume is a source, a target and whether it is read-only.</summary>
+    /// <summary>Starts a container. Each volume is a tuple of source path, mount path and read-only flag.</summary>
     public RunningProcess Start(
         JsonNode pod, JsonNode container, Dictionary<string, string> variables, IEnumerable<(string, string, bool)> volumes)
     {

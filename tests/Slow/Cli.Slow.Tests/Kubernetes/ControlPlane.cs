@@ -38,12 +38,16 @@ public sealed class ControlPlane : IAsyncDisposable
     /// <summary>Starts the control plane on first use. If one of its programs is not installed, the calling test is skipped.</summary>
     public Task StartAsync() => _started ??= StartProgramsAsync();
 
-    /// <summary>Runs <c>helm</c> or <c>kubectl</c>. It inherits no variables, so it cannot find the user's own cluster.</summary>
+    /// <summary>
+    /// Runs <c>helm</c> or <c>kubectl</c> without inherited environment variables, so that it cannot reach the user's own cluster.
+    /// </summary>
     public Task<ProcessResult> RunAsync(string tool, IEnumerable<string> arguments, string? input = null) => ProcessRunner.RunAsync(
         "/usr/bin/env", [.. Command(tool), "--kubeconfig", Kubeconfig, .. arguments], new() { Input = input },
         TestContext.Current.CancellationToken);
 
-    /// <summary>Sends a request to the API server. Returns null if the object is gone, or was replaced by one with the same name.</summary>
+    /// <summary>
+    /// Sends a request to the API server. Returns null if the Kubernetes object was deleted, or recreated under the same name.
+    /// </summary>
     public async Task<JsonNode?> SendAsync(HttpMethod method, string path, JsonNode? body = null)
     {
         using var request = new HttpRequestMessage(method, path);

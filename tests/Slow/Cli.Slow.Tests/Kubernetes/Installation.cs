@@ -6,7 +6,7 @@ using Coordination.Testing;
 namespace Coordination.Cli.Slow.Tests.Kubernetes;
 
 /// <summary>
-/// A Kubernetes namespace with the Helm release <c>zk</c> and a <see cref="Workload"/>. Every wait fails if the workload has failed.
+/// A Kubernetes namespace with the Helm release <c>zk</c> and a <see cref="Workload"/>. Methods that wait throw if the workload fails.
 /// </summary>
 internal sealed class Installation : IAsyncDisposable
 {
@@ -64,7 +64,7 @@ internal sealed class Installation : IAsyncDisposable
 
     public Task<string> UpgradeAsync(string values) => HelmAsync("upgrade", "zk", Chart, "--reuse-values", "--set", values);
 
-    /// <summary>Creates the Secret for <c>super:password</c>, and returns the chart value that names it.</summary>
+    /// <summary>Creates the Secret with the superuser's credentials, and returns the chart value that refers to the Secret.</summary>
     public async Task<string> CreateSuperuserAsync()
     {
         const string Digest = "super:DyNYQEQvajljsxlhf5uS4PJ9R28=";
@@ -80,7 +80,7 @@ internal sealed class Installation : IAsyncDisposable
     public async Task KubectlAsync(string[] arguments, string? input = null) =>
         OutputOf(await _plane.RunAsync("kubectl", ["--namespace", Namespace, .. arguments], input));
 
-    /// <summary>Runs a command of the image in a pod of its own, and returns the pod when it has ended.</summary>
+    /// <summary>Runs a command in a new pod that uses the chart's image, and returns the pod after the command exits.</summary>
     public async Task<Pod> RunAsync(string[] command, params string[] options)
     {
         string name = $"tool-{Kubelet.Pods.Count()}";
@@ -128,14 +128,14 @@ internal sealed class Installation : IAsyncDisposable
         Assert.Empty(Kubelet.Ready.Select(static pod => pod.Spec.Name()));
     }
 
-    /// <summary>Takes the nodes of these members down, and brings all others back.</summary>
+    /// <summary>Marks the Kubernetes nodes of the given members as down, and all other nodes as up.</summary>
     public Task SetNodesDownAsync(params int[] members)
     {
         Kubelet.Down = [.. members.Select(static id => $"{Name}-{id}")];
         return UntilAsync(() => members.All(id => !Member(id).IsLive), "the members stop");
     }
 
-    /// <summary>Deletes a member's claim and pod, and waits until a new pod runs on an empty volume.</summary>
+    /// <summary>Deletes a member's pod and PersistentVolumeClaim, and waits until a new pod runs on an empty volume.</summary>
     public async Task LoseVolumeAsync(int id)
     {
         Pod old = Member(id);

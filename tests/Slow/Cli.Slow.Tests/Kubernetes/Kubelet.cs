@@ -26,13 +26,13 @@ internal sealed class Kubelet : IAsyncDisposable
     /// <summary>Every pod that has run here, oldest first.</summary>
     public IEnumerable<Pod> Pods => _pods;
 
-    /// <summary>The ready members, to which a Service routes clients.</summary>
+    /// <summary>The ready member pods, to which a Kubernetes Service routes clients.</summary>
     public Pod[] Ready => [.. _pods.Where(static pod => pod.IsReady && pod.Spec.Text("spec.restartPolicy") == "Always")];
 
     /// <summary>The names of the pods whose nodes are down.</summary>
     public string[] Down { get; set; } = [];
 
-    /// <summary>The number of completed rounds of probing all pods.</summary>
+    /// <summary>How many times the main loop has probed all pods.</summary>
     public int Rounds { get; private set; }
 
     private string Api => $"/api/v1/namespaces/{_space}";
@@ -54,8 +54,8 @@ internal sealed class Kubelet : IAsyncDisposable
         (PodInputs? inputs, JsonNode[] services) = (null, []);
         while (await timer.WaitForNextTickAsync(_stop.Token))
         {
-            // Reload the objects before scheduling a pod, so that it never starts with stale ones. As in a real cluster, running pods see
-            // changes after a delay.
+            // Reload the Kubernetes objects before scheduling a pod, so that the pod never starts with stale data. As in a real cluster,
+            // running pods see changes after a delay.
             JsonNode[] specs = await _plane.ListAsync($"{Api}/pods");
             if (inputs is null || Rounds % 10 == 0 || specs.Any(static spec => spec.At("spec.nodeName") is null))
             {
@@ -115,7 +115,7 @@ internal sealed class Kubelet : IAsyncDisposable
 
     private IEnumerable<string> HostsOf(Pod pod, JsonNode[] services)
     {
-        // A reverse lookup finds the first line, which must be the pod's own name.
+        // A reverse lookup returns the first matching line of the hosts file, so the pod's own name must come before Service names.
         foreach (JsonNode service in services.OrderBy(static service => service.Text("spec.clusterIP") != "None"))
         {
             bool isSelected = !service.Pairs("spec.selector").Except(pod.Spec.Pairs("metadata.labels")).Any();

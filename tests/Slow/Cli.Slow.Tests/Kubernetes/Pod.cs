@@ -5,7 +5,7 @@ using Coordination.Testing;
 
 namespace Coordination.Cli.Slow.Tests.Kubernetes;
 
-/// <summary>Runs a pod's one container. It restarts the container, probes it and keeps its volumes current.</summary>
+/// <summary>Runs a pod's only container: restarts it, runs its probes and updates its mounted volumes.</summary>
 internal sealed class Pod : IAsyncDisposable
 {
     private static readonly HttpClient Http = new(new SocketsHttpHandler { UseProxy = false });
@@ -48,7 +48,7 @@ internal sealed class Pod : IAsyncDisposable
     /// <summary>The container's output, including that of its earlier runs.</summary>
     public string Log => _log + (_process is { } process ? process.Output + process.Error : "");
 
-    /// <summary>Returns the number of a port that is given by its name or its number.</summary>
+    /// <summary>Resolves a container port name or a numeric string to a port number.</summary>
     public int Port(string port) => int.TryParse(port, out int number)
         ? number
         : (int)_container.Each("ports").Single(entry => entry.Text("name") == port).Number("containerPort");

@@ -9,7 +9,7 @@ namespace Coordination.Cli.Slow.Tests.Kubernetes;
 /// <remarks>A missing object or key throws <see cref="KeyNotFoundException"/>. As in a cluster, the pod then waits.</remarks>
 internal sealed class PodInputs(JsonNode[] configMaps, JsonNode[] secrets, JsonNode[] claims)
 {
-    /// <summary>The claim that a volume names, or null if it is missing or being deleted.</summary>
+    /// <summary>Returns the volume's PersistentVolumeClaim, or null if the claim is missing or being deleted.</summary>
     public JsonNode? ClaimOf(JsonNode volume) =>
         claims.FirstOrDefault(claim => claim.Name() == volume.Text("persistentVolumeClaim.claimName") && !claim.IsDeleted());
 
@@ -35,7 +35,7 @@ internal sealed class PodInputs(JsonNode[] configMaps, JsonNode[] secrets, JsonN
         }
     }
 
-    /// <summary>The files of a volume other than a claim.</summary>
+    /// <summary>Returns the files of a volume that is not backed by a PersistentVolumeClaim.</summary>
     public IEnumerable<(string Path, byte[] Content)> FilesOf(JsonNode volume) =>
         volume.AsObject().Single(static pair => pair.Key != "name") switch
         {

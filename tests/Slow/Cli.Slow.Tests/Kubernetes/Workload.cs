@@ -6,9 +6,9 @@ using Coordination.Testing;
 namespace Coordination.Cli.Slow.Tests.Kubernetes;
 
 /// <summary>
-/// Clients behind the Service. They check that a lock never has two holders, that its fencing tokens rise, and that every session sees all
-/// acknowledged writes. One client keeps a lock for as long as it can. The others open a new session for each write, because an old session
-/// would refuse a server that has lost data.
+/// Clients that connect through the Kubernetes Service. They check that a lock never has two holders, that fencing tokens increase, and
+/// that every session sees all acknowledged writes. One client holds a lock for as long as it can. The others open a new session for each
+/// write, because a client with an existing session would not connect to a server that has lost data.
 /// </summary>
 internal sealed class Workload : IAsyncDisposable
 {
@@ -27,7 +27,7 @@ internal sealed class Workload : IAsyncDisposable
     /// <summary>The number of times that the long-lived client has acquired its lock: 1 if it has never lost the lock.</summary>
     public int Holds => Volatile.Read(ref _holds);
 
-    /// <summary>The client that has found a violation, if any.</summary>
+    /// <summary>The faulted task of a client that found a violation, or null.</summary>
     public Task? Failure => _clients.FirstOrDefault(static client => client.IsFaulted);
 
     /// <summary>Checks that one server has every acknowledged write.</summary>
@@ -108,7 +108,7 @@ internal sealed class Workload : IAsyncDisposable
     {
         lock (_gate)
         {
-            // A client that was slow to get here may have lost the lock already.
+            // On a busy machine, the client may already have lost the lock by now.
             if (handle.HandleLostToken.IsCancellationRequested)
                 return;
             if (_holders.TryGetValue(path, out (long Token, CancellationToken Lost, bool IsReleased) last))

@@ -11,8 +11,7 @@ namespace Coordination.Cli.Slow.Tests.Recipes;
 public sealed class LockProcessTests : IAsyncLifetime
 {
     /// <summary>
-    /// A script that prints the process IDs of the shell, a child, and an orphan in its own session. The child and the orphan ignore
-    /// SIGTERM.
+    /// Prints the process IDs of the shell, a child process, and an orphan in its own Unix session. The last two ignore SIGTERM.
     /// </summary>
     private const string StubbornFamily = """
         trap '' TERM

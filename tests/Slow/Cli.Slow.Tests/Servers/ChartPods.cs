@@ -8,8 +8,8 @@ using Coordination.Testing;
 namespace Coordination.Cli.Slow.Tests.Servers;
 
 /// <summary>
-/// Server processes that start from the chart's rendered <c>zoo.cfg</c>, in an order that the test chooses. Each has its own loopback
-/// ports, and a directory that outlives it as a volume does.
+/// Simulates pods with server processes that use the chart's rendered <c>zoo.cfg</c> and start in the order that the test chooses. Each pod
+/// has its own loopback ports, and a directory that survives restarts like a persistent volume.
 /// </summary>
 internal sealed class ChartPods : IAsyncDisposable
 {
@@ -33,7 +33,7 @@ internal sealed class ChartPods : IAsyncDisposable
         Tool.Variables["COORDINATION_PASSWORD"] = Password;
     }
 
-    /// <summary>The tool, as the superuser.</summary>
+    /// <summary>The CLI, authenticated as the superuser.</summary>
     public TestTool Tool { get; } = new();
 
     /// <summary>The <c>zoo.cfg</c> for pods that are started later.</summary>

@@ -2,7 +2,6 @@ using Coordination.Testing;
 
 namespace Coordination.Cli.Slow.Tests.Servers;
 
-/// <summary>Tests the manifests that the chart renders from its values, and its validation of those values.</summary>
 public sealed class ChartValuesTests : IDisposable
 {
     // The defaults of release 0.1.1. `helm upgrade --reuse-values` uses them instead of values.yaml.

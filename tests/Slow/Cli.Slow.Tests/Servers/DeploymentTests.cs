@@ -8,7 +8,7 @@ using Coordination.Testing;
 namespace Coordination.Cli.Slow.Tests.Servers;
 
 /// <summary>
-/// Real servers start from the settings in <c>deploy</c>. There is no container engine, so host names, ports and mounts are mapped to
+/// Starts real servers with the settings in <c>deploy</c>. No container engine is used, so host names, ports and mounts are mapped to
 /// loopback and a temporary directory.
 /// </summary>
 public sealed class DeploymentTests : IAsyncDisposable
@@ -56,7 +56,7 @@ public sealed class DeploymentTests : IAsyncDisposable
         Task ProbeAsync(int id, string probe, HttpStatusCode status) =>
             AwaitAsync($"http://127.0.0.1:{Port(id, named[probes[probe][2]])}{probes[probe][1]}", status);
 
-        // A pod that waits for the others must be live, or Kubernetes would restart it.
+        // A pod that is waiting for a quorum must pass its liveness probe, or Kubernetes would restart it.
         await StartAsync(1);
         await ProbeAsync(1, "startup", HttpStatusCode.OK);
         await ProbeAsync(1, "liveness", HttpStatusCode.OK);

@@ -2,7 +2,7 @@ using Coordination.Testing;
 
 namespace Coordination.Cli.Slow.Tests.Servers;
 
-/// <summary>Runs <c>helm</c> without a cluster. The running test is skipped if it is not installed.</summary>
+/// <summary>Runs <c>helm</c> without a cluster. Skips the current test if Helm is not installed.</summary>
 internal static class HelmChart
 {
     private static readonly string Root = Path.GetFullPath(ReleasedFiles.PathOf("../.."));
@@ -26,7 +26,6 @@ internal static class HelmChart
     public static Task<string> RenderAsync(TempDirectory home, params string[] values) =>
         RunAsync(home, ["template", "zk", Folder, .. values.Select(static value => $"--set={value}")]);
 
-    /// <summary>The <c>zoo.cfg</c> in the rendered manifests.</summary>
     public static string ConfigurationIn(string manifests) => string.Concat(
         manifests.Split("zoo.cfg: |\n")[1].Split('\n').TakeWhile(static line => line.StartsWith("    ", StringComparison.Ordinal))
             .Select(static line => $"{line.Trim()}\n"));

@@ -5,7 +5,10 @@ using Microsoft.Extensions.Hosting;
 
 namespace Coordination.Testing;
 
-/// <summary>Three applications on <c>/config</c>. One accepts any <c>Prices:Vat</c>, one needs a number, and one can be disconnected.</summary>
+/// <summary>
+/// Three applications that load configuration from <c>/config</c>. The first accepts any <c>Prices:Vat</c>, the second requires a number,
+/// and the third can be disconnected.
+/// </summary>
 internal sealed class ThreeHosts(string server) : IAsyncDisposable
 {
     private readonly List<IHost> _hosts = [];

@@ -4,7 +4,7 @@ using Coordination.Testing;
 
 namespace Coordination.Cli.Slow.Tests.Znodes;
 
-/// <summary><c>du</c> and <c>quota</c> work with both servers, and share their quotas with Apache's shell.</summary>
+/// <summary>Tests <c>du</c> and <c>quota</c> against Apache and Coordination servers, and checks that zkCli sees the same quotas.</summary>
 public sealed class QuotaTests : IAsyncDisposable
 {
     private static readonly ServerProcessOptions Enforcing = new()
@@ -84,7 +84,7 @@ public sealed class QuotaTests : IAsyncDisposable
         (await _tool.RunAsync("quota", "set", "/app", "--bytes", "1,5M")).Expect(ExitCodes.Usage, "such as");
         (await _tool.RunAsync("quota", "set", "/app", "--count", "1")).Expect(ExitCodes.Success, "enforceQuota").Expect(0, "already above");
 
-        // The warning names a znode, so it must not reach a caller that has not authenticated.
+        // The warning contains a znode path, so it must not be shown to an unauthenticated caller.
         await _tool.SucceedAsync("create", "/app/more");
         await Eventually.HoldsAsync(
             () => server.Process.Output.Contains("QuotaExceeded", StringComparison.Ordinal), () => server.Process.Output);

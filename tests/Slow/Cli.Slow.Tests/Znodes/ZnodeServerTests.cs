@@ -43,7 +43,7 @@ public sealed class ZnodeServerTests
 
     private static async Task CopyAndDeleteAsync(TestTool tool, int count)
     {
-        // Together, the values exceed the request limit.
+        // The total size of the znode values exceeds the request size limit.
         string value = new('v', 2_000_000 / count);
         IEnumerable<string> znodes = Enumerable.Range(0, count).Select(i => $$"""{"path":"/big/{{i % 10}}/{{i}}","value":"{{value}}"}""");
 

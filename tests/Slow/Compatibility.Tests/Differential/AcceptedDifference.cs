@@ -3,9 +3,10 @@ using Coordination.Protocol;
 namespace Coordination.Compatibility.Tests.Differential;
 
 /// <summary>
-/// A request to which Coordination deliberately responds differently. docs/reference/compatibility.md gives the reason under the same name.
+/// A request to which Coordination deliberately responds differently from Apache. docs/reference/compatibility.md gives the reason under
+/// the request's name.
 /// </summary>
-/// <param name="Holds">Given Apache's response and Coordination's, returns whether they differ in the expected way.</param>
+/// <param name="Holds">Returns whether Apache's and Coordination's responses differ in the expected way.</param>
 internal sealed record AcceptedDifference(string Request, Func<MaskedResponse, MaskedResponse, bool> Holds)
 {
     public static IReadOnlyList<AcceptedDifference> All { get; } =

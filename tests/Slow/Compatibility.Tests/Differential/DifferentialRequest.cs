@@ -4,8 +4,8 @@ using Coordination.Protocol;
 
 namespace Coordination.Compatibility.Tests.Differential;
 
-/// <summary>A request that is sent to both servers, byte for byte the same.</summary>
-/// <param name="Name">A unique name, by which accepted differences refer to it.</param>
+/// <summary>A request that is sent byte for byte to both Apache and Coordination.</summary>
+/// <param name="Name">The unique name by which an <see cref="AcceptedDifference"/> refers to the request.</param>
 /// <param name="Operation">The operation code, which may be invalid.</param>
 /// <param name="Body">The bytes after the header, which may be malformed.</param>
 internal sealed record DifferentialRequest(string Name, int Operation, byte[] Body)

@@ -60,7 +60,7 @@ internal static class DifferentialRequests
         Create("createContainer without its flag", "/k0", operation: OpCode.CreateContainer),
     ];
 
-    /// <summary>createTTL with a plain mode and no time to live is left out, because it crashes Apache's server.</summary>
+    /// <summary>Omits a createTTL request with a non-TTL mode and no time to live, because that request crashes Apache's server.</summary>
     private static IEnumerable<DifferentialRequest> TimesToLive() =>
     [
         CreateTtl("createTTL", "/t", CreateMode.PersistentWithTtl, 60_000), CreateTtl("createTTL again", "/t", CreateMode.PersistentWithTtl, 1),
@@ -236,7 +236,7 @@ internal static class DifferentialRequests
         Of("setACL without the right", OpCode.SetAcl, "/wo", Access("world", "anyone"), -1),
     ];
 
-    /// <summary>These requests are sent last, because the two servers' trees differ afterwards.</summary>
+    /// <summary>Requests that leave Apache and Coordination with different trees, and must therefore be sent last.</summary>
     private static IEnumerable<DifferentialRequest> Differing() =>
     [
         Create("exists without the right: a znode", "/hidden", acl: Access("world", "anyone", 2)),

@@ -12,7 +12,7 @@ namespace Coordination.Compatibility.Tests.Ensembles;
 internal sealed class AcknowledgedWrites(ProcessEnsemble ensemble, int number, int window)
 {
     /// <summary>
-    /// The number of digits reserved for the connection counter. A server that rejects connections causes hundreds of reconnects per round.
+    /// The digits reserved for the connection number, which grows by hundreds per round while a server rejects connections.
     /// </summary>
     private const int RunLength = 7;
 
@@ -24,7 +24,7 @@ internal sealed class AcknowledgedWrites(ProcessEnsemble ensemble, int number, i
     private int _round;
     private int _connections;
 
-    /// <summary>Writes acknowledged so far, in all rounds.</summary>
+    /// <summary>The number of acknowledged writes in all rounds.</summary>
     public int Total { get; private set; }
 
     private string Parent => $"/writes-{number}-{_round}";

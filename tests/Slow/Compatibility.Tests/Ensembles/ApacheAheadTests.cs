@@ -5,9 +5,9 @@ using Coordination.Testing;
 namespace Coordination.Compatibility.Tests.Ensembles;
 
 /// <summary>
-/// An Apache server rejoins a Coordination leader with an uncommitted write that no other member has. Truncating its log is not enough,
-/// because Apache can restore the write from a snapshot or at its next start (ZOOKEEPER-4837). The leader therefore sends a full, newer
-/// snapshot.
+/// An Apache server rejoins a Coordination leader with an uncommitted write that no other member has. Truncating the Apache server's log is
+/// not enough, because the write can reappear from a snapshot or at the next start (ZOOKEEPER-4837). The leader therefore sends a full,
+/// newer snapshot.
 /// </summary>
 public sealed class ApacheAheadTests
 {

@@ -6,7 +6,6 @@ using Coordination.Testing;
 
 namespace Coordination.Compatibility.Tests.Ensembles;
 
-/// <summary>Reads the state of an ensemble's members and compares it.</summary>
 internal static class EnsembleInspector
 {
     private const int Window = 100;
@@ -18,7 +17,6 @@ internal static class EnsembleInspector
     /// <summary>Returns 100 bytes that are unique to a path, so that data mixed up between servers is detected.</summary>
     public static byte[] DataOf(string path) => Encoding.UTF8.GetBytes(path.PadLeft(100, '.'));
 
-    /// <summary>Returns the request for a persistent znode with the data of <see cref="DataOf"/>.</summary>
     public static CreateRequest Create(string path) => new(path, DataOf(path), Acl.Open, CreateMode.Persistent);
 
     public static async Task CreateAsync(RawClient client, string path, CreateMode mode = CreateMode.Persistent)
@@ -54,7 +52,6 @@ internal static class EnsembleInspector
         return reply.Header.Error == ErrorCode.NoNode ? [] : [.. reply.As<GetChildrenResponse>().Children!.Order(StringComparer.Ordinal)];
     }
 
-    /// <summary>Returns the data and stat of each znode.</summary>
     public static async Task<List<GetDataResponse>> ReadAsync(RawClient client, IReadOnlyList<string> paths) =>
         (await AskAllAsync(client, OpCode.GetData, paths, static path => new GetDataRequest(path, Watch: false)))
             .ConvertAll(static reply => reply.As<GetDataResponse>());
@@ -155,7 +152,7 @@ internal static class EnsembleInspector
     }
 
     /// <summary>
-    /// Adds no-op transactions, because only every 128th transaction has a digest and a round on a busy machine may write fewer.
+    /// Writes no-op transactions to force a digest. Only every 128th transaction has one, and a slow round may write fewer than 128.
     /// </summary>
     private static async Task WriteOnAsync(MemberProcess member)
     {
@@ -177,7 +174,9 @@ internal static class EnsembleInspector
         }
     }
 
-    /// <summary>Each line of <c>hash</c> has a hexadecimal zxid, a colon and a digest. Apache's server may list a zxid twice.</summary>
+    /// <summary>
+    /// Parses the <c>zxid:digest</c> lines of the <c>hash</c> command. Zxids are hexadecimal, and Apache may list one twice.
+    /// </summary>
     private static Dictionary<string, string> Parse(string response) => response
         .Split('\n', StringSplitOptions.RemoveEmptyEntries)
         .Select(static line => line.Split(": "))

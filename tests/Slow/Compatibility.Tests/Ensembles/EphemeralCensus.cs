@@ -16,11 +16,10 @@ internal sealed class EphemeralCensus(ProcessEnsemble ensemble) : IDisposable
     private readonly SteadySession _keeping = new(ensemble, 60_000);
     private readonly HashSet<string> _kept = new(StringComparer.Ordinal);
 
-    /// <summary>Creates the parent znode and the long-lived session.</summary>
     public Task BeginAsync() => _keeping.HaveAsync(Parent);
 
     /// <summary>
-    /// Creates three ephemerals before a fault: one in the long-lived session, one in an abandoned one, and one in a closed one.
+    /// Creates three ephemerals before a fault: one each in the long-lived session, an abandoned session and a closed session.
     /// </summary>
     public async Task PrepareAsync(int round)
     {

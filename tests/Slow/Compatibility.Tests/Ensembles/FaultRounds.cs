@@ -141,8 +141,8 @@ internal sealed class FaultRounds(ProcessEnsemble ensemble, Random random, Divid
     }
 
     /// <summary>
-    /// An abandoned write may still be in a paused member's socket buffer, and be applied while the members are being compared. A
-    /// difference therefore fails the test only if it persists over three comparisons.
+    /// Compares the members, and fails only if they differ in three comparisons. A write that its client abandoned may still be in a paused
+    /// member's socket buffer, and can be applied during a comparison.
     /// </summary>
     private async Task VerifyAsync(string where)
     {
@@ -200,7 +200,7 @@ internal sealed class FaultRounds(ProcessEnsemble ensemble, Random random, Divid
     }
 
     /// <summary>
-    /// Retries, because a member that was paused may notice only now that it lost its quorum, and disconnect its clients.
+    /// Runs a check on a member, with retries: a member that was paused may only now notice its lost quorum and disconnect clients.
     /// </summary>
     private async Task InspectAsync(MemberProcess member, string where, Func<RawClient, Task> look)
     {

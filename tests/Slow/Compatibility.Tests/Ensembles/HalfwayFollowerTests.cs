@@ -37,7 +37,7 @@ public sealed class HalfwayFollowerTests
     }
 
     /// <summary>
-    /// The Coordination follower has never restarted, so it knows what was committed and refuses to vote for a shorter history.
+    /// The Coordination follower never restarts, so it knows the last committed zxid and does not vote for a shorter history.
     /// </summary>
     [Fact]
     public async Task A_Coordination_follower_keeps_acknowledged_writes_if_the_leader_dies_during_synchronization()
@@ -55,7 +55,7 @@ public sealed class HalfwayFollowerTests
             Assert.Equal(Missed, await CountAsync(member));
     }
 
-    /// <summary>Starts three servers, then kills the first one and lets the other two acknowledge writes that it lacks.</summary>
+    /// <summary>Starts three servers, kills the first, and commits writes on the other two so that the first server lags.</summary>
     private static async Task<ProcessEnsemble> StartAsync(MemberKind second, MemberKind leading)
     {
         Peers.Require(Peer.Apache);
@@ -100,8 +100,8 @@ public sealed class HalfwayFollowerTests
     }
 
     /// <summary>
-    /// Retries, because the leader may not be listening yet. The proxy has already accepted the follower's connection. Closing it would
-    /// make the follower start another election, which the leader ignores until initLimit.
+    /// Connects the proxy to the leader, with retries because the leader may not be listening yet. Failing would close the follower's
+    /// connection to the proxy, and the follower would start another election, which the leader ignores until initLimit.
     /// </summary>
     private static async Task<Socket> ConnectToLeaderAsync(int port, CancellationToken token)
     {
@@ -119,8 +119,8 @@ public sealed class HalfwayFollowerTests
     }
 
     /// <summary>
-    /// Drops the follower's acknowledgement of the history and all that it sends later, so the leader never serves. The packets are never
-    /// split, because a follower writes each early packet in one call.
+    /// Drops the follower's acknowledgement of the history and all its later packets, so the leader never starts serving. No reassembly is
+    /// needed, because a follower sends each of these first packets in one socket write.
     /// </summary>
     private static Memory<byte> WithholdAck(FrameDirection direction, Memory<byte> bytes, TaskCompletionSource withheld)
     {

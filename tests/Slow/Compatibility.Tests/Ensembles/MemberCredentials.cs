@@ -29,7 +29,9 @@ internal sealed class MemberCredentials : IDisposable
 
     public string KeyStoreOf(MemberProcess member) => _directory.Combine($"{member.Id}.p12");
 
-    /// <summary>Writes a member's key store and <c>zoo.cfg</c> for a round of the rolling change to TLS and SASL. Round 3 requires both.</summary>
+    /// <summary>
+    /// Writes a member's key store and <c>zoo.cfg</c> for one of three rolling restarts. After the third, TLS and SASL are required.
+    /// </summary>
     public void Configure(MemberProcess member, int round, params string[] moreLines)
     {
         string keyStore = KeyStoreOf(member);

@@ -23,7 +23,7 @@ internal sealed class MigrationLoad : IAsyncDisposable
     {
     }
 
-    /// <summary>Connects all clients. They do not write yet.</summary>
+    /// <summary>Connects all clients without starting their writes.</summary>
     public static async Task<MigrationLoad> StartAsync(string servers)
     {
         MigrationLoad load = new();
@@ -125,7 +125,7 @@ internal sealed class MigrationLoad : IAsyncDisposable
 
         public async Task VerifyAsync(RawClient reader, string where)
         {
-            // The znode is read first, because a session that is alive now was also alive during the read.
+            // Read the ephemeral znode before checking its session: a session that is alive afterward was also alive during the read.
             RawReply held = await reader.CallAsync(OpCode.Exists, new ExistsRequest(Held, Watch: false));
             long session = _session!.Id;
             Assert.True(client.Session.Id == session && !_session.Lost.IsCancellationRequested, $"session {session:x} was lost\n{log}\n{where}");

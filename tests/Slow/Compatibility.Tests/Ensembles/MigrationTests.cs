@@ -44,7 +44,7 @@ public sealed class MigrationTests
         TestReport.Line($"migration: {(goesBack ? 6 : 3) * passes} servers replaced, {load}");
     }
 
-    /// <summary>Replaces the followers first and the leader last, and waits for all members to catch up after each.</summary>
+    /// <summary>Replaces the followers first and the leader last. After each replacement, waits until all members have caught up.</summary>
     private static async Task ExchangeAsync(ProcessEnsemble ensemble, MigrationLoad load, MemberKind kind, bool emptied)
     {
         load.Resume();

@@ -3,7 +3,7 @@ using Coordination.Testing;
 
 namespace Coordination.Compatibility.Tests.Ensembles;
 
-/// <summary>All members share a <c>zoo.cfg</c> that raises <c>jute.maxbuffer</c>, which Apache ignores there.</summary>
+/// <summary>All members share a <c>zoo.cfg</c> that raises <c>jute.maxbuffer</c>. Apache ignores that setting in <c>zoo.cfg</c>.</summary>
 public sealed class MixedRequestSizeTests
 {
     private const string Setting = "jute.maxbuffer";
@@ -33,7 +33,7 @@ public sealed class MixedRequestSizeTests
         await first.KillAsync();
         Assert.Equal(ErrorCode.Ok, await WriteLargeAsync(await ensemble.ServesAsync(Cancellation), "/accepted-while-down"));
 
-        // A member whose limit is too small cannot catch up, and its log names the setting to raise.
+        // A member whose request size limit is too small cannot catch up, and its log names the setting to raise.
         string[] lines = await File.ReadAllLinesAsync(first.ConfigurationFile, Cancellation);
         await File.WriteAllLinesAsync(
             first.ConfigurationFile, lines.Where(static line => !line.StartsWith(Setting, StringComparison.Ordinal)), Cancellation);

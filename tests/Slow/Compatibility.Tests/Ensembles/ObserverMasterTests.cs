@@ -46,8 +46,8 @@ public sealed class ObserverMasterTests
             ensemble.ToString);
         if (MemberKind.Apache == observing || MemberKind.Apache == voters)
         {
-            // If Apache is involved, the observer disconnects its clients, and they resume their sessions. A Coordination observer does so
-            // because it cannot know which sessions have moved.
+            // If Apache is involved, the observer disconnects its clients, which then resume their sessions. Even a Coordination observer
+            // must disconnect them, because it cannot know which sessions have moved.
             RawClient earlier = client;
             client = await RawClient.ConnectAsync(observer.Endpoint, 40_000, earlier.Session.SessionId, earlier.Session.Password);
             Assert.Equal(earlier.Session.SessionId, client.Session.SessionId);
@@ -64,7 +64,6 @@ public sealed class ObserverMasterTests
         Assert.True(await EnsembleInspector.HaveOneTreeAsync(ensemble) > 0);
     }
 
-    /// <summary>A Coordination follower relays between an Apache leader and an observer.</summary>
     [Theory]
     [InlineData(MemberKind.Apache)]
     [InlineData(MemberKind.Current)]
@@ -97,8 +96,8 @@ public sealed class ObserverMasterTests
     }
 
     /// <summary>
-    /// The leader cannot distinguish the observer's clients from the follower's. After a session moves between the two, a late write on its
-    /// old connection must still be rejected, and later requests must get responses.
+    /// Moves a session between an observer and its observer master, whose clients the leader cannot tell apart. A late write on the old
+    /// connection must still be rejected, and later requests must get responses.
     /// </summary>
     private static async Task MovesAsync(MemberProcess observer, MemberProcess master)
     {
@@ -133,7 +132,8 @@ public sealed class ObserverMasterTests
     }
 
     /// <summary>
-    /// Restarts the observer if it syncs from the leader. That happens if no follower was running when the observer started.
+    /// Returns the follower that the observer syncs from. Restarts the observer if it syncs from the leader, which happens if no follower
+    /// was running when the observer started.
     /// </summary>
     private static async Task<MemberProcess> MasterBesideAsync(ProcessEnsemble ensemble, MemberProcess observer, MemberProcess leader)
     {

@@ -3,7 +3,6 @@ using Coordination.Testing;
 
 namespace Coordination.Compatibility.Tests.Ensembles;
 
-/// <summary>Observers serve reads, forward writes, keep sessions alive and catch up, in pure and mixed ensembles.</summary>
 public sealed class ObserverTests
 {
     [Theory]

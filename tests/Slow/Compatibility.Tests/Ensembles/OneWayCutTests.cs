@@ -4,7 +4,9 @@ using Coordination.Testing;
 
 namespace Coordination.Compatibility.Tests.Ensembles;
 
-/// <summary>Tests one-way partitions, in which one side still receives all traffic and so considers the other side healthy.</summary>
+/// <summary>
+/// Tests one-way network partitions, in which one side still receives traffic and therefore considers the other side healthy.
+/// </summary>
 public sealed class OneWayCutTests
 {
     [Fact]
@@ -50,7 +52,7 @@ public sealed class OneWayCutTests
             await (isHeard ? network.SilenceAsync(leader.Id, by: followers[0].Id) : network.SilenceAsync(followers[0].Id, by: leader.Id));
             await Eventually.HoldsAsync(async () => await followers[0].ModeAsync(Cancellation) is null, ensemble.ToString);
 
-            // The follower keeps calling for an election, and the other members receive its votes.
+            // The partitioned follower keeps starting elections, and its votes still reach the other members.
             for (int i = 0; i < 20; i++)
             {
                 await EnsembleInspector.CreateAsync(client, $"/heard-{isHeard}-{i}");
@@ -82,7 +84,7 @@ public sealed class OneWayCutTests
                 ["initLimit"] = "10",
                 ["syncLimit"] = $"{syncLimit}",
 
-                // With the default of 20 ticks, sessions could expire while the leader is being replaced.
+                // With the default maximum timeout of 20 ticks, sessions could expire while the leader is being replaced.
                 ["maxSessionTimeout"] = "60000",
             },
         },

@@ -3,7 +3,6 @@ using Coordination.Testing;
 
 namespace Coordination.Compatibility.Tests.Ensembles;
 
-/// <summary>Ensembles of Coordination server processes, as a user runs them.</summary>
 public sealed class ProcessEnsembleTests
 {
     [Fact]

@@ -4,7 +4,9 @@ using Coordination.Testing;
 
 namespace Coordination.Compatibility.Tests.Ensembles;
 
-/// <summary>Clients that allow read-only mode read from a member without a quorum, and switch to a quorum when it returns.</summary>
+/// <summary>
+/// Tests that a client that allows read-only mode reads from a member without a quorum, and can write again once there is one.
+/// </summary>
 public sealed class ReadOnlyClientTests
 {
     [Theory]
@@ -48,7 +50,7 @@ public sealed class ReadOnlyClientTests
             () => string.Join(' ', states));
     }
 
-    /// <summary>The client loses its session together with the quorum, and no server can close that session.</summary>
+    /// <summary>The client loses its session when the quorum is lost, and without a quorum no server can close that session.</summary>
     [Theory]
     [InlineData(MemberKind.Current)]
     [InlineData(MemberKind.Apache)]

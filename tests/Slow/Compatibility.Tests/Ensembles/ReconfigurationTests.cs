@@ -26,8 +26,8 @@ public sealed class ReconfigurationTests
         await using IAsyncEnumerator<QuorumConfiguration> seen = client.WatchConfigAsync(Cancellation).GetAsyncEnumerator(Cancellation);
         await NextAsync(seen, ensemble);
 
-        // The leader is removed, designates a successor, and follows without a vote. The request goes to a Coordination member, because a
-        // designated Apache server disconnects its clients, sometimes before it responds.
+        // The removed leader designates a successor and becomes a non-voting follower. Send the request to a Coordination member, because
+        // an Apache successor disconnects its clients, sometimes before it has responded.
         MemberProcess asked = ensemble.Members.First(member => member != old && member.Kind == MemberKind.Current);
         string output = await SendCommandAsync(asked, "reconfig", "-remove", $"{old.Id}");
         Assert.True(output.Contains("Committed new configuration", StringComparison.Ordinal), $"{output}\n{ensemble}");
@@ -152,7 +152,7 @@ public sealed class ReconfigurationTests
             {
                 ["reconfigEnabled"] = "true",
 
-                // The default of 20 ticks would be less than the session timeout that the clients request.
+                // The default maximum of 20 ticks would be less than the session timeout that the clients request.
                 ["maxSessionTimeout"] = "60000",
                 ["skipACL"] = "yes",
                 ["4lw.commands.whitelist"] = "srvr,rqld",
@@ -216,7 +216,7 @@ public sealed class ReconfigurationTests
     private static bool IsTooEarly(CoordinationException rejection) =>
         rejection is ConnectionUnavailableException || rejection.Code == ErrorCode.NewConfigNoQuorum;
 
-    /// <summary>Creates a znode, and retries through a change of leader.</summary>
+    /// <summary>Creates a znode, and retries if the leader changes.</summary>
     internal static async Task WriteAsync(CoordinationClient client, ZnodePath path)
     {
         for (int attempt = 0; ; attempt++)

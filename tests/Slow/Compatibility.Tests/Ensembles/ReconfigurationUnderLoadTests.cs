@@ -23,7 +23,7 @@ public sealed class ReconfigurationUnderLoadTests
         load.Resume();
         for (int round = 0; round < rounds; round++)
         {
-            // The current leader leaves and then rejoins, so that each removal forces a change of leader.
+            // The current leader is removed and then added again, so that each removal forces a change of leader.
             MemberProcess old = await ensemble.ServesAsync(Cancellation);
             await ShellAsync(ensemble, old, "-members", string.Join(',', Others(ensemble, old).Select(Line)));
             await load.ProceedsAsync();
@@ -72,7 +72,7 @@ public sealed class ReconfigurationUnderLoadTests
 
     private static async Task ShellAsync(ProcessEnsemble ensemble, MemberProcess old, params string[] words)
     {
-        // An Apache server disconnects its clients during a change, sometimes before it responds.
+        // Use a Coordination member, because Apache disconnects its clients during a reconfiguration, sometimes before responding.
         MemberProcess asked = ensemble.Members.First(member => member != old && member.Kind == MemberKind.Current);
         string output;
         long started = Stopwatch.GetTimestamp();

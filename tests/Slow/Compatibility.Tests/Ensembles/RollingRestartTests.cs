@@ -4,14 +4,14 @@ using Coordination.Testing;
 
 namespace Coordination.Compatibility.Tests.Ensembles;
 
-/// <summary>Restarts the servers one at a time under load, as in an upgrade.</summary>
 public sealed class RollingRestartTests
 {
     private const int Clients = 3;
     private const string TransferMessage = "): transferring leadership to";
 
     /// <summary>
-    /// A leader stops without transferring leadership if its successor needs more than a tick to catch up, as can happen on a busy machine.
+    /// More than one attempt may be needed: on a busy machine, a successor can take more than a tick to catch up, and the leader then stops
+    /// without transferring leadership.
     /// </summary>
     private static readonly int TransferAttempts = TestScale.Of(quick: 3, middle: 3, full: 1);
 
@@ -42,7 +42,7 @@ public sealed class RollingRestartTests
             foreach (MemberProcess follower in ensemble.Members.Where(member => member != leader))
                 await RestartAsync(ensemble, follower, writes);
 
-            // The length of the pause in writes is measured by `bench ensemble`.
+            // This test does not check how long writes pause. `bench ensemble` measures that.
             string output = "";
             for (int tries = 0; tries < TransferAttempts && !output.Contains(TransferMessage, StringComparison.Ordinal); tries++)
                 output = await RestartAsync(ensemble, await ensemble.ServesAsync(TestContext.Current.CancellationToken), writes);
@@ -57,7 +57,7 @@ public sealed class RollingRestartTests
     }
 
     /// <summary>Restarts a member and waits until every client has written again.</summary>
-    /// <returns>What the member logged until it stopped.</returns>
+    /// <returns>The member's log output up to its stop.</returns>
     private static async Task<string> RestartAsync(ProcessEnsemble ensemble, MemberProcess member, long[] writes)
     {
         Assert.True(await member.StopAsync(), member.ToString());

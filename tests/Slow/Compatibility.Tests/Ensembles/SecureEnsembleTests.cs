@@ -4,7 +4,7 @@ using Coordination.Testing;
 
 namespace Coordination.Compatibility.Tests.Ensembles;
 
-/// <summary>TLS and SASL between Coordination and Apache ZooKeeper members, while clients write.</summary>
+/// <summary>Tests TLS and SASL between Coordination and Apache ZooKeeper members while clients write.</summary>
 public sealed class SecureEnsembleTests : IDisposable
 {
     private readonly MemberCredentials _credentials = new();
@@ -57,7 +57,7 @@ public sealed class SecureEnsembleTests : IDisposable
     [Fact]
     public async Task Mixed_ensemble_enables_TLS_and_SASL_in_three_rolling_restarts()
     {
-        // A two-member ensemble needs fewer restarts, and has a quorum only if members in adjacent rollout rounds can connect.
+        // A two-member ensemble needs fewer restarts, and has a quorum only if members at adjacent stages of the rollout can connect.
         MemberKind[] kinds = [MemberKind.Current, MemberKind.Apache, MemberKind.Current];
         await using ProcessEnsemble ensemble = Create(kinds[..TestScale.Of(quick: 2, middle: 3, full: 3)]);
         ensemble.StartAll();
@@ -162,7 +162,7 @@ public sealed class SecureEnsembleTests : IDisposable
     }
 
     /// <summary>
-    /// Asserts that a member of either kind writes the expected audit log line and responds to the same AdminServer request.
+    /// Asserts that an Apache or Coordination member writes the expected audit log line and responds to an AdminServer request.
     /// </summary>
     private static async Task AssertOperableAsync(MemberProcess member, int adminPort)
     {
@@ -171,7 +171,7 @@ public sealed class SecureEnsembleTests : IDisposable
             await EnsembleInspector.CreateAsync(client, path);
         await LogsAsync(member, $"operation=create\tznode={path}\tznode_type=persistent\tresult=success");
 
-        // Coordination opens the AdminServer's port after the client port, so a member can serve before that.
+        // Coordination opens the AdminServer port after the client port, so a serving member may not accept HTTP requests yet.
         if (member.Kind == MemberKind.Current)
             await LogsAsync(member, "The AdminServer is listening");
 

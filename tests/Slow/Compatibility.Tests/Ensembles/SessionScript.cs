@@ -42,8 +42,8 @@ internal sealed class SessionScript(ProcessEnsemble ensemble) : IDisposable
     }
 
     /// <summary>
-    /// Performs a handshake for a session that has just ended. When Apache applies a session close, it closes the connection with that
-    /// session ID, even one that was just opened. In that case the handshake is repeated.
+    /// Tries to resume a session that has just ended. When Apache applies a session close, it closes any connection with that session ID,
+    /// even a new one, so the handshake is retried in that case.
     /// </summary>
     public async Task ConnectAfterEndAsync(string what, MemberProcess member, RawClient ended)
     {
@@ -56,8 +56,7 @@ internal sealed class SessionScript(ProcessEnsemble ensemble) : IDisposable
         }
     }
 
-    /// <summary>Sends a request and records the response.</summary>
-    /// <returns>The reply's zxid; 0 if there is none.</returns>
+    /// <summary>Sends a request, records the response, and returns the response's zxid, or 0 if there is none.</summary>
     public async Task<long> SendCommandAsync<T>(RawClient client, OpCode type, T request)
         where T : IJuteRecord<T>
     {
@@ -93,7 +92,7 @@ internal sealed class SessionScript(ProcessEnsemble ensemble) : IDisposable
     /// <summary>Waits until the server closes a connection, and records how many more bytes it sent.</summary>
     public async Task AwaitEndAsync(string what, RawClient client) => Note($"{what}: {(await client.ReadToEndAsync()).Length} bytes, then closed");
 
-    /// <summary>Waits until a member's response to a four-letter command contains a text.</summary>
+    /// <summary>Waits until a member's response to a four-letter command contains <paramref name="answer"/>.</summary>
     public static Task AssertResponseAsync(MemberProcess member, string word, string answer) => Eventually.HoldsAsync(
         async () =>
         {
@@ -108,7 +107,6 @@ internal sealed class SessionScript(ProcessEnsemble ensemble) : IDisposable
         },
         member.ToString);
 
-    /// <summary>Returns the leader and one follower.</summary>
     public async Task<(MemberProcess Leader, MemberProcess Follower)> RolesAsync()
     {
         MemberProcess leader = await ensemble.ServesAsync(TestContext.Current.CancellationToken);

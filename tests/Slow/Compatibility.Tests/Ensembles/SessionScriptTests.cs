@@ -10,7 +10,7 @@ namespace Coordination.Compatibility.Tests.Ensembles;
 public sealed class SessionScriptTests
 {
     /// <summary>
-    /// The transcript label for a session that the read-only member does not know. Apache reports it as expired, and Coordination does not.
+    /// The transcript label for resuming a session unknown to the read-only member. Only Apache reports that session as expired.
     /// </summary>
     private const string Unheard = "stranger, elsewhere";
 
@@ -64,7 +64,7 @@ public sealed class SessionScriptTests
                 ["localSessionsEnabled"] = "true",
                 ["localSessionsUpgradingEnabled"] = upgrades ? "true" : "false",
 
-                // No connection may drop, and a busy machine can stall for longer than the default five seconds.
+                // The test must not lose a connection, and a busy machine can stall for longer than the default limit of five seconds.
                 ["syncLimit"] = "20",
             },
             SystemProperties = new Dictionary<string, string> { ["readonlymode.enabled"] = "true" },
@@ -84,7 +84,7 @@ public sealed class SessionScriptTests
             script.Note($"at the {role}");
             RawClient client = await script.ConnectAsync("new", member);
 
-            // Only a leader reports the start of an epoch as its zxid. After one transaction, all members report the same.
+            // At the start of an epoch, only the leader reports a zxid in that epoch. After one write, all members report the same zxid.
             await script.SendCommandAsync(client, OpCode.Create, Create($"/{role}", CreateMode.Persistent));
             long before = await SessionScript.ZxidAsync(member);
             RawClient another = await script.ConnectAsync("another", member, timeout: 90_000);

@@ -14,13 +14,12 @@ internal sealed class SteadySession(ProcessEnsemble ensemble, int timeout) : IDi
     private RawClient? _client;
     private static int _created;
 
-    // Successive sessions begin at different members.
+    // Spreads new sessions across the members, round-robin.
     private int _next = Interlocked.Increment(ref _created);
 
     /// <summary>The session ID, or 0 before the first connection.</summary>
     public long Id { get; private set; }
 
-    /// <summary>The last zxid that the session has seen.</summary>
     public long LastSeen { get; private set; }
 
     /// <summary>Called for each watch notification.</summary>
@@ -94,7 +93,7 @@ internal sealed class SteadySession(ProcessEnsemble ensemble, int timeout) : IDi
         Assert.True(reply.Header.Error is ErrorCode.Ok or ErrorCode.NodeExists, $"create {path}: {reply.Header.Error}");
     }
 
-    /// <summary>Closes the session. An attempt whose response was lost may already have closed it.</summary>
+    /// <summary>Closes the session with retries. An earlier attempt may have closed it even though the response was lost.</summary>
     public async Task EndAsync()
     {
         try

@@ -82,7 +82,7 @@ internal sealed class WatchChecker : IDisposable
             }
             catch (IOException)
             {
-                // If the watch was set, it was removed with the connection.
+                // The connection broke. If the read had set the watch, the server removed the watch when the connection closed.
                 continue;
             }
 

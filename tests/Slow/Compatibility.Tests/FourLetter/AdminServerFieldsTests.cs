@@ -35,7 +35,7 @@ public sealed partial class AdminServerFieldsTests
         {
             (string fromApache, string fromCoordination) = await BothAsync($"/{command}");
 
-            // If a request moves a session to the next expiry time, Apache still lists the previous time, without sessions.
+            // After a request moves a session to a later expiry bucket, Apache still lists the old, empty bucket.
             Assert.Equal(
                 Shape(fromApache).Where(line => !line.Contains("non_mtls", StringComparison.Ordinal) && (command, line.Trim()) != ("dump", "\"0\" : [ ]")),
                 Shape(fromCoordination));
@@ -70,7 +70,7 @@ public sealed partial class AdminServerFieldsTests
         },
     };
 
-    /// <summary>The distinct lines of a reply with their indentation, with each value replaced by its type.</summary>
+    /// <summary>Returns the distinct lines of a JSON response, keeping the indentation and replacing each value with its type.</summary>
     private static string[] Shape(string reply) =>
     [
         .. reply.Split('\n')

@@ -26,7 +26,7 @@ internal sealed partial class CommandFixture : IDisposable
 
     public static async Task<CommandFixture> RunWorkloadAsync(IPEndPoint server)
     {
-        // These sessions send no heartbeats and must last for all tests.
+        // Use a long timeout, because these sessions send no heartbeats and must last for all tests.
         RawClient first = await RawClient.ConnectAsync(server, 60_000);
         RawClient second = await RawClient.ConnectAsync(server, 60_000);
         CommandFixture fixture = new(server, [first, second]);
@@ -39,8 +39,8 @@ internal sealed partial class CommandFixture : IDisposable
         await first.CallAsync(OpCode.GetChildren, new GetChildrenRequest("/a", Watch: true));
         await second.CallAsync(OpCode.GetData, new GetDataRequest("/a", Watch: true));
 
-        // Writes more than 256 transactions, because the server keeps the digest of the 256th. The second client reads its notification
-        // with its next reply.
+        // Write more than 256 transactions, because the server records the digest of the 256th. The second client's watch notification is
+        // consumed when that client reads its next reply.
         for (int i = 0; i < 260; i++)
             await CallAsync(first, OpCode.SetData, new SetDataRequest("/a", new byte[20], -1));
         await CallAsync(second, OpCode.GetData, new GetDataRequest("/a/b", Watch: true));
@@ -103,7 +103,7 @@ internal sealed partial class CommandFixture : IDisposable
         Assert.Equal((WellKnownXid.Ping, ErrorCode.Ok), (reply.Header.Xid, reply.Header.Error));
     }
 
-    /// <summary>Skips any notifications before the reply.</summary>
+    /// <summary>Sends a request and reads its reply, skipping any watch notifications that arrive first.</summary>
     private static async Task CallAsync<T>(RawClient client, OpCode operation, T request)
         where T : struct, IJuteRecord<T>
     {

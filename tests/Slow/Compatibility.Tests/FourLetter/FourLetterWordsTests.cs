@@ -46,7 +46,7 @@ public sealed partial class FourLetterWordsTests(CommandServers servers) : IClas
         string[] apache = (await _apacheFixture.SendMaskedAsync("dump")).Split('\n');
         string[] coordination = (await _coordinationFixture.SendMaskedAsync("dump")).Split('\n');
 
-        // Expiry buckets are ignored. Two sessions may share a tick or not, and Apache expires connections at a different interval.
+        // Ignore the expiry buckets: whether two sessions share one depends on timing, and Apache uses another interval for connections.
         Assert.Equal(apache.Where(IsNoBucket).Select(WithoutSets).Order(StringComparer.Ordinal), coordination.Where(IsNoBucket).Select(WithoutSets).Order(StringComparer.Ordinal));
         Assert.Contains(coordination, static line => SetsLine().IsMatch(line));
         Assert.Contains(coordination, static line => BucketLine().IsMatch(line));
@@ -60,7 +60,7 @@ public sealed partial class FourLetterWordsTests(CommandServers servers) : IClas
         Assert.Equal(["/a/b|SESSION1", "/a|SESSION1", "/missing|SESSION0"], Blocks(await _coordinationFixture.SendMaskedAsync("wchp")));
     }
 
-    /// <summary>The digests themselves depend on session ids and times.</summary>
+    /// <summary>The digest values are not compared, because they depend on session IDs and times.</summary>
     [Fact]
     public async Task The_hash_command_lists_digests_for_the_same_zxids_as_Apache()
     {
@@ -103,7 +103,6 @@ public sealed partial class FourLetterWordsTests(CommandServers servers) : IClas
             coordination.Keys.Except(apache.Keys));
     }
 
-    /// <summary>The documentation lists exactly the <c>mntr</c> lines that Apache's server has and Coordination lacks.</summary>
     [Fact]
     public async Task The_Apache_mntr_lines_that_Coordination_omits_are_documented()
     {

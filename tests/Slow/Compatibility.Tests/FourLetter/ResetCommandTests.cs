@@ -1,6 +1,8 @@
 namespace Coordination.Compatibility.Tests.FourLetter;
 
-/// <summary>The commands that reset statistics. They need their own servers, because they change the output of later commands.</summary>
+/// <summary>
+/// Tests the four-letter commands that reset statistics. They get separate servers, because a reset would affect other tests.
+/// </summary>
 public sealed class ResetCommandTests(CommandServers servers) : IClassFixture<CommandServers>
 {
     [Fact]

@@ -40,8 +40,8 @@ internal sealed class ClientProcesses : IAsyncDisposable
     public IEnumerable<string> Names => _running.Keys;
 
     /// <summary>
-    /// Kills each process while it is in a critical section, and starts replacements. An embedded server expires their sessions
-    /// immediately. Other servers expire them after the session timeout.
+    /// Kills each process while it is in a critical section, and starts replacements. An embedded server expires the killed processes'
+    /// sessions immediately. Other servers wait for the session timeout.
     /// </summary>
     public async Task KillAllAsync(TimeSpan timeout)
     {

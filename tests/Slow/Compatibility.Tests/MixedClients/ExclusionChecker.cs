@@ -21,7 +21,6 @@ internal sealed class ExclusionChecker(int leases) : IExclusionChecker
     private int _closings;
     private int _closed;
 
-    /// <summary>The violations observed so far.</summary>
     public IReadOnlyList<string> Faults
     {
         get
@@ -52,7 +51,7 @@ internal sealed class ExclusionChecker(int leases) : IExclusionChecker
             _closed = 0;
     }
 
-    /// <summary>Registers a contender, so that starvation is detected if it never enters its critical section.</summary>
+    /// <summary>Registers a contender, so that the checker reports starvation if the contender never enters its critical section.</summary>
     public void Join(ContenderId contender)
     {
         lock (_gate)
@@ -109,7 +108,6 @@ internal sealed class ExclusionChecker(int leases) : IExclusionChecker
         entryTrigger?.Invoke();
     }
 
-    /// <summary>Records that a write lock is downgraded to a read lock.</summary>
     public void Downgrade(ContenderId contender)
     {
         lock (_gate)

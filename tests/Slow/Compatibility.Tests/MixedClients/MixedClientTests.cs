@@ -8,8 +8,9 @@ namespace Coordination.Compatibility.Tests.MixedClients;
 
 /// <summary>
 /// Runs Curator 5.4, kazoo 2.8 and Coordination's recipes concurrently on the same znodes: locks, reader-writer locks, semaphores, both
-/// kinds of election, counters, shared values, a barrier and discovery. kazoo runs some of them, plus locks with its own naming, which
-/// Curator ignores. Meanwhile, processes of every language are killed and paused (SIGSTOP), and one Coordination client is disconnected.
+/// kinds of election, counters, shared values, a barrier and discovery. kazoo runs only some of these recipes, plus locks with its own
+/// znode naming, which Curator ignores. Meanwhile, the test kills and pauses (SIGSTOP) processes of every language, and disconnects one
+/// Coordination client.
 /// </summary>
 public sealed class MixedClientTests
 {
@@ -38,7 +39,7 @@ public sealed class MixedClientTests
         await using PeerServer server = await PeerServer.StartAsync(kind);
         await using var numbers = await SharedCounterChecker.StartAsync(server.Client);
 
-        // A reused kazoo lock fails once its parent has been deleted, which happens to an empty container.
+        // Create persistent parents, because a reused kazoo lock fails after the server deletes its parent as an empty container.
         foreach (string shared in (string[])["/crowd/lock", "/crowd/rw", "/crowd/stock"])
             await server.Client.CreateOrSetAsync(shared, ReadOnlyMemory<byte>.Empty);
         await using FaultProxy proxy = FaultProxy.Start(server.ConnectionString);
@@ -50,7 +51,7 @@ public sealed class MixedClientTests
         await using var members = new ClientProcesses(server, checker, listener.Port, Leases);
         await AssertAllEnterAsync(checker);
 
-        // The out-of-process server gets fewer rounds. It differs from the embedded server only in that the test can also pause it.
+        // Run fewer rounds against the server process: compared with the embedded server, it only adds pausing the server.
         int rounds = TestScale.Of(1, 1, kind == PeerServerKind.Program ? 5 : 20);
         for (int round = 1; round <= rounds; round++)
         {

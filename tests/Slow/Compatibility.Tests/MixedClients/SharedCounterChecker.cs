@@ -5,8 +5,8 @@ using Coordination.Recipes;
 namespace Coordination.Compatibility.Tests.MixedClients;
 
 /// <summary>
-/// The shared values that the clients increment: a 32-bit count, a 64-bit counter and a number stored as text. Each final value must be
-/// between the number of completed increments and the number started, because a killed process's last increment has an unknown outcome.
+/// Checks the shared values that the clients increment: a 32-bit count, a 64-bit counter and a number stored as text. Each final value must
+/// be between the number of completed and started increments, because a killed process's last increment has an unknown outcome.
 /// </summary>
 internal sealed class SharedCounterChecker : IAsyncDisposable
 {
@@ -21,7 +21,7 @@ internal sealed class SharedCounterChecker : IAsyncDisposable
         _value = client.CreateSharedText("/crowd/value");
     }
 
-    /// <summary>Initializes the numbers to zero. kazoo would create them empty, which Curator cannot read.</summary>
+    /// <summary>Initializes the shared values to zero. Otherwise kazoo would create empty znodes, which Curator cannot read.</summary>
     public static async Task<SharedCounterChecker> StartAsync(CoordinationClient client)
     {
         var numbers = new SharedCounterChecker(client);
@@ -31,7 +31,6 @@ internal sealed class SharedCounterChecker : IAsyncDisposable
         return numbers;
     }
 
-    /// <summary>Asserts that each value matches the increments that were reported to <see cref="ExclusionChecker"/>.</summary>
     public async Task VerifyAsync(ExclusionChecker checker)
     {
         IsRight("long", await _long.GetAsync());

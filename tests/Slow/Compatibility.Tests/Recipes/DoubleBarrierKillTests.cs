@@ -77,8 +77,8 @@ public sealed class DoubleBarrierKillTests
         await using FaultProxy proxy = fixture.StartProxy();
         (RecipePeer other, RecipePeer still) = (fixture[0], await fixture.AddAsync(pausedPeer, proxy));
 
-        // This participant must finish counting before the others arrive. If it counted three, it would create the "ready" znode after its
-        // pause. kazoo deletes that znode when it starts to leave, and would then wait for it forever.
+        // This participant must count the barrier's children before the others arrive. If it counted three, it would create the "ready"
+        // znode after its pause. kazoo deletes that znode when it starts to leave, and would wait forever if the znode reappeared.
         Task counted = ListingAnsweredAsync(proxy);
         Task<string> stopped = still.SendCommandAsync($"meeting-enter {Path} 3");
         await counted.WaitAsync(Hang.Limit);

@@ -11,7 +11,7 @@ namespace Coordination.Compatibility.Tests;
 internal static class IncompatiblePairs
 {
     /// <summary>
-    /// One entry per row of the documented table. Each demonstrates the failure on its own path. Peer 0 is Curator and peer 1 is kazoo.
+    /// One demonstration per row of the documented table, each on its own znode path. Peer 0 is Curator and peer 1 is kazoo.
     /// </summary>
     public static IReadOnlyDictionary<string, Func<MixedRecipeFixture, string, Task>> All { get; } =
         new Dictionary<string, Func<MixedRecipeFixture, string, Task>>(StringComparer.Ordinal)
@@ -112,7 +112,7 @@ internal static class IncompatiblePairs
         await fixture.Client.WaitForChildrenAsync(path, static names => names?.Count == 3);
         await first.DisposeAsync();
 
-        // No client holds the lock, yet the writer keeps waiting. The reader acquires only after the writer has cancelled.
+        // No client holds the lock, yet the writer keeps waiting. The reader gets the lock only after the writer's wait is canceled.
         enough.CancelAfter(TimeSpan.FromSeconds(3));
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => second);
         Assert.Equal("1", await reads);
@@ -123,7 +123,7 @@ internal static class IncompatiblePairs
         Task<string> reads = fixture[0].SendCommandAsync($"write-then-read {path}");
         await fixture[0].ExpectTextAsync("writes");
 
-        // Curator's reader is queued after this writer, but reads anyway.
+        // Curator's reader is queued after this writer, but acquires the read lock anyway.
         await using IDistributedWriteLockHandle writes = await fixture.Client.CreateReaderWriterLock(path).AcquireWriteLockAsync(Hang.Limit);
         Assert.Equal("reads", await reads);
         Assert.True(await writes.ConfirmAsync());

@@ -2,7 +2,6 @@ using Coordination.Testing;
 
 namespace Coordination.Compatibility.Tests;
 
-/// <summary>Every pair that the documentation lists as incompatible fails, and the documentation lists every known pair.</summary>
 public sealed class IncompatiblePairsTests
 {
     [Fact]

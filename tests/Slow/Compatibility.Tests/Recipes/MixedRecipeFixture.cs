@@ -4,7 +4,7 @@ using Coordination.Testing;
 
 namespace Coordination.Compatibility.Tests;
 
-/// <summary>An Apache or Coordination server, with a Coordination client and a test's peers.</summary>
+/// <summary>An Apache or Coordination server, a Coordination client, and the Curator or kazoo processes (peers) that a test uses.</summary>
 internal sealed class MixedRecipeFixture : IAsyncDisposable
 {
     private readonly IAsyncDisposable _server;
@@ -50,7 +50,7 @@ internal sealed class MixedRecipeFixture : IAsyncDisposable
         return _peers[^1];
     }
 
-    /// <summary>Returns a peer by its position in the start order.</summary>
+    /// <summary>Returns a peer by the order in which the peers were started.</summary>
     public RecipePeer this[int index] => _peers[index];
 
     /// <summary>

@@ -31,7 +31,7 @@ internal sealed class RecipePeer : IAsyncDisposable
         return (await ExpectLineAsync(number))[number.Length..];
     }
 
-    /// <summary>Waits until a running command prints a progress line that ends with a text.</summary>
+    /// <summary>Waits until the peer prints a progress line that ends with <paramref name="text"/>.</summary>
     public Task ExpectTextAsync(string text) =>
         ExpectLineAsync(line => line.EndsWith(" " + text, StringComparison.Ordinal));
 

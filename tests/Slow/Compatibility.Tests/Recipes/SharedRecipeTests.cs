@@ -103,7 +103,7 @@ public sealed class SharedRecipeTests
         IDistributedDoubleBarrier meeting = fixture.Client.CreateDoubleBarrier("/meeting", 3);
         for (int last = 0; last < 3; last++)
         {
-            // The participants take turns: in each round, a different one enters and leaves last.
+            // In each round, a different participant is the last to enter and leave.
             Func<Task>[] enter =
             [
                 async () => Assert.Equal("entered", await fixture[0].SendCommandAsync("meeting-enter /meeting 3")),

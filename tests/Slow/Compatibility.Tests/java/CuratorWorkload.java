@@ -187,7 +187,7 @@ public final class CuratorWorkload {
             out.println("leave");
             in.readLine();
 
-            // These recipes have no queue, and kazoo's counter backs off further after each conflict, so leave time for other clients.
+            // Leave time for other clients: these recipes are not fair, and kazoo's counter backs off longer after each conflict.
             Thread.sleep(20);
         }
 

@@ -4,7 +4,7 @@ using Coordination.Fuzz.Tests.Wire;
 namespace Coordination.Fuzz.Tests.Decoding;
 
 /// <summary>
-/// The statistics of a fuzzer run. <paramref name="Accepted"/> and <paramref name="Canonical"/> count the valid and the canonical frames.
+/// Statistics of a fuzzer run. <paramref name="Accepted"/> counts valid frames, and <paramref name="Canonical"/> canonical ones.
 /// </summary>
 internal sealed record DecoderStatistics(long Frames, long Accepted, long Canonical, long Bytes, TimeSpan Time);
 

@@ -9,20 +9,22 @@ namespace Coordination.Fuzz.Tests.Decoding;
 /// </summary>
 internal sealed class DecoderRules : IDisposable
 {
-    /// <summary>The bytes that may be allocated for the record itself, or for the exception that rejects it.</summary>
+    /// <summary>
+    /// The bytes that decoding may allocate regardless of input size, for the record or for the exception that rejects it.
+    /// </summary>
     private const int FixedAllowance = 4096;
 
-    /// <summary>The bytes that may be allocated per input byte. A buffer needs one, and a string needs two.</summary>
+    /// <summary>The bytes that decoding may allocate per input byte: a buffer needs one, and a UTF-16 string needs two.</summary>
     private const int AllowancePerByte = 2;
 
     /// <summary>
-    /// The allowance for records with lists. The worst case is an operation with a one-letter path: its 18 bytes become a 48-byte entry in
-    /// a growing list and a 32-byte string.
+    /// The allocation limit per input byte for records with lists. The worst case is a multi operation with a one-letter path: its 18 bytes
+    /// become a 48-byte entry in a growing list and a 32-byte string.
     /// </summary>
     private const int AllowancePerByteOfLists = 16;
 
     /// <summary>
-    /// The allowance for multi results, which only a client reads. Each 9 bytes of input become an entry that can hold a stat.
+    /// The allocation limit per input byte for multi results. Every 9 input bytes can become a list entry with space for a stat.
     /// </summary>
     private const int AllowancePerByteOfResults = 64;
 
@@ -30,14 +32,11 @@ internal sealed class DecoderRules : IDisposable
     private readonly FrameBuffer _output = new(4096);
     private readonly FrameBuffer _again = new(4096);
 
-    /// <summary>The number of frames that were valid records.</summary>
     public long Accepted { get; private set; }
 
-    /// <summary>The number of frames that were canonical records.</summary>
     public long Canonical { get; private set; }
 
-    /// <summary>Checks one record.</summary>
-    /// <exception cref="FuzzFailure">A rule was violated.</exception>
+    /// <summary>Throws <see cref="FuzzFailure"/> if decoding the bytes violates a rule.</summary>
     public void Check(Seed seed, RoundTrip roundTrip, byte[] bytes, int length)
     {
         Verdict verdict = _parser.Parse(bytes, 0, length, seed.Fields);

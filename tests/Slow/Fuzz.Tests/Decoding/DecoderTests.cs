@@ -30,7 +30,7 @@ public sealed class DecoderTests
             (double)statistics.Sum(static one => one.Canonical) / statistics.Sum(static one => one.Frames),
             statistics.Sum(static one => one.Bytes) / 1_000_000, perSecond);
 
-        // About half of the frames must be valid. A fuzzer whose frames always or never fail covers little of the decoder.
+        // About half of the frames must be valid. If all or none were valid, the fuzzer would cover little of the decoder.
         Assert.InRange((double)statistics.Sum(static one => one.Accepted) / statistics.Sum(static one => one.Frames), 0.2, 0.8);
     }
 

@@ -59,7 +59,7 @@ internal sealed class EpisodeWriter(Random random)
         byte[] frame = new byte[RequestHeader.Size + _mutator.Length];
         int code = Code(seed);
 
-        // Authentication requests are answered out of order, so they need unique xids to match their replies.
+        // The server answers auth and SASL requests out of order, so they need unique xids to be matched with their replies.
         BinaryPrimitives.WriteInt32BigEndian(frame, code is (int)OpCode.Auth or (int)OpCode.Sasl ? ++_xid : Xid());
         BinaryPrimitives.WriteInt32BigEndian(frame.AsSpan(sizeof(int)), code);
         _mutator.Bytes.AsSpan(0, _mutator.Length).CopyTo(frame.AsSpan(RequestHeader.Size));

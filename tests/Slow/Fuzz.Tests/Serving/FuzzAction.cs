@@ -1,24 +1,21 @@
 namespace Coordination.Fuzz.Tests.Serving;
 
-/// <summary>The kinds of input that the replica receives.</summary>
 internal enum FuzzActionKind
 {
-    /// <summary>A connection is accepted in a slot, and replaces the previous one.</summary>
+    /// <summary>A new connection is accepted and replaces the connection in the given slot.</summary>
     Accept,
 
-    /// <summary>A frame arrives.</summary>
     Send,
 
-    /// <summary>A connection breaks.</summary>
     Disconnect,
 
     /// <summary>The disk persists all pending log entries.</summary>
     Persist,
 
-    /// <summary>The disk stops or resumes confirming log entries after each iteration.</summary>
+    /// <summary>Turns off, or back on, the automatic persisting of log entries after each loop iteration.</summary>
     HoldLog,
 
-    /// <summary>Time passes.</summary>
+    /// <summary>The clock advances.</summary>
     Advance,
 
     /// <summary>Free disk space drops to the reserved minimum, or recovers.</summary>
@@ -27,7 +24,7 @@ internal enum FuzzActionKind
 
 /// <summary>One step of a fuzzing run. A list of actions is enough to reproduce a failure.</summary>
 /// <param name="Slot">The index of the connection.</param>
-/// <param name="Number">Milliseconds, or 0 and 1 for off and on.</param>
+/// <param name="Number">A duration in milliseconds, or 0 (off) or 1 (on) for an action that toggles a condition.</param>
 internal sealed record FuzzAction(FuzzActionKind Kind, int Slot = 0, byte[]? Bytes = null, int Number = 0)
 {
     public override string ToString() => $"{Kind} {Slot} {Number} {(Bytes is null ? "" : Convert.ToHexString(Bytes))}";

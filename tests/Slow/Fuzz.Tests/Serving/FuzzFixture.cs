@@ -65,8 +65,7 @@ internal sealed class FuzzFixture
 
     public bool IsOpen(int slot) => _slots[slot] is not null;
 
-    /// <summary>Applies an action.</summary>
-    /// <exception cref="FuzzFailure">A rule was violated.</exception>
+    /// <summary>Applies an action, and throws <see cref="FuzzFailure"/> if a rule is violated.</summary>
     public void Do(FuzzAction action)
     {
         try
@@ -136,7 +135,7 @@ internal sealed class FuzzFixture
         if (_slots[slot] is not { } connection)
             return;
 
-        // A real host delivers no further frames until the handshake has been answered.
+        // A real server reads no further frames from a connection until it has answered the handshake.
         ClientLink link = connection.Link;
         if (link.AwaitsSession)
             Persist();
@@ -220,8 +219,8 @@ internal sealed class FuzzFixture
     }
 
     /// <summary>
-    /// Creates the znodes that other clients must not affect: an unreadable one and a read-only one. Each has a child, so that it cannot be
-    /// deleted and recreated.
+    /// Creates an unreadable znode and a read-only znode, which fuzzed clients must not be able to change. Each has a child, so that it
+    /// cannot be deleted and recreated.
     /// </summary>
     private void Furnish()
     {

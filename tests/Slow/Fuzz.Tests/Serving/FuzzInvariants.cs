@@ -55,7 +55,7 @@ internal sealed class FuzzInvariants(FuzzFixture fixture)
             $"{path}: {stat}");
     }
 
-    /// <summary>Replaying the log produces the same state, and each transaction's digest matches.</summary>
+    /// <summary>Checks that replaying the log produces the replica's state, and that each transaction's digest matches.</summary>
     private void CheckLog()
     {
         CommittedState state = fixture.Replica.State;
@@ -78,7 +78,7 @@ internal sealed class FuzzInvariants(FuzzFixture fixture)
         TreeSnapshot snapshot = fixture.Replica.BeginSnapshot();
         while (snapshot.WriteSlice(bytes, 1 << 20))
         {
-            // Writes all slices. The tree does not change in between.
+            // Writes the whole snapshot, slice by slice. The tree does not change meanwhile.
         }
 
         byte[] written = bytes.WrittenSpan.ToArray();

@@ -20,15 +20,12 @@ internal sealed class SocketFuzzer(IPEndPoint server, int seed, int framesPerSec
     private readonly byte[] _sink = new byte[1 << 16];
     private int _xid;
 
-    /// <summary>The number of frames sent.</summary>
     public long Frames { get; private set; }
 
-    /// <summary>The number of bytes sent.</summary>
     public long Bytes { get; private set; }
 
     public int Connections { get; private set; }
 
-    /// <summary>The number of bytes received.</summary>
     public long Received { get; private set; }
 
     /// <summary>Sends on the calling thread until cancelled.</summary>
@@ -95,7 +92,7 @@ internal sealed class SocketFuzzer(IPEndPoint server, int seed, int framesPerSec
         {
             Seed start = requests[_random.Next(requests.Length)];
 
-            // Most requests that close the connection are skipped. Otherwise the run would consist mainly of handshakes.
+            // Skip most requests that would close the connection. Otherwise the run would consist mainly of handshakes.
             if (EndsItsConnection(start.Type!.Value) && _random.Next(200) != 0)
                 continue;
             _mutator.Make(start, _random.Next(4), commonPaths: true);

@@ -10,8 +10,8 @@ namespace Coordination.Fuzz.Tests.Wire;
 internal sealed record Seed(string Name, bool ToServer, OpCode? Type, int Xid, byte[] Bytes, Field[] Fields, Token[] Tokens);
 
 /// <summary>
-/// Recordings of stock clients and Apache's server, plus requests that no stock client sends. Together they cover every operation in both
-/// directions.
+/// Recorded traffic between third-party clients and Apache's server, plus requests that those clients never send. The corpus covers the
+/// request and the response of every operation.
 /// </summary>
 internal sealed class Corpus
 {

@@ -5,8 +5,8 @@ using Coordination.Protocol;
 namespace Coordination.Fuzz.Tests.Wire;
 
 /// <summary>
-/// Parses bytes with a schema. It produces the tokens for the mutator, and the verdict that the codec must agree with. It is independent of
-/// the codec, so the two cannot share a bug.
+/// Parses bytes according to a <see cref="Schema"/>. Produces tokens for the mutator, and a verdict on validity that the codec must agree
+/// with. The parser shares no code with the codec, so the two cannot share a bug.
 /// </summary>
 internal sealed class FrameParser(int maxLength)
 {

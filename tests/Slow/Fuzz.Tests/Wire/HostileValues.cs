@@ -3,7 +3,9 @@ using System.Text;
 
 namespace Coordination.Fuzz.Tests.Wire;
 
-/// <summary>Encoded replacement values: malicious ones, and ordinary ones that make requests of different connections interact.</summary>
+/// <summary>
+/// Encoded values for the mutator to insert: malicious ones, and ordinary ones that make different connections' requests interact.
+/// </summary>
 internal static class HostileValues
 {
     private const int Long = 64 << 10;
@@ -69,7 +71,6 @@ internal static class HostileValues
     /// <summary>Returns one of a few paths that different connections share.</summary>
     public static byte[] CommonPath(Random random) => Texts[random.Next(12)];
 
-    /// <summary>Returns a replacement value for a kind of token.</summary>
     public static byte[] Of(TokenKind kind, Random random) => kind switch
     {
         TokenKind.Int => Any(Integers, random),

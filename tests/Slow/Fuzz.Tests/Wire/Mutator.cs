@@ -94,7 +94,7 @@ internal sealed class Mutator(Corpus corpus, Random random)
         }
     }
 
-    /// <summary>Repeats some tokens, so that lists contain duplicates. Half of the time it also updates the preceding count.</summary>
+    /// <summary>Repeats some tokens, so that a list contains duplicates. Updates the list's element count half of the time.</summary>
     private void Repeat(int at)
     {
         int length = Math.Min(random.Next(1, 6), _pieces.Count - at);

@@ -2,23 +2,20 @@ using Coordination.Protocol;
 
 namespace Coordination.Fuzz.Tests.Wire;
 
-/// <summary>The type of a record's field.</summary>
 internal enum Field
 {
     Int,
     Long,
     Bool,
 
-    /// <summary>A boolean that may be missing at the end.</summary>
+    /// <summary>A boolean that may be omitted at the end of a record.</summary>
     TrailingBool,
 
-    /// <summary>A string in which null is read as empty.</summary>
+    /// <summary>A string for which null is read as empty.</summary>
     Text,
 
-    /// <summary>A string that must not be null.</summary>
     TextNotNull,
 
-    /// <summary>A string that may be null.</summary>
     OptionalText,
 
     Bytes,
@@ -86,12 +83,12 @@ internal static class Schema
         OpCode.Create or OpCode.Create2 or OpCode.CreateContainer or OpCode.CreateTtl or OpCode.Delete or OpCode.Check or OpCode.GetData
             or OpCode.GetChildren => OfRequest((OpCode)type),
 
-        // A standalone setData accepts a null path, but inside a multi it makes the request malformed.
+        // A plain setData accepts a null path, but inside a multi a null path makes the request malformed.
         OpCode.SetData => [Field.TextNotNull, Field.Bytes, Field.Int],
         _ => null,
     };
 
-    /// <summary>The fields of a result in a multi, or null if there is no such result.</summary>
+    /// <summary>The fields of an operation's result in a multi, or null if <paramref name="type"/> is not a valid result type.</summary>
     public static Field[]? OfMultiResult(int type) => (OpCode)type switch
     {
         OpCode.Create => [Field.Text],

@@ -1,21 +1,17 @@
 namespace Coordination.Fuzz.Tests.Wire;
 
-/// <summary>The type of a token in a frame.</summary>
 internal enum TokenKind
 {
-    /// <summary>Four bytes.</summary>
     Int,
 
-    /// <summary>Eight bytes.</summary>
     Long,
 
-    /// <summary>One byte.</summary>
     Bool,
 
-    /// <summary>A length prefix and that many bytes of text.</summary>
+    /// <summary>A length-prefixed string.</summary>
     Text,
 
-    /// <summary>A length prefix and that many bytes.</summary>
+    /// <summary>A length-prefixed buffer.</summary>
     Bytes,
 
     /// <summary>The four-byte element count of a vector.</summary>

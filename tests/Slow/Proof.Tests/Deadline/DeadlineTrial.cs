@@ -14,7 +14,9 @@ namespace Coordination.Proof.Tests.Deadline;
 internal sealed record DeadlinePlan(
     TimeSpan SessionTimeout, TimeSpan Phase, FrameDirection? Direction, TimeSpan DelayToServer, TimeSpan DelayToClient, bool IsTerm)
 {
-    /// <summary>Chooses a random plan. The phases span more than one timeout, so they cover every point of the heartbeat cycle.</summary>
+    /// <summary>
+    /// Chooses a random plan. The black hole's start times span more than one session timeout, to cover the whole heartbeat cycle.
+    /// </summary>
     public static DeadlinePlan Draw(Random random, IReadOnlyList<TimeSpan> timeouts)
     {
         TimeSpan timeout = timeouts[random.Next(timeouts.Count)];
@@ -113,7 +115,7 @@ internal sealed class DeadlineTrial(string server, ZnodePath path, DeadlinePlan 
             throw new TimeoutException($"The waiter did not acquire within {Hang.Limit}; token fired: {fired.Task.IsCompleted}; {plan}", e);
         }
 
-        // A lost token that fires late is already a violation. The test waits only to report the delay.
+        // A lost token that has not fired yet is already a violation. The test waits only so that it can report the delay.
         await ((Task)fired.Task).WaitAsync(plan.SessionTimeout * 2, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         TimeSpan? firedAt = fired.Task.IsCompletedSuccessfully ? await fired.Task : null;
         proxy.Heal();

@@ -7,8 +7,8 @@ using Coordination.Testing;
 namespace Coordination.Proof.Tests.Deadline;
 
 /// <summary>
-/// A planted defect: a lock holder that trusts its session for one timeout after the last response, as many clients do. Its znode is named
-/// like a lock contender's, so a Coordination lock waits for it.
+/// A deliberately faulty lock holder. Like many clients, it trusts its session for one session timeout after the last response. Its znode
+/// has a lock contender's name, so a Coordination lock waits for it.
 /// </summary>
 internal sealed class NaiveHolder : IFenced, IAsyncDisposable
 {

@@ -2,7 +2,6 @@ using Coordination.Client;
 
 namespace Coordination.Proof.Tests.Processes;
 
-/// <summary>Creates Coordination clients in the test process.</summary>
 internal static class Clients
 {
     public static async Task<CoordinationClient> ConnectAsync(string server, TimeSpan sessionTimeout, CancellationToken cancellationToken)

@@ -4,7 +4,6 @@ using Coordination.Testing;
 
 namespace Coordination.Proof.Tests.Processes;
 
-/// <summary>Starts, kills and pauses processes of the program <c>Proof.Worker</c>.</summary>
 internal sealed class WorkerProcess : IAsyncDisposable
 {
     private static readonly TimeSpan NotingTime = TimeSpan.FromMilliseconds(20);
@@ -22,8 +21,8 @@ internal sealed class WorkerProcess : IAsyncDisposable
     }
 
     /// <summary>
-    /// Pauses the process (SIGSTOP) until <paramref name="whilePaused"/> completes. If <paramref name="worthwhile"/> returns false, the process
-    /// was paused at the wrong point, so it resumes immediately and the result is null.
+    /// Pauses the process (SIGSTOP) until <paramref name="whilePaused"/> completes. If <paramref name="worthwhile"/> returns false, the
+    /// pause came at the wrong point, so this method resumes the process immediately and returns null.
     /// </summary>
     public async Task<ProcessPause?> PauseAsync(Func<Task> whilePaused, Func<bool> worthwhile, CancellationToken cancellationToken)
     {

@@ -6,8 +6,8 @@ using Coordination.Proof.Worker.Recording;
 namespace Coordination.Proof.Tests.Recording;
 
 /// <summary>
-/// Records the events that worker processes report. It runs in the test process, which is never killed or paused. When a worker's
-/// connection closes, the worker has exited, and that is recorded too.
+/// Records the events that worker processes report, and records a closed connection as the worker's exit. The recorder runs in the test
+/// process, which is never killed or paused.
 /// </summary>
 internal sealed class EventRecorder : IAsyncDisposable
 {
@@ -63,7 +63,7 @@ internal sealed class EventRecorder : IAsyncDisposable
             return _events.Exists(report => report.Kind == WorkerEventKind.Accepted && report.FencingToken > section.FencingToken);
     }
 
-    /// <summary>Whether an exited process entered a section and never left it.</summary>
+    /// <summary>Whether a process exited while it was in a critical section.</summary>
     public bool DiedInside(int process)
     {
         lock (_gate)

@@ -2,9 +2,9 @@ using Coordination.Proof.Worker.Recording;
 
 namespace Coordination.Proof.Tests.Recording;
 
-/// <summary>One pause of a process, timed by the test. The process did not run between the two instants.</summary>
-/// <param name="Stopped">An instant after all its threads were seen to be stopped.</param>
-/// <param name="Resumed">An instant before it was resumed.</param>
+/// <summary>One pause of a process, timed by the test. The process did not run between the two times.</summary>
+/// <param name="Stopped">A time after all threads of the process were seen to be stopped.</param>
+/// <param name="Resumed">A time before the process was resumed.</param>
 internal sealed record ProcessPause(int Process, TimeSpan Stopped, TimeSpan Resumed)
 {
     public TimeSpan Length => Resumed - Stopped;

@@ -59,7 +59,7 @@ internal static class SectionHistory
             if (section.FencingToken <= highest)
                 violations.Add($"{section.Name} was granted token {section.FencingToken} after {highest}");
 
-            // A later section that overlaps any earlier one also overlaps the one that ends last.
+            // Track only the section that ends last: a new section that overlaps any earlier section also overlaps that one.
             if (latest is null || section.End > latest.End)
                 latest = section;
             highest = Math.Max(highest, section.FencingToken);

@@ -1,8 +1,7 @@
 namespace Coordination.Proof.Worker.Contenders;
 
 /// <summary>
-/// A contender that repeatedly enters one critical section. <paramref name="Number"/> distinguishes contenders of the same process and
-/// section.
+/// Identifies a contender for one critical section. <paramref name="Number"/> distinguishes a process's contenders for that section.
 /// </summary>
 internal sealed record ContenderId(string Process, string Section, int Number);
 
@@ -11,7 +10,7 @@ internal sealed record ContenderId(string Process, string Section, int Number);
 /// </summary>
 internal interface IExclusionChecker
 {
-    /// <summary>Registers a contender, so that starvation is detected if it never enters its critical section.</summary>
+    /// <summary>Registers a contender, so that the checker reports starvation if the contender never enters its critical section.</summary>
     Task JoinAsync(ContenderId contender);
 
     /// <summary>
@@ -20,7 +19,6 @@ internal interface IExclusionChecker
     /// </summary>
     Task EnterAsync(ContenderId contender, bool exclusive, Func<bool> claimsOwnership);
 
-    /// <summary>Reports that a write lock is downgraded to a read lock.</summary>
     Task DowngradeAsync(ContenderId contender);
 
     /// <summary>Reports that a contender is about to release its lock, or has finished its operation.</summary>

@@ -3,7 +3,7 @@ using Coordination.Client;
 namespace Coordination.Proof.Worker.Contenders;
 
 /// <summary>
-/// Runs Coordination's recipes in their own process, so that a test can kill or pause them like the clients in other languages.
+/// Runs Coordination's recipes in a separate process, which a test can kill or pause as it does the Curator and kazoo processes.
 /// </summary>
 internal static class RecipeProcess
 {

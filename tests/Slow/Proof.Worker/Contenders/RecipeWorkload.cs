@@ -22,7 +22,9 @@ internal sealed class RecipeWorkload : IAsyncDisposable
     private readonly List<ContenderId> _contenders = [];
     private readonly Task _workers;
 
-    /// <summary>Starts all contenders on a shared client. They report under the process name <paramref name="name"/>.</summary>
+    /// <summary>
+    /// Starts all contenders on a shared client. They report to the checker under the process name <paramref name="name"/>.
+    /// </summary>
     public RecipeWorkload(CoordinationClient client, IExclusionChecker checker, string name, int leases)
     {
         (_client, _checker, _name) = (client, checker, name);
@@ -54,8 +56,7 @@ internal sealed class RecipeWorkload : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        // The token source is never disposed, because a test disposes this object twice: before it checks for leftover znodes, and at the
-        // end.
+        // Do not dispose the token source: a test calls this method twice, before it checks for leftover znodes and again at the end.
         await _stop.CancelAsync();
         await _workers;
         _contenders.ForEach(_checker.Forget);
@@ -113,7 +114,7 @@ internal sealed class RecipeWorkload : IAsyncDisposable
         await work();
         await _checker.LeaveAsync(contender);
 
-        // These recipes have no queue, and kazoo's counter backs off further after each conflict, so leave time for other clients.
+        // Leave time for other clients: counters and shared values are not fair, and kazoo's counter backs off longer after each conflict.
         await Task.Delay(20, _stop.Token);
     }
 
@@ -132,7 +133,7 @@ internal sealed class RecipeWorkload : IAsyncDisposable
         {
             await StayAsync(writing.HandleLostToken);
 
-            // Reported before the downgrade, because other readers enter as soon as the writer's znode is deleted.
+            // Report the downgrade first, because other readers enter as soon as the writer's znode is deleted.
             await _checker.DowngradeAsync(contender);
             await using IDistributedLockHandle reading = await writing.DowngradeToReadLockAsync();
             await StayAsync(reading.HandleLostToken);
@@ -163,7 +164,10 @@ internal sealed class RecipeWorkload : IAsyncDisposable
         await _checker.LeaveAsync(contender);
     }
 
-    /// <summary>Checks both the lost token and the deadline, because the token can fire late in a CPU-starved process.</summary>
+    /// <summary>
+    /// Returns a function that reports whether the holder still trusts its lock. It checks both the lost token and the session deadline,
+    /// because the token can fire late in a CPU-starved process.
+    /// </summary>
     private Func<bool> BeliefIn(CancellationToken lost)
     {
         SessionInfo session = _client.Session;

@@ -5,7 +5,7 @@ using System.Net.Sockets;
 namespace Coordination.Proof.Worker.Contenders;
 
 /// <summary>
-/// A connection to the mutual exclusion checker in the test process. Each contender has its own, as in the Java and Python clients.
+/// A connection to the mutual exclusion checker in the test process. As in the Java and Python workloads, each contender opens one.
 /// </summary>
 internal sealed class RemoteExclusionChecker(int port) : IExclusionChecker
 {

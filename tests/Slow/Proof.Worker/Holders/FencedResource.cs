@@ -8,8 +8,8 @@ using Coordination.Testing;
 namespace Coordination.Proof.Worker.Holders;
 
 /// <summary>
-/// The guarded resource, which rejects a fencing token lower than one it has seen. After a rejection it uses its own session to check
-/// whether the holder's session is still alive. With fencing disabled, it is a planted defect that the checker must report.
+/// The resource that the lock guards. It rejects a write whose fencing token is lower than one it has already seen, and then checks whether
+/// the writer's session is still alive. Disabling fencing plants a defect that the checker must report.
 /// </summary>
 internal sealed class FencedResource(IPEndPoint server, EventReporter reporter, bool fences) : IDisposable
 {

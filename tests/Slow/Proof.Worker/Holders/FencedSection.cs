@@ -6,17 +6,19 @@ using Coordination.Recipes;
 namespace Coordination.Proof.Worker.Holders;
 
 /// <summary>
-/// A critical section that writes to the guarded resource and checks its lock handle after each write. After a delay, such as a pause, or
-/// when the lock is lost, it also confirms the handle, tries a guarded transaction, and reports the results. A holder that has lost the
-/// lock then writes once more, so that the resource has to reject a stale write.
+/// A critical section that writes to the guarded resource and checks its lock handle after each write. After a delay (such as a process
+/// pause) or a lost lock, it also calls <c>ConfirmAsync</c>, tries a guarded transaction, and reports both results. A holder that has lost
+/// the lock then writes once more, so that the resource has to reject a stale write.
 /// </summary>
 internal sealed class FencedSection(
     ICoordinationClient client, EventReporter reporter, ResourceConnection resource, SessionMarkers markers, Random random) : ISection
 {
-    /// <summary>A section is measured in steps, not in time, so that a paused holder continues where it stopped.</summary>
+    /// <summary>A section's length is counted in steps instead of time, so that a paused holder continues where it stopped.</summary>
     private const int MaxSteps = 80;
 
-    /// <summary>Much longer than a write and a check, and much shorter than any pause that the test injects.</summary>
+    /// <summary>
+    /// A step that takes longer than this counts as delayed. It is far above a normal step's time and far below any injected pause.
+    /// </summary>
     private static readonly TimeSpan Gap = TimeSpan.FromMilliseconds(100);
 
     public async Task RunAsync(IDistributedLockHandle hold, WorkerEvent enter)

@@ -41,7 +41,7 @@ internal static class JobProcess
         Console.WriteLine($"refused and canceled {run.FencingToken}.");
     }
 
-    /// <returns>False if the write was refused.</returns>
+    /// <summary>Makes a guarded write, and returns false if the server rejected it.</summary>
     private static async Task<bool> MarkAsync(ScheduledJobContext run)
     {
         var client = run.Services.GetRequiredService<ICoordinationClient>();

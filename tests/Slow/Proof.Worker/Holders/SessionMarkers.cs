@@ -12,7 +12,7 @@ internal sealed class SessionMarkers(ICoordinationClient client, ZnodePath paren
     /// <summary>The parent of the marker znodes. It exists before the first contender starts.</summary>
     public ZnodePath Parent { get; } = parent;
 
-    /// <summary>Creates the marker znode of the session that owns a lock, if necessary, and returns its path.</summary>
+    /// <summary>Returns the path of the marker znode for the lock's session, and creates the znode if necessary.</summary>
     /// <exception cref="SessionLostException">The lock is lost.</exception>
     public async Task<string> EnsureAsync(IFenced hold)
     {
@@ -28,7 +28,8 @@ internal sealed class SessionMarkers(ICoordinationClient client, ZnodePath paren
             Znode mark = await client.CreateAsync(path, options: new CreateOptions { Kind = CreateKind.Ephemeral });
             if (mark.Stat.EphemeralOwner != session)
             {
-                // The client's new session created the old session's marker, which would make the old session appear alive.
+                // The session changed, so the new session created the old session's marker. Delete it, or the old session would appear
+                // alive.
                 await client.DeleteAsync(path);
                 throw new SessionLostException("The session changed while its marker znode was being created.", path);
             }

@@ -13,7 +13,7 @@ internal sealed class TimedSection(EventReporter reporter, bool ignoresToken, Ti
     {
         await reporter.EnterAsync(enter);
 
-        // The registration is never disposed. The loop below can see the token before the callback runs, and disposal would then cancel the
+        // Do not dispose the registration: the loop below can see the token before the callback runs, and disposing would skip the
         // callback.
         _ = hold.HandleLostToken.Register(
             () => _ = reporter.ReportAsync(enter with { Kind = WorkerEventKind.Lost, At = BootClock.Now }));

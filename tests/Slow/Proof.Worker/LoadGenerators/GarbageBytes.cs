@@ -20,7 +20,7 @@ internal sealed class GarbageBytes(int seed, int maxFrame)
         return noise;
     }
 
-    /// <summary>An excessive or invalid length in the first frame, in a later frame, or in a field of a frame.</summary>
+    /// <summary>Returns input with an excessive or invalid length in the first frame, in a later frame, or in a field of a frame.</summary>
     public ReadOnlyMemory<byte> Bomb(int number) => (number % 16) switch
     {
         0 => Integers(int.MaxValue),

@@ -3,7 +3,7 @@ using System.Net.Sockets;
 
 namespace Coordination.Proof.Worker.LoadGenerators;
 
-/// <summary>Four concurrent groups of connections that send invalid input. The same seed sends the same bytes.</summary>
+/// <summary>Opens four concurrent groups of connections that send invalid input. The same seed produces the same bytes.</summary>
 internal static class GarbagePeers
 {
     public static Task RunAsync(Settings settings, CancellationToken stop)

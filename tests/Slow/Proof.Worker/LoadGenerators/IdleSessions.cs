@@ -8,7 +8,6 @@ namespace Coordination.Proof.Worker.LoadGenerators;
 /// <summary>Sessions that only ping. The process prints <see cref="ReadyLine"/> when all are open, and pings until it is killed.</summary>
 internal static class IdleSessions
 {
-    /// <summary>The line printed when all sessions are open.</summary>
     public const string ReadyLine = "ready";
 
     private const int OpeningAtOnce = 64;

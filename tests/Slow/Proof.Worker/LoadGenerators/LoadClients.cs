@@ -4,12 +4,14 @@ using System.Net.Sockets;
 
 namespace Coordination.Proof.Worker.LoadGenerators;
 
-/// <summary>Opens many connections without overflowing the listener's backlog, makes each misbehave, and counts how they end.</summary>
+/// <summary>
+/// Opens many misbehaving connections without overflowing the server's listen backlog, and counts how many the server closes.
+/// </summary>
 internal sealed class LoadClients(string kind, IPEndPoint server, int count) : IDisposable
 {
     private const int OpeningAtOnce = 128;
 
-    /// <summary>How long a connection waits for the server to close it. This is well above the time that the server should need.</summary>
+    /// <summary>How long to wait for the server to close a connection. This is far longer than the server should need.</summary>
     private static readonly TimeSpan WaitLimit = TimeSpan.FromSeconds(25);
 
     private readonly SemaphoreSlim _opening = new(OpeningAtOnce, OpeningAtOnce);
@@ -43,7 +45,7 @@ internal sealed class LoadClients(string kind, IPEndPoint server, int count) : I
         using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
         await _opening.WaitAsync(stop);
 
-        // The start time is read before connecting, because this busy process may notice the established connection a second late.
+        // Read the start time before connecting, because this busy process may notice the established connection a second late.
         TimeSpan born = BootClock.Now;
         try
         {

@@ -2,7 +2,6 @@ using System.Net;
 
 namespace Coordination.Proof.Worker.LoadGenerators;
 
-/// <summary>Connections that never send anything.</summary>
 internal static class SilentSockets
 {
     public static Task RunAsync(Settings settings, CancellationToken stop) =>

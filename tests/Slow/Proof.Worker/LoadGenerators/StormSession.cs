@@ -13,8 +13,7 @@ internal sealed class StormSession : IDisposable
     private long _id;
     private byte[] _password = new byte[16];
 
-    /// <summary>Opens a session, or resumes the previous one.</summary>
-    /// <returns>False if the server no longer knows it.</returns>
+    /// <summary>Opens a session or resumes the previous one. Returns false if the previous session has expired.</summary>
     public async Task<bool> ConnectAsync(IPEndPoint server, int timeout, CancellationToken cancellationToken)
     {
         _socket.Dispose();

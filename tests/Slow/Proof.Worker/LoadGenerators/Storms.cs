@@ -6,18 +6,17 @@ namespace Coordination.Proof.Worker.LoadGenerators;
 /// <summary>Many sessions that are affected by one event: a change that they all watch, or a server restart.</summary>
 internal static class Storms
 {
-    /// <summary>The line printed when all sessions are open.</summary>
     public const string ReadyLine = "ready";
 
     /// <summary>
-    /// The prefix of the line printed when all sessions have received a change. It is followed by the time of the last notification in
-    /// <see cref="BootClock"/> ticks.
+    /// Starts the line printed when all sessions have been notified. The last notification's time follows, in <see cref="BootClock"/>
+    /// ticks.
     /// </summary>
     public const string DeliveredPrefix = "delivered ";
 
     /// <summary>
-    /// The prefix of the line printed when all sessions have reconnected. It is followed by the number resumed, the number lost, and the
-    /// boot clock's ticks at the last reconnect.
+    /// Starts the line printed when all sessions have reconnected. The rest of the line has the number of resumed sessions, the number of
+    /// lost sessions, and the time of the last reconnect in <see cref="BootClock"/> ticks.
     /// </summary>
     public const string ReturnedPrefix = "returned ";
 

@@ -4,8 +4,8 @@ using System.Net.Sockets;
 namespace Coordination.Proof.Worker.Recording;
 
 /// <summary>
-/// Reports events to the recorder in the test process. Data passed to the kernel arrives even if this process is then killed.
-/// <see cref="EnterAsync"/> waits for an acknowledgement, so that no work happens in an unrecorded section.
+/// Reports events to the recorder in the test process. An event written to the socket arrives even if this process is then killed.
+/// <see cref="EnterAsync"/> waits for an acknowledgement, so a critical section is always recorded before its work begins.
 /// </summary>
 internal sealed class EventReporter : IDisposable
 {

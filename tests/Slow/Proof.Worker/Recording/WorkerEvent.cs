@@ -2,22 +2,21 @@ using System.Text.Json;
 
 namespace Coordination.Proof.Worker.Recording;
 
-/// <summary>The kinds of event that a worker reports.</summary>
 internal enum WorkerEventKind
 {
-    /// <summary>The first event of a process's connection.</summary>
+    /// <summary>A worker has connected to the recorder.</summary>
     Hello,
 
-    /// <summary>The instant after a lock was acquired, before the first operation under it.</summary>
+    /// <summary>A holder has acquired the lock and has not yet begun its work.</summary>
     Enter,
 
-    /// <summary>The instant after the last operation under the lock, before the lock is released.</summary>
+    /// <summary>A holder has finished its work and has not yet released the lock.</summary>
     Leave,
 
     /// <summary>The handle's lost token fired.</summary>
     Lost,
 
-    /// <summary>A holder checked its handle after a delay, or found it lost.</summary>
+    /// <summary>A holder checked its lock handle after a delay, or found that the lock was lost.</summary>
     Look,
 
     /// <summary>The guarded resource accepted an operation.</summary>
@@ -34,14 +33,13 @@ internal enum WorkerEventKind
 }
 
 /// <summary>The result of a holder's check of its lock handle.</summary>
-/// <param name="Before">The instant before the check.</param>
-/// <param name="SafeFor">The handle's remaining safe time.</param>
-/// <param name="TokenFired">Whether its lost token had fired.</param>
+/// <param name="Before">The time just before the check.</param>
+/// <param name="SafeFor">How much longer the handle guaranteed ownership.</param>
 /// <param name="Confirmed">The result of the <c>ConfirmAsync</c> call that followed.</param>
 /// <param name="GuardedWriteDone">Whether the guarded transaction that followed was committed.</param>
 internal sealed record HoldCheck(TimeSpan Before, TimeSpan SafeFor, bool TokenFired, bool Confirmed, bool GuardedWriteDone);
 
-/// <summary>One reported event. All instants come from <see cref="BootClock"/>.</summary>
+/// <summary>An event reported by a worker. All times come from <see cref="BootClock"/>.</summary>
 internal sealed record WorkerEvent
 {
     public required WorkerEventKind Kind { get; init; }

@@ -20,7 +20,7 @@ public sealed class ApacheFixture : CoordinationServerFixture
 
     public override async ValueTask InitializeAsync()
     {
-        // If Apache is not installed, ConnectionString skips or fails each test.
+        // If Apache is not installed, reading ConnectionString skips or fails the calling test.
         if (Peers.Has(Peer.Apache))
             _server = await ApacheServer.StartAsync();
     }

@@ -134,7 +134,9 @@ public sealed class CoordinationKerberosClientTests(CoordinationKerberosClientTe
     }
 }
 
-/// <summary>The SASL contract with Kerberos principals. The Kerberos library reads the process's environment, so these tests run alone.</summary>
+/// <summary>
+/// Runs the SASL contract tests with Kerberos. They run alone, because the Kerberos library reads process-wide environment variables.
+/// </summary>
 public abstract class KerberosClientContract(KerberosFixture fixture) : SaslContract
 {
     protected override string Server => fixture.Available().Server.ConnectionString;
@@ -150,7 +152,7 @@ public abstract class KerberosClientContract(KerberosFixture fixture) : SaslCont
     }
 }
 
-/// <summary>A private realm, and a server that admits only its principals.</summary>
+/// <summary>A private Kerberos realm, and a server that admits only principals of that realm.</summary>
 public abstract class KerberosFixture : IAsyncLifetime
 {
     private readonly TempDirectory _files = new("kerberos-");
@@ -209,7 +211,9 @@ public abstract class KerberosFixture : IAsyncLifetime
     protected abstract Task<ServerProcess> StartAsync(ServerProcessOptions options);
 }
 
-/// <summary>Sets variables for native libraries until it is disposed. .NET changes only its own copy of the environment.</summary>
+/// <summary>
+/// Sets environment variables for native libraries until disposed. The .NET API changes only a managed copy of the environment.
+/// </summary>
 internal sealed class NativeEnvironment : IDisposable
 {
     private readonly List<(string Name, string? Value)> _previous = [];

@@ -8,7 +8,8 @@ namespace Coordination.Client.Tests;
 public sealed class ThreadingTests(ApacheFixture server) : IClassFixture<ApacheFixture>
 {
     /// <summary>
-    /// Without heartbeats, the session would be lost a second before its timeout. The timeout is long enough to survive a busy machine.
+    /// If the blocked pool stopped the heartbeats, the session would be lost one second before its timeout. The timeout is long enough for
+    /// a busy machine.
     /// </summary>
     [Fact]
     public async Task A_session_survives_when_the_thread_pool_is_blocked_for_longer_than_the_session_timeout()

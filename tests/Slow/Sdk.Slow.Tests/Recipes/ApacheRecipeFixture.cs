@@ -40,7 +40,7 @@ public sealed class ApacheFixture : IAsyncLifetime
 }
 
 /// <summary>
-/// A chroot on Apache's server. Clients connect through a proxy, so that a <see cref="SessionEnder"/> can read their passwords.
+/// A chroot on Apache's server. Clients connect through a proxy, so that a <see cref="SessionEnder"/> can read their session passwords.
 /// </summary>
 internal sealed class ApacheRecipeFixture(ApacheFixture fixture) : RecipeFixture
 {

@@ -85,7 +85,7 @@ public sealed class BlockedPoolTests
 
         bool[] canceled = await OnOwnThreadAsync(() => WhileThePoolIsBlocked(() =>
         {
-            // The client cancels the sources in the order in which they were linked.
+            // The client cancels token sources in the order in which they were linked, so this one is canceled last.
             using var last = new CancellationTokenSource();
             using IDisposable linked = client.Session.CancelWhenLost(last);
             clock.Advance(client.Session.Timeout);
@@ -107,7 +107,7 @@ public sealed class BlockedPoolTests
         await client.ConnectAsync();
         var context = RecipeContext.Of(client);
 
-        // The step stands for a response whose continuation waits in the thread pool's queue.
+        // StepAsync simulates a response whose continuation is stuck in the thread pool's queue.
         Task<bool> call = await OnOwnThreadAsync(() => WhileThePoolIsBlocked(() =>
         {
             CancellationToken requests = default;

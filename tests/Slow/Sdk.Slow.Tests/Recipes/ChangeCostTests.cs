@@ -77,8 +77,7 @@ public sealed class ChangeCostTests(ITestOutputHelper output) : IAsyncDisposable
 
         return (await MedianAsync(rounds: 21, count: 1), await MedianAsync(rounds: 7, count: size));
 
-        // The median excludes outliers: one-time costs such as buffer growth, and rounds in which a second watch lags behind the measured
-        // one.
+        // Use the median to exclude one-time costs, such as buffer growth, and rounds in which a second watch lags behind the measured one.
         async Task<long> MedianAsync(int rounds, int count)
         {
             long[] bytes = new long[rounds];

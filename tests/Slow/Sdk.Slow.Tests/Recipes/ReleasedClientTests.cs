@@ -2,7 +2,9 @@ using Coordination.Server;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>During a rolling upgrade, the released client and the current one never hold the same lock.</summary>
+/// <summary>
+/// Tests that the previous and the current client version never hold the same lock at once, as a rolling upgrade requires.
+/// </summary>
 [Trait("Category", "Gate")]
 public sealed class ReleasedClientTests
 {

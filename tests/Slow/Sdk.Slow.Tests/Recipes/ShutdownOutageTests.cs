@@ -8,7 +8,6 @@ using Microsoft.Extensions.Hosting;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>A host stops without waiting for its session to end, although no server responds.</summary>
 public sealed class ShutdownOutageTests(ITestOutputHelper output)
 {
     [Theory]

@@ -5,7 +5,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>Takes locks with the SDK of release 0.1.0, which eng/build-release.sh builds, or with the current one.</summary>
+/// <summary>Acquires locks with either the current SDK or the SDK of release 0.1.0, which eng/build-release.sh builds.</summary>
 internal sealed class VersionedLocks : IAsyncDisposable
 {
     private static readonly ReleaseContext Release = new();

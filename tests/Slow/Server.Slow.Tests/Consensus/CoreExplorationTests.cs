@@ -15,14 +15,15 @@ public sealed class CoreExplorationTests
     private static readonly int Limit = TestScale.Of("COORDINATION_EXPLORED_STATES", 8_000, 8_000, 150_000);
 
     /// <summary>
-    /// Explores all interleavings up to the state limit. Cases with few detours reach deeper states, because they stay close to the default
-    /// order, in which the leader processes the messages of one server after another.
+    /// Explores all interleavings up to a limit on the number of states. By default, the leader processes the messages of one server after
+    /// another. Cases that allow few deviations from that order reach deeper states.
     /// </summary>
-    /// <param name="proposals">The number of proposals.</param>
     /// <param name="crashes">The number of power losses.</param>
-    /// <param name="detours">How often a schedule may choose an action other than the first.</param>
+    /// <param name="detours">How many times a schedule may deviate from the default order.</param>
     /// <param name="history">The size of the in-memory history. Older entries come from log files or a snapshot.</param>
-    /// <param name="all">An upper bound on the number of states, if known. With at least this limit, the exploration must complete.</param>
+    /// <param name="all">
+    /// An upper bound on the number of states, if known. If the limit is this high, the exploration must complete.
+    /// </param>
     [Theory]
     [InlineData(1, 1, Any, 10_000, int.MaxValue)]
     [InlineData(2, 2, Any, 10_000, int.MaxValue)]

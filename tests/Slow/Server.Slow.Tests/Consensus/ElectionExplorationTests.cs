@@ -4,7 +4,7 @@ using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Consensus.Election;
 
-/// <summary>Explores every election schedule of three voters up to a depth. The explored model checks the safety properties.</summary>
+/// <summary>Explores every interleaving of a three-voter election up to a fixed depth. The model checks the safety properties.</summary>
 public sealed class ElectionExplorationTests
 {
     private static readonly int Depth = TestScale.Of(5, 5, 9);

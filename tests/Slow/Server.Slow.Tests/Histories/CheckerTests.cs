@@ -3,7 +3,7 @@ using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Histories;
 
-/// <summary>Each checker on its own accepts valid histories and detects every planted anomaly.</summary>
+/// <summary>Tests that each history checker, used alone, accepts valid histories and detects every planted anomaly.</summary>
 public sealed class CheckerTests
 {
     private const int Length = 150;
@@ -130,11 +130,11 @@ public sealed class CheckerTests
     private static bool IsSet(HistoryOperation operation) =>
         operation is { IsKnown: true, Error: ErrorCode.Ok, Steps: [{ Kind: StepKind.Set }] };
 
-    /// <summary>A write to the register that an acknowledged write had overwritten before the read started.</summary>
+    /// <summary>Finds a write to the read's register that was overwritten by an acknowledged write before the read started.</summary>
     private static HistoryOperation? PastOf(List<HistoryOperation> operations, HistoryOperation read) => operations.Find(write =>
         IsSet(write) && write.Steps![0].Register == read.Register && SuccessorOf(operations, write) is { } next && next.Returned < read.Called);
 
-    /// <summary>The next write to the register, if it is an acknowledged single set.</summary>
+    /// <summary>Returns the next write to the same register, if it is an acknowledged setData outside a multi.</summary>
     private static HistoryOperation? SuccessorOf(List<HistoryOperation> operations, HistoryOperation write)
     {
         HistoryOperation? next = operations.Where(operation => operation is { IsWrite: true, Error: ErrorCode.Ok } && operation.Zxid > write.Zxid

@@ -24,7 +24,7 @@ internal sealed class FaultDriver(EmbeddedEnsemble ensemble, int seed, MemberLog
                 await ensemble.RestartAsync(victim.Id, cancellationToken);
                 break;
             case 1:
-                // The pause may or may not outlast the other members' timeout.
+                // The pause may or may not be long enough for the other members to time out.
                 await ensemble.PauseAsync(victim.Id, cancellationToken);
                 await PauseAsync(1_500, cancellationToken);
                 await ensemble.ResumeAsync(victim.Id);
@@ -51,6 +51,6 @@ internal sealed class FaultDriver(EmbeddedEnsemble ensemble, int seed, MemberLog
         await PauseAsync(400, cancellationToken);
     }
 
-    /// <summary>A random delay that is part of the fault. It does not wait for any event.</summary>
+    /// <summary>Waits for a random time to vary the fault's timing, not to wait for an event.</summary>
     private Task PauseAsync(int atMost, CancellationToken cancellationToken) => Task.Delay(_random.Next(atMost), cancellationToken);
 }

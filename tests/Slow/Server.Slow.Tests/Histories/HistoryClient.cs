@@ -14,7 +14,7 @@ namespace Coordination.Server.Tests.Histories;
 /// </summary>
 internal sealed class HistoryClient(int number, int seed, IReadOnlyList<EmbeddedMember> members, Action<HistoryOperation> done)
 {
-    /// <summary>The number of registers. A multi changes a pair of them (0 and 1, 2 and 3, and so on).</summary>
+    /// <summary>The number of registers (znodes). A multi changes a pair of them: 0 and 1, 2 and 3, and so on.</summary>
     public const int Registers = 16;
 
     private static readonly TimeSpan ResponseTimeout = TimeSpan.FromSeconds(2);

@@ -9,11 +9,9 @@ internal enum StepKind
     Delete,
 }
 
-/// <summary>A change to one register. Several steps form a multi.</summary>
-/// <param name="Kind">The operation.</param>
-/// <param name="Register">The index of the register.</param>
+/// <summary>A change to one register (a znode). Several steps form a multi.</summary>
 /// <param name="Value">Unique in the history, so that a read identifies the write that it saw. Unused for a delete.</param>
-/// <param name="Expected">The expected version; -1 for any.</param>
+/// <param name="Expected">The expected version, or -1 for any version.</param>
 internal readonly record struct Step(StepKind Kind, int Register, long Value, int Expected = -1);
 
 /// <summary>A client's request and its result. All clients share one clock.</summary>
@@ -24,17 +22,19 @@ internal sealed record HistoryOperation(int Client, IReadOnlyList<Step>? Steps)
     /// <summary>The register that a read accesses.</summary>
     public int Register { get; init; }
 
-    /// <summary>Whether a read follows a sync of the same client.</summary>
+    /// <summary>Whether the client sent a sync before this read.</summary>
     public bool IsSynced { get; init; }
 
     public long Session { get; init; }
 
     public int Xid { get; init; }
 
-    /// <summary>The time before the request was sent. For a synced read, the time before its sync was sent.</summary>
+    /// <summary>The time just before the request was sent. For a synced read, the time just before the sync was sent.</summary>
     public long Called { get; init; }
 
-    /// <summary>The time after the reply arrived, or <see cref="long.MaxValue"/> if no reply arrived and the outcome is unknown.</summary>
+    /// <summary>
+    /// The time just after the reply arrived, or <see cref="long.MaxValue"/> if no reply arrived and the outcome is unknown.
+    /// </summary>
     public long Returned { get; init; } = long.MaxValue;
 
     /// <summary>The zxid in the header of the reply.</summary>
@@ -50,7 +50,6 @@ internal sealed record HistoryOperation(int Client, IReadOnlyList<Step>? Steps)
 
     public long Value { get; init; }
 
-    /// <summary>Whether there was a reply.</summary>
     public bool IsKnown => Returned != long.MaxValue;
 
     public bool IsWrite => Steps is not null;

@@ -12,8 +12,8 @@ internal sealed class RecordedHistory
     private const int Clients = 8;
 
     /// <summary>
-    /// Caps the history at this multiple of the requested length. A fast machine keeps adding operations during a fault, and the search
-    /// checker has a size limit.
+    /// Limits the history to this multiple of the requested length, because a fast machine keeps adding operations during a fault and the
+    /// search checker has a size limit.
     /// </summary>
     private const int MaxTimes = 3;
 

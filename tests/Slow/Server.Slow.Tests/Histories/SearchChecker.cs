@@ -15,12 +15,12 @@ internal enum SearchVerdict
 /// </summary>
 internal static class SearchChecker
 {
-    /// <summary>The maximum number of operations in one component.</summary>
+    /// <summary>The maximum number of operations in one independent part of the history.</summary>
     public const int MaxComponent = 2000;
 
     private const int MaxTried = 5_000_000;
 
-    /// <summary>Checks every component and returns the worst verdict.</summary>
+    /// <summary>Checks each independent part of the history and returns the worst verdict.</summary>
     public static SearchVerdict Check(IReadOnlyList<HistoryOperation> history)
     {
         SearchVerdict worst = SearchVerdict.Linearizable;
@@ -149,7 +149,7 @@ internal static class SearchChecker
                     continue;
                 }
 
-                // An operation has returned without being linearized, so backtrack.
+                // The search has reached the return of an operation that is not linearized yet, so backtrack.
                 if (!done.TryPop(out (Entry Call, (long, int)[] State) choice))
                     return SearchVerdict.NotLinearizable;
                 state = choice.State;

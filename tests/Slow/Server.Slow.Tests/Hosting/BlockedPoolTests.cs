@@ -3,7 +3,7 @@ using System.Net.Sockets;
 
 namespace Coordination.Server.Tests.Hosting;
 
-/// <summary>The server runs on its own threads. This test runs alone because it blocks the thread pool.</summary>
+/// <summary>Tests that the server does not need the thread pool. The test runs alone because it blocks the pool.</summary>
 [Collection(nameof(Slow.Tests.Exclusive))]
 public sealed class BlockedPoolTests
 {

@@ -34,7 +34,7 @@ public sealed class EnsemblePauseTests(ITestOutputHelper output) : IDisposable
     }
 
     /// <summary>
-    /// Runs one trial. Returns false if it was inconclusive, because the client itself stalled for half of its session timeout.
+    /// Runs one trial. Returns false if the client itself stalled for half its session timeout, which makes the trial inconclusive.
     /// </summary>
     private static async Task<bool> SurvivesPauseAsync(EmbeddedEnsemble ensemble, int trial)
     {
@@ -54,7 +54,7 @@ public sealed class EnsemblePauseTests(ITestOutputHelper output) : IDisposable
                 await BeatAsync(client);
             await ensemble.ResumeAsync(leader.Id);
 
-            // The deletion shows that the leader is expiring sessions again.
+            // The deletion of the abandoned session's ephemeral shows that the leader is expiring sessions again.
             while (await onlooker.ReadAsync($"/gone-{trial}") is not null)
                 await BeatAsync(client);
             Assert.Equal(ErrorCode.Ok, (await client.CreateAsync($"/here-{trial}", [])).Header.Error);
@@ -83,7 +83,7 @@ public sealed class EnsemblePauseTests(ITestOutputHelper output) : IDisposable
     }
 
     /// <summary>
-    /// All members pause together when their host is suspended. They must not mistake the pause for a failure of the others.
+    /// All members pause together when their machine is suspended. A member must not conclude from the pause that the others have failed.
     /// </summary>
     [Fact]
     public async Task An_ensemble_keeps_its_leader_after_all_members_pause_together()

@@ -30,8 +30,8 @@ public sealed class FullDiskLockTests : IDisposable
         disk.Available = LowSpace;
         await WaitForValueAsync(server, "405 ");
 
-        // Only heartbeats create transactions now, five per session timeout. Without them, the lock would be lost after three quarters of
-        // the timeout.
+        // The only transactions now are the client's heartbeats, five per session timeout. If those failed, the client would lose the lock
+        // after three quarters of the timeout.
         long last = await LastAsync() + 5;
         await Eventually.HoldsAsync(
             async () => hold.HandleLostToken.IsCancellationRequested || await LastAsync() >= last, () => string.Join('\n', server.Log));

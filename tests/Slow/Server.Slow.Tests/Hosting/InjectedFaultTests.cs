@@ -69,8 +69,8 @@ public sealed class InjectedFaultTests : IDisposable
             await server.ExitCodeAsync();
         }
 
-        // Count only the calls on the newest log under its final name, which it gets after the first record. Startup also fsyncs the
-        // previous log.
+        // Count only the calls on the newest log file after its rename, which follows its first record. Startup also fsyncs the previous
+        // log.
         string[] calls = [.. (await File.ReadAllLinesAsync(trace, TestContext.Current.CancellationToken))
             .Where(static line => line.Contains("/version-2/log.", StringComparison.Ordinal))];
         string written = LogOf(calls.Last(static line => line.Contains("pwrite64(", StringComparison.Ordinal)));
@@ -122,8 +122,8 @@ public sealed class InjectedFaultTests : IDisposable
     }
 
     /// <summary>
-    /// Checks that the server sends nothing after a failed call on the log. Only one request is in flight, so a later send cannot be the
-    /// reply to an earlier write. strace counts calls per thread, so the injected failure may hit only other files, in which case there is
+    /// Asserts that the server sends nothing after a system call on the log fails. Only one request is in flight, so a later send cannot be
+    /// the reply to an earlier write. strace counts calls per thread, so the injected failure may miss the log, in which case there is
     /// nothing to check.
     /// </summary>
     private static async Task RequireSilenceAsync(string trace, string what)
@@ -131,7 +131,7 @@ public sealed class InjectedFaultTests : IDisposable
         string[] lines = await File.ReadAllLinesAsync(trace, TestContext.Current.CancellationToken);
         Assert.True(Array.Exists(lines, IsInjected), $"{what}: the failure was never injected");
 
-        // Ignore failures in a purged log whose space is being released, because no reply depends on it.
+        // Ignore failed calls that only free the space of a purged log, because no reply depends on them.
         int failed = Array.FindIndex(lines, line => IsInjected(line) && Whole(line) is var call
             && call.Contains("log.", StringComparison.Ordinal) && !call.Contains("(deleted)", StringComparison.Ordinal));
         if (failed < 0)

@@ -5,7 +5,9 @@ using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Hosting;
 
-/// <summary>A member is down while the others write more than their in-memory history and retained snapshots cover.</summary>
+/// <summary>
+/// While one member is down, the others write more transactions than their in-memory history and retained snapshots cover.
+/// </summary>
 public sealed class LaggingMemberTests(ITestOutputHelper output) : IDisposable
 {
     private const int ValueSize = 100_000;
@@ -30,7 +32,7 @@ public sealed class LaggingMemberTests(ITestOutputHelper output) : IDisposable
             {
                 LoggerFactory = _log,
 
-                // Generous limits, because the quorum depends on one follower while both members write snapshots constantly.
+                // Use long timeouts, because the quorum depends on one follower while both running members write snapshots constantly.
                 SyncLimit = 150,
                 InitLimit = 300,
                 Configure = (_, options) => (options.SnapshotEvery, options.Ensemble.MaxLogForLagging) = (10, budget),

@@ -9,7 +9,7 @@ internal sealed partial class ProgramProcess : IAsyncDisposable
 {
     private ProgramProcess(RunningProcess process) => Process = process;
 
-    /// <summary>The server's process, or its wrapper's.</summary>
+    /// <summary>The server's process, or the wrapper's process if there is a wrapper.</summary>
     public RunningProcess Process { get; }
 
     /// <summary>
@@ -37,7 +37,7 @@ internal sealed partial class ProgramProcess : IAsyncDisposable
         }
         catch (InvalidOperationException exception)
         {
-            // The output closes shortly before the process exits.
+            // The process's standard output closes shortly before it exits.
             try
             {
                 await ExitCodeAsync();

@@ -26,7 +26,8 @@ public sealed class RealDiskFullTests : IDisposable
         int written = await WriteUntilRefusedAsync(client, 0);
         Assert.InRange(written, 50, 300);
         long free = new DriveInfo(inside).AvailableFreeSpace;
-        // Free space can fall below the reserve by the write budget between two checks, the writes in flight and the log's preallocation.
+        // Free space can drop below the reserve by the sum of: the bytes allowed between two space checks, the writes in flight, and the
+        // log's preallocation.
         const long after = (64 << 10) + (8 * 100_000) + (512 << 10);
         Assert.True(free >= reserve - after - 65_536, $"{free} bytes are left of a reserve of {reserve}");
         for (int session = 0; session < 20; session++)
@@ -43,9 +44,7 @@ public sealed class RealDiskFullTests : IDisposable
         Assert.Equal(0, program.Process.ExitCode);
     }
 
-    /// <summary>
-    /// The logs contain only overwritten values. The server must take a snapshot to purge them, although no snapshot is due.
-    /// </summary>
+    /// <summary>The logs contain only overwritten values. To purge them, the server must take a snapshot although none is due.</summary>
     [Fact]
     public async Task A_server_whose_logs_fill_the_disk_accepts_writes_again_without_operator_action()
     {
@@ -82,7 +81,7 @@ public sealed class RealDiskFullTests : IDisposable
         Assert.Equal(0, program.Process.ExitCode);
     }
 
-    /// <summary>The current log could still grow, but neither a log roll nor a restart could create a file.</summary>
+    /// <summary>Without free inodes, the current log could still grow, but a log rollover or a restart could not create a file.</summary>
     [Fact]
     public async Task The_server_rejects_writes_while_the_disk_has_no_free_inodes()
     {

@@ -8,8 +8,8 @@ using Coordination.Testing;
 namespace Coordination.Server.Tests.Hosting;
 
 /// <summary>
-/// Stops and kills a server during pipelined requests, reconnects and frequent snapshots, on a disk whose changing speed moves the log
-/// between threads. Every acknowledged write must survive, and every stop must complete.
+/// Stops and kills a server during pipelined requests, reconnects and frequent snapshots. The disk's speed varies, so that the server moves
+/// log writing between threads. Every acknowledged write must survive, and every stop must complete.
 /// </summary>
 public sealed class StopUnderLoadTests : IDisposable
 {
@@ -58,12 +58,13 @@ public sealed class StopUnderLoadTests : IDisposable
     }
 
     /// <summary>
-    /// Timers still fire while the stopping server hands the log to another thread and disposes it. A session expiry must not disturb that.
+    /// Timers still fire while the stopping server passes the log to another thread and disposes it. A session that expires meanwhile must
+    /// not cause a fault.
     /// </summary>
     [Theory]
     [InlineData(TransportKind.Streams)]
     [InlineData(TransportKind.Polling)]
-    internal async Task A_stop_does_not_fault_while_sessions_expire(TransportKind transport)
+    internal async Task The_server_stops_without_a_fault_while_sessions_expire(TransportKind transport)
     {
         int rounds = TestScale.Of(5, 5, 15);
         for (int round = 0; round < rounds; round++)
@@ -131,7 +132,7 @@ public sealed class StopUnderLoadTests : IDisposable
         Assert.InRange(left.As<GetChildrenResponse>().Children!.Count, Containers / 2, Containers);
     }
 
-    /// <summary>Waits until this many more bursts are written and every writer has an acknowledged write.</summary>
+    /// <summary>Waits until <paramref name="bursts"/> more bursts have been written and every writer has an acknowledged write.</summary>
     private async Task WrittenAsync(int bursts)
     {
         for (int i = 0; i < bursts || _acknowledged.Contains(0); i++)

@@ -86,8 +86,7 @@ public sealed class CatchUpUnderLoadTests
     private static async Task<bool> FollowsAsync(MemberProcess member) => await member.ModeAsync(Cancellation) == "follower";
 
     /// <summary>
-    /// Writes 60 times per second until the condition holds. Every write must succeed. The condition is polled concurrently, so it never
-    /// delays a write.
+    /// Writes 60 times per second until the condition holds. Every write must succeed. Polling runs concurrently and never delays a write.
     /// </summary>
     private static async Task WriteUntilAsync(ProcessEnsemble ensemble, RawClient client, Func<Task<bool>> condition)
     {

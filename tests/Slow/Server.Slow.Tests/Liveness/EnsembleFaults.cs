@@ -7,10 +7,10 @@ using Coordination.Testing;
 
 namespace Coordination.Server.Slow.Tests.Liveness;
 
-/// <summary>Faults for ensembles of real processes, and a writer that waits for them to recover.</summary>
+/// <summary>Injects faults into ensembles of real processes, and waits until they accept writes again.</summary>
 internal static class EnsembleFaults
 {
-    /// <summary>Shorter than the 60 s tick of the failover tests, so a recovery that waits for a tick fails.</summary>
+    /// <summary>Shorter than the failover tests' 60 s tick time, so a test fails if recovery has to wait for a tick.</summary>
     public static readonly TimeSpan RecoveryTimeout = TimeSpan.FromSeconds(50);
 
     /// <summary>The port on which a member accepts its followers.</summary>
@@ -34,7 +34,7 @@ internal static class EnsembleFaults
         return await ensemble.ServesAsync(Cancellation);
     }
 
-    /// <summary>Delays every fsync of a member until the result is disposed.</summary>
+    /// <summary>Delays every fsync of a member until the returned process is disposed.</summary>
     public static async Task<RunningProcess> DelayFsyncsAsync(this MemberProcess member, TimeSpan delay)
     {
         RunningProcess strace = RunningProcess.Start(
@@ -47,8 +47,7 @@ internal static class EnsembleFaults
         return strace;
     }
 
-    /// <summary>Retries until a write through a member succeeds.</summary>
-    /// <returns>The epoch of the write.</returns>
+    /// <summary>Retries until a write through the member succeeds, and returns the write's epoch.</summary>
     public static async Task<int> WriteAsync(this ProcessEnsemble ensemble, MemberProcess member)
     {
         long start = Stopwatch.GetTimestamp();

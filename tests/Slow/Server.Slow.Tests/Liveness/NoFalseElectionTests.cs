@@ -5,8 +5,8 @@ using Coordination.Testing;
 namespace Coordination.Server.Slow.Tests.Liveness;
 
 /// <summary>
-/// With the default heartbeat, a slow ensemble keeps its leader. At the full scale, or with <c>COORDINATION_LOAD_SECONDS=600</c>, each
-/// load lasts ten minutes.
+/// Tests that a slow ensemble keeps its leader with the default heartbeat timeout. At full scale, or with
+/// <c>COORDINATION_LOAD_SECONDS=600</c>, each load lasts ten minutes.
 /// </summary>
 [Collection(nameof(Exclusive))]
 public sealed class NoFalseElectionTests
@@ -79,7 +79,7 @@ public sealed class NoFalseElectionTests
     private static async Task<bool> HasSameLeaderAsync(ProcessEnsemble ensemble, MemberProcess leader, int epoch) =>
         await ensemble.WriteAsync(leader) == epoch && !ensemble.Members.Any(static member => member.HasLogged("Lost the leader"));
 
-    /// <summary>Keeps the pipelines of four clients per member full of writes and reads.</summary>
+    /// <summary>Runs four clients per member, each sending pipelined writes and reads continuously.</summary>
     private static async Task<long> LoadAsync(IEnumerable<MemberProcess> members, Task until)
     {
         long[] counts = await Task.WhenAll(members.SelectMany(static member => Enumerable.Repeat(member, 4)).Select(async member =>

@@ -3,7 +3,7 @@ using Coordination.Testing;
 
 namespace Coordination.Server.Slow.Tests.Liveness;
 
-/// <summary>The steps by which a Kubernetes operator turns a new server into a voter.</summary>
+/// <summary>Follows the steps that a Kubernetes operator uses to turn a new server into a voter.</summary>
 public sealed class ObserverPromotionTests
 {
     [Fact]
@@ -25,8 +25,7 @@ public sealed class ObserverPromotionTests
         await Eventually.HoldsAsync(
             async () => await joiner.ModeAsync(Cancellation) == "follower", EnsembleFaults.RecoveryTimeout, ensemble.ToString, Cancellation);
 
-        // The leader counts a follower as synced once it acknowledges the history, which happens before it serves, so no further wait is
-        // needed.
+        // No further wait is needed: the leader counts a follower as synced when it acknowledges the history, before it starts serving.
         string line = ensemble.Lines[1].Replace(":observer", $":participant;{joiner.ClientPort}", StringComparison.Ordinal);
         Assert.Equal(ErrorCode.Ok, (await client.CallAsync(OpCode.Reconfig, new ReconfigRequest(line, null, null, -1))).Header.Error);
         await ensemble.WriteAsync(joiner);

@@ -5,11 +5,13 @@ using Coordination.Testing;
 
 namespace Coordination.Server.Slow.Tests.Liveness;
 
-/// <summary>A packet that takes longer to arrive than the heartbeat timeout does not make its sender look dead.</summary>
+/// <summary>A member must not be considered dead while one of its packets takes longer than the heartbeat timeout to transmit.</summary>
 [Collection(nameof(Exclusive))]
 public sealed class SlowLinkTests
 {
-    /// <summary>At 4 Mbit/s, the write outlasts a follower's timeout. At 2.5 Mbit/s, it also outlasts the leader's.</summary>
+    /// <summary>
+    /// At 4 Mbit/s, transmitting the write takes longer than a follower's timeout. At 2.5 Mbit/s, it also exceeds the leader's timeout.
+    /// </summary>
     [Theory]
     [InlineData(4_000_000, false)]
     [InlineData(2_500_000, false)]

@@ -8,13 +8,15 @@ using Coordination.Testing;
 namespace Coordination.Server.Tests.Load;
 
 /// <summary>
-/// Measures how long one request delays the others. The replica runs without sockets, which allows more clients than one process could
-/// connect.
+/// Measures how long one expensive request delays other requests. The replica runs without sockets, so a test can simulate more clients
+/// than one process could connect.
 /// </summary>
 [Collection(nameof(Slow.Tests.Exclusive))]
 public sealed class LoadTests
 {
-    /// <summary>A generous limit for one request, because the machine may be busy. The reported times are the real result.</summary>
+    /// <summary>
+    /// A generous time limit for one request, because the machine may be busy. The measured times are in the test output.
+    /// </summary>
     private static readonly TimeSpan Generous = TimeSpan.FromSeconds(10);
 
     private readonly ReplicaDriver _driver = new();
@@ -73,7 +75,7 @@ public sealed class LoadTests
         Assert.Equal(lost.Select(static client => client.SessionId), back.Select(static client => client.ReadConnectResponse().SessionId));
         Assert.Equal(count, bystander.Stat("/sessions").NumChildren);
 
-        // Sessions expire in batches, because so many closes would be too much for one iteration's log batch.
+        // Sessions expire in batches, because the closeSession transactions would not all fit in one loop iteration's log batch.
         int iterations = 1;
         TimeSpan expiring = Work(() =>
         {
@@ -190,7 +192,7 @@ public sealed class LoadTests
         return Stopwatch.GetElapsedTime(started);
     }
 
-    /// <summary>Measures CPU time, because a busy machine often interrupts a long action.</summary>
+    /// <summary>Measures CPU time instead of elapsed time, because a busy machine often preempts a long action.</summary>
     private static TimeSpan Work(Action action)
     {
         TimeSpan before = Environment.CpuUsage.TotalTime;

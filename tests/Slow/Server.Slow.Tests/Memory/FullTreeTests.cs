@@ -6,7 +6,6 @@ using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Memory;
 
-/// <summary>An application that fills the tree does not stop the recipes of another one.</summary>
 public sealed class FullTreeTests
 {
     [Theory]
@@ -20,7 +19,7 @@ public sealed class FullTreeTests
         await using var other = CoordinationClient.Create($"{follower.ConnectionString}/shop");
         await other.CreateAsync("/settings", cancellationToken: Cancellation);
 
-        // Each attempt also creates a container, and the filler continues long after the first rejection.
+        // Each attempt also creates a container znode. Keep filling the tree long after the first rejected write.
         List<CoordinationException> rejections = [];
         for (int i = 0; rejections.Count < 2000; i++)
         {
@@ -34,7 +33,7 @@ public sealed class FullTreeTests
             }
         }
 
-        // Together, these lock znodes exceed one session's share of the growth reserve, so each release must free its space.
+        // Together, these lock znodes exceed one session's share of the reserved tree space, so each release must return its space.
         for (int i = 0; i < 200; i++)
             await (await other.CreateLock("/locks/orders/1").AcquireAsync(Hang.Limit, Cancellation)).DisposeAsync();
         await using IServiceRegistration service = other.RegisterService(new() { Name = "orders", Id = "1", Port = 1 });

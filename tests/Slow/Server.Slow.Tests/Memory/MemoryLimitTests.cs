@@ -15,7 +15,7 @@ public sealed class MemoryLimitTests(ITestOutputHelper output) : IAsyncDisposabl
     private CappedServers? _servers;
 
     /// <summary>
-    /// Values of 22,000 bytes waste the most space in the tree's memory blocks, and small values cause the most fragmentation.
+    /// Heap and value sizes. Values of 22,000 bytes waste the most space in the tree's memory blocks, and small ones fragment them most.
     /// </summary>
     public static TheoryData<int, int> HeapsAndValues => TestScale.Of(0, 0, 1) == 0
         ? new() { { 192, 22_000 } }
@@ -68,7 +68,7 @@ public sealed class MemoryLimitTests(ITestOutputHelper output) : IAsyncDisposabl
     }
 
     /// <summary>
-    /// In each round, the follower loads a snapshot of a full tree while it still holds its own tree and the writes continue.
+    /// In each round, the follower loads a snapshot of a full tree while its old tree is still in memory and writes continue.
     /// </summary>
     [Theory]
     [MemberData(nameof(HeapsAndValues))]
@@ -141,8 +141,8 @@ public sealed class MemoryLimitTests(ITestOutputHelper output) : IAsyncDisposabl
     }
 
     /// <summary>
-    /// The listings together exceed the heap. Each response carries the zxid at which it was built, so equal zxids show how many listings
-    /// ran without a write in between. The longest write latency is reported, not asserted.
+    /// The responses together exceed the heap size. Each carries the zxid at which it was built, so the number of equal zxids shows how
+    /// many listings ran without a write in between. The longest write latency is reported, not asserted.
     /// </summary>
     [Fact]
     public async Task Writes_complete_between_many_large_getChildren_requests()
@@ -184,7 +184,7 @@ public sealed class MemoryLimitTests(ITestOutputHelper output) : IAsyncDisposabl
             {
                 for (int i = 0; i < 2; i++)
                 {
-                    // A response consists of the length, header, count and names. Discard the names, so that the test reads faster than the
+                    // A response has a length, a header, a count and the child names. Discard the names, so the test reads faster than the
                     // server sends.
                     await reader.SendAsync(OpCode.GetChildren, new GetChildrenRequest("/parent", false));
                     for (int filled = 0; filled < start.Length;)

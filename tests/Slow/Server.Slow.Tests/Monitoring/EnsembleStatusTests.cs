@@ -12,8 +12,8 @@ namespace Coordination.Server.Tests.Monitoring;
 public sealed class EnsembleStatusTests
 {
     /// <summary>
-    /// The metric names that public dashboards and alerts query, except those of Apache's internal stages and of the <c>ensemble</c>
-    /// authentication scheme.
+    /// The metric names that public ZooKeeper dashboards and alerts query. Omits the metrics for Apache's internal processing stages and
+    /// for the <c>ensemble</c> authentication scheme.
     /// </summary>
     private const string Queried = """
         uptime quorum_size znode_count ephemerals_count watch_count approximate_data_size global_sessions local_sessions num_alive_connections
@@ -104,7 +104,7 @@ public sealed class EnsembleStatusTests
         Configure = static (_, options) => (options.Admin.Port, options.Prometheus.Port, options.Ensemble.HeartbeatTimeout) = (0, 0, TimeSpan.Zero),
     }, Cancellation);
 
-    /// <summary>Collects the observable instruments once. A key is the end of an instrument's name, followed by its tag values.</summary>
+    /// <summary>Collects the observable instruments once, keyed by the last part of the instrument's name plus its tag values.</summary>
     private static Dictionary<string, long> Observe(ServerHost host)
     {
         using Meter meter = new(nameof(EnsembleStatusTests));

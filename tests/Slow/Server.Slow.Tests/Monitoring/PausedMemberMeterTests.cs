@@ -5,7 +5,7 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace Coordination.Server.Slow.Tests.Monitoring;
 
-/// <summary>The listener observes every server in the process, so this test runs alone.</summary>
+/// <summary>The meter listener observes every server in the process, so this test runs alone.</summary>
 [Collection(nameof(Exclusive))]
 public sealed class PausedMemberMeterTests
 {

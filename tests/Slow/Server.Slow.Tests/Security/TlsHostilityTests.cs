@@ -9,7 +9,9 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace Coordination.Server.Tests.Security;
 
-/// <summary>Tests the TLS port with misbehaving clients. It enforces the plaintext port's limits, plus limits on the handshake.</summary>
+/// <summary>
+/// Tests the TLS port with misbehaving clients. The port must enforce the same limits as the plaintext port, plus handshake limits.
+/// </summary>
 public sealed class TlsHostilityTests
 {
     /// <summary>The start of a ClientHello that is never completed.</summary>
@@ -75,7 +77,7 @@ public sealed class TlsHostilityTests
         int handshakes = -1;
         await using TlsFixture fixture = await TlsFixture.StartAsync((options, _) => options.Tls.ConfigureHandshake = _ =>
         {
-            // Call 0 is the trial handshake that runs when the certificates are loaded.
+            // The first call comes from the test handshake that the server runs when it loads the certificates.
             if (Interlocked.Increment(ref handshakes) == 1)
                 throw new InvalidOperationException("callback failed");
         });

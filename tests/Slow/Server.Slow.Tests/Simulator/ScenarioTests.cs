@@ -8,7 +8,7 @@ namespace Coordination.Server.Tests.Simulator;
 [Trait("Category", "Gate")]
 public sealed class ScenarioTests
 {
-    // The number of extra seeds that a scenario may need to hit all its coverage probes.
+    // The number of extra seeds that a scenario may need to reach all its coverage probes.
     private const int More = 10;
 
     private static int Runs => TestScale.Of(1, 1, 25);
@@ -39,7 +39,7 @@ public sealed class ScenarioTests
         int seeds = TestScale.Of(1, 1, 5);
         for (int i = 0; i < LinkStateCount; i++)
         {
-            // The stride spreads a sample of any size over all link states.
+            // Step by 61, so that a sample of any size is spread over all combinations of link states.
             Scenario state = LinkStates.Of(i * 61 % LinkStates.Count);
             for (int seed = 1; seed <= seeds; seed++)
             {

@@ -3,12 +3,14 @@ using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Simulator;
 
-/// <summary>Many seeded runs of the simulator. <c>COORDINATION_SIMULATION_SEEDS</c> sets how many.</summary>
+/// <summary>Runs the simulator with many seeds. <c>COORDINATION_SIMULATION_SEEDS</c> sets the number of seeds.</summary>
 [Collection(nameof(Slow.Tests.Exclusive))]
 [Trait("Category", "Gate")]
 public sealed class SeedTests
 {
-    /// <summary>Enough runs to reach every common coverage probe. A time budget would make that depend on the machine.</summary>
+    /// <summary>
+    /// Enough runs to reach every common coverage probe. With a time budget instead, coverage would depend on the machine's speed.
+    /// </summary>
     private const int Seeds = 100;
 
     private static readonly Lazy<Tally> Sample = new(static () =>
@@ -25,7 +27,7 @@ public sealed class SeedTests
         Assert.Empty(tally.ProbesHitByFewerThan(tally.Runs >= 1000 ? 5 : 1));
         TestReport.Line($"simulator: never reached at random: {string.Join(' ', CoverageProbes.Rare.Except(tally.Probes.Hits.Keys))}");
 
-        // Every probe must be in one of the lists. Otherwise it could stop being reached without failing a test.
+        // Every probe that was hit must be listed in CoverageProbes. Otherwise no test would fail if the runs stopped reaching that probe.
         Assert.Empty(tally.Probes.Hits.Keys.Except(CoverageProbes.Common).Except(CoverageProbes.Seldom).Except(CoverageProbes.Rare));
     }
 

@@ -61,7 +61,7 @@ public sealed class ApacheOpensMemberFilesTests : IDisposable
     }
 
     /// <summary>
-    /// If the installed snapshot is newer than the old state, Apache also recovers one of the two states after a crash at any point.
+    /// If the new snapshot is ahead of the old state, Apache recovers either the old or the new state after a crash at any point.
     /// </summary>
     [Theory]
     [InlineData(8)]

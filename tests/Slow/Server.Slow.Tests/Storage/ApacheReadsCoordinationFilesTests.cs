@@ -77,7 +77,7 @@ public sealed class ApacheReadsCoordinationFilesTests : IDisposable
         {
             engine.AppendAndFlush(Entries.Batch(0x24, 1));
 
-            // Power fails during the next batch's write, which is its first operation.
+            // Power fails at the next disk operation, which is the write of the next log batch.
             disk.CrashAt = disk.Operations + 1;
             Assert.Throws<SimulatedCrashException>(() => engine.AppendAndFlush(Entries.Batch(0x25, 30, zxid => Entries.Data(zxid, 300))));
         }

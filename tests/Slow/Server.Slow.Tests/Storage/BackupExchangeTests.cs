@@ -6,7 +6,6 @@ using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Storage;
 
-/// <summary>Snapshots move from an ensemble to a standalone server, and from there to Apache ZooKeeper.</summary>
 public sealed class BackupExchangeTests
 {
     [Fact]
@@ -16,7 +15,7 @@ public sealed class BackupExchangeTests
         CancellationToken cancellation = TestContext.Current.CancellationToken;
         byte[] file;
 
-        // An election would close the client's connection.
+        // Use long timeouts, because an election would close the client's connection.
         EmbeddedEnsembleOptions steady = new()
         {
             InitLimit = 150,

@@ -8,13 +8,14 @@ namespace Coordination.Server.Tests.Storage;
 
 /// <summary>
 /// Corrupts a data directory in many ways: changed bytes, truncations, zeroed or swapped sectors, and missing, empty or misnamed files.
-/// Recovery must give the recorded state, a prefix that lacks only an unacknowledged tail, or an error that names a file.
+/// Recovery must restore the original state, lose only unacknowledged writes at the end of the log, or fail with an error that names a
+/// file.
 /// </summary>
 public sealed class FlipTests : IDisposable
 {
     private const int Sector = 512;
 
-    /// <summary>Recovery may allocate a few large buffers, but must not trust a corrupt length.</summary>
+    /// <summary>Recovery may allocate a few large buffers, but must not allocate according to a corrupt length field.</summary>
     private const long MaxMemory = 16 << 20;
 
     private readonly TempDirectory _directory = new();
@@ -94,7 +95,7 @@ public sealed class FlipTests : IDisposable
         Assert.True(cases > 50);
     }
 
-    /// <summary>Changes every byte of the data and the padding at full scale, and a sample of them otherwise.</summary>
+    /// <summary>Changes a file's bytes one at a time, including its padding: every byte at full scale, and a sample otherwise.</summary>
     private int Flip(GoldenStates golden, string path, byte[] content, int end, int lastRecord)
     {
         int step = TestScale.Of(Math.Max(1, end / 250), Math.Max(1, end / 500), 1);
@@ -109,7 +110,7 @@ public sealed class FlipTests : IDisposable
                 changed[offset] = (byte)value;
                 Outcome outcome = Open(golden, path, changed, $"byte {offset} of {path} is {value:x2}");
 
-                // An interrupted write leaves only zeros, so only a zeroed byte in the last record can pass for a torn write.
+                // An interrupted write leaves zeros, so a changed byte looks like a torn write only if it is zero and in the last record.
                 bool mayBeTorn = offset >= lastRecord && value == 0;
                 Assert.True(outcome != Outcome.Prefix || mayBeTorn, $"byte {offset} of {path} as {value:x2} hid acknowledged transactions");
                 cases++;
@@ -133,7 +134,7 @@ public sealed class FlipTests : IDisposable
         return cases;
     }
 
-    /// <summary>A zeroed sector looks like a torn write, so recovery may return any prefix.</summary>
+    /// <summary>Damages whole sectors. A zeroed sector looks like a torn write, so recovery may return any prefix of the history.</summary>
     private int Sectors(GoldenStates golden, string path, byte[] content, int end)
     {
         int cases = 0;
@@ -167,7 +168,7 @@ public sealed class FlipTests : IDisposable
             cases += 2;
             foreach (string other in golden.Files.Keys.Append(Next(path)))
             {
-                // A snapshot without a digest does not record its zxid, so recovery must trust its name.
+                // A snapshot without a digest does not contain its zxid, so recovery must trust the zxid in the file name.
                 if (other == path || !NamesItself(golden.Files[path]) || Path.GetFileName(other).Split('.')[0] != Path.GetFileName(path).Split('.')[0])
                     continue;
                 Open(golden, other, golden.Files[path], $"{path} is also copied to {other}");
@@ -213,6 +214,6 @@ public sealed class FlipTests : IDisposable
 
     private static long Number(string path) => Convert.ToInt64(Path.GetExtension(path)[1..], 16);
 
-    /// <summary>The file name for the next zxid.</summary>
+    /// <summary>Returns the path with the zxid in its file name increased by one.</summary>
     private static string Next(string path) => $"{Path.Combine(Path.GetDirectoryName(path)!, Path.GetFileNameWithoutExtension(path))}.{Number(path) + 1:x}";
 }

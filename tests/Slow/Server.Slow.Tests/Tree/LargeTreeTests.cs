@@ -5,7 +5,7 @@ using Coordination.Server.Tree;
 
 namespace Coordination.Server.Tests.Tree;
 
-/// <summary>Trees so large that an operation whose cost grows with the tree would take minutes.</summary>
+/// <summary>Tests trees so large that an operation whose cost grew with the tree size would take minutes.</summary>
 public sealed class LargeTreeTests
 {
     private readonly DataTree _tree = new();

@@ -6,10 +6,10 @@ namespace Coordination.Compatibility.Tests.Differential.Scripts;
 /// <summary>How a field is compared.</summary>
 internal enum FieldKind
 {
-    /// <summary>A number that must be the same.</summary>
+    /// <summary>A number that must be equal on both servers.</summary>
     Number,
 
-    /// <summary>A string or buffer that must be the same.</summary>
+    /// <summary>A string or buffer that must be equal on both servers.</summary>
     Text,
 
     /// <summary>A zxid. The two servers' zxids must correspond one to one and in the same order.</summary>
@@ -112,7 +112,7 @@ internal ref struct FieldReader(byte[] frame, List<Field> fields)
     }
 
     /// <summary>
-    /// Reads an ACL. The identities that replace <c>auth</c> arrive in hash order, so adjacent entries with equal permissions are sorted.
+    /// Reads an ACL and sorts adjacent entries with equal permissions, because Apache expands <c>auth</c> to identities in hash order.
     /// </summary>
     public void Acl()
     {

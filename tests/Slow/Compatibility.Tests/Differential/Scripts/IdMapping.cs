@@ -16,12 +16,10 @@ internal sealed class IdMapping
     private readonly List<(long Apache, long Coordination)> _inOrder = [];
 
     /// <summary>
-    /// Returns the pair of zxids that both servers reported <paramref name="age"/> pairs before the newest, or zeros if there is no such
-    /// pair.
+    /// Returns a recorded pair of corresponding zxids, where <paramref name="age"/> 0 is the newest, or zeros if there is no such pair.
     /// </summary>
     public (long Apache, long Coordination) ZxidOfAge(int age) => age < _inOrder.Count ? _inOrder[^(age + 1)] : (0, 0);
 
-    /// <summary>Returns whether two responses are equivalent.</summary>
     public bool Same(List<Field> apache, List<Field> coordination)
     {
         if (apache.Count != coordination.Count)
@@ -35,7 +33,7 @@ internal sealed class IdMapping
         return true;
     }
 
-    /// <summary>Records a transaction that only one server created for a request that both rejected.</summary>
+    /// <summary>Records that a request that both servers rejected consumed a zxid on only one of them.</summary>
     public void AddSurplus(long apache, long coordination)
     {
         if (apache <= 0 || coordination <= 0 || LastCommonApacheZxid(apache) == LastCommonCoordinationZxid(coordination))

@@ -1,7 +1,8 @@
 namespace Coordination.Compatibility.Tests.Differential.Scripts;
 
 /// <summary>
-/// An event that a client observes, such as a reply or a closed connection. Only a reply has a request. The frame is empty if none arrived.
+/// An event that a client observes, such as a reply or a closed connection. <c>Request</c> is set only for a reply, and <c>Frame</c> is
+/// empty if no frame arrived.
 /// </summary>
 internal sealed record Observation(ObservationKind Kind, ScriptRequest? Request, byte[] Frame)
 {
@@ -20,10 +21,8 @@ internal sealed record Observation(ObservationKind Kind, ScriptRequest? Request,
 
 internal enum ObservationKind
 {
-    /// <summary>The response to a handshake.</summary>
     Handshake,
 
-    /// <summary>The reply to a request.</summary>
     Reply,
 
     /// <summary>A watch event.</summary>

@@ -50,7 +50,6 @@ internal static class ResponseFields
         return fields;
     }
 
-    /// <summary>Returns the error code in a reply's header.</summary>
     public static ErrorCode ErrorOf(Observation reply) =>
         reply.Frame.Length < ReplyHeader.Size ? ErrorCode.SystemError : new JuteReader(reply.Frame).Read<ReplyHeader>().Error;
 

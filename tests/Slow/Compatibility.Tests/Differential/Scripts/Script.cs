@@ -5,12 +5,13 @@ namespace Coordination.Compatibility.Tests.Differential.Scripts;
 /// <summary>A sequence of steps by several clients. Each step completes on both servers before the next begins.</summary>
 internal sealed record Script(ScriptKind ScriptKind, IReadOnlyList<ScriptStep> Steps)
 {
-    /// <summary>The number of clients in a script.</summary>
     public const int Sessions = 4;
 
     public int Operations => Steps.Sum(static step => step is Pipeline pipeline ? pipeline.Requests.Count : 1);
 
-    /// <summary>Returns candidates for shrinking: first with steps removed, then with requests removed from a step.</summary>
+    /// <summary>
+    /// Returns smaller scripts for shrinking a failure: first with steps removed, then with requests removed from a step.
+    /// </summary>
     public IEnumerable<Script> Smaller()
     {
         foreach (IReadOnlyList<ScriptStep> fewer in Without(Steps))
@@ -34,7 +35,7 @@ internal sealed record Script(ScriptKind ScriptKind, IReadOnlyList<ScriptStep> S
         return text.ToString();
     }
 
-    /// <summary>Returns the list with each half removed, then each quarter, and so on down to single elements.</summary>
+    /// <summary>Returns copies of the list that each omit one chunk: first a half, then a quarter, and so on down to one element.</summary>
     private static IEnumerable<IReadOnlyList<T>> Without<T>(IReadOnlyList<T> list)
     {
         for (int size = (list.Count + 1) / 2; size > 0; size /= 2)
@@ -46,8 +47,8 @@ internal sealed record Script(ScriptKind ScriptKind, IReadOnlyList<ScriptStep> S
 }
 
 /// <summary>
-/// The feature set that a script uses. The sets are tested separately, because in some combinations the two servers' states diverge, not
-/// just their responses.
+/// The server features that a script uses. Each set is tested separately, because some combinations make the state of Apache and
+/// Coordination diverge, not just their responses.
 /// </summary>
 internal enum ScriptKind
 {
@@ -64,10 +65,9 @@ internal enum ScriptKind
 /// <summary>One step of the client whose index is <paramref name="Session"/>.</summary>
 internal abstract record ScriptStep(int Session);
 
-/// <summary>Sends requests in one write, and then reads all their replies.</summary>
+/// <summary>A step that sends several requests in one socket write, and then reads all their replies.</summary>
 internal sealed record Pipeline(int Session, IReadOnlyList<ScriptRequest> Requests) : ScriptStep(Session)
 {
-    /// <summary>Whether the server may close the connection afterwards.</summary>
     public bool MayEndConnection => Requests[^1].MayEndConnection;
 
     /// <inheritdoc/>
@@ -100,10 +100,10 @@ internal enum HandshakeKind
     /// <summary>Claims to have seen a zxid that the server has not reached.</summary>
     FromTheFuture,
 
-    /// <summary>A new session with a timeout that is too short, closed at once.</summary>
+    /// <summary>Opens a session with a timeout below the server's minimum, and closes it immediately.</summary>
     ShortTimeout,
 
-    /// <summary>A new session with a timeout that is too long, by an old client, closed at once.</summary>
+    /// <summary>Opens a session as an old client with a timeout above the server's maximum, and closes it immediately.</summary>
     LongTimeout,
 
     /// <summary>A truncated handshake.</summary>

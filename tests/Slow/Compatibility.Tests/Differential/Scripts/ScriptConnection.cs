@@ -21,7 +21,7 @@ internal sealed class ScriptConnection : IDisposable
 
     public ScriptConnection(EndPoint server) => _socket.Connect(server);
 
-    /// <summary>Sends bytes. A closed connection is reported by the next read.</summary>
+    /// <summary>Sends bytes. If the connection is closed, only the next read reports the failure.</summary>
     public void Send(byte[] bytes)
     {
         try

@@ -2,7 +2,9 @@ using Coordination.Protocol;
 
 namespace Coordination.Compatibility.Tests.Differential.Scripts;
 
-/// <summary>A difference that is accepted anywhere in a script. Its row in docs/reference/compatibility.md gives the reason.</summary>
+/// <summary>
+/// A difference between Apache and Coordination that any script step may show. docs/reference/compatibility.md gives the reason.
+/// </summary>
 /// <param name="Holds">Given the request, Apache's error code and Coordination's, returns whether this difference applies.</param>
 internal sealed record ScriptDifference(string Row, Func<ScriptRequest, ErrorCode, ErrorCode, bool> Holds)
 {
@@ -35,7 +37,6 @@ internal sealed record ScriptDifference(string Row, Func<ScriptRequest, ErrorCod
         { OneTakesAZxid = true },
     ];
 
-    /// <summary>How often the difference has occurred.</summary>
     public int Count { get; private set; }
 
     /// <summary>Whether the request consumes a zxid on only one of the servers.</summary>
@@ -71,7 +72,7 @@ internal sealed record ScriptDifference(string Row, Func<ScriptRequest, ErrorCod
             Handshake { Kind: HandshakeKind.Takeover } => apache is [{ Kind: ObservationKind.Handshake }, .., { Kind: ObservationKind.Silence }]
                 && coordination is [{ Kind: ObservationKind.Handshake }, .., { Kind: ObservationKind.End }],
 
-            // The rejected connection's close is observed last.
+            // The last observation is the server closing the rejected connection.
             Handshake { Kind: HandshakeKind.WrongPassword } =>
                 apache is [{ Kind: ObservationKind.Handshake }, .., { Kind: ObservationKind.Silence }, { Kind: ObservationKind.End }]
                 && coordination is [{ Kind: ObservationKind.Handshake }, .., { Kind: ObservationKind.End }, { Kind: ObservationKind.End }],

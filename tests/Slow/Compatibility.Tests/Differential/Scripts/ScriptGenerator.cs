@@ -86,7 +86,7 @@ internal static class ScriptGenerator
             (12, Gen.Constant<Damage?>(null)), (1, Gen.Choose(0, 999).Select(at => (Damage?)new Damage(DamageKind.Cut, at, 0))))
         select new ScriptRequest(OpCode.Auth, 0, scheme, System.Text.Encoding.UTF8.GetBytes(text)) { Xid = xid, Damage = damage };
 
-    /// <summary>Requests that may close the connection.</summary>
+    /// <summary>Requests that may cause the server to close the connection.</summary>
     private static Gen<ScriptRequest> Odd => Gen.OneOf(
         Gen.Elements(0, 10, 23, 50, 99, 108, 1000, -1, -2, -12, int.MaxValue, int.MinValue).Select(code => new ScriptRequest((OpCode)code)),
         Gen.Choose(0, 7).Select(length => new ScriptRequest(OpCode.Error, (byte[][])[new byte[length]]) { IsBareFrame = true }),

@@ -10,10 +10,9 @@ namespace Coordination.Compatibility.Tests.Differential.Scripts;
 /// arrays. A leading ~ in a string is the script's root znode, and a leading ! is its quota znode.</param>
 internal sealed record ScriptRequest(OpCode Operation, params object?[] Parts)
 {
-    /// <summary>The xid, or null for the connection's next one.</summary>
+    /// <summary>The xid, or null to use the connection's next xid.</summary>
     public int? Xid { get; init; }
 
-    /// <summary>The corruption that is applied before sending.</summary>
     public Damage? Damage { get; init; }
 
     /// <summary>Whether the request is sent alone, followed by a ping that shows whether the connection is still open.</summary>
@@ -65,7 +64,7 @@ internal sealed record ScriptRequest(OpCode Operation, params object?[] Parts)
 }
 
 /// <summary>
-/// A placeholder for a zxid that both servers have reported. Age 0 is the newest zxid. Each server is sent its own value.
+/// A placeholder for the zxid of an earlier transaction, where age 0 is the newest. Each server receives its own zxid for it.
 /// </summary>
 internal readonly record struct SeenZxid(int Age);
 

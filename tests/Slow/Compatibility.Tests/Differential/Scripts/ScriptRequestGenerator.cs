@@ -20,7 +20,7 @@ internal sealed class ScriptRequestGenerator
         _one = Gen.Frequency((24, Creates), (30, Writes), (28, Reads), (9, Multis), (3, MultiReads), (watches, Watches));
     }
 
-    /// <summary>Any request. A few are damaged or have an unusual xid.</summary>
+    /// <summary>Generates requests of every operation. A few are corrupted or have an unusual xid.</summary>
     public Gen<ScriptRequest> Any =>
         from request in _one
         from xid in Gen.Frequency((30, Gen.Constant<int?>(null)), (1, Gen.Elements<int?>(0, -3, -4, -8, int.MaxValue, int.MinValue)))
@@ -42,7 +42,9 @@ internal sealed class ScriptRequestGenerator
     private Gen<object?[]> PartsOf(OpCode create, bool nulls = true) =>
         CreateParts(nulls).Select(parts => create == OpCode.CreateContainer && parts[^1] is 1 or 3 ? [.. parts[..^1], 2] : parts);
 
-    /// <summary>A create with a time to live, usually with a matching mode. Other modes never get a negative time to live.</summary>
+    /// <summary>
+    /// Generates the fields of a createTTL request, usually with a TTL mode. With a non-TTL mode, the time to live is never negative.
+    /// </summary>
     private Gen<object?[]> TimeToLiveParts(bool nulls) =>
         from parts in CreateParts(nulls)
         from mode in Gen.Frequency((8, Gen.Elements(5, 6)), (1, Gen.Elements(0, 1, 2, 4)))
@@ -54,7 +56,7 @@ internal sealed class ScriptRequestGenerator
     private static Gen<string?> Prefixes =>
         from parent in Paths from prefix in Gen.Elements("/s", "/e", "/", "") select (string?)(parent + prefix);
 
-    /// <summary>A sequential create gets a path prefix instead of a full name.</summary>
+    /// <summary>Generates the fields of a create request. For a sequential create, the path is a name prefix.</summary>
     private Gen<object?[]> CreateParts(bool nulls) =>
         from mode in Modes
         from path in mode is 2 or 3 ? Prefixes : Paths
@@ -195,8 +197,7 @@ internal sealed class ScriptRequestGenerator
         select (Damage?)new Damage(kind, at, value);
 
     /// <summary>
-    /// Whether the request stays safe to send if bytes are overwritten. In scripts with watches, a corrupted create could get an ACL that
-    /// denies reads.
+    /// Whether a request can safely be corrupted. In scripts with watches, a corrupted create could set an ACL that denies reads.
     /// </summary>
     private bool IsHarmless(OpCode operation) => operation switch
     {

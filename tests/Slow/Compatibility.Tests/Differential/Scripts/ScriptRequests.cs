@@ -2,7 +2,6 @@ using Coordination.Protocol;
 
 namespace Coordination.Compatibility.Tests.Differential.Scripts;
 
-/// <summary>Requests that every script needs.</summary>
 internal static class ScriptRequests
 {
     private const int All = 31;
@@ -10,7 +9,7 @@ internal static class ScriptRequests
 
     public static readonly object?[] EndOfMulti = [-1, true, -1];
 
-    /// <summary>The ACL entry that lets the tree walk read protected znodes.</summary>
+    /// <summary>The ACL entry that lets the session that compares the final trees read protected znodes.</summary>
     public static readonly object?[] WalkerEntry = Entry(ReadAndAdmin, "digest", DigestIdentity.Create("root:root"u8.ToArray()));
 
     /// <summary>The ACL entry that lets every client read.</summary>
@@ -18,7 +17,7 @@ internal static class ScriptRequests
 
     public static readonly object?[] Open = [1, Entry(All, "world", "anyone")];
 
-    /// <summary>The credentials of the session that walks the tree.</summary>
+    /// <summary>Authenticates the session that compares the final trees.</summary>
     public static readonly ScriptRequest WalkerAuth = new(OpCode.Auth, 0, "digest", "root:root"u8.ToArray()) { Xid = WellKnownXid.Auth };
 
     public static readonly ScriptRequest Close = new(OpCode.CloseSession) { MayEndConnection = true };

@@ -5,7 +5,6 @@ using FsCheck.Fluent;
 
 namespace Coordination.Compatibility.Tests.Differential.Scripts;
 
-/// <summary>Generators for the values in a script's requests.</summary>
 internal static class ScriptValues
 {
     private static readonly string[] OddPaths =
@@ -31,7 +30,6 @@ internal static class ScriptValues
             from third in Names
             select $"~/{first}/{second}/{third}"));
 
-    /// <summary>Generates valid, unusual and null paths.</summary>
     public static readonly Gen<string?> Paths = Gen.Frequency(
         (60, GoodPaths.Select(static path => (string?)path)),
         (5, Gen.Elements(OddPaths).Select(static path => (string?)path)),
@@ -43,7 +41,7 @@ internal static class ScriptValues
         (12, Gen.Choose(1, 40).Select(static length => (byte[]?)Encoding.ASCII.GetBytes(new string('d', length)))),
         (1, Gen.Choose(500, 5000).Select(static length => (byte[]?)new byte[length])));
 
-    /// <summary>Expected versions. Most are -1 or close to the real version.</summary>
+    /// <summary>Versions for conditional requests. Most are -1 or close to the znode's actual version.</summary>
     public static readonly Gen<int> Versions = Gen.Frequency(
         (8, Gen.Constant(-1)), (8, Gen.Choose(0, 3)), (1, Gen.Elements(-2, 77, int.MaxValue, int.MinValue)));
 
@@ -79,11 +77,8 @@ internal static class ScriptValues
             ? ScriptRequests.Entry(permissions, identity.Item1, identity.Item2)
             : ScriptRequests.Entry(permissions, "world", "anyone");
 
-    /// <summary>Generates ACLs.</summary>
-    /// <param name="scriptKind">Selects the entry that every ACL must end with.</param>
-    /// <param name="nulls">
-    /// Whether an ID may be null. Inside a multi, Apache then fails without rolling back the earlier operations.
-    /// </param>
+    /// <summary>Generates ACLs. The <paramref name="scriptKind"/> determines the last entry of each ACL.</summary>
+    /// <param name="nulls">Whether an ID may be null. In a multi, a null ID makes Apache fail without rolling back.</param>
     public static Gen<object?[]> AccessLists(ScriptKind scriptKind, bool nulls = true) => Gen.Frequency(
         (scriptKind == ScriptKind.Guarded ? 2 : 12, Gen.Constant(ScriptRequests.Open)),
         (6, from more in Gen.Choose(0, 2)

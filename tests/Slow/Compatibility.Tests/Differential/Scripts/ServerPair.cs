@@ -40,7 +40,6 @@ internal sealed class ServerPair : IAsyncDisposable
     /// <summary>The number of requests and handshakes so far.</summary>
     public long Operations { get; private set; }
 
-    /// <summary>The number of watch events compared.</summary>
     public long Events { get; private set; }
 
     /// <summary>How often both servers returned each error code.</summary>
@@ -145,14 +144,14 @@ internal sealed class ServerPair : IAsyncDisposable
 
     private List<Observation> Do(ScriptStep step)
     {
-        // A disconnected client connects first. A client without a session can only perform the normal handshake.
+        // Connect a disconnected client before its step. A client that has no session yet can only open a new one.
         bool connected = _apacheSide.IsConnected(step.Session);
         if (step is Pipeline && !connected)
             Do(new Handshake(step.Session, HandshakeKind.Return));
         if (step is Handshake { Kind: not HandshakeKind.Return } && !_apacheSide.HasSession(step.Session))
             step = new Handshake(step.Session, HandshakeKind.Return);
 
-        // Reads pending data before a step that may close the connection, because a reset would discard it.
+        // Read pending data before a step that may close the connection, because a TCP reset would discard that data.
         if (connected
             && step is Handshake { Kind: HandshakeKind.Takeover or HandshakeKind.WrongPassword } or Pipeline { MayEndConnection: true })
             Do(new Pipeline(step.Session, [Ping]));

@@ -6,7 +6,7 @@ namespace Coordination.Compatibility.Tests.Differential.Scripts;
 /// <summary>The connections and sessions to one of the two servers: one for each client of a script, and one for the tree walk.</summary>
 internal sealed class ServerSide(EndPoint server) : IDisposable
 {
-    /// <summary>The session that walks the tree. It is kept across scripts.</summary>
+    /// <summary>The index of the session that reads the whole tree for comparison. All scripts reuse this session.</summary>
     public const int Walker = Script.Sessions;
 
     private const int Timeout = 30_000;
@@ -19,12 +19,10 @@ internal sealed class ServerSide(EndPoint server) : IDisposable
     /// <summary>The script's root znode.</summary>
     public string Root { get; set; } = "";
 
-    /// <summary>Whether a client has a session, connected or not.</summary>
     public bool HasSession(int client) => _slots[client].SessionId != 0;
 
     public bool IsConnected(int client) => _slots[client].Link is not null;
 
-    /// <summary>Sends a step's requests.</summary>
     public void Begin(ScriptStep step, Func<int, long> zxidOfAge)
     {
         Slot slot = _slots[step.Session];
@@ -40,7 +38,6 @@ internal sealed class ServerSide(EndPoint server) : IDisposable
         slot.Output.Clear();
     }
 
-    /// <summary>Reads a step's responses.</summary>
     public List<Observation> Finish(ScriptStep step)
     {
         Slot slot = _slots[step.Session];
@@ -136,7 +133,9 @@ internal sealed class ServerSide(EndPoint server) : IDisposable
         _passing = null;
     }
 
-    /// <summary>Records a timeout on the old connection instead of throwing, because the new connection is still usable.</summary>
+    /// <summary>
+    /// Reads a replaced connection until it closes. A timeout is recorded instead of thrown, because the new connection still works.
+    /// </summary>
     private static void ReadToEndOrSilence(ScriptConnection link, List<Observation> seen)
     {
         try
@@ -173,7 +172,7 @@ internal sealed class ServerSide(EndPoint server) : IDisposable
         if (!last.MayEndConnection)
             return;
 
-        // If the connection is certain to close, wait for that, because a ping could race the close and still be answered.
+        // If the server is certain to close the connection, wait for the close, because a ping could race it and still get a reply.
         if (EndsConnection(last, seen[^1]))
         {
             while (ReadOne(slot, Ping, seen))
@@ -193,7 +192,7 @@ internal sealed class ServerSide(EndPoint server) : IDisposable
         || ResponseFields.ErrorOf(reply) == ErrorCode.AuthFailed
         || (ResponseFields.ErrorOf(reply) == ErrorCode.Unimplemented && new JuteReader(reply.Frame).Read<ReplyHeader>().Zxid == -1);
 
-    /// <returns>False at the end of the connection.</returns>
+    /// <returns>False if the server has closed the connection.</returns>
     private static bool ReadOne(Slot slot, ScriptRequest asked, List<Observation> seen)
     {
         if (slot.Link!.ReadFrame() is not { } frame)

@@ -10,7 +10,7 @@ namespace Coordination.Recipes.Tests;
 /// </summary>
 public sealed class EveryFrameTests
 {
-    // Every recipe sends at least four frames: create, list, confirm and delete. A fault at a later frame may never trigger.
+    // Every recipe sends at least four frames: create, list, confirm and delete. A fault planned for a later frame may never trigger.
     private const int CertainFrames = 4;
 
     public static TheoryData<string> Recipes => Contention.Names;
@@ -76,7 +76,8 @@ public sealed class EveryFrameTests
 
         Task<Acquired> acquiring = contention.AcquireAsync(client, CancellationToken.None);
 
-        // The competitor releases once the fault has triggered, or once the client under test is blocked in the recipe's last queue.
+        // The competitor releases its lock once the fault has triggered, or once the client under test is waiting in the recipe's last
+        // queue.
         await RecipeFixture.UntilAsync(
             async () => met.IsCompleted || acquiring.IsCompleted
                 || (await RecipeFixture.ChildrenAsync(observer, contention.Queues[^1])).Except(before, StringComparer.Ordinal).Any(),
@@ -92,7 +93,7 @@ public sealed class EveryFrameTests
         }
         catch (Exception e) when (e is SessionLostException or OutcomeUnknownException)
         {
-            // The failure is reported to the caller, which holds nothing.
+            // The recipe reported the fault, so this client does not hold the lock.
         }
 
         foreach (string queue in contention.Queues)

@@ -20,7 +20,7 @@ internal sealed class BarrierScenario : Scenario
 
     public override async Task AfterwardsAsync(ScenarioContext context)
     {
-        // A cancelled participant may have left the barrier closed. It has no owner, so any client can open it.
+        // A cancelled participant may have left the barrier closed. A barrier has no owner, so any client can open it.
         await context.Others.CreateBarrier(context.Root / "gate").OpenAsync();
         await _waiting;
     }
@@ -34,7 +34,7 @@ internal sealed class DoubleBarrierScenario : Scenario
     private volatile bool _otherComes;
 
     /// <summary>
-    /// Waits for the first participant, and then enters the barrier repeatedly, because a fault may make either participant miss a round.
+    /// Waits for the participant under test, and then enters the barrier repeatedly, because a fault can make either side miss a round.
     /// </summary>
     public override async Task RunCompetitorAsync(ScenarioContext context, CancellationToken stop)
     {

@@ -5,8 +5,8 @@ using Coordination.Testing;
 namespace Coordination.Recipes.Tests;
 
 /// <summary>
-/// Increments a number three times while another client also increments it. The total must include every confirmed increment, and may
-/// include those with an unknown outcome.
+/// Increments a shared number three times while another client also increments it. The total must include every confirmed increment, and
+/// may include increments with an unknown outcome.
 /// </summary>
 internal abstract class CountScenario : Scenario
 {
@@ -45,7 +45,7 @@ internal abstract class CountScenario : Scenario
 
     protected abstract Task<long> GetAsync(ICoordinationClient client, ZnodePath path);
 
-    /// <summary>Waits until a subscriber of the number has received its final value.</summary>
+    /// <summary>Waits until a watcher of the shared number has received the final value.</summary>
     protected virtual Task FollowAsync(ICoordinationClient client, ZnodePath path, long value) => Task.CompletedTask;
 
     private async Task CountAsync(ICoordinationClient client, ScenarioContext context, CancellationToken cancellationToken)
@@ -86,7 +86,7 @@ internal sealed class SharedCountScenario : CountScenario
     }
 }
 
-/// <summary>Increments a counter, which can report an unknown outcome.</summary>
+/// <summary>Increments a counter. Each increment can report an unknown outcome.</summary>
 internal sealed class CounterScenario : CountScenario
 {
     protected override async Task<bool> AddAsync(ICoordinationClient client, ZnodePath path, CancellationToken cancellationToken) =>

@@ -8,7 +8,7 @@ using Microsoft.Extensions.Options;
 namespace Coordination.Recipes.Tests;
 
 /// <summary>
-/// Stores an ASP.NET Core data protection key. Every instance must then see exactly one copy. The API does not support cancellation.
+/// Stores an ASP.NET Core data protection key, which every instance must then see exactly once. This API has no cancellation.
 /// </summary>
 internal sealed class DataProtectionScenario : Scenario
 {

@@ -32,7 +32,6 @@ public sealed class EveryAwaitTests
             client.ExpireSession();
         });
 
-    /// <summary>A holder must consider its lock lost before another client can acquire it.</summary>
     [Theory]
     [MemberData(nameof(Recipes))]
     public Task Mutual_exclusion_holds_if_the_session_is_presumed_lost_during_any_client_call(string recipe) =>
@@ -43,7 +42,7 @@ public sealed class EveryAwaitTests
     public Task A_recipe_keeps_its_guarantees_if_the_response_to_any_client_call_is_lost(string recipe) =>
         AtEveryCallAsync(recipe, static (_, _, _, path, isResponse) =>
         {
-            // Only write responses are dropped, because the client retries reads itself.
+            // Drop only the responses to writes, because the client retries reads itself.
             if (isResponse)
                 throw new OutcomeUnknownException("The response was lost.", path);
         });
@@ -85,7 +84,7 @@ public sealed class EveryAwaitTests
             },
             cancel.Token);
 
-        // Disposing a handle whose session is lost returns before the release has finished.
+        // If the session is lost, disposing a handle returns before the release has finished, so wait for the release.
         await RecipeFixture.UntilAsync(() => client.Holds == 0, $"{recipe}, at call {place}: all holds on the session are released");
 
         Task CallAsync(ZnodePath path, bool isResponse)

@@ -13,7 +13,9 @@ public sealed class EveryCutTests
 {
     private const int AtOnce = 8;
 
-    /// <summary>The number of frames per direction that get a fault. The quick scale uses the first, the last and two in between.</summary>
+    /// <summary>
+    /// How many frames in each direction are tested with a fault. The quick scale tests the first, the last and two in between.
+    /// </summary>
     private static readonly int Places = TestScale.Of(4, int.MaxValue, int.MaxValue);
 
     public static TheoryData<string> Recipes => Scenario.Names;
@@ -76,7 +78,7 @@ public sealed class EveryCutTests
             });
         });
 
-        // Contention varies the number of frames, so some positions may not be reached.
+        // The number of frames depends on contention, so a run may end before it reaches the frame chosen for its fault.
         Assert.NotEqual(0, met);
     }
 

@@ -79,7 +79,7 @@ internal sealed class PickerScenario : Scenario
             }
             catch (ConnectionUnavailableException)
             {
-                // The fault has cut the connection, so the picker has no current list yet.
+                // The fault has cut the connection, so the picker does not have a current instance list yet.
                 return false;
             }
         }
@@ -88,7 +88,7 @@ internal sealed class PickerScenario : Scenario
     public override Task CheckAsync(ScenarioContext context) => RecipeFixture.UntilChildrenAsync(context.Others, $"{context.Root}/stock", 0);
 }
 
-/// <summary>Loads settings and reloads them while another client changes them.</summary>
+/// <summary>Loads configuration from znodes, and reloads it while another client changes it.</summary>
 internal sealed class ConfigurationScenario : Scenario
 {
     private const int Changes = 3;
@@ -128,7 +128,7 @@ internal sealed class ConfigurationScenario : Scenario
 
     public override Task CheckAsync(ScenarioContext context)
     {
-        // Disposed last, because the source closes the client that the rest of the scenario uses.
+        // Dispose the configuration last, because its source closes the client that the rest of the scenario uses.
         ((IDisposable)_settings!).Dispose();
         return Task.CompletedTask;
     }

@@ -3,7 +3,7 @@ using Coordination.Protocol;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>Joins a group, changes its member data and leaves, while another member stays.</summary>
+/// <summary>Joins a group, updates its member data and leaves, while another member stays in the group.</summary>
 internal sealed class GroupScenario : Scenario
 {
     public override async Task RunCompetitorAsync(ScenarioContext context, CancellationToken stop)
@@ -49,7 +49,7 @@ internal sealed class PersistentNodeScenario(bool ephemeral) : Scenario
     public override Task CheckAsync(ScenarioContext context) => RecipeFixture.UntilChildrenAsync(context.Others, context.Root.Value, 0);
 }
 
-/// <summary>Maintains a znode with a time to live, which outlives its handle and is adopted by the next one.</summary>
+/// <summary>Maintains a TTL znode, which outlives the first handle and is taken over by a second handle.</summary>
 internal sealed class TimeToLiveScenario : Scenario
 {
     private static readonly PersistentNodeOptions Options = new() { TimeToLive = TimeSpan.FromHours(1) };

@@ -39,7 +39,7 @@ internal sealed class HandoverScenario : Scenario
             }
             catch (Exception e) when (e is SessionLostException or OutcomeUnknownException)
             {
-                // The failure is reported to the caller, which does not lead.
+                // The recipe reported the fault, so this participant is not the leader.
             }
         }
     }
@@ -49,7 +49,7 @@ internal sealed class HandoverScenario : Scenario
     private static ZnodePath PathOf(ScenarioContext context) => context.Root / "led";
 
     /// <summary>
-    /// Requests a handover repeatedly until this participant leads. A request applies to only one term and is not acknowledged.
+    /// Requests a handover until this participant is the leader. A request affects only the current term and is not acknowledged.
     /// </summary>
     private static async Task<LeaderTerm> AskAndWaitAsync(ILeaderLatch latch, CancellationToken cancellationToken)
     {

@@ -4,8 +4,8 @@ using Coordination.Protocol;
 namespace Coordination.Recipes.Tests;
 
 /// <summary>
-/// Acquires a recipe's lock twice, while another client contends for it continuously. The other client uses <paramref name="competitor"/>,
-/// or <paramref name="acquire"/> if that is null.
+/// Acquires a lock twice with <paramref name="acquire"/>, while another client contends for it continuously. The other client uses
+/// <paramref name="competitor"/> if it is set, and otherwise also <paramref name="acquire"/>.
 /// </summary>
 internal sealed class HoldScenario(
     Func<ICoordinationClient, ZnodePath, CancellationToken, Task<Acquired>> acquire,
@@ -106,7 +106,7 @@ internal sealed class HoldScenario(
             }
             catch (Exception e) when (e is SessionLostException or OutcomeUnknownException)
             {
-                // The failure is reported to the caller, which holds nothing.
+                // The recipe reported the fault, so this client does not hold the lock.
             }
         }
     }

@@ -51,7 +51,7 @@ internal sealed class JobLeaseScenario : Scenario
         if (_isNoted is { } isNoted)
             Assert.Equal(isNoted, notes > 0);
 
-        // A cancelled run is released in the background.
+        // The lease of a cancelled job run is released in the background.
         await RecipeFixture.UntilChildrenAsync(context.Others, $"{context.Root}/job/running", 0);
         await using IJobRun? run = await context.Others.CreateJobLease(context.Root / "job").TryBeginAsync(Interval);
         Assert.Equal(notes == 0, run is not null);

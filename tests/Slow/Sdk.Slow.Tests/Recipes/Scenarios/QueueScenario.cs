@@ -3,7 +3,7 @@ using Coordination.Testing;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>Puts one item, requeues one and completes one, while another client takes and releases items.</summary>
+/// <summary>Enqueues one item, requeues one and completes one, while another client takes and releases items.</summary>
 internal sealed class QueueScenario : Scenario
 {
     private const int Prepared = 2;

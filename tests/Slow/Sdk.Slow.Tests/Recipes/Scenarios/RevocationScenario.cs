@@ -39,7 +39,7 @@ internal sealed class RevocationScenario : Scenario
             }
             catch (Exception e) when (e is SessionLostException or OutcomeUnknownException)
             {
-                // The failure is reported to the caller, which holds nothing.
+                // The recipe reported the fault, so this client does not hold the lock.
             }
         }
     }
@@ -49,7 +49,7 @@ internal sealed class RevocationScenario : Scenario
     private static ZnodePath PathOf(ScenarioContext context) => context.Root / "held";
 
     /// <summary>
-    /// Requests a release repeatedly until the lock is acquired. A request applies to only one holder and is not acknowledged.
+    /// Asks the holder to release the lock until this client gets it. A request affects only the current holder and is not acknowledged.
     /// </summary>
     private static async Task<IDistributedLockHandle> AskAndAcquireAsync(IDistributedLock wanted, CancellationToken cancellationToken)
     {

@@ -2,8 +2,8 @@
 namespace Coordination.Recipes.Tests;
 
 /// <summary>
-/// One participant's complete use of a recipe, and the invariants that must hold under any fault. It runs many times, each with one fault
-/// at a different position. It may throw only the exceptions that the recipe documents.
+/// One client's complete use of a recipe, plus the invariants that must hold under any fault. A scenario runs many times, with one fault
+/// injected at a different point each time. It may throw only the exceptions that the recipe documents.
 /// </summary>
 internal abstract class Scenario
 {
@@ -52,10 +52,10 @@ internal abstract class Scenario
     /// <summary>Runs the other clients' activity until <paramref name="stop"/> is cancelled.</summary>
     public virtual Task RunCompetitorAsync(ScenarioContext context, CancellationToken stop) => Task.CompletedTask;
 
-    /// <summary>Runs the participant that the fault affects, and completes when it has released everything.</summary>
+    /// <summary>Runs the client under test, which the fault affects. Completes when that client has released everything.</summary>
     public abstract Task RunWorkloadAsync(ScenarioContext context, CancellationToken cancellationToken);
 
-    /// <summary>Waits for the state that the other clients must reach after the participant has left.</summary>
+    /// <summary>Waits for the state that the other clients must reach after the client under test has finished.</summary>
     public virtual Task AfterwardsAsync(ScenarioContext context) => Task.CompletedTask;
 
     /// <summary>Asserts the final state after all clients have left.</summary>

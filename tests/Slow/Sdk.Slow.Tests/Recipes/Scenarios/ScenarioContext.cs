@@ -21,18 +21,22 @@ internal sealed class ScenarioContext(ICoordinationClient client, ICoordinationC
     public Sections Sections { get; } = new();
 
     /// <summary>
-    /// Marks a session that the test is about to expire. Its locks no longer count as held, although its client notices only later.
+    /// Marks a session that the test is about to expire. Its locks no longer count as held, even before its client notices the expiry.
     /// </summary>
     public void MarkExpiring(long session) => _ended[session] = true;
 
-    /// <summary>Records that the client under test works on a resource, until the result is disposed or the lock is lost.</summary>
+    /// <summary>
+    /// Records that the client under test is using a guarded resource, until the returned object is disposed or the lock is lost.
+    /// </summary>
     public IDisposable Work(string thing, CancellationToken lost)
     {
         long session = client.Session.Id;
         return Sections.Enter(thing, "the client", () => !lost.IsCancellationRequested && !_ended.ContainsKey(session));
     }
 
-    /// <summary>Records that the competitor works on a resource, until the result is disposed or the lock is lost.</summary>
+    /// <summary>
+    /// Records that the competitor is using a guarded resource, until the returned object is disposed or the lock is lost.
+    /// </summary>
     public IDisposable CompetitorWork(string thing, CancellationToken lost) =>
         Sections.Enter(thing, "the competitor", () => !lost.IsCancellationRequested);
 

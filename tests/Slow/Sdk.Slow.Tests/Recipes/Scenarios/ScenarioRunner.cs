@@ -4,12 +4,11 @@ using Xunit.Sdk;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>Runs a <see cref="Scenario"/> once and checks the resulting state.</summary>
 internal static class ScenarioRunner
 {
     /// <summary>
-    /// Runs the scenario named <paramref name="recipe"/>. <paramref name="fault"/> injects one fault and returns its description. The
-    /// cancellation token is passed to the participant.
+    /// Runs the scenario named <paramref name="recipe"/> once and checks the resulting state. <paramref name="fault"/> injects one fault
+    /// and returns its description. The cancellation token is passed to the client under test.
     /// </summary>
     public static async Task RunAsync(string recipe, ScenarioContext context, Func<string> fault, CancellationToken cancellationToken = default)
     {
@@ -60,7 +59,9 @@ internal static class ScenarioRunner
         }
     }
 
-    /// <summary>Waits until no ephemeral znode remains, although all sessions are still open.</summary>
+    /// <summary>
+    /// Waits until the recipes have deleted all ephemeral znodes. The sessions are still open, so expiry cannot hide a leak.
+    /// </summary>
     private static async Task AssertNothingRemainsAsync(ScenarioContext context)
     {
         List<ZnodePath> left = [];

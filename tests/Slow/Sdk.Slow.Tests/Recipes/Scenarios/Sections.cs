@@ -1,13 +1,13 @@
 namespace Coordination.Recipes.Tests;
 
-/// <summary>Tracks which client works on which resource, and records violations of mutual exclusion.</summary>
+/// <summary>Tracks which client is using which guarded resource, and records violations of mutual exclusion.</summary>
 internal sealed class Sections
 {
     private readonly Lock _gate = new();
     private readonly List<Presence> _inside = [];
     private readonly List<string> _faults = [];
 
-    /// <summary>A description of each overlap.</summary>
+    /// <summary>A description of each mutual exclusion violation.</summary>
     public IReadOnlyList<string> Faults
     {
         get
@@ -18,8 +18,8 @@ internal sealed class Sections
     }
 
     /// <summary>
-    /// Records that a client works on a resource until the result is disposed. <paramref name="claimsOwnership"/> returns false once the client
-    /// knows that it has lost the lock.
+    /// Records that a client is using a resource until the returned object is disposed. <paramref name="claimsOwnership"/> returns false
+    /// once the client knows that it has lost the lock.
     /// </summary>
     public IDisposable Enter(string thing, string holder, Func<bool> claimsOwnership)
     {
@@ -35,7 +35,7 @@ internal sealed class Sections
         return presence;
     }
 
-    /// <summary>Returns whether the given client, or any client if it is null, is working on a resource.</summary>
+    /// <summary>Returns whether a resource is in use by <paramref name="holder"/>, or by any client if that is null.</summary>
     public bool IsTaken(string thing, string? holder = null)
     {
         lock (_gate)

@@ -61,8 +61,8 @@ public sealed class ApacheEnsembleTests
     }
 
     /// <summary>
-    /// Writes to a znode that only an <c>ip</c> ACL permits. The client has nine identities, which Apache forwards in hash table order, so
-    /// the IP address is rarely first.
+    /// Writes to a znode whose ACL permits only the client's IP address. The client has nine identities, and Apache forwards them in hash
+    /// table order, so the IP identity is rarely the first.
     /// </summary>
     private static async Task WriteByAddressAsync(RawClient client)
     {

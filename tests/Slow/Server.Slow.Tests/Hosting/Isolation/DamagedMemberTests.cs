@@ -54,7 +54,8 @@ public sealed class DamagedMemberTests
             await run.ErrorAsync(Damaged, victim);
             await run.AssertNotServingAsync(victim, lagging);
 
-            // A truncated log may only mean that its disk is not mounted yet, so each start checks it again.
+            // A log can look truncated because its disk is not mounted yet, so the member rechecks it at each start instead of recording
+            // the damage.
             Assert.Equal(damage != Damage.TruncatedLog, files.NeedsResync);
             Assert.True(files.AcceptedEpoch >= acceptedEpoch);
             Assert.DoesNotContain("truncate -s", victim.Process.Output, StringComparison.Ordinal);

@@ -3,7 +3,7 @@ using static Coordination.Server.Tests.Hosting.Isolation.IsolationRun;
 
 namespace Coordination.Server.Tests.Hosting.Isolation;
 
-/// <summary>A member whose tree differs from that of a quorum repairs itself. No other member exits or discards anything.</summary>
+/// <summary>A member whose tree differs from the quorum's tree repairs itself. No other member exits or discards data.</summary>
 public sealed class DivergedMemberTests
 {
     [Theory]

@@ -12,7 +12,9 @@ public sealed class ErasedIdentityTests
     private const int Recovered = 760;
     private const int NoIdentity = 761;
 
-    /// <summary>One member is down while the identity is erased, so a new identity would lock it out.</summary>
+    /// <summary>
+    /// One member is down while the identity is erased. If the leader generated a new identity, that member could never rejoin.
+    /// </summary>
     [Theory]
     [InlineData(MemberKind.Released, false)]
     [InlineData(MemberKind.Released, true)]

@@ -43,14 +43,14 @@ public sealed class ForeignDataTests
         await run.WriteAsync(leader, "second", 20);
         string identity = await run.IdentityAsync(healthy);
 
-        // The foreign member and the remaining member are a majority, but must not elect a leader.
+        // The member with the other ensemble's data and the remaining healthy member are a majority, but must not elect a leader.
         MemberProcess remaining = healthy.Single(member => member != leader);
         await leader.KillAsync();
         await run.WaitAsync(async () => await remaining.ModeAsync(Cancellation) is null, "a member serves without a quorum");
         await run.AssertNotServingAsync(outsider, remaining);
         await run.WriteAsync(await run.ServeAsync(healthy), "third", 20);
 
-        // After a restart, the healthy members know only what is on their disks.
+        // Restart the healthy members, so that they must rely on their persisted state alone.
         await Task.WhenAll(healthy.Select(static member => member.KillAsync()));
         await run.ServeAsync(healthy);
         await run.HaveAllWritesAsync(healthy);

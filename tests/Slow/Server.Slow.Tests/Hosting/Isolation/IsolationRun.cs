@@ -19,7 +19,7 @@ internal sealed class IsolationRun : IAsyncDisposable
     public const int NoDigestQuorum = 746;
     public const int HistoryElsewhere = 747;
 
-    /// <summary>Long enough for several elections, so that a member that wrongly serves is noticed.</summary>
+    /// <summary>How long to watch a member that must not serve. This is long enough for several elections.</summary>
     private static readonly TimeSpan Observation = TimeSpan.FromSeconds(1);
 
     private readonly List<string> _acknowledged = [];
@@ -36,7 +36,7 @@ internal sealed class IsolationRun : IAsyncDisposable
 
     public MemberProcess this[int id] => Ensemble.Members[id - 1];
 
-    /// <summary>A text that occurs only in the data of this znode, so that a test can find it in a file.</summary>
+    /// <summary>Returns data that is unique to a znode, so that a test can find that znode's record in a file.</summary>
     public static string ValueOf(string path) => $"value of {path};";
 
     /// <summary>Starts the members that are down, and waits until all of them serve.</summary>
@@ -55,7 +55,7 @@ internal sealed class IsolationRun : IAsyncDisposable
         return (leader, followers[0], followers[1]);
     }
 
-    /// <summary>Starts a member without its member list. Its next start uses the list again.</summary>
+    /// <summary>Starts a member as a standalone server. Its next start uses the ensemble configuration again.</summary>
     public async Task ServeStandaloneAsync(MemberProcess member)
     {
         StartStandalone(member);
@@ -89,7 +89,7 @@ internal sealed class IsolationRun : IAsyncDisposable
         _acknowledged.AddRange(paths);
     }
 
-    /// <summary>Stops expecting writes that the test has deliberately lost.</summary>
+    /// <summary>Removes writes that the test has deliberately lost from the list of expected znodes.</summary>
     public void Forget(string prefix) => _acknowledged.RemoveAll(path => path.StartsWith($"/{prefix}", StringComparison.Ordinal));
 
     /// <summary>Asserts that each member has exactly the acknowledged znodes, with the right data.</summary>

@@ -55,7 +55,7 @@ internal sealed class MemberFiles(MemberProcess member)
 
     public void Erase() => Directory.Delete(Options.SnapshotFiles, recursive: true);
 
-    /// <summary>Makes a member without data look as if it had seen many elections.</summary>
+    /// <summary>Sets the epoch of an empty member, as if it had taken part in many elections.</summary>
     public void SetEpoch(int epoch)
     {
         Directory.CreateDirectory(Options.SnapshotFiles);
@@ -81,7 +81,7 @@ internal sealed class MemberFiles(MemberProcess member)
         }
     }
 
-    /// <summary>Truncates the log before the record that created a znode. What remains is a valid log.</summary>
+    /// <summary>Truncates the log just before the record that created a znode, leaving a valid but shorter log.</summary>
     public void TruncateLog(string znode)
     {
         (string path, byte[] bytes, int record, _) = FindRecord(znode);
@@ -106,8 +106,9 @@ internal sealed class MemberFiles(MemberProcess member)
         File.WriteAllBytes(path, bytes);
     }
 
-    /// <summary>Adds the snapshot that the member would have written just after it created a znode.</summary>
-    /// <returns>Its path.</returns>
+    /// <summary>
+    /// Writes the snapshot that the member would have taken just after creating a znode, and returns the snapshot's path.
+    /// </summary>
     public string WriteSnapshotAfter(string znode)
     {
         SnapshotStore snapshots = new(PhysicalDisk.Instance, Options.SnapshotFiles, Options.MaxEntryLength);
@@ -128,7 +129,7 @@ internal sealed class MemberFiles(MemberProcess member)
         return Path.Combine(Options.SnapshotFiles, DataFileName.Snapshot(state.LastZxid));
     }
 
-    /// <summary>The last transaction on disk, as log messages show it.</summary>
+    /// <summary>The last zxid on disk, in the format that log messages use.</summary>
     public string LastZxid()
     {
         SnapshotStore snapshots = new(PhysicalDisk.Instance, Options.SnapshotFiles, Options.MaxEntryLength);

@@ -4,7 +4,7 @@ using static Coordination.Server.Tests.Hosting.Isolation.IsolationRun;
 namespace Coordination.Server.Tests.Hosting.Isolation;
 
 /// <summary>
-/// Tests that the repair steps suggested in the server's log leave the ensemble with the history that the operator chose.
+/// Tests that the repair steps suggested in the server's log messages leave the ensemble with the history that the operator chose.
 /// </summary>
 public sealed class RepairProcedureTests
 {
@@ -31,7 +31,7 @@ public sealed class RepairProcedureTests
         await StopAsync(rejected);
         await Task.WhenAll(emptied.KillAsync(), lagging.KillAsync());
 
-        // Accepting the data loss must survive a restart and be safe to repeat.
+        // The operator's acceptance of the data loss must survive a restart and be safe to repeat.
         for (int start = 0; start < 2; start++)
         {
             await rejected.KillAsync();
@@ -59,7 +59,7 @@ public sealed class RepairProcedureTests
         (MemberProcess wrong, MemberProcess right, MemberProcess empty) = (run[3], run[2], run[1]);
         await run.WriteAsync(await run.ServeAsync(run.All), "a", 200);
 
-        // A follower's reply shows that it has the whole log. With equal logs, the highest id wins.
+        // Read from every member to ensure that all have the whole log. With equal logs, the highest ID wins the election.
         await run.HaveAllWritesAsync(run.All);
         await run.WaitAsync(async () => await ZxidAsync(wrong) == await ZxidAsync(right), "the members do not have the same log");
         await Task.WhenAll(run.All.Select(static member => member.KillAsync()));
@@ -102,7 +102,7 @@ public sealed class RepairProcedureTests
             await run.HaveAllWritesAsync(right);
         }
 
-        // The operator keeps the correct member's history, although its log now contains the diverged tree's digests.
+        // The operator keeps the intact member's history, although its log now contains digests of the diverged tree.
         await StopAsync(right);
         await Task.WhenAll(wrong.KillAsync(), empty.KillAsync());
         Assert.False(Directory.Exists(new MemberFiles(right).Quarantine), right.ToString());

@@ -2,7 +2,7 @@ using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Hosting.Isolation;
 
-/// <summary>An ensemble moves between the latest release and the current code, one member at a time, while clients write.</summary>
+/// <summary>Switches an ensemble between the latest release and this build, one member at a time, while clients write.</summary>
 public sealed class RollbackTests
 {
     [Theory]

@@ -11,9 +11,7 @@ internal static class RollingChange
     /// <summary>
     /// Fails if a write or a session is lost, if a member logs an error, or if the members disagree on the ensemble identity.
     /// </summary>
-    /// <param name="leaderFirst">
-    /// The documentation recommends restarting the leader last, but a StatefulSet restarts pods by ordinal.
-    /// </param>
+    /// <param name="leaderFirst">Whether to restart the leader first, as a StatefulSet may, instead of last, as recommended.</param>
     /// <param name="versions">The initial version, followed by the versions to change to.</param>
     public static async Task VerifyAsync(bool leaderFirst, params MemberKind[] versions)
     {
@@ -57,7 +55,7 @@ internal static class RollingChange
             "a client no longer writes");
     }
 
-    /// <summary>Creates ephemeral znodes without a pause, so a lost session also shows as lost writes.</summary>
+    /// <summary>Creates ephemeral znodes continuously. A lost session deletes them, so it is detected as lost writes.</summary>
     private sealed class Writer : IAsyncDisposable
     {
         private readonly Task _writing;

@@ -40,7 +40,7 @@ public sealed class SessionSecretTests
         List<ConnectResponse> older = [await OpenAsync(run[1])];
         foreach (MemberProcess member in run.All)
         {
-            // The last member still opens sessions without the secret while the others have it.
+            // The last member does not have the session secret yet, so it still opens unprotected sessions.
             older.Add(await OpenAsync(run[3]));
             await IsolationRun.StopAsync(member);
             member.Kind = MemberKind.Current;
@@ -77,7 +77,8 @@ public sealed class SessionSecretTests
 
         await Assert.ThrowsAsync<IOException>(() => OpenAsync(run[3], session.SessionId, session.Password));
 
-        // A member that ran before the secret was set accepts the old password and returns the keyed one, which the new member accepts.
+        // A member that ran before the secret was set accepts the old password. It returns a password derived from the secret, which the
+        // new member accepts.
         ConnectResponse resumed = await OpenAsync(run[1], session.SessionId, session.Password);
         Assert.Equal(session.SessionId, resumed.SessionId);
         await AssertResumesAsync(run, [resumed]);
@@ -112,7 +113,7 @@ public sealed class SessionSecretTests
 
     private static async Task AssertProtectedAsync(IsolationRun run, ConnectResponse[] sessions)
     {
-        // Resuming first also ensures that every member has applied the sessions.
+        // Resuming the sessions first also ensures that every member has applied their creation.
         await AssertResumesAsync(run, sessions);
         foreach (long id in sessions.Select(static session => session.SessionId))
         {

@@ -9,7 +9,7 @@ static class ExampleContext
 
 sealed record Price(string Currency, decimal Amount);
 
-// Stands in for the output of the System.Text.Json source generator.
+// A stub for the output of the System.Text.Json source generator.
 sealed class ShopJson
 {
     public static ShopJson Default => new();

@@ -8,7 +8,7 @@ static class ExampleContext
 
 sealed record Price(int Cents);
 
-// Stands in for the output of the System.Text.Json source generator.
+// A stub for the output of the System.Text.Json source generator.
 partial class Json() : JsonSerializerContext(null)
 {
     public static Json Default => new();
