@@ -198,9 +198,7 @@ public sealed class TidyTests
         return properties + parameters.Intersect(members.SelectMany(NamesUsedBy), StringComparer.Ordinal).Count();
     }
 
-    /// <summary>
-    /// The identifiers that a member uses, except its own parameters. Skips initializers, which capture no constructor parameter.
-    /// </summary>
+    /// <summary>The identifiers that a member uses, except its own parameters. Skips initializers, which capture nothing.</summary>
     private static IEnumerable<string> NamesUsedBy(MemberDeclarationSyntax member)
     {
         SyntaxNode[] nodes = member is BaseFieldDeclarationSyntax

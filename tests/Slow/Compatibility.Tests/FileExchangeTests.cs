@@ -4,9 +4,7 @@ using Coordination.Testing;
 
 namespace Coordination.Compatibility.Tests;
 
-/// <summary>
-/// Moves a data directory between Apache and Coordination and back, and checks that every znode, stat and ACL is preserved.
-/// </summary>
+/// <summary>Moving a data directory between Apache and Coordination and back must preserve every znode, stat and ACL.</summary>
 [Trait("Category", "Gate")]
 public sealed class FileExchangeTests
 {

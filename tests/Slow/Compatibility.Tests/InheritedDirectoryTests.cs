@@ -58,9 +58,7 @@ public sealed class InheritedDirectoryTests
     private static void Delete(string data, string pattern) =>
         Array.ForEach(Directory.GetFiles(Path.Combine(data, "version-2"), pattern), File.Delete);
 
-    /// <summary>
-    /// Returns half random bytes and half zeros, so that the Snappy snapshot has many blocks with both literal and copy elements.
-    /// </summary>
+    /// <summary>Returns half random bytes and half zeros, so that Snappy writes many blocks with both literals and copies.</summary>
     private static byte[] Content(int number)
     {
         byte[] content = new byte[10_000];

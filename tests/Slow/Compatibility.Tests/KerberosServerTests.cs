@@ -4,9 +4,7 @@ using Coordination.Testing;
 
 namespace Coordination.Compatibility.Tests;
 
-/// <summary>
-/// Java clients authenticate with tickets from a private KDC. The test also runs against Apache to confirm the expected results.
-/// </summary>
+/// <summary>Java clients log in with tickets from a private KDC. Running the test against Apache confirms the expected results.</summary>
 public sealed class KerberosServerTests
 {
     private const string Canary = "canary-4711";

@@ -80,9 +80,7 @@ public sealed class OrleansClusterTests(ServerFixture fixture) : IClassFixture<S
         return builder.Build();
     }
 
-    /// <summary>
-    /// Calls a grain with retries, because calls routed to a killed silo fail until Orleans learns that the silo is dead.
-    /// </summary>
+    /// <summary>Calls a grain with retries, because calls routed to a killed silo fail until Orleans declares the silo dead.</summary>
     private async Task<int> LocateAsync(IClusterClient cluster, int grain)
     {
         int processId = 0;

@@ -77,9 +77,7 @@ public class PlantDefects : Task
         }
     }
 
-    /// <summary>
-    /// Deletes copies of source files that no longer exist. The whole output folder is compiled, so they would cause duplicate members.
-    /// </summary>
+    /// <summary>Deletes the copies of removed source files, which would otherwise be compiled and cause duplicate members.</summary>
     private void RemoveStaleCopies(IEnumerable<string> names)
     {
         Directory.CreateDirectory(Output);

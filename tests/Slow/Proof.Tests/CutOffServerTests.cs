@@ -89,9 +89,7 @@ public sealed class CutOffServerTests
         Assert.True(naiveBelieved, $"the partitioned server stopped responding\n{ensemble}");
     }
 
-    /// <summary>
-    /// Sets up a trial with retries, because a half-second stall can expire these short sessions before the partition begins.
-    /// </summary>
+    /// <summary>Sets up a trial with retries, because a half-second stall can expire these short sessions before the partition.</summary>
     private static async Task<Trial> PrepareTrialAsync(CoordinationClient competitor, string server)
     {
         for (int number = 1; ; number++)

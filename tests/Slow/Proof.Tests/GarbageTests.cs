@@ -130,9 +130,7 @@ public sealed class GarbageTests
         return reports;
     }
 
-    /// <summary>
-    /// Waits for the server's memory usage to drop and returns it. An idle .NET process runs a GC only when it next allocates.
-    /// </summary>
+    /// <summary>Gives the server's memory usage time to drop, and returns it. An idle process runs a GC only when it allocates.</summary>
     private static async Task<long> SettledMemoryAsync(CoordinationProcess server, long goal)
     {
         using var checks = new PeriodicTimer(TimeSpan.FromMilliseconds(500));

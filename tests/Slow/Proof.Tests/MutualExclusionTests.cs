@@ -7,9 +7,7 @@ using Coordination.Testing;
 
 namespace Coordination.Proof.Tests;
 
-/// <summary>
-/// Tests mutual exclusion while processes are killed. <see cref="SectionHistory"/> defines when critical sections overlap.
-/// </summary>
+/// <summary>Tests mutual exclusion, as <see cref="SectionHistory"/> defines it, while processes are killed.</summary>
 [Collection(nameof(Exclusive))]
 [Trait("Category", "Safety")]
 public sealed class MutualExclusionTests : IAsyncLifetime

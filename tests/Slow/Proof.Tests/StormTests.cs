@@ -8,9 +8,7 @@ using Coordination.Testing;
 
 namespace Coordination.Proof.Tests;
 
-/// <summary>
-/// Tests load spikes: a change to a znode that thousands of sessions watch, and thousands of sessions reconnecting at once.
-/// </summary>
+/// <summary>Tests load spikes: a change to a znode that thousands of sessions watch, and a mass reconnect.</summary>
 public sealed class StormTests
 {
     private const int SessionTimeout = 40_000;

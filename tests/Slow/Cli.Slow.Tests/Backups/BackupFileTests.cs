@@ -35,7 +35,7 @@ public sealed class BackupFileTests
     [Theory]
     [InlineData(1, "b")]
     [InlineData(3, "b.gz")]
-    public async Task Backup_with_overwrite_renames_an_existing_file_unless_it_is_an_older_backup_of_the_same_ensemble(int members, string name)
+    public async Task Overwrite_renames_the_existing_file_unless_it_is_an_older_backup_of_the_same_ensemble(int members, string name)
     {
         await using TestTool tool = new();
         (tool.Variables["COORDINATION_USER"], tool.Variables["COORDINATION_PASSWORD"]) = ("super", "secret");

@@ -227,9 +227,7 @@ public sealed class RestoreProcessTests : IAsyncLifetime
     private ServerProcessOptions Standalone(string directory, params (string Key, string Value)[] settings) =>
         new() { DataDirectory = _tool.Directory.Combine(directory), Configuration = Settings(settings) };
 
-    /// <summary>
-    /// Restores into a directory, and returns a copy of the resulting snapshot, which the other members pass to <c>restore --join</c>.
-    /// </summary>
+    /// <summary>Restores into a directory, and returns a copy of the new snapshot for other members' <c>restore --join</c>.</summary>
     private async Task<string> RestoreAsync(string directory)
     {
         string snapshot = (await _tool.SucceedAsync("restore", "source", "--data-dir", directory, "--json")).Json.GetProperty("snapshot").GetString()!;

@@ -6,9 +6,7 @@ namespace Coordination.Cli.Slow.Tests.Kubernetes;
 [CollectionDefinition(nameof(OnControlPlane), DisableParallelization = true)]
 public sealed class OnControlPlane : ICollectionFixture<ControlPlane>;
 
-/// <summary>
-/// Tests that installing, upgrading, rolling back or scaling the Helm chart never breaks a lock or loses an acknowledged write.
-/// </summary>
+/// <summary>Installing, upgrading, rolling back or scaling the Helm chart must not break a lock or lose an acknowledged write.</summary>
 [Collection(nameof(OnControlPlane))]
 public sealed class ChartLifecycleTests(ControlPlane plane) : IDisposable
 {

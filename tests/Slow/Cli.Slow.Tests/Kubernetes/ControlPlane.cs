@@ -38,16 +38,12 @@ public sealed class ControlPlane : IAsyncDisposable
     /// <summary>Starts the control plane on first use. If one of its programs is not installed, the calling test is skipped.</summary>
     public Task StartAsync() => _started ??= StartProgramsAsync();
 
-    /// <summary>
-    /// Runs <c>helm</c> or <c>kubectl</c> without inherited environment variables, so that it cannot reach the user's own cluster.
-    /// </summary>
+    /// <summary>Runs <c>helm</c> or <c>kubectl</c> without the user's environment, so it cannot reach the user's cluster.</summary>
     public Task<ProcessResult> RunAsync(string tool, IEnumerable<string> arguments, string? input = null) => ProcessRunner.RunAsync(
         "/usr/bin/env", [.. Command(tool), "--kubeconfig", Kubeconfig, .. arguments], new() { Input = input },
         TestContext.Current.CancellationToken);
 
-    /// <summary>
-    /// Sends a request to the API server. Returns null if the Kubernetes object was deleted, or recreated under the same name.
-    /// </summary>
+    /// <summary>Calls the API server. Returns null if the Kubernetes object was deleted, or recreated under the same name.</summary>
     public async Task<JsonNode?> SendAsync(HttpMethod method, string path, JsonNode? body = null)
     {
         using var request = new HttpRequestMessage(method, path);

@@ -174,9 +174,7 @@ internal static class EnsembleInspector
         }
     }
 
-    /// <summary>
-    /// Parses the <c>zxid:digest</c> lines of the <c>hash</c> command. Zxids are hexadecimal, and Apache may list one twice.
-    /// </summary>
+    /// <summary>Parses the <c>zxid:digest</c> lines of <c>hash</c>. Zxids are hexadecimal, and Apache may list one twice.</summary>
     private static Dictionary<string, string> Parse(string response) => response
         .Split('\n', StringSplitOptions.RemoveEmptyEntries)
         .Select(static line => line.Split(": "))

@@ -29,9 +29,7 @@ internal sealed class MemberCredentials : IDisposable
 
     public string KeyStoreOf(MemberProcess member) => _directory.Combine($"{member.Id}.p12");
 
-    /// <summary>
-    /// Writes a member's key store and <c>zoo.cfg</c> for one of three rolling restarts. After the third, TLS and SASL are required.
-    /// </summary>
+    /// <summary>Writes a member's key store and <c>zoo.cfg</c> for rolling restart 1, 2 or 3. The third requires TLS and SASL.</summary>
     public void Configure(MemberProcess member, int round, params string[] moreLines)
     {
         string keyStore = KeyStoreOf(member);

@@ -16,7 +16,7 @@ public sealed class ObserverMasterTests
     [InlineData(MemberKind.Current, MemberKind.Current)]
     [InlineData(MemberKind.Current, MemberKind.Apache)]
     [InlineData(MemberKind.Apache, MemberKind.Current)]
-    public async Task An_observer_switches_to_another_observer_master_and_its_clients_keep_their_sessions(MemberKind voters, MemberKind observing)
+    public async Task An_observer_switches_observer_masters_and_its_clients_keep_their_sessions(MemberKind voters, MemberKind observing)
     {
         ProcessEnsembleOptions options = new()
         {

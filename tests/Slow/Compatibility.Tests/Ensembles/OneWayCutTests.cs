@@ -4,9 +4,7 @@ using Coordination.Testing;
 
 namespace Coordination.Compatibility.Tests.Ensembles;
 
-/// <summary>
-/// Tests one-way network partitions, in which one side still receives traffic and therefore considers the other side healthy.
-/// </summary>
+/// <summary>Tests one-way partitions, in which one side still receives traffic and therefore considers the other side healthy.</summary>
 public sealed class OneWayCutTests
 {
     [Fact]

@@ -4,9 +4,7 @@ using Coordination.Testing;
 
 namespace Coordination.Compatibility.Tests.Ensembles;
 
-/// <summary>
-/// Tests that a client that allows read-only mode reads from a member without a quorum, and can write again once there is one.
-/// </summary>
+/// <summary>A client that allows read-only mode can read while there is no quorum, and write again when the quorum returns.</summary>
 public sealed class ReadOnlyClientTests
 {
     [Theory]

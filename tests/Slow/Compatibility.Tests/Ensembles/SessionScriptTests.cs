@@ -22,7 +22,7 @@ public sealed class SessionScriptTests
     [Theory]
     [InlineData(MemberKind.Current, MemberKind.Apache)]
     [InlineData(MemberKind.Apache, MemberKind.Current)]
-    public async Task Local_sessions_in_a_mixed_ensemble_behave_the_same_under_an_Apache_or_a_Coordination_leader(MemberKind first, MemberKind last)
+    public async Task Local_sessions_behave_the_same_under_an_Apache_or_a_Coordination_leader(MemberKind first, MemberKind last)
     {
         // With equal histories, the member with the highest ID leads. The script uses the first member as its follower.
         List<string> mixed = await RunAsync([first, first, last], LocalSessionsAsync, upgrades: true);

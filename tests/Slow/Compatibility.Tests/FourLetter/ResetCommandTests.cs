@@ -1,8 +1,6 @@
 namespace Coordination.Compatibility.Tests.FourLetter;
 
-/// <summary>
-/// Tests the four-letter commands that reset statistics. They get separate servers, because a reset would affect other tests.
-/// </summary>
+/// <summary>Tests <c>crst</c> and <c>srst</c> on separate servers, because resetting statistics would affect other tests.</summary>
 public sealed class ResetCommandTests(CommandServers servers) : IClassFixture<CommandServers>
 {
     [Fact]

@@ -9,9 +9,7 @@ namespace Coordination.Fuzz.Tests.Decoding;
 /// </summary>
 internal sealed class DecoderRules : IDisposable
 {
-    /// <summary>
-    /// The bytes that decoding may allocate regardless of input size, for the record or for the exception that rejects it.
-    /// </summary>
+    /// <summary>The bytes that decoding may allocate regardless of input size, for the record or for an exception.</summary>
     private const int FixedAllowance = 4096;
 
     /// <summary>The bytes that decoding may allocate per input byte: a buffer needs one, and a UTF-16 string needs two.</summary>

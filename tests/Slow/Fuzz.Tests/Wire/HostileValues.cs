@@ -3,9 +3,7 @@ using System.Text;
 
 namespace Coordination.Fuzz.Tests.Wire;
 
-/// <summary>
-/// Encoded values for the mutator to insert: malicious ones, and ordinary ones that make different connections' requests interact.
-/// </summary>
+/// <summary>Values for the mutator to insert: malicious ones, and ordinary ones that make different clients' requests interact.</summary>
 internal static class HostileValues
 {
     private const int Long = 64 << 10;

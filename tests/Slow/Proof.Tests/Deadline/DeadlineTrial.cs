@@ -14,9 +14,7 @@ namespace Coordination.Proof.Tests.Deadline;
 internal sealed record DeadlinePlan(
     TimeSpan SessionTimeout, TimeSpan Phase, FrameDirection? Direction, TimeSpan DelayToServer, TimeSpan DelayToClient, bool IsTerm)
 {
-    /// <summary>
-    /// Chooses a random plan. The black hole's start times span more than one session timeout, to cover the whole heartbeat cycle.
-    /// </summary>
+    /// <summary>Chooses a random plan. The start times span over one session timeout, so they cover the whole heartbeat cycle.</summary>
     public static DeadlinePlan Draw(Random random, IReadOnlyList<TimeSpan> timeouts)
     {
         TimeSpan timeout = timeouts[random.Next(timeouts.Count)];

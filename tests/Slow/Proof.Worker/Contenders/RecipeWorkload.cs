@@ -22,9 +22,7 @@ internal sealed class RecipeWorkload : IAsyncDisposable
     private readonly List<ContenderId> _contenders = [];
     private readonly Task _workers;
 
-    /// <summary>
-    /// Starts all contenders on a shared client. They report to the checker under the process name <paramref name="name"/>.
-    /// </summary>
+    /// <summary>Starts all contenders on a shared client. The checker knows them by the process name <paramref name="name"/>.</summary>
     public RecipeWorkload(CoordinationClient client, IExclusionChecker checker, string name, int leases)
     {
         (_client, _checker, _name) = (client, checker, name);

@@ -16,9 +16,7 @@ internal sealed class FencedSection(
     /// <summary>A section's length is counted in steps instead of time, so that a paused holder continues where it stopped.</summary>
     private const int MaxSteps = 80;
 
-    /// <summary>
-    /// A step that takes longer than this counts as delayed. It is far above a normal step's time and far below any injected pause.
-    /// </summary>
+    /// <summary>A longer step counts as delayed. Normal steps take far less time, and injected pauses far more.</summary>
     private static readonly TimeSpan Gap = TimeSpan.FromMilliseconds(100);
 
     public async Task RunAsync(IDistributedLockHandle hold, WorkerEvent enter)

@@ -28,8 +28,7 @@ internal sealed class SessionMarkers(ICoordinationClient client, ZnodePath paren
             Znode mark = await client.CreateAsync(path, options: new CreateOptions { Kind = CreateKind.Ephemeral });
             if (mark.Stat.EphemeralOwner != session)
             {
-                // The session changed, so the new session created the old session's marker. Delete it, or the old session would appear
-                // alive.
+                // A new session has created the lost session's marker. Delete it, or the lost session would appear alive.
                 await client.DeleteAsync(path);
                 throw new SessionLostException("The session changed while its marker znode was being created.", path);
             }

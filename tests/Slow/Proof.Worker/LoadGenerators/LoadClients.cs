@@ -4,9 +4,7 @@ using System.Net.Sockets;
 
 namespace Coordination.Proof.Worker.LoadGenerators;
 
-/// <summary>
-/// Opens many misbehaving connections without overflowing the server's listen backlog, and counts how many the server closes.
-/// </summary>
+/// <summary>Opens many misbehaving connections without overflowing the listen backlog, and counts how many the server closes.</summary>
 internal sealed class LoadClients(string kind, IPEndPoint server, int count) : IDisposable
 {
     private const int OpeningAtOnce = 128;

@@ -134,9 +134,7 @@ public sealed class CoordinationKerberosClientTests(CoordinationKerberosClientTe
     }
 }
 
-/// <summary>
-/// Runs the SASL contract tests with Kerberos. They run alone, because the Kerberos library reads process-wide environment variables.
-/// </summary>
+/// <summary>The SASL contract tests with Kerberos. They run alone, because the Kerberos library reads environment variables.</summary>
 public abstract class KerberosClientContract(KerberosFixture fixture) : SaslContract
 {
     protected override string Server => fixture.Available().Server.ConnectionString;
@@ -211,9 +209,7 @@ public abstract class KerberosFixture : IAsyncLifetime
     protected abstract Task<ServerProcess> StartAsync(ServerProcessOptions options);
 }
 
-/// <summary>
-/// Sets environment variables for native libraries until disposed. The .NET API changes only a managed copy of the environment.
-/// </summary>
+/// <summary>Sets environment variables for native libraries until disposed. The .NET API changes only a managed copy.</summary>
 internal sealed class NativeEnvironment : IDisposable
 {
     private readonly List<(string Name, string? Value)> _previous = [];

@@ -2,9 +2,6 @@ using Coordination.Server;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>
-/// Tests that the previous and the current client version never hold the same lock at once, as a rolling upgrade requires.
-/// </summary>
 [Trait("Category", "Gate")]
 public sealed class ReleasedClientTests
 {

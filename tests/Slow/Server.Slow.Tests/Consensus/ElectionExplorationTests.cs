@@ -16,7 +16,8 @@ public sealed class ElectionExplorationTests
     [InlineData(1, 2, 0, 1)]
     [InlineData(2, 1, 0, 2)]
     [InlineData(1, 0, 0, 2)]
-    public void An_election_among_three_voters_is_safe_and_can_terminate_in_every_explored_interleaving(int first, int second, int third, int epochOfThird)
+    public void An_election_among_three_voters_is_safe_and_can_terminate_in_every_explored_interleaving(
+        int first, int second, int third, int epochOfThird)
     {
         Vote[] initial = [Of(1, first), Of(2, second), Of(3, third) with { PeerEpoch = epochOfThird }];
         HashSet<string> seen = [];

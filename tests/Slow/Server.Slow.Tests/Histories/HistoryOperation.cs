@@ -32,9 +32,7 @@ internal sealed record HistoryOperation(int Client, IReadOnlyList<Step>? Steps)
     /// <summary>The time just before the request was sent. For a synced read, the time just before the sync was sent.</summary>
     public long Called { get; init; }
 
-    /// <summary>
-    /// The time just after the reply arrived, or <see cref="long.MaxValue"/> if no reply arrived and the outcome is unknown.
-    /// </summary>
+    /// <summary>The time just after the reply arrived, or <see cref="long.MaxValue"/> if there was no reply (unknown outcome).</summary>
     public long Returned { get; init; } = long.MaxValue;
 
     /// <summary>The zxid in the header of the reply.</summary>

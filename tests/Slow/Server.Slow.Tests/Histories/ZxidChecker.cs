@@ -82,9 +82,7 @@ internal sealed class ZxidChecker(IReadOnlyList<HistoryOperation> history, IRead
         Require(fits, read, $"the model has value {value} with version {version} at this zxid");
     }
 
-    /// <summary>
-    /// Checks that zxid order agrees with real-time order: between writes, from a write to a synced read, and from any read to a write.
-    /// </summary>
+    /// <summary>Checks that zxid order matches real-time order for these pairs: write-write, write-synced read, and read-write.</summary>
     private void CheckRealTime(List<(long Zxid, HistoryOperation Write)> writes)
     {
         List<(long Time, bool IsCall, long Zxid, HistoryOperation Operation)> events = [];

@@ -5,9 +5,7 @@ using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Hosting;
 
-/// <summary>
-/// While one member is down, the others write more transactions than their in-memory history and retained snapshots cover.
-/// </summary>
+/// <summary>While one member is down, the others write more transactions than their in-memory history and snapshots cover.</summary>
 public sealed class LaggingMemberTests(ITestOutputHelper output) : IDisposable
 {
     private const int ValueSize = 100_000;
@@ -23,7 +21,7 @@ public sealed class LaggingMemberTests(ITestOutputHelper output) : IDisposable
     [Theory]
     [InlineData(64L << 20, "Diff from")]
     [InlineData(0, "Snapshot from")]
-    public async Task A_lagging_member_catches_up_from_the_log_within_MaxLogForLagging_and_otherwise_from_a_snapshot(long budget, string way)
+    public async Task A_lagging_member_catches_up_from_the_log_only_if_the_gap_fits_MaxLogForLagging(long budget, string way)
     {
         LinuxOnly.Require();
         await using EmbeddedEnsemble ensemble = await EmbeddedEnsemble.StartAsync(

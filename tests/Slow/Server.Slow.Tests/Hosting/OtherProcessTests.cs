@@ -64,9 +64,7 @@ public sealed class OtherProcessTests : IDisposable
         Assert.Equal(5 << 20, reader.Length);
     }
 
-    /// <summary>
-    /// Between fork and exec, a child process has a copy of every file descriptor, including the one that holds the directory lock.
-    /// </summary>
+    /// <summary>Between fork and exec, a child process has a copy of every file descriptor, including the directory lock's.</summary>
     [Fact]
     public async Task The_data_directory_lock_is_released_immediately_even_while_child_processes_are_starting()
     {

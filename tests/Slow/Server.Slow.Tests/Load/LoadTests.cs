@@ -14,9 +14,7 @@ namespace Coordination.Server.Tests.Load;
 [Collection(nameof(Slow.Tests.Exclusive))]
 public sealed class LoadTests
 {
-    /// <summary>
-    /// A generous time limit for one request, because the machine may be busy. The measured times are in the test output.
-    /// </summary>
+    /// <summary>A generous time limit for one request, because the machine may be busy. The test reports the measured times.</summary>
     private static readonly TimeSpan Generous = TimeSpan.FromSeconds(10);
 
     private readonly ReplicaDriver _driver = new();

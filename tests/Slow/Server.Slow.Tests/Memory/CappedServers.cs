@@ -51,8 +51,7 @@ internal sealed class CappedServers(ProcessEnsemble ensemble) : IAsyncDisposable
                 string?[] zxids = await Task.WhenAll(
                     All.Where(server => ensemble.Members[server].IsRunning).Select(server => ReadAsync(server, "srvr", "Zxid: ")));
 
-                // A new leader reports the first zxid of its epoch, which is not a transaction, so do not wait for the followers to match
-                // it.
+                // A new leader reports the first zxid of its epoch. That is not a transaction, so the followers need not match it.
                 return last is not null && (last.EndsWith("00000000", StringComparison.Ordinal) || zxids.All(zxid => zxid == last));
             },
             ToString);

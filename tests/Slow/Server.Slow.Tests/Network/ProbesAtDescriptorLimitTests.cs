@@ -79,9 +79,7 @@ public sealed class ProbesAtDescriptorLimitTests : IDisposable
             _directory, $"maxClientCnxns=0\nmaxSessionTimeout=120000\n{settings}", "prlimit", $"--nofile={Descriptors}");
     }
 
-    /// <summary>
-    /// Opens as many sessions as the server allows, and then silent connections, which must not use up the capacity reserved for probes.
-    /// </summary>
+    /// <summary>Opens sessions up to the limit, and then silent connections, which must not crowd out health probes.</summary>
     private async Task<IPEndPoint> FillAsync(ProgramProcess server)
     {
         IPEndPoint endpoint = (await server.ServesAsync())!;

@@ -9,9 +9,7 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace Coordination.Server.Tests.Security;
 
-/// <summary>
-/// Tests the TLS port with misbehaving clients. The port must enforce the same limits as the plaintext port, plus handshake limits.
-/// </summary>
+/// <summary>Tests that the TLS port enforces the plaintext port's limits, plus handshake limits, on misbehaving clients.</summary>
 public sealed class TlsHostilityTests
 {
     /// <summary>The start of a ClientHello that is never completed.</summary>

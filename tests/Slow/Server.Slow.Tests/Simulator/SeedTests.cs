@@ -8,9 +8,7 @@ namespace Coordination.Server.Tests.Simulator;
 [Trait("Category", "Gate")]
 public sealed class SeedTests
 {
-    /// <summary>
-    /// Enough runs to reach every common coverage probe. With a time budget instead, coverage would depend on the machine's speed.
-    /// </summary>
+    /// <summary>Enough runs to reach every common coverage probe. A time budget would make coverage depend on machine speed.</summary>
     private const int Seeds = 100;
 
     private static readonly Lazy<Tally> Sample = new(static () =>

@@ -35,14 +35,14 @@ public sealed class FlipTests : IDisposable
     [InlineData("plain")]
     [InlineData("restarted")]
     [InlineData("special")]
-    public void Corruption_in_an_Apache_data_directory_never_loads_as_wrong_data(string name) => Damage(new GoldenStates(name, Golden.Source(name)));
+    public void Corrupt_Apache_files_never_load_as_wrong_data(string name) => Damage(new GoldenStates(name, Golden.Source(name)));
 
     [Theory]
     [InlineData("empty", 0, 100_000, true)]
     [InlineData("one", 1, 100_000, false)]
     [InlineData("closed", 12, 100_000, true)]
     [InlineData("rolled", 90, 30, false)]
-    public async Task Corruption_in_a_Coordination_data_directory_never_loads_as_wrong_data(string name, int writes, int snapshotEvery, bool inOrder)
+    public async Task Corrupt_Coordination_files_never_load_as_wrong_data(string name, int writes, int snapshotEvery, bool inOrder)
     {
         CoordinationServerOptions options = TestServer.Options(_directory.Path);
         options.SnapshotEvery = snapshotEvery;

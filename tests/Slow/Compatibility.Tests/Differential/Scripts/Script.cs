@@ -9,9 +9,7 @@ internal sealed record Script(ScriptKind ScriptKind, IReadOnlyList<ScriptStep> S
 
     public int Operations => Steps.Sum(static step => step is Pipeline pipeline ? pipeline.Requests.Count : 1);
 
-    /// <summary>
-    /// Returns smaller scripts for shrinking a failure: first with steps removed, then with requests removed from a step.
-    /// </summary>
+    /// <summary>Returns smaller scripts for shrinking: first with steps removed, then with requests removed from a step.</summary>
     public IEnumerable<Script> Smaller()
     {
         foreach (IReadOnlyList<ScriptStep> fewer in Without(Steps))

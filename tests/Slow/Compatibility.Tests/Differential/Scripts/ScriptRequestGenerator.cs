@@ -42,9 +42,7 @@ internal sealed class ScriptRequestGenerator
     private Gen<object?[]> PartsOf(OpCode create, bool nulls = true) =>
         CreateParts(nulls).Select(parts => create == OpCode.CreateContainer && parts[^1] is 1 or 3 ? [.. parts[..^1], 2] : parts);
 
-    /// <summary>
-    /// Generates the fields of a createTTL request, usually with a TTL mode. With a non-TTL mode, the time to live is never negative.
-    /// </summary>
+    /// <summary>Generates createTTL fields, usually with a TTL mode. With any other mode, the time to live is never negative.</summary>
     private Gen<object?[]> TimeToLiveParts(bool nulls) =>
         from parts in CreateParts(nulls)
         from mode in Gen.Frequency((8, Gen.Elements(5, 6)), (1, Gen.Elements(0, 1, 2, 4)))

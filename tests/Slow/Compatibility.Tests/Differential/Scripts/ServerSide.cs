@@ -133,9 +133,7 @@ internal sealed class ServerSide(EndPoint server) : IDisposable
         _passing = null;
     }
 
-    /// <summary>
-    /// Reads a replaced connection until it closes. A timeout is recorded instead of thrown, because the new connection still works.
-    /// </summary>
+    /// <summary>Reads the old connection until it closes. Records a timeout instead of throwing, as the new one still works.</summary>
     private static void ReadToEndOrSilence(ScriptConnection link, List<Observation> seen)
     {
         try

@@ -76,8 +76,7 @@ public sealed class EveryFrameTests
 
         Task<Acquired> acquiring = contention.AcquireAsync(client, CancellationToken.None);
 
-        // The competitor releases its lock once the fault has triggered, or once the client under test is waiting in the recipe's last
-        // queue.
+        // The competitor releases its lock once the fault has triggered, or once the client under test waits in the recipe's last queue.
         await RecipeFixture.UntilAsync(
             async () => met.IsCompleted || acquiring.IsCompleted
                 || (await RecipeFixture.ChildrenAsync(observer, contention.Queues[^1])).Except(before, StringComparer.Ordinal).Any(),

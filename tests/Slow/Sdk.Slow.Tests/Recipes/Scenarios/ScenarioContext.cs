@@ -25,18 +25,14 @@ internal sealed class ScenarioContext(ICoordinationClient client, ICoordinationC
     /// </summary>
     public void MarkExpiring(long session) => _ended[session] = true;
 
-    /// <summary>
-    /// Records that the client under test is using a guarded resource, until the returned object is disposed or the lock is lost.
-    /// </summary>
+    /// <summary>Marks a guarded resource as used by the client under test, until disposal or the loss of the lock.</summary>
     public IDisposable Work(string thing, CancellationToken lost)
     {
         long session = client.Session.Id;
         return Sections.Enter(thing, "the client", () => !lost.IsCancellationRequested && !_ended.ContainsKey(session));
     }
 
-    /// <summary>
-    /// Records that the competitor is using a guarded resource, until the returned object is disposed or the lock is lost.
-    /// </summary>
+    /// <summary>Marks a guarded resource as used by the competitor, until disposal or the loss of the lock.</summary>
     public IDisposable CompetitorWork(string thing, CancellationToken lost) =>
         Sections.Enter(thing, "the competitor", () => !lost.IsCancellationRequested);
 

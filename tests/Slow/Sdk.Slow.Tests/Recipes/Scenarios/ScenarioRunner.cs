@@ -59,9 +59,7 @@ internal static class ScenarioRunner
         }
     }
 
-    /// <summary>
-    /// Waits until the recipes have deleted all ephemeral znodes. The sessions are still open, so expiry cannot hide a leak.
-    /// </summary>
+    /// <summary>Waits until no ephemeral znode remains. The sessions are still open, so their expiry cannot hide a leak.</summary>
     private static async Task AssertNothingRemainsAsync(ScenarioContext context)
     {
         List<ZnodePath> left = [];

@@ -12,9 +12,7 @@ public sealed class ErasedIdentityTests
     private const int Recovered = 760;
     private const int NoIdentity = 761;
 
-    /// <summary>
-    /// One member is down while the identity is erased. If the leader generated a new identity, that member could never rejoin.
-    /// </summary>
+    /// <summary>One member is down while the identity is erased. If the leader created a new one, that member could not rejoin.</summary>
     [Theory]
     [InlineData(MemberKind.Released, false)]
     [InlineData(MemberKind.Released, true)]

@@ -77,8 +77,7 @@ public sealed class SessionSecretTests
 
         await Assert.ThrowsAsync<IOException>(() => OpenAsync(run[3], session.SessionId, session.Password));
 
-        // A member that ran before the secret was set accepts the old password. It returns a password derived from the secret, which the
-        // new member accepts.
+        // A member that predates the secret accepts the old password and returns a secret-based password, which the new member accepts.
         ConnectResponse resumed = await OpenAsync(run[1], session.SessionId, session.Password);
         Assert.Equal(session.SessionId, resumed.SessionId);
         await AssertResumesAsync(run, [resumed]);
