@@ -61,11 +61,11 @@ public sealed class LayeringTests
         Rule.HasNoViolations(violations);
     }
 
-    /// <summary>Each row may use only earlier rows, which rules out cycles.</summary>
+    /// <summary>Each row of an architecture table may depend only on earlier rows, which rules out cycles.</summary>
     [Theory]
     [InlineData("project")]
     [InlineData("folder of Server")]
-    public void The_layers_have_no_cycle(string table)
+    public void The_allowed_dependencies_contain_no_cycle(string table)
     {
         string[][] rows = [.. Repository.Table(Document, table)];
         var violations =

@@ -50,7 +50,7 @@ public sealed class OrleansClusterTests(ServerFixture fixture) : IClassFixture<S
     }
 
     [Fact]
-    public async Task Configuration_can_name_a_keyed_client()
+    public async Task The_Orleans_ServiceKey_setting_selects_a_keyed_Coordination_client()
     {
         using IHost host = BuildClient(
             new() { ["Orleans:Clustering:ServiceKey"] = "zk" },
@@ -80,7 +80,7 @@ public sealed class OrleansClusterTests(ServerFixture fixture) : IClassFixture<S
         return builder.Build();
     }
 
-    /// <summary>Calls a grain. Orleans fails the calls that it routes to a silo before it learns that the silo is dead, so this retries.</summary>
+    /// <summary>Calls a grain with retries, because calls routed to a killed silo fail until Orleans declares the silo dead.</summary>
     private async Task<int> LocateAsync(IClusterClient cluster, int grain)
     {
         int processId = 0;

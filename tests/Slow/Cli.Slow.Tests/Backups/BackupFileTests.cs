@@ -5,11 +5,10 @@ using Coordination.Testing;
 
 namespace Coordination.Cli.Tests.Backups;
 
-/// <summary>Tests backup files, and moving data directories between Coordination and Apache ZooKeeper.</summary>
 public sealed class BackupFileTests
 {
     [Fact]
-    public async Task A_backup_file_is_owner_only_and_a_failed_backup_or_restore_changes_no_file()
+    public async Task Only_the_owner_can_read_a_backup_file_and_a_failed_backup_or_restore_changes_no_file()
     {
         await using TestTool tool = new();
         await using EmbeddedEnsemble server = await EmbeddedEnsemble.StartAsync(1, new EmbeddedEnsembleOptions { Configure = Configure }, Cancellation);
@@ -36,7 +35,7 @@ public sealed class BackupFileTests
     [Theory]
     [InlineData(1, "b")]
     [InlineData(3, "b.gz")]
-    public async Task Overwrite_keeps_a_file_that_is_not_an_earlier_backup_of_the_same_ensemble(int members, string name)
+    public async Task Overwrite_renames_the_existing_file_unless_it_is_an_older_backup_of_the_same_ensemble(int members, string name)
     {
         await using TestTool tool = new();
         (tool.Variables["COORDINATION_USER"], tool.Variables["COORDINATION_PASSWORD"]) = ("super", "secret");
@@ -49,7 +48,7 @@ public sealed class BackupFileTests
             Assert.Null(await WriteAndBackUpAsync(lost, 1, ""));
         }
 
-        // The new ensemble writes past the good backup's zxid, so comparing zxids alone would allow the overwrite.
+        // The new ensemble's zxid exceeds the existing backup's, so a check of zxids alone would allow overwriting that backup.
         byte[] good = await File.ReadAllBytesAsync(path, Cancellation);
         await using EmbeddedEnsemble fresh = await StartAsync();
         Assert.Equal($"kept-2-{name}", await WriteAndBackUpAsync(fresh, 20, "a different ensemble"));

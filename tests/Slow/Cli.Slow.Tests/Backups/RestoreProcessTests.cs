@@ -17,7 +17,7 @@ public sealed class RestoreProcessTests : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        // Creates the data that every test restores. The short session timeout keeps the restore hold short.
+        // Creates the data that every test restores. The restore hold depends on the session timeout, so use a short timeout.
         await using CoordinationProcess server = await CoordinationProcess.StartAsync(Standalone("source", ("maxSessionTimeout", "2000")), Cancellation);
         await Eventually.HoldsAsync(
             async () => (await _tool.RunAsync("create", "/key", "--server", server.ConnectionString)).ExitCode is ExitCodes.Success or ExitCodes.Conflict,
@@ -77,7 +77,7 @@ public sealed class RestoreProcessTests : IAsyncLifetime
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task The_old_logs_of_a_separate_log_directory_remain_restorable(bool readsConfiguration)
+    public async Task Logs_replaced_by_a_restore_in_a_separate_log_directory_can_still_be_restored(bool readsConfiguration)
     {
         await using ProcessEnsemble ensemble = await ProcessEnsemble.StartAsync(
             new() { Kinds = [MemberKind.Current], SeparateLogDirectory = true, Configuration = Settings(("standaloneEnabled", "false")) }, Cancellation);
@@ -99,7 +99,7 @@ public sealed class RestoreProcessTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_restore_over_HTTP_keeps_the_previous_data()
+    public async Task A_restore_over_HTTP_saves_the_previous_data_in_a_before_restore_directory()
     {
         int port = LoopbackPort.Free();
         await using CoordinationProcess server = await CoordinationProcess.StartAsync(Standalone("data", Admin(port)), Cancellation);
@@ -153,7 +153,7 @@ public sealed class RestoreProcessTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_restore_by_root_gives_every_new_file_the_owner_of_the_directory()
+    public async Task Files_created_by_a_restore_run_as_root_belong_to_the_owner_of_the_data_directory()
     {
         LinuxOnly.Require();
         string data = _tool.Directory.Combine("source");
@@ -196,7 +196,7 @@ public sealed class RestoreProcessTests : IAsyncLifetime
     }
 
     /// <summary>
-    /// Starts two of three members, and asserts that they elect no leader and that the joined member logs why it does not vote.
+    /// Starts two of three members. Asserts that they elect no leader and that the member restored with --join logs why it does not vote.
     /// </summary>
     private static async Task AssertNoLeaderAsync(MemberProcess other, MemberProcess joined)
     {
@@ -227,7 +227,7 @@ public sealed class RestoreProcessTests : IAsyncLifetime
     private ServerProcessOptions Standalone(string directory, params (string Key, string Value)[] settings) =>
         new() { DataDirectory = _tool.Directory.Combine(directory), Configuration = Settings(settings) };
 
-    /// <summary>Restores into a directory, and returns a copy of the resulting snapshot for the other members to join with.</summary>
+    /// <summary>Restores into a directory, and returns a copy of the new snapshot for other members' <c>restore --join</c>.</summary>
     private async Task<string> RestoreAsync(string directory)
     {
         string snapshot = (await _tool.SucceedAsync("restore", "source", "--data-dir", directory, "--json")).Json.GetProperty("snapshot").GetString()!;

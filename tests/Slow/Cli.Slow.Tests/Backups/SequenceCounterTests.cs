@@ -3,7 +3,7 @@ using Coordination.Testing;
 
 namespace Coordination.Cli.Tests.Backups;
 
-/// <summary>A queue that was restored or imported accepts new items, and they sort after the old ones.</summary>
+/// <summary>After a queue is restored or imported, new items must sort after the existing ones.</summary>
 public sealed class SequenceCounterTests : IAsyncLifetime
 {
     private readonly TestTool _tool = new();
@@ -33,7 +33,7 @@ public sealed class SequenceCounterTests : IAsyncLifetime
         for (int i = 1; i <= 3; i++)
             await client.DeleteAsync($"/shop/queue/item-{i:D10}", cancellationToken: Cancellation);
 
-        // This name only looks sequential: the counter never reached it.
+        // This name looks sequential but was chosen by the client: the parent's sequence counter is far lower.
         long point = (await client.CreateAsync("/shop/queue/order-0099999999", cancellationToken: Cancellation)).Stat.Czxid;
         await _tool.SucceedAsync("rm", "-ry", "/shop/queue");
         string[] restore = ["restore", _server.DataDirectory, "--to", $"{point}", "--server", $"{_server.ConnectionString}/shop", "--subtree"];
@@ -71,7 +71,7 @@ public sealed class SequenceCounterTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Import_raises_sequence_counters_but_warns_and_skips_one_that_is_past_the_limit()
+    public async Task Import_raises_sequence_counters_but_only_warns_if_a_sequence_number_is_too_large()
     {
         const string Export = """{ "znodes": [ { "path": "/users/0612345678" }, { "path": "/queue/item-0000000020" } ] }""";
         await StartAsync(isApache: false);

@@ -3,10 +3,10 @@ using Coordination.Testing;
 
 namespace Coordination.Cli.Slow.Tests.Core;
 
-/// <summary>Behavior that needs a real process: signals, pipes and a terminal.</summary>
+/// <summary>Tests CLI behavior that needs a real process: signals, pipes and a terminal.</summary>
 public sealed class ToolProcessTests
 {
-    // Runs the tool's shell on a pseudo-terminal. Each step waits for the expected output and then types its keys.
+    // Runs the CLI's shell on a pseudo-terminal. Each step waits for the expected output and then sends keystrokes.
     private const string Typist = """
         import os, pty, signal, sys
         pid, terminal = pty.fork()
@@ -33,7 +33,7 @@ public sealed class ToolProcessTests
     private static readonly string Program = ToolProgram.Executable;
 
     [Fact]
-    public async Task The_shell_completes_recalls_and_survives_Ctrl_C_on_a_terminal()
+    public async Task The_interactive_shell_supports_tab_completion_and_history_and_survives_Ctrl_C()
     {
         Peers.Require(Peer.Kazoo);
         await using TestTool tool = await TestTool.StartAsync();
@@ -59,7 +59,7 @@ public sealed class ToolProcessTests
     }
 
     [Fact]
-    public async Task A_signal_ends_a_piped_shell_and_closes_its_session()
+    public async Task SIGTERM_ends_a_shell_that_reads_from_a_pipe_and_closes_its_session()
     {
         await using TestTool tool = await TestTool.StartAsync();
         await using RunningProcess shell = RunningProcess.Start(Program, ["shell"], OptionsOf(tool));

@@ -5,11 +5,11 @@ using Coordination.Testing;
 
 namespace Coordination.Cli.Slow.Tests.Ensembles;
 
-/// <summary>The ensemble commands work with Apache's servers and their default whitelist.</summary>
+/// <summary>Tests the CLI's ensemble commands against Apache servers that allow only the default four-letter commands.</summary>
 public sealed class ApacheEnsembleTests
 {
     [Fact]
-    public async Task Status_doctor_and_members_work_from_the_address_of_one_Apache_member()
+    public async Task The_status_doctor_and_members_commands_need_only_one_address_of_an_Apache_ensemble()
     {
         Peers.Require(Peer.Apache);
         int[] ports = LoopbackPort.Free(8);

@@ -8,7 +8,7 @@ using Coordination.Testing;
 namespace Coordination.Cli.Slow.Tests.Servers;
 
 /// <summary>
-/// Real servers start from the settings in <c>deploy</c>. There is no container engine, so host names, ports and mounts are mapped to
+/// Starts real servers with the settings in <c>deploy</c>. No container engine is used, so host names, ports and mounts are mapped to
 /// loopback and a temporary directory.
 /// </summary>
 public sealed class DeploymentTests : IAsyncDisposable
@@ -27,7 +27,7 @@ public sealed class DeploymentTests : IAsyncDisposable
     private readonly Dictionary<(int Member, string Port), int> _ports = [];
 
     [Fact]
-    public async Task The_charts_members_form_a_quorum_and_pass_its_probes()
+    public async Task Servers_configured_by_the_Helm_chart_form_a_quorum_and_pass_the_pod_probes()
     {
         await HelmChart.RunAsync(_tool.Directory, "lint", "--strict", HelmChart.Folder);
         string manifests = await HelmChart.RunAsync(_tool.Directory, "template", "shop", HelmChart.Folder, "--namespace", "prod");
@@ -56,7 +56,7 @@ public sealed class DeploymentTests : IAsyncDisposable
         Task ProbeAsync(int id, string probe, HttpStatusCode status) =>
             AwaitAsync($"http://127.0.0.1:{Port(id, named[probes[probe][2]])}{probes[probe][1]}", status);
 
-        // A pod that waits for the others must be live, or Kubernetes would restart it.
+        // A pod that is waiting for a quorum must pass its liveness probe, or Kubernetes would restart it.
         await StartAsync(1);
         await ProbeAsync(1, "startup", HttpStatusCode.OK);
         await ProbeAsync(1, "liveness", HttpStatusCode.OK);
@@ -71,7 +71,7 @@ public sealed class DeploymentTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task The_variables_of_the_image_and_the_Compose_file_form_a_quorum()
+    public async Task Servers_started_with_the_environment_variables_of_the_Dockerfile_and_Compose_file_form_a_quorum()
     {
         string compose = await File.ReadAllTextAsync(Path.Combine(Root, "deploy/compose.yaml"), Cancellation);
         string image = await File.ReadAllTextAsync(Path.Combine(Root, "deploy/Dockerfile"), Cancellation);

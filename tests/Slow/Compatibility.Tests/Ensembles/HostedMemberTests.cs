@@ -13,7 +13,7 @@ namespace Coordination.Compatibility.Tests.Ensembles;
 public sealed class HostedMemberTests(ITestOutputHelper output)
 {
     [Fact]
-    public async Task Hosted_members_keep_a_changed_membership_across_restarts()
+    public async Task Members_hosted_in_applications_keep_a_reconfigured_membership_across_restarts()
     {
         await using HostedMembers members = new(servers: 3, more: 1);
         try
@@ -74,7 +74,7 @@ public sealed class HostedMemberTests(ITestOutputHelper output)
             await ReconfigurationTests.WriteAsync(client, "/by-three");
             await Task.WhenAll(members.StartAsync(4), members.StartAsync(5));
 
-            // The first write needs only two members. The third can take until initLimit to join, and must have the history too.
+            // Wait for all three members to have the first write. It needed only two, and the third can take up to initLimit to join.
             await Task.WhenAll(all.Select(id => members.IsAsync(id, HealthStatus.Healthy)));
             QuorumConfiguration whole = await client.ReconfigureAsync(new Reconfiguration { Joining = [members[4], members[5]] }, Cancellation);
             Assert.Equal(all, whole.Members.Select(static member => member.Id));
@@ -128,7 +128,7 @@ public sealed class HostedMemberTests(ITestOutputHelper output)
     [Theory]
     [InlineData(MemberKind.Current)]
     [InlineData(MemberKind.Apache)]
-    public async Task A_hosted_member_replaces_a_server_process_and_keeps_its_data(MemberKind others)
+    public async Task A_member_hosted_in_an_application_can_take_over_the_data_directory_of_a_server_process(MemberKind others)
     {
         await using ProcessEnsemble ensemble = await ProcessEnsemble.StartAsync(
             new ProcessEnsembleOptions { Kinds = [others, others, MemberKind.Current] }, Cancellation);

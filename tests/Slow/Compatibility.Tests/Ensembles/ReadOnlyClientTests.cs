@@ -4,7 +4,7 @@ using Coordination.Testing;
 
 namespace Coordination.Compatibility.Tests.Ensembles;
 
-/// <summary>Clients that allow read-only mode read from a member without a quorum, and switch to a quorum when it returns.</summary>
+/// <summary>A client that allows read-only mode can read while there is no quorum, and write again when the quorum returns.</summary>
 public sealed class ReadOnlyClientTests
 {
     [Theory]
@@ -48,7 +48,7 @@ public sealed class ReadOnlyClientTests
             () => string.Join(' ', states));
     }
 
-    /// <summary>The client loses its session together with the quorum, and no server can close that session.</summary>
+    /// <summary>The client loses its session when the quorum is lost, and without a quorum no server can close that session.</summary>
     [Theory]
     [InlineData(MemberKind.Current)]
     [InlineData(MemberKind.Apache)]

@@ -13,7 +13,7 @@ public sealed partial class FourLetterWordsTests(CommandServers servers) : IClas
     private readonly CommandFixture _coordinationFixture = servers.Coordination;
 
     [Fact]
-    public async Task Simple_commands_return_the_same_output_as_Apache()
+    public async Task Simple_four_letter_commands_return_the_same_output_as_Apache()
     {
         foreach (string word in (string[])["conf", "dirs", "gtmk", "isro", "ruok", "wchs"])
             Assert.Equal(await _apacheFixture.SendMaskedAsync(word), await _coordinationFixture.SendMaskedAsync(word));
@@ -41,12 +41,12 @@ public sealed partial class FourLetterWordsTests(CommandServers servers) : IClas
     }
 
     [Fact]
-    public async Task Dump_lists_the_same_sessions_ephemerals_and_connections_as_Apache()
+    public async Task The_dump_command_lists_the_same_sessions_ephemerals_and_connections_as_Apache()
     {
         string[] apache = (await _apacheFixture.SendMaskedAsync("dump")).Split('\n');
         string[] coordination = (await _coordinationFixture.SendMaskedAsync("dump")).Split('\n');
 
-        // Expiry buckets are ignored. Two sessions may share a tick or not, and Apache expires connections at a different interval.
+        // Ignore the expiry buckets: whether two sessions share one depends on timing, and Apache uses another interval for connections.
         Assert.Equal(apache.Where(IsNoBucket).Select(WithoutSets).Order(StringComparer.Ordinal), coordination.Where(IsNoBucket).Select(WithoutSets).Order(StringComparer.Ordinal));
         Assert.Contains(coordination, static line => SetsLine().IsMatch(line));
         Assert.Contains(coordination, static line => BucketLine().IsMatch(line));
@@ -60,9 +60,9 @@ public sealed partial class FourLetterWordsTests(CommandServers servers) : IClas
         Assert.Equal(["/a/b|SESSION1", "/a|SESSION1", "/missing|SESSION0"], Blocks(await _coordinationFixture.SendMaskedAsync("wchp")));
     }
 
-    /// <summary>The digests themselves depend on session ids and times.</summary>
+    /// <summary>The digest values are not compared, because they depend on session IDs and times.</summary>
     [Fact]
-    public async Task Hash_lists_digests_for_the_same_zxids_as_Apache()
+    public async Task The_hash_command_lists_digests_for_the_same_zxids_as_Apache()
     {
         string apache = DigestValue().Replace(await _apacheFixture.SendCommandAsync("hash"), ": D\n");
         Assert.Equal("80: D\n100: D\n", apache);
@@ -78,7 +78,7 @@ public sealed partial class FourLetterWordsTests(CommandServers servers) : IClas
     }
 
     [Fact]
-    public async Task Mntr_uses_Apaches_names_and_matches_the_values_that_do_not_depend_on_time()
+    public async Task Mntr_matches_Apache_in_metric_names_and_in_all_values_that_do_not_depend_on_time()
     {
         Dictionary<string, string> apache = Lines(await _apacheFixture.SendCommandAsync("mntr"));
         Dictionary<string, string> coordination = Lines(await _coordinationFixture.SendCommandAsync("mntr"));
@@ -103,9 +103,8 @@ public sealed partial class FourLetterWordsTests(CommandServers servers) : IClas
             coordination.Keys.Except(apache.Keys));
     }
 
-    /// <summary>The documentation lists exactly the <c>mntr</c> lines that Apache's server has and Coordination lacks.</summary>
     [Fact]
-    public async Task The_omitted_mntr_lines_are_documented()
+    public async Task The_Apache_mntr_lines_that_Coordination_omits_are_documented()
     {
         IEnumerable<string> apache = Lines(await _apacheFixture.SendCommandAsync("mntr")).Keys;
         Regex[] reported =

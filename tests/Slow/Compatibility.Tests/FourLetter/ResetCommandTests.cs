@@ -1,10 +1,10 @@
 namespace Coordination.Compatibility.Tests.FourLetter;
 
-/// <summary>The commands that reset statistics. They need their own servers, because they change the output of later commands.</summary>
+/// <summary>Tests <c>crst</c> and <c>srst</c> on separate servers, because resetting statistics would affect other tests.</summary>
 public sealed class ResetCommandTests(CommandServers servers) : IClassFixture<CommandServers>
 {
     [Fact]
-    public async Task Both_servers_report_the_same_statistics_after_a_reset()
+    public async Task Apache_and_Coordination_report_the_same_statistics_after_a_statistics_reset()
     {
         foreach (string word in (string[])["crst", "srst"])
             Assert.Equal(await servers.Apache.SendMaskedAsync(word), await servers.Coordination.SendMaskedAsync(word));

@@ -103,7 +103,7 @@ public sealed class SharedRecipeTests
         IDistributedDoubleBarrier meeting = fixture.Client.CreateDoubleBarrier("/meeting", 3);
         for (int last = 0; last < 3; last++)
         {
-            // The participants take turns: in each round, a different one enters and leaves last.
+            // In each round, a different participant is the last to enter and leave.
             Func<Task>[] enter =
             [
                 async () => Assert.Equal("entered", await fixture[0].SendCommandAsync("meeting-enter /meeting 3")),
@@ -160,7 +160,7 @@ public sealed class SharedRecipeTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Curator_and_Coordination_acquire_several_leases_of_one_semaphore(bool apache)
+    public async Task Curator_and_Coordination_can_each_acquire_multiple_leases_from_the_same_semaphore(bool apache)
     {
         await using MixedRecipeFixture fixture = await MixedRecipeFixture.SetAsync(apache, Peer.Curator);
         IDistributedSemaphore semaphore = fixture.Client.CreateSemaphore("/leases", 3);

@@ -17,7 +17,7 @@ public sealed class ApacheKerberosClientTests(ApacheKerberosClientTests.Fixture 
     private static SaslOptions ProcessLogin => new() { Mechanism = SaslMechanism.Kerberos, ServerName = "localhost" };
 
     [Fact]
-    public async Task Client_keytab_of_the_process_is_used_without_a_password()
+    public async Task Client_without_a_password_authenticates_with_the_default_client_keytab()
     {
         using IDisposable keytab = await UseKeytabAsync("carol");
         await using CoordinationClient client = NewClient(ProcessLogin);
@@ -26,7 +26,7 @@ public sealed class ApacheKerberosClientTests(ApacheKerberosClientTests.Fixture 
     }
 
     [Fact]
-    public async Task Outdated_keytab_closes_the_client()
+    public async Task Client_closes_if_its_keytab_is_outdated()
     {
         using IDisposable keytab = await UseKeytabAsync("dave");
         await Kdc.ChangeKeyAsync("dave", Cancellation);
@@ -38,7 +38,7 @@ public sealed class ApacheKerberosClientTests(ApacheKerberosClientTests.Fixture 
     }
 
     [Fact]
-    public async Task Missing_ticket_cache_is_reported_and_retried()
+    public async Task Client_reports_a_missing_ticket_cache_and_retries_the_login()
     {
         await using CoordinationClient client = NewClient(ProcessLogin);
 
@@ -46,7 +46,7 @@ public sealed class ApacheKerberosClientTests(ApacheKerberosClientTests.Fixture 
     }
 
     [Fact]
-    public async Task Unknown_server_principal_is_reported_and_retried()
+    public async Task Client_reports_an_unknown_server_principal_and_retries_the_login()
     {
         SaslOptions sasl = Login("bob", BobPassword);
         sasl.ServiceName = "other";
@@ -73,7 +73,7 @@ public sealed class ApacheKerberosClientTests(ApacheKerberosClientTests.Fixture 
     }
 
     [Fact]
-    public async Task Silent_KDC_does_not_block_the_IO_thread()
+    public async Task Unresponsive_KDC_does_not_block_the_IO_thread()
     {
         await using var server = new ScriptedServer();
         using var silent = new TcpListener(IPAddress.Loopback, 0);
@@ -134,7 +134,7 @@ public sealed class CoordinationKerberosClientTests(CoordinationKerberosClientTe
     }
 }
 
-/// <summary>The SASL contract with Kerberos principals. The Kerberos library reads the process's environment, so these tests run alone.</summary>
+/// <summary>The SASL contract tests with Kerberos. They run alone, because the Kerberos library reads environment variables.</summary>
 public abstract class KerberosClientContract(KerberosFixture fixture) : SaslContract
 {
     protected override string Server => fixture.Available().Server.ConnectionString;
@@ -150,7 +150,7 @@ public abstract class KerberosClientContract(KerberosFixture fixture) : SaslCont
     }
 }
 
-/// <summary>A private realm, and a server that admits only its principals.</summary>
+/// <summary>A private Kerberos realm, and a server that admits only principals of that realm.</summary>
 public abstract class KerberosFixture : IAsyncLifetime
 {
     private readonly TempDirectory _files = new("kerberos-");
@@ -209,7 +209,7 @@ public abstract class KerberosFixture : IAsyncLifetime
     protected abstract Task<ServerProcess> StartAsync(ServerProcessOptions options);
 }
 
-/// <summary>Sets variables for native libraries until it is disposed. .NET changes only its own copy of the environment.</summary>
+/// <summary>Sets environment variables for native libraries until disposed. The .NET API changes only a managed copy.</summary>
 internal sealed class NativeEnvironment : IDisposable
 {
     private readonly List<(string Name, string? Value)> _previous = [];

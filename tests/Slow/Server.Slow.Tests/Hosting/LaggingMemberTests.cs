@@ -5,7 +5,7 @@ using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Hosting;
 
-/// <summary>A member is down while the others write more than their in-memory history and retained snapshots cover.</summary>
+/// <summary>While one member is down, the others write more transactions than their in-memory history and snapshots cover.</summary>
 public sealed class LaggingMemberTests(ITestOutputHelper output) : IDisposable
 {
     private const int ValueSize = 100_000;
@@ -21,7 +21,7 @@ public sealed class LaggingMemberTests(ITestOutputHelper output) : IDisposable
     [Theory]
     [InlineData(64L << 20, "Diff from")]
     [InlineData(0, "Snapshot from")]
-    public async Task A_lagging_member_catches_up_from_the_log_only_within_the_retention_budget(long budget, string way)
+    public async Task A_lagging_member_catches_up_from_the_log_only_if_the_gap_fits_MaxLogForLagging(long budget, string way)
     {
         LinuxOnly.Require();
         await using EmbeddedEnsemble ensemble = await EmbeddedEnsemble.StartAsync(
@@ -30,7 +30,7 @@ public sealed class LaggingMemberTests(ITestOutputHelper output) : IDisposable
             {
                 LoggerFactory = _log,
 
-                // Generous limits, because the quorum depends on one follower while both members write snapshots constantly.
+                // Use long timeouts, because the quorum depends on one follower while both running members write snapshots constantly.
                 SyncLimit = 150,
                 InitLimit = 300,
                 Configure = (_, options) => (options.SnapshotEvery, options.Ensemble.MaxLogForLagging) = (10, budget),

@@ -5,11 +5,11 @@ using Coordination.Testing;
 
 namespace Coordination.Server.Slow.Tests.Liveness;
 
-/// <summary>A packet that takes longer to arrive than the heartbeat timeout does not make its sender look dead.</summary>
+/// <summary>A member must not be considered dead while one of its packets takes longer than the heartbeat timeout to transmit.</summary>
 [Collection(nameof(Exclusive))]
 public sealed class SlowLinkTests
 {
-    /// <summary>At 4 Mbit/s, the write outlasts a follower's timeout. At 2.5 Mbit/s, it also outlasts the leader's.</summary>
+    /// <summary>Sending the write takes longer than a follower's timeout at 4 Mbit/s, and than the leader's at 2.5 Mbit/s.</summary>
     [Theory]
     [InlineData(4_000_000, false)]
     [InlineData(2_500_000, false)]

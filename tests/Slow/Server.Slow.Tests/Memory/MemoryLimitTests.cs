@@ -15,7 +15,7 @@ public sealed class MemoryLimitTests(ITestOutputHelper output) : IAsyncDisposabl
     private CappedServers? _servers;
 
     /// <summary>
-    /// Values of 22,000 bytes waste the most space in the tree's memory blocks, and small values cause the most fragmentation.
+    /// Heap and value sizes. Values of 22,000 bytes waste the most space in the tree's memory blocks, and small ones fragment them most.
     /// </summary>
     public static TheoryData<int, int> HeapsAndValues => TestScale.Of(0, 0, 1) == 0
         ? new() { { 192, 22_000 } }
@@ -33,7 +33,7 @@ public sealed class MemoryLimitTests(ITestOutputHelper output) : IAsyncDisposabl
     [Theory]
     [InlineData(1, 20_000)]
     [InlineData(3, Megabyte)]
-    public async Task A_server_with_a_full_tree_rejects_growth_but_keeps_serving_and_can_restart(int count, int size)
+    public async Task A_server_at_its_tree_size_limit_rejects_more_data_but_keeps_serving_and_can_restart(int count, int size)
     {
         CappedServers servers = _servers = await CappedServers.StartAsync(count, heapMiB: 192);
         int leader = await servers.ServeAsync();
@@ -68,7 +68,7 @@ public sealed class MemoryLimitTests(ITestOutputHelper output) : IAsyncDisposabl
     }
 
     /// <summary>
-    /// In each round, the follower loads a snapshot of a full tree while it still holds its own tree and the writes continue.
+    /// In each round, the follower loads a snapshot of a full tree while its old tree is still in memory and writes continue.
     /// </summary>
     [Theory]
     [MemberData(nameof(HeapsAndValues))]
@@ -141,11 +141,11 @@ public sealed class MemoryLimitTests(ITestOutputHelper output) : IAsyncDisposabl
     }
 
     /// <summary>
-    /// The listings together exceed the heap. Each response carries the zxid at which it was built, so equal zxids show how many listings
-    /// ran without a write in between. The longest write latency is reported, not asserted.
+    /// The responses together exceed the heap size. Each carries the zxid at which it was built, so the number of equal zxids shows how
+    /// many listings ran without a write in between. The longest write latency is reported, not asserted.
     /// </summary>
     [Fact]
-    public async Task Many_large_listings_are_interleaved_with_writes()
+    public async Task Writes_complete_between_many_large_getChildren_requests()
     {
         int children = TestScale.Of(100_000, 100_000, 500_000);
         CappedServers servers = _servers = await CappedServers.StartAsync(3, TestScale.Of(192, 192, 4096));
@@ -184,7 +184,7 @@ public sealed class MemoryLimitTests(ITestOutputHelper output) : IAsyncDisposabl
             {
                 for (int i = 0; i < 2; i++)
                 {
-                    // A response consists of the length, header, count and names. Discard the names, so that the test reads faster than the
+                    // A response has a length, a header, a count and the child names. Discard the names, so the test reads faster than the
                     // server sends.
                     await reader.SendAsync(OpCode.GetChildren, new GetChildrenRequest("/parent", false));
                     for (int filled = 0; filled < start.Length;)

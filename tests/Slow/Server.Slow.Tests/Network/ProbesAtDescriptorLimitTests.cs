@@ -24,7 +24,7 @@ public sealed class ProbesAtDescriptorLimitTests : IDisposable
     [Theory]
     [InlineData("polling")]
     [InlineData("streams")]
-    public async Task Four_letter_commands_are_answered_while_new_sessions_are_rejected(string transport)
+    public async Task At_the_file_descriptor_limit_four_letter_commands_work_while_new_sessions_are_rejected(string transport)
     {
         await using ProgramProcess server = Start($"coordination.transport={transport}");
         IPEndPoint endpoint = await FillAsync(server);
@@ -38,7 +38,7 @@ public sealed class ProbesAtDescriptorLimitTests : IDisposable
     }
 
     [Fact]
-    public async Task The_HTTP_ports_answer_while_new_sessions_are_rejected()
+    public async Task At_the_file_descriptor_limit_the_HTTP_ports_respond_while_new_sessions_are_rejected()
     {
         await using ProgramProcess server = Start(
             "admin.serverAddress=127.0.0.1\nadmin.serverPort=0\nmetricsProvider.httpHost=127.0.0.1\nmetricsProvider.httpPort=0");
@@ -79,7 +79,7 @@ public sealed class ProbesAtDescriptorLimitTests : IDisposable
             _directory, $"maxClientCnxns=0\nmaxSessionTimeout=120000\n{settings}", "prlimit", $"--nofile={Descriptors}");
     }
 
-    /// <summary>Opens sessions up to the limit, and then silent connections, which must not use up the slots for probes.</summary>
+    /// <summary>Opens sessions up to the limit, and then silent connections, which must not crowd out health probes.</summary>
     private async Task<IPEndPoint> FillAsync(ProgramProcess server)
     {
         IPEndPoint endpoint = (await server.ServesAsync())!;

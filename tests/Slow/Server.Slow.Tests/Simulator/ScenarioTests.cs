@@ -8,7 +8,7 @@ namespace Coordination.Server.Tests.Simulator;
 [Trait("Category", "Gate")]
 public sealed class ScenarioTests
 {
-    // The number of extra seeds that a scenario may need to hit all its coverage probes.
+    // The number of extra seeds that a scenario may need to reach all its coverage probes.
     private const int More = 10;
 
     private static int Runs => TestScale.Of(1, 1, 25);
@@ -19,7 +19,7 @@ public sealed class ScenarioTests
 
     [Theory]
     [MemberData(nameof(Names))]
-    public void A_scenario_violates_no_invariant_and_hits_its_probes(string name)
+    public void Each_simulated_scenario_violates_no_invariant_and_reaches_its_coverage_probes(string name)
     {
         Scenario scenario = Array.Find(ScenarioCatalog.All, scenario => scenario.Name == name)!;
         HashSet<string> missing = [.. scenario.CoverageProbes];
@@ -34,12 +34,12 @@ public sealed class ScenarioTests
     }
 
     [Fact]
-    public void Two_connected_servers_make_progress_in_every_partition_of_three()
+    public void Three_servers_make_progress_under_any_partition_that_leaves_two_of_them_connected()
     {
         int seeds = TestScale.Of(1, 1, 5);
         for (int i = 0; i < LinkStateCount; i++)
         {
-            // The stride spreads a sample of any size over all link states.
+            // Step by 61, so that a sample of any size is spread over all combinations of link states.
             Scenario state = LinkStates.Of(i * 61 % LinkStates.Count);
             for (int seed = 1; seed <= seeds; seed++)
             {

@@ -19,7 +19,7 @@ public sealed class ApacheOpensMemberFilesTests : IDisposable
     public void Dispose() => _directory.Dispose();
 
     [Fact]
-    public async Task After_a_truncation_Apache_recovers_the_same_zxid()
+    public async Task After_a_log_truncation_Apache_recovers_the_same_zxid_as_Coordination()
     {
         Peers.Require(Peer.Apache);
         SimulatedDisk disk = Member();
@@ -30,7 +30,7 @@ public sealed class ApacheOpensMemberFilesTests : IDisposable
     [Theory]
     [InlineData(3)]
     [InlineData(7)]
-    public async Task After_an_interrupted_truncation_Apache_recovers_the_same_zxid(int operation)
+    public async Task After_a_crash_during_log_truncation_Apache_recovers_the_same_zxid_as_Coordination(int operation)
     {
         Peers.Require(Peer.Apache);
         SimulatedDisk disk = Member();
@@ -61,12 +61,12 @@ public sealed class ApacheOpensMemberFilesTests : IDisposable
     }
 
     /// <summary>
-    /// If the installed snapshot is newer than the old state, Apache also recovers one of the two states after a crash at any point.
+    /// If the new snapshot is ahead of the old state, Apache recovers either the old or the new state after a crash at any point.
     /// </summary>
     [Theory]
     [InlineData(8)]
     [InlineData(10)]
-    public async Task After_an_interrupted_snapshot_installation_Apache_recovers_the_same_zxid(int operation)
+    public async Task After_a_crash_during_snapshot_installation_Apache_recovers_the_same_zxid_as_Coordination(int operation)
     {
         Peers.Require(Peer.Apache);
         SimulatedDisk disk = Member();

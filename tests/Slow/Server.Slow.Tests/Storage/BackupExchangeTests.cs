@@ -6,17 +6,16 @@ using Coordination.Testing;
 
 namespace Coordination.Server.Tests.Storage;
 
-/// <summary>Snapshots move from an ensemble to a standalone server, and from there to Apache ZooKeeper.</summary>
 public sealed class BackupExchangeTests
 {
     [Fact]
-    public async Task A_live_restore_is_refused_by_members_but_works_standalone_and_Apache_opens_the_result()
+    public async Task An_online_restore_works_only_on_a_standalone_server_and_Apache_can_open_the_restored_data()
     {
         Peers.Require(Peer.Apache);
         CancellationToken cancellation = TestContext.Current.CancellationToken;
         byte[] file;
 
-        // An election would close the client's connection.
+        // Use long timeouts, because an election would close the client's connection.
         EmbeddedEnsembleOptions steady = new()
         {
             InitLimit = 150,

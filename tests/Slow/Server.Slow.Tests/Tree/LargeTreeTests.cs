@@ -5,7 +5,7 @@ using Coordination.Server.Tree;
 
 namespace Coordination.Server.Tests.Tree;
 
-/// <summary>Trees so large that an operation whose cost grows with the tree would take minutes.</summary>
+/// <summary>Tests trees so large that an operation whose cost grew with the tree size would take minutes.</summary>
 public sealed class LargeTreeTests
 {
     private readonly DataTree _tree = new();
@@ -90,7 +90,7 @@ public sealed class LargeTreeTests
     }
 
     [Fact]
-    public void Znodes_created_during_a_snapshot_are_skipped_in_bounded_slices()
+    public void A_snapshot_skips_znodes_created_after_it_began_and_still_limits_the_work_per_slice()
     {
         Make("/p");
         TreeSnapshot snapshot = _tree.BeginSnapshot(new Zxid(_zxid), []);

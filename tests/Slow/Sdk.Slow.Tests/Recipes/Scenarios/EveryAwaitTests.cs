@@ -20,30 +20,29 @@ public sealed class EveryAwaitTests
 
     [Theory]
     [MemberData(nameof(Recipes))]
-    public Task Cancellation_at_any_call_leaves_no_znode(string recipe) =>
+    public Task Canceling_a_recipe_during_any_client_call_leaves_no_znode_behind(string recipe) =>
         AtEveryCallAsync(recipe, static (_, _, cancel, _, _) => cancel.Cancel());
 
     [Theory]
     [MemberData(nameof(Recipes))]
-    public Task A_recipe_continues_with_a_new_session_after_an_expiry_at_any_call(string recipe) =>
+    public Task A_recipe_continues_with_a_new_session_if_its_session_expires_during_any_client_call(string recipe) =>
         AtEveryCallAsync(recipe, static (context, client, _, _, _) =>
         {
             context.MarkExpiring(client.Session.Id);
             client.ExpireSession();
         });
 
-    /// <summary>A holder must consider its lock lost before another client can acquire it.</summary>
     [Theory]
     [MemberData(nameof(Recipes))]
-    public Task A_session_presumed_lost_at_any_call_preserves_mutual_exclusion(string recipe) =>
+    public Task Mutual_exclusion_holds_if_the_session_is_presumed_lost_during_any_client_call(string recipe) =>
         AtEveryCallAsync(recipe, static (_, client, _, _, _) => _ = client.NoticeLossInTimeAsync());
 
     [Theory]
     [MemberData(nameof(Recipes))]
-    public Task A_response_lost_at_any_call_preserves_the_recipes_guarantees(string recipe) =>
+    public Task A_recipe_keeps_its_guarantees_if_the_response_to_any_client_call_is_lost(string recipe) =>
         AtEveryCallAsync(recipe, static (_, _, _, path, isResponse) =>
         {
-            // Only write responses are dropped, because the client retries reads itself.
+            // Drop only the responses to writes, because the client retries reads itself.
             if (isResponse)
                 throw new OutcomeUnknownException("The response was lost.", path);
         });
@@ -85,7 +84,7 @@ public sealed class EveryAwaitTests
             },
             cancel.Token);
 
-        // Disposing a handle whose session is lost returns before the release has finished.
+        // If the session is lost, disposing a handle returns before the release has finished, so wait for the release.
         await RecipeFixture.UntilAsync(() => client.Holds == 0, $"{recipe}, at call {place}: all holds on the session are released");
 
         Task CallAsync(ZnodePath path, bool isResponse)

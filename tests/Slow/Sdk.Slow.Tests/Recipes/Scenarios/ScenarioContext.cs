@@ -21,18 +21,18 @@ internal sealed class ScenarioContext(ICoordinationClient client, ICoordinationC
     public Sections Sections { get; } = new();
 
     /// <summary>
-    /// Marks a session that the test is about to expire. Its locks no longer count as held, although its client notices only later.
+    /// Marks a session that the test is about to expire. Its locks no longer count as held, even before its client notices the expiry.
     /// </summary>
     public void MarkExpiring(long session) => _ended[session] = true;
 
-    /// <summary>Records that the client under test works on a resource, until the result is disposed or the lock is lost.</summary>
+    /// <summary>Marks a guarded resource as used by the client under test, until disposal or the loss of the lock.</summary>
     public IDisposable Work(string thing, CancellationToken lost)
     {
         long session = client.Session.Id;
         return Sections.Enter(thing, "the client", () => !lost.IsCancellationRequested && !_ended.ContainsKey(session));
     }
 
-    /// <summary>Records that the competitor works on a resource, until the result is disposed or the lock is lost.</summary>
+    /// <summary>Marks a guarded resource as used by the competitor, until disposal or the loss of the lock.</summary>
     public IDisposable CompetitorWork(string thing, CancellationToken lost) =>
         Sections.Enter(thing, "the competitor", () => !lost.IsCancellationRequested);
 

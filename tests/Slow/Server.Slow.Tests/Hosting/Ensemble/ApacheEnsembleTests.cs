@@ -10,7 +10,8 @@ public sealed class ApacheEnsembleTests
     [Theory]
     [InlineData(1, 2, 3, PeerState.Following)]
     [InlineData(9, 1, 2, PeerState.Leading)]
-    public async Task A_mixed_ensemble_replicates_one_tree_under_either_leader(long coordination, long second, long third, PeerState role)
+    public async Task A_mixed_ensemble_replicates_the_same_tree_under_an_Apache_or_a_Coordination_leader(
+        long coordination, long second, long third, PeerState role)
     {
         Dictionary<long, int> clientPorts = new() { [second] = LoopbackPort.Free(), [third] = LoopbackPort.Free() };
         QuorumConfiguration configuration = QuorumConfiguration.Parse(string.Join(
@@ -61,8 +62,8 @@ public sealed class ApacheEnsembleTests
     }
 
     /// <summary>
-    /// Writes to a znode that only an <c>ip</c> ACL permits. The client has nine identities, which Apache forwards in hash table order, so
-    /// the IP address is rarely first.
+    /// Writes to a znode whose ACL permits only the client's IP address. The client has nine identities, and Apache forwards them in hash
+    /// table order, so the IP identity is rarely the first.
     /// </summary>
     private static async Task WriteByAddressAsync(RawClient client)
     {

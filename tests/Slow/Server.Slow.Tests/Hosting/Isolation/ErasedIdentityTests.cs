@@ -12,7 +12,7 @@ public sealed class ErasedIdentityTests
     private const int Recovered = 760;
     private const int NoIdentity = 761;
 
-    /// <summary>One member is down while the identity is erased, so a new identity would lock it out.</summary>
+    /// <summary>One member is down while the identity is erased. If the leader created a new one, that member could not rejoin.</summary>
     [Theory]
     [InlineData(MemberKind.Released, false)]
     [InlineData(MemberKind.Released, true)]
@@ -56,7 +56,7 @@ public sealed class ErasedIdentityTests
     }
 
     [Fact]
-    public async Task An_upgrade_keeps_the_znode_data_of_an_ensemble_that_never_had_an_identity()
+    public async Task An_upgrade_keeps_user_data_in_the_zookeeper_znode_if_the_ensemble_never_had_an_identity()
     {
         await using IsolationRun run = new(new() { Kinds = [MemberKind.Released, MemberKind.Released, MemberKind.Released] });
         await run.ServeAsync(run[1], run[2]);
