@@ -1,9 +1,9 @@
 namespace Coordination.Simulation;
 
-/// <summary>The coverage probes, grouped by frequency. A probe that is never hit shows an untested path.</summary>
+/// <summary>The names of the coverage probes, grouped by how often runs hit them. A probe without hits marks untested code.</summary>
 internal static class CoverageProbes
 {
-    /// <summary>Probes that 100 runs must hit. A missing one means that the simulator has lost coverage.</summary>
+    /// <summary>Probes that every batch of 100 runs must hit. If one is not hit, the simulator has lost coverage.</summary>
     public static readonly string[] Common =
     [
         "ConfigurationChanged", "ContainerReaped", "EpochProposed", "Established", "LeaderLost", "LearnerSynced", "LinkClosed", "Note",
@@ -25,7 +25,7 @@ internal static class CoverageProbes
         "started-without-files",
     ];
 
-    /// <summary>Probes that 1,000 runs must hit.</summary>
+    /// <summary>Probes that every batch of 1,000 runs must hit.</summary>
     public static readonly string[] Seldom =
     [
         "commit-record-torn", "refused-SessionExpired", "served-despite-blocked-election-port", "served-despite-blocked-quorum-port",

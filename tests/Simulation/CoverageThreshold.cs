@@ -2,7 +2,9 @@ using System.Globalization;
 
 namespace Coordination.Simulation;
 
-/// <summary>The minimum coverage of a batch of runs. With only a time limit, a slow machine would pass after testing little.</summary>
+/// <summary>
+/// The minimum coverage of a batch of runs. Without it, a time-limited batch could pass on a slow machine after very few runs.
+/// </summary>
 /// <param name="Hours">Simulated cluster-hours.</param>
 /// <param name="Commits">Committed entries.</param>
 /// <param name="Leaders">Established leaders.</param>

@@ -11,16 +11,15 @@ internal readonly record struct Decision(int Actor, int Number, string Kind)
 }
 
 /// <summary>
-/// Records the random events of a run. Omitting one from a rerun does not change the other draws, which lets the shrinker minimize a
-/// failing run.
+/// Records the random faults and requests of a run. Omitting one from a rerun does not change the random choices of the others, so the
+/// shrinker can minimize a failing run.
 /// </summary>
 /// <param name="kept">The only decisions to execute; null for all.</param>
 internal sealed class Decisions(IReadOnlySet<Decision>? kept)
 {
-    /// <summary>The executed decisions, in order.</summary>
     public List<Decision> Executed { get; } = [];
 
-    /// <summary>Records a decision and returns true, unless the shrinker has removed it.</summary>
+    /// <summary>Records the decision and returns true, or returns false if the shrinker has removed it from the run.</summary>
     public bool Allow(in Decision decision)
     {
         if (kept is not null && !kept.Contains(decision))

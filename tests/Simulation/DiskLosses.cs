@@ -5,9 +5,9 @@ using Coordination.Simulation.Ensemble;
 namespace Coordination.Simulation;
 
 /// <summary>
-/// Faults that lose durable data: a server restarts with an empty disk or an older copy. No ensemble survives every such loss, so only one
-/// server is affected at a time, and only if the other servers do not need its data. Those servers must follow one leader and form a
-/// quorum. They must also have every committed entry, and all entries and promised epochs of the affected server.
+/// Injects faults that lose durable data, such as a restart with an empty disk or an old backup. No ensemble survives arbitrary data loss,
+/// so a fault affects one server at a time, and only if the other servers do not need its data. They must form a quorum under one leader,
+/// and have all committed entries as well as the affected server's entries and accepted epoch.
 /// </summary>
 internal sealed class DiskLosses(SimulatedCluster cluster)
 {
@@ -43,12 +43,10 @@ internal sealed class DiskLosses(SimulatedCluster cluster)
     }
 
     /// <summary>
-    /// Stops a machine and flips a bit in one of its files. The other servers need not have its entries, because a damaged server must not
-    /// vote.
+    /// Stops a machine and flips a bit in one of its files. This is safe even if the other servers lack its entries, because a damaged
+    /// server must not vote.
     /// </summary>
-    /// <returns>
-    /// Whether the fault was injected. The undamaged voters must remain a quorum, and older servers would refuse to start.
-    /// </returns>
+    /// <returns>False if the undamaged voters would not be a quorum, or if the server's version cannot start with damaged files.</returns>
     public bool TryDamage(SimulatedServer server, RandomSource random)
     {
         // Before the first leader is established, the other servers are empty and would wait for the damaged member.
@@ -67,7 +65,7 @@ internal sealed class DiskLosses(SimulatedCluster cluster)
     /// Stops a machine and gives it the disk of another ensemble. This happens at most once per run, because that ensemble must be
     /// simulated too.
     /// </summary>
-    /// <returns>Whether the fault was injected. Every other voter must know the identity of its ensemble.</returns>
+    /// <returns>False if the fault is not safe, for example because another voter has not stored the ensemble identity yet.</returns>
     public bool TryUseForeignDisk(SimulatedServer server, RandomSource random)
     {
         if (_hasUsedForeignDisk || !cluster.Plan.Kinds.AreAllCurrent || !IsSpare(server)

@@ -3,7 +3,7 @@ using Coordination.Simulation.Ensemble;
 
 namespace Coordination.Simulation;
 
-/// <summary>Injects random faults until the run heals.</summary>
+/// <summary>Injects random faults until <see cref="End"/> is called.</summary>
 internal sealed class Faults(SimulatedCluster cluster, RandomSource random)
 {
     private readonly HashSet<long> _failing = [];
@@ -14,18 +14,17 @@ internal sealed class Faults(SimulatedCluster cluster, RandomSource random)
     private int _rounds;
     private bool _hasEnded;
 
-    /// <summary>Whether fault injection has ended.</summary>
     public bool HasEnded => _hasEnded;
 
     /// <summary>How often each kind of fault was injected.</summary>
     public SortedDictionary<string, int> Counts { get; } = new(StringComparer.Ordinal);
 
-    /// <summary>Whether any disk has ever reached its reserve, which allows servers to reject writes.</summary>
+    /// <summary>Whether any disk has been full during the run. If so, the checks accept rejected writes.</summary>
     public bool HaveFilledDisk { get; private set; }
 
     public DiskLosses Disks { get; } = new(cluster);
 
-    /// <summary>Servers that stay down permanently after the run heals.</summary>
+    /// <summary>Servers that stay down after all other faults have healed.</summary>
     public HashSet<long> Lost { get; } = [];
 
     public void Begin() => Next();
@@ -42,7 +41,7 @@ internal sealed class Faults(SimulatedCluster cluster, RandomSource random)
             while (Lost.Count < lost)
                 Lost.Add(1 + random.Below(cluster.Plan.Voters));
 
-            // With weighted votes, losing a minority of the servers can lose the quorum.
+            // With weighted votes, even a minority of the servers may be essential for a quorum.
             if (Disks.AreReliableQuorum(except: Lost))
                 cluster.Probes.Hit("minority-lost-for-good");
             else
@@ -78,10 +77,9 @@ internal sealed class Faults(SimulatedCluster cluster, RandomSource random)
         return true;
     }
 
-    /// <summary>Consumes an injected disk failure of a server. Returns false if none was injected.</summary>
+    /// <summary>Returns whether a disk failure was injected into the server, and clears the record of it.</summary>
     public bool MayFail(SimulatedServer server) => _failing.Remove(server.Sid);
 
-    /// <summary>Makes a server's next fsync fail.</summary>
     public void FailSync(SimulatedServer victim)
     {
         _failing.Add(victim.Sid);
@@ -111,7 +109,7 @@ internal sealed class Faults(SimulatedCluster cluster, RandomSource random)
             Stop(server, isPower: true);
     }
 
-    /// <summary>Draws one round of faults.</summary>
+    /// <summary>Chooses and injects one round of random faults.</summary>
     public void Decide()
     {
         if (_hasEnded)
@@ -164,7 +162,6 @@ internal sealed class Faults(SimulatedCluster cluster, RandomSource random)
         if (!_faultRandom.NextBool(rate))
             return;
 
-        // Prefer the leader as the victim.
         SimulatedServer victim = _faultRandom.NextBool(500) && cluster.Leader is { } leader ? leader : cluster.Servers[_faultRandom.Below(cluster.Servers.Length)];
         if (victim.IsUp != isUp || !cluster.Decisions.Allow(new Decision(0, _rounds, name)))
             return;
@@ -273,7 +270,7 @@ internal sealed class Faults(SimulatedCluster cluster, RandomSource random)
                 Split();
                 break;
             case 4:
-                // One server stays connected to all the others.
+                // Cut all links except those of one server.
                 for (int i = 1; i <= servers; i++)
                     ForOthers(i, other => CutUnless(i, other, one));
                 break;

@@ -3,7 +3,7 @@ using Coordination.Protocol;
 
 namespace Coordination.Simulation;
 
-/// <summary>How the members differ: their vote weights and protocol versions.</summary>
+/// <summary>The vote weights and protocol versions of the members.</summary>
 internal sealed record MemberKinds
 {
     /// <summary>A majority quorum in which every member runs the current version.</summary>
@@ -18,10 +18,10 @@ internal sealed record MemberKinds
     /// <summary>A bit mask, by server id, of the servers that have only the features of release 0.1.0.</summary>
     public int Released { get; init; }
 
-    /// <summary>Whether every server has all features.</summary>
+    /// <summary>Whether every server runs the current version.</summary>
     public bool AreAllCurrent => (Apache | Released) == 0;
 
-    /// <summary>Whether a server has the features that Apache ZooKeeper and release 0.1.0 lack.</summary>
+    /// <summary>Whether a server runs the current version, rather than Apache ZooKeeper or release 0.1.0.</summary>
     public bool IsCurrent(long sid) => ((Apache | Released) >> (int)sid & 1) == 0;
 
     /// <summary>The protocol version that a server announces.</summary>
@@ -29,11 +29,11 @@ internal sealed record MemberKinds
         : (Apache >> (int)sid & 1) == 1 ? LearnerInfo.ApacheVersion
         : LearnerInfo.OwnVersion;
 
-    /// <summary>Adds the groups and weights to a configuration.</summary>
+    /// <summary>Adds the quorum groups and vote weights to a configuration.</summary>
     public QuorumConfiguration Weigh(QuorumConfiguration members) =>
         Groups.Length == 0 ? members : QuorumConfiguration.Parse($"{members}\n{Groups}");
 
-    /// <summary>Draws the kinds of members. In most runs, all members are the same.</summary>
+    /// <summary>Chooses random weights and protocol versions. In most runs, all members are identical.</summary>
     public static MemberKinds Draw(RandomSource random, int voters, int servers, bool mayWeigh) => new()
     {
         Groups = random.NextBool(250) && mayWeigh ? DrawGroups(random, voters) : "",

@@ -1,8 +1,8 @@
 namespace Coordination.Simulation;
 
 /// <summary>
-/// A SplitMix64 random source, which is reproducible across .NET versions, unlike <see cref="Random"/>. Each purpose has its own instance,
-/// so that fewer draws for one purpose do not affect the others.
+/// A SplitMix64 random source. Unlike <see cref="Random"/>, it is reproducible across .NET versions. Each component has its own instance,
+/// so that a change in one component's random calls does not affect the others.
 /// </summary>
 internal sealed class RandomSource(ulong seed)
 {
@@ -36,6 +36,5 @@ internal sealed class RandomSource(ulong seed)
     /// <summary>Creates an independent random source.</summary>
     public RandomSource Fork() => new(Next());
 
-    /// <summary>Creates a <see cref="Random"/> that is seeded from this source.</summary>
     public Random ToRandom() => new((int)(Next() >> 33));
 }

@@ -5,25 +5,25 @@ internal sealed record RareFeatures
 {
     public static readonly RareFeatures None = new();
 
-    // This seed mask disables all of these features in the first ten runs, which find most planted defects.
+    // This mask for the seed disables all rare features in the first ten runs, which are the runs that find most planted defects.
     private const ulong Purpose = 0xDF4F;
 
     /// <summary>Whether clients put quotas on subtrees, and servers enforce them.</summary>
     public bool HasQuotas { get; init; }
 
-    /// <summary>How many of 1,000 reconnects use a wrong password.</summary>
+    /// <summary>The number of reconnects per thousand that use a wrong session password.</summary>
     public int WrongPasswords { get; init; }
 
-    /// <summary>How many of a thousand election messages arrive twice.</summary>
+    /// <summary>The number of election messages per thousand that arrive twice.</summary>
     public int DuplicateVotes { get; init; }
 
-    /// <summary>The size limit for a session's ephemeral paths in its close transaction.</summary>
+    /// <summary>The maximum total size of a session's ephemeral paths, all of which its close transaction must list.</summary>
     public int MaxEphemeralBytes { get; init; } = 0xfffff;
 
     /// <summary>Whether the scenario corrupts trees on purpose. If it does not, a wrong digest fails the run immediately.</summary>
     public bool Diverges { get; init; }
 
-    /// <summary>Draws the features from a separate random source, so that they do not affect the other draws.</summary>
+    /// <summary>Chooses the features with a separate random source, so that the rest of the plan is unaffected.</summary>
     public static RareFeatures Draw(ulong seed)
     {
         RandomSource random = new(seed ^ Purpose);

@@ -2,7 +2,6 @@ using Coordination.Simulation.Ensemble;
 
 namespace Coordination.Simulation;
 
-/// <summary>Prints what is needed to diagnose a failed run.</summary>
 internal static class Report
 {
     private const int ShownSteps = 200;

@@ -4,10 +4,10 @@ using Coordination.Simulation.Episodes;
 
 namespace Coordination.Simulation;
 
-/// <summary>The parameters that a run draws from its seed before it starts: servers, clients, workload and fault rates.</summary>
+/// <summary>The parameters of a run, chosen at random from its seed: servers, clients, workload and fault rates.</summary>
 internal sealed record RunPlan
 {
-    /// <summary>The ticks that each phase of connecting to a leader may take.</summary>
+    /// <summary>The <c>initLimit</c>: the timeout in ticks for each phase of connecting to a leader.</summary>
     public const int InitLimit = 10;
 
     public required ulong Seed { get; init; }
@@ -35,7 +35,7 @@ internal sealed record RunPlan
     /// <summary>The length of a tick, in milliseconds.</summary>
     public required int Tick { get; init; }
 
-    /// <summary>The ticks of silence after which a quorum connection is closed.</summary>
+    /// <summary>The <c>syncLimit</c>: the number of ticks without traffic after which a quorum connection is closed.</summary>
     public required int SyncLimit { get; init; }
 
     /// <summary>Whether the members that support heartbeats use them.</summary>
@@ -44,16 +44,16 @@ internal sealed record RunPlan
     /// <summary>The memory budget of each server; null for no limit.</summary>
     public MemoryBudget? Memory { get; init; }
 
-    /// <summary>The size of the in-memory history.</summary>
+    /// <summary>The size of each server's in-memory buffer of recent log entries.</summary>
     public required int HistoryBytes { get; init; }
 
-    /// <summary>Whether every learner gets a snapshot.</summary>
+    /// <summary>Whether the leader always synchronizes learners with a snapshot.</summary>
     public required bool ForceSnapshot { get; init; }
 
-    /// <summary>The zxid counter at which the leader starts a new epoch gracefully.</summary>
+    /// <summary>The value of the zxid's counter at which the leader gracefully starts a new epoch.</summary>
     public required uint CounterLimit { get; init; }
 
-    /// <summary>Transactions between two snapshots.</summary>
+    /// <summary>The number of transactions between snapshots.</summary>
     public required int SnapCount { get; init; }
 
     /// <summary>The number of snapshots to retain.</summary>
@@ -65,7 +65,7 @@ internal sealed record RunPlan
     /// <summary>The ratio of log size to snapshot size above which a learner gets a snapshot instead of the log.</summary>
     public required double SnapshotSizeFactor { get; init; }
 
-    /// <summary>Whether the loop fsyncs inline while the disk is idle.</summary>
+    /// <summary>Whether a server's event loop calls fsync itself when the disk is idle, instead of using the log thread.</summary>
     public required bool SyncInPlace { get; init; }
 
     /// <summary>Typical latency of a link, in microseconds.</summary>
@@ -83,7 +83,7 @@ internal sealed record RunPlan
     /// <summary>A client's mean pause between requests, in virtual microseconds.</summary>
     public required int ThinkTime { get; init; }
 
-    /// <summary>Whether new sessions are local until they own a znode, and members without a leader serve reads.</summary>
+    /// <summary>Whether local sessions and read-only mode are enabled. A session becomes global when it creates an ephemeral.</summary>
     public required bool LocalSessions { get; init; }
 
     /// <summary>Whether some ACLs deny reads.</summary>
@@ -101,13 +101,13 @@ internal sealed record RunPlan
     /// <summary>The episodes that the run plays before its random faults.</summary>
     public Episode[] Episodes { get; init; } = [];
 
-    /// <summary>The extra time in microseconds that a wait for progress allows for slow disks and links.</summary>
+    /// <summary>The microseconds that are added to each liveness timeout to allow for slow disks and links.</summary>
     public long Slowness => (SyncLatency * 500L) + (LinkLatency * 500L) + 10_000_000;
 
-    /// <summary>The script's settings if a test drives the run; otherwise null.</summary>
+    /// <summary>The test's option overrides if a test sends the requests instead of simulated clients; otherwise null.</summary>
     public RunScript? Script { get; init; }
 
-    /// <summary>The only decisions to execute; null for all.</summary>
+    /// <summary>The faults and requests that the shrinker has kept; null to execute all of them.</summary>
     public IReadOnlySet<Decision>? Kept { get; init; }
 
     /// <summary>A small, fast plan without random faults, for scenarios.</summary>
@@ -143,10 +143,9 @@ internal sealed record RunPlan
         Workload = WorkloadRates.Draw(new RandomSource(seed)),
     };
 
-    /// <summary>A memory budget for the small requests of simulated clients.</summary>
+    /// <summary>Creates a memory budget whose maximum request size suits the small requests of simulated clients.</summary>
     public static MemoryBudget BudgetOf(int bytes) => new(bytes, MaxRequest: 4096);
 
-    /// <summary>Draws the plan of a run.</summary>
     public static RunPlan Draw(ulong seed)
     {
         var random = new RandomSource(seed);
@@ -188,7 +187,7 @@ internal sealed record RunPlan
         if (plan.Features.HasQuotas)
             plan.Workload.Weights[(int)OperationKind.ChangeQuota] = 5;
 
-        // These features are drawn last, so that they do not change the earlier draws.
+        // These features are chosen last, so that they do not change the random values chosen above.
         if (random.NextBool(250))
             plan = plan with { Faults = plan.Faults with { FillDisk = random.Between(1, 40), LackRoom = random.Between(0, 5) } };
         plan = plan with { ObserverMasters = plan.Observers > 0 && random.NextBool(500) };
@@ -198,7 +197,7 @@ internal sealed record RunPlan
         }
         else
         {
-            // These runs have no ACLs that deny reads, because the reconfiguring client is the superuser and bypasses them.
+            // Runs with reconfiguration use no ACLs that deny reads, because the reconfiguring client is the superuser and bypasses ACLs.
             plan.Workload.Weights[(int)OperationKind.ChangeMembers] = random.Of(1, 3, 10);
             plan.Workload.Weights[(int)OperationKind.ReadMembers] = 3;
             plan = plan with { Reconfigures = true, Spares = random.Below(3) };
@@ -207,8 +206,7 @@ internal sealed record RunPlan
         int servers = plan.Voters + plan.Observers + plan.Spares;
         plan = plan with { Kinds = MemberKinds.Draw(random, plan.Voters, servers, mayWeigh: !plan.Reconfigures) };
 
-        // Runs with reconfiguration lose no disks, because an older disk has an older member list, and removed members may still need the
-        // lost data.
+        // Inject no disk loss with reconfiguration: a backup has an outdated member list, and removed members may need the lost data.
         if (random.NextBool(300) && !plan.Reconfigures)
             plan = plan with { Faults = plan.Faults with { LoseDisk = random.Between(1, 30), SetBackDisk = random.Between(0, 30) } };
         if (random.NextBool(250))
@@ -217,7 +215,7 @@ internal sealed record RunPlan
             plan = plan with { Kinds = plan.Kinds with { Released = random.Below(2 << servers) } };
         plan = plan with { HasHeartbeats = random.NextBool(850) };
 
-        // The budget does not cover the server's own writes (quota usage and the member list), so those runs have no budget.
+        // Set no memory budget in runs with quotas or reconfiguration, because the server's own writes for them ignore the budget.
         if (random.NextBool(300) && !plan.Reconfigures && !plan.Features.HasQuotas)
             plan = plan with { Memory = BudgetOf(random.Of(24_000, 48_000, 160_000, 400_000)) };
         if (random.NextBool(300) && !plan.Reconfigures)
@@ -261,7 +259,7 @@ internal sealed record FaultRates
     /// <summary>A server's next fsync fails.</summary>
     public int FailSync { get; init; }
 
-    /// <summary>A disk stalls once.</summary>
+    /// <summary>A server's disk stalls for a while.</summary>
     public int SlowDisk { get; init; }
 
     /// <summary>A leader transfers leadership.</summary>
@@ -294,7 +292,6 @@ internal sealed record FaultRates
     /// <summary>A server restarts with the disk of another ensemble, if the others do not need its data.</summary>
     public int ForeignDisk { get; init; }
 
-    /// <summary>Draws which faults a run has, and their rates.</summary>
     public static FaultRates Draw(RandomSource random)
     {
         // Many runs have only one or two kinds of faults.

@@ -3,17 +3,17 @@ using System.Globalization;
 
 namespace Coordination.Simulation;
 
-/// <summary>Checks determinism by rerunning seeds in a second process, where string hash codes and other incidental state differ.</summary>
+/// <summary>Checks determinism by rerunning seeds in a second process, where per-process state such as string hash codes differs.</summary>
 internal static class SecondProcess
 {
-    /// <summary>The option that selects this mode. The list of seeds follows it.</summary>
+    /// <summary>The command-line option that makes a process act as the second process. A list of seeds follows it.</summary>
     public const string Option = "--again";
 
     // This limit keeps the command line short. It is reached only if almost every run fails.
     private const int MaxSeeds = 2000;
 
-    /// <summary>Reruns the sampled and the failed seeds in a second process.</summary>
-    /// <returns>This process's outcomes for the seeds whose outcomes differ.</returns>
+    /// <summary>Reruns the sampled seeds and the failed seeds in a second process.</summary>
+    /// <returns>The original outcomes that the second process did not reproduce.</returns>
     public static string[] FindDifferences(Tally tally)
     {
         KeyValuePair<ulong, string>[] kept = [.. tally.Kept.Take(MaxSeeds)];

@@ -4,7 +4,7 @@ using Coordination.Simulation.Scenarios;
 
 namespace Coordination.Simulation;
 
-/// <summary>The command line. Runs one seed, a range of seeds, or as many as fit in a time limit, on all cores.</summary>
+/// <summary>The simulator's command line. Runs one seed, a range of seeds, or as many as fit in a time limit, on all cores.</summary>
 internal static class SeedRunner
 {
     private const string Usage = """

@@ -3,8 +3,8 @@ using System.Diagnostics;
 namespace Coordination.Simulation;
 
 /// <summary>
-/// Minimizes a failing run. It removes kinds of faults, clients and kinds of requests, then ever smaller groups of decisions, as long as
-/// the run violates the same invariant.
+/// Minimizes a failing run. It tries to remove whole fault kinds, clients and request kinds, and then ever smaller groups of individual
+/// faults and requests. A removal is kept if the run still violates the same invariant.
 /// </summary>
 internal sealed class Shrinker(RunPlan plan, TimeSpan limit)
 {
@@ -28,7 +28,7 @@ internal sealed class Shrinker(RunPlan plan, TimeSpan limit)
         _rule = failure.Rule;
         _kept = smallest.Cluster.Decisions.Executed;
 
-        // Skip everything after the failure.
+        // End fault injection at the time of the failure.
         int end = (int)(smallest.Cluster.Now / 1000) + 1;
         if (end < _plan.SafetyMilliseconds)
             _plan = _plan with { SafetyMilliseconds = end };
@@ -68,7 +68,7 @@ internal sealed class Shrinker(RunPlan plan, TimeSpan limit)
         if (result.Failure?.Rule != _rule)
             return false;
 
-        // The smaller run may not have reached all the remaining decisions.
+        // Keep only the executed decisions, because the smaller run may have failed before it reached the rest.
         _kept = result.Cluster.Decisions.Executed;
         return true;
     }

@@ -7,24 +7,23 @@ namespace Coordination.Simulation;
 /// <summary>The seed, final state and violation (null if none) of a run.</summary>
 internal sealed record RunResult(ulong Seed, SimulatedCluster Cluster, ViolationException? Failure)
 {
-    /// <summary>A summary with the hash of all events, for comparing the run with a rerun.</summary>
+    /// <summary>A summary that includes the hash of all events, for checking that a rerun is identical.</summary>
     public string Outcome => $"seed {Seed}: hash {Cluster.Hash:x16}, {Cluster.Steps} steps";
 }
 
-/// <summary>One run: injects random faults or plays a scenario, heals, requires progress, and compares the trees with the model.</summary>
+/// <summary>One simulation: injects random faults or plays a scenario, and then runs the <see cref="FinalChecks"/>.</summary>
 internal sealed class SimulationRun(RunPlan plan, Scenario? scenario = null)
 {
     private const int Comparisons = 8;
 
     /// <summary>
-    /// The run heals early after this many steps. Steps get slower as the tree grows, so the few runs with many busy clients would
+    /// Fault injection ends early after this many steps. Steps get slower as the tree grows, so the few runs with many busy clients would
     /// otherwise use most of the time.
     /// </summary>
     private const long MaxSteps = 30_000;
 
     private readonly SimulatedCluster _cluster = new(plan);
 
-    /// <summary>Creates a run whose plan is drawn from the seed.</summary>
     public SimulationRun(ulong seed)
         : this(RunPlan.Draw(seed))
     {
@@ -53,7 +52,7 @@ internal sealed class SimulationRun(RunPlan plan, Scenario? scenario = null)
         }
         catch (Exception stopped)
         {
-            // Step wraps its own exceptions, but scenarios start servers outside a step.
+            // Step already converts exceptions to violations, but scenarios also start servers outside Step.
             return new RunResult(plan.Seed, _cluster, new ViolationException("stopped", $"{stopped.GetType().Name}: {stopped.Message}", stopped));
         }
     }

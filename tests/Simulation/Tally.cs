@@ -7,7 +7,7 @@ namespace Coordination.Simulation;
 /// <summary>The totals of a batch of runs.</summary>
 internal sealed class Tally
 {
-    // One in this many runs is kept for the determinism check.
+    // One run out of this many is repeated to check determinism.
     private const int Sampled = 50;
 
     private readonly Lock _gate = new();
@@ -28,13 +28,12 @@ internal sealed class Tally
 
     public long Leaders { get; private set; }
 
-    /// <summary>The real time that the runs took.</summary>
     public TimeSpan Elapsed { get; private set; }
 
     public Probes Probes { get; } = new();
 
     /// <summary>
-    /// Summarizes the recovery times after healing. They are in ticks, because they consist mostly of tick-based timeouts.
+    /// Summarizes how long recovery took after the faults ended. The unit is ticks, because tick-based timeouts dominate.
     /// </summary>
     public string Recovery
     {
@@ -83,7 +82,7 @@ internal sealed class Tally
         }
     }
 
-    /// <summary>The probes that too few runs have hit, among those expected for this number of runs.</summary>
+    /// <summary>The expected probes that fewer than <paramref name="runs"/> runs have hit. Larger batches expect more probes.</summary>
     public IEnumerable<string> ProbesHitByFewerThan(int runs) =>
         (Runs < 1000 ? CoverageProbes.Common : CoverageProbes.Common.Concat(CoverageProbes.Seldom)).Where(name => Probes.RunsWith(name) < runs);
 

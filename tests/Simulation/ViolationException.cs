@@ -1,6 +1,5 @@
 namespace Coordination.Simulation;
 
-/// <summary>Thrown when an invariant is violated.</summary>
 internal sealed class ViolationException(string rule, string detail, Exception? inner = null) : Exception($"{rule}: {detail}", inner)
 {
     /// <summary>The invariant's short name, as listed in docs/internals/simulation.md.</summary>

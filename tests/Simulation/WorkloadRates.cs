@@ -2,10 +2,9 @@ using Coordination.Simulation.Clients;
 
 namespace Coordination.Simulation;
 
-/// <summary>The clients' workload.</summary>
 internal sealed record WorkloadRates
 {
-    /// <summary>Weights in the order of <see cref="OperationKind"/>.</summary>
+    /// <summary>The relative frequency of each operation, indexed by <see cref="OperationKind"/>.</summary>
     public required int[] Weights { get; init; }
 
     /// <summary>The number of distinct znode names at each level.</summary>
@@ -14,10 +13,10 @@ internal sealed record WorkloadRates
     /// <summary>The maximum number of requests in flight per client.</summary>
     public required int Depth { get; init; }
 
-    /// <summary>How many of 1,000 values may span several disk sectors.</summary>
+    /// <summary>The number of znode values per thousand that may span several disk sectors.</summary>
     public required int LargeValues { get; init; }
 
-    /// <summary>How many of 1,000 clients never write. Such a client needs a quorum only to open a session or to sync.</summary>
+    /// <summary>The number of clients per thousand that never write. They need a quorum only to open a session or to sync.</summary>
     public required int Readers { get; init; }
 
     /// <summary>Equal weights for the given operations, and zero for all others.</summary>
@@ -33,7 +32,7 @@ internal sealed record WorkloadRates
     {
         int[] weights = new int[OperationKinds.Count];
 
-        // The weights of the operations after Move are drawn elsewhere.
+        // The operation kinds after Move get their weights elsewhere.
         for (int i = 0; i <= (int)OperationKind.Move; i++)
             weights[i] = random.NextBool(700) ? random.Between(1, 20) : 0;
         weights[(int)OperationKind.Create] = random.Between(5, 30);

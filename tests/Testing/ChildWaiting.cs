@@ -3,10 +3,9 @@ using Coordination.Protocol;
 
 namespace Coordination.Testing;
 
-/// <summary>Waits for a znode's children with a watch.</summary>
 public static class ChildWaiting
 {
-    /// <summary>Waits until the names of the children satisfy a condition. They are null if the znode does not exist.</summary>
+    /// <summary>Waits until a znode's child names satisfy a condition. The condition receives null if the znode does not exist.</summary>
     public static async Task WaitForChildrenAsync(
         this CoordinationClient client,
         ZnodePath path,

@@ -4,7 +4,7 @@ using Coordination.Server.Hosting;
 
 namespace Coordination.Testing;
 
-/// <summary>An in-process server whose sequence counters a test can set, instead of creating two billion znodes.</summary>
+/// <summary>An in-process server that lets a test set a znode's sequence counter instead of creating two billion znodes.</summary>
 public sealed class CountedServer : IAsyncDisposable
 {
     private readonly TempDirectory _directory;
@@ -25,7 +25,7 @@ public sealed class CountedServer : IAsyncDisposable
         return new(directory, await ServerHost.StartAsync(options, new ServerEnvironment(), CancellationToken.None));
     }
 
-    /// <summary>Sets the sequence number of an existing znode's next child. It must be higher than the current one.</summary>
+    /// <summary>Sets the sequence number that the znode's next sequential child gets. The number can only be increased.</summary>
     public Task SetNextNumberAsync(string path, int next) => _host.CallAsync((replica, _) =>
     {
         replica.State.Tree.RaiseParent(path + "/any", next, new Zxid(1));

@@ -13,12 +13,12 @@ public sealed class DividedNetwork : IAsyncDisposable
     private const string Ip = Peers.IpTool;
     private const string Bridge = Peers.BridgeTool;
 
-    /// <summary>A MAC address that no host has, so frames sent to it are flooded and then ignored.</summary>
+    /// <summary>A MAC address that no host has. The bridge floods frames sent to it, and every host ignores them.</summary>
     private const string UnusedMacAddress = "02:00:00:00:00:01";
 
     /// <summary>
-    /// The first of the loopback ports that reserve address prefixes. Listening on a prefix's port claims it for the whole machine, because
-    /// two networks with the same prefix would have conflicting routes.
+    /// The first of a range of loopback ports that act as machine-wide locks, one per address prefix. A network listens on its prefix's
+    /// port, because two networks with the same prefix would have conflicting routes.
     /// </summary>
     private const int FirstClaim = 9_500;
 
@@ -83,8 +83,8 @@ public sealed class DividedNetwork : IAsyncDisposable
     public Task SilenceAsync(long host, long by) =>
         RunAsync(Ip, "-n", Namespace(host), "neigh", "replace", AddressOf(by), "lladdr", UnusedMacAddress, "dev", "eth0", "nud", "permanent");
 
-    /// <summary>Closes the other hosts' connections to a separated host. They notice at once, and the separated host does not.</summary>
-    /// <remarks>Needs a kernel with <c>CONFIG_INET_DIAG_DESTROY</c>, as Debian's are.</remarks>
+    /// <summary>Kills the other hosts' TCP connections to a partitioned host. They see an error at once, but that host does not.</summary>
+    /// <remarks>Requires a kernel with <c>CONFIG_INET_DIAG_DESTROY</c>, such as Debian's.</remarks>
     public async Task CloseConnectionsToAsync(long host)
     {
         for (int other = 1; other <= _size; other++)
@@ -108,7 +108,7 @@ public sealed class DividedNetwork : IAsyncDisposable
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
-        // Deleting a namespace deletes its end of the veth pair, and with it the other end.
+        // Deleting a namespace also deletes both ends of its veth pair.
         for (int host = 1; host <= _size; host++)
             await ProcessRunner.RunAsync(Ip, ["netns", "del", Namespace(host)]);
         await ProcessRunner.RunAsync(Ip, ["link", "del", _name]);
@@ -138,7 +138,7 @@ public sealed class DividedNetwork : IAsyncDisposable
         }
     }
 
-    /// <summary>Whether this machine already has an address with the prefix. A killed test leaves its network behind.</summary>
+    /// <summary>Whether this machine already has an address with the prefix, such as one left behind by a killed test.</summary>
     private static bool IsLeftBehind(string prefix)
     {
         using Socket socket = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);

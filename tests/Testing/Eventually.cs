@@ -1,12 +1,12 @@
 namespace Coordination.Testing;
 
 /// <summary>
-/// Polls for state that raises no event, such as a server's counters or a process's file descriptors. If there is an event, await that
+/// Polls for a change that raises no event, such as in a server's counters or a process's file descriptors. If an event exists, await it
 /// instead.
 /// </summary>
 public static class Eventually
 {
-    // Polling another process is expensive on a small machine, so long waits poll less often.
+    // The interval grows during a long wait, because polling another process is expensive on a small machine.
     private const int FirstInterval = 10;
     private const int LongestInterval = 100;
 

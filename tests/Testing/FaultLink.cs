@@ -6,12 +6,12 @@ namespace Coordination.Testing;
 /// <summary>One connection through a <see cref="FaultProxy"/>, with a loop that forwards frames in each direction.</summary>
 internal sealed class FaultLink(FaultProxy proxy, int number, Socket client)
 {
-    /// <summary>A larger length prefix is not a frame, but a four-letter command or garbage that must be forwarded unchanged.</summary>
+    /// <summary>A larger length prefix indicates a four-letter command or garbage, which is forwarded unchanged.</summary>
     private const int MaxFrame = 64 * 1024 * 1024;
 
     private readonly CancellationTokenSource _cut = CancellationTokenSource.CreateLinkedTokenSource(proxy.Stopping);
 
-    /// <summary>Completes when both sides are closed.</summary>
+    /// <summary>Completes when both sockets are closed.</summary>
     public Task Completion { get; private set; } = Task.CompletedTask;
 
     public static void Reset(Socket socket)
@@ -62,7 +62,7 @@ internal sealed class FaultLink(FaultProxy proxy, int number, Socket client)
             Reset(server);
     }
 
-    /// <summary>Closes both sockets gracefully at the end, unless the relay has set their linger time to zero.</summary>
+    /// <summary>Relays data until either direction ends, then closes both sockets. A linger time of 0 causes a reset.</summary>
     private async Task RelayAsync(Socket server, ByteRelay relay)
     {
         using (client)
@@ -83,7 +83,7 @@ internal sealed class FaultLink(FaultProxy proxy, int number, Socket client)
         {
             await CarryAsync(from, to, direction, gate);
 
-            // A black hole withholds the end of the stream too, not only data.
+            // During a black hole, withhold the end of the stream as well as the data.
             await gate.PassAsync(_cut.Token);
             to.Shutdown(SocketShutdown.Send);
         }

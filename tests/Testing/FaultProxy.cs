@@ -11,7 +11,7 @@ public enum FrameDirection
     ToClient,
 }
 
-/// <summary>The proxy's action for a frame.</summary>
+/// <summary>What the proxy does with a frame.</summary>
 public enum FrameVerdict
 {
     Forward,
@@ -27,17 +27,17 @@ public enum FrameVerdict
 }
 
 /// <summary>
-/// A frame that is passing through the proxy. Connections are numbered from 1, and so are the frames of each connection and direction,
-/// starting with the handshake. The body has no length prefix and is valid only during the filter call.
+/// A frame that is passing through the proxy. Connections are numbered from 1. Frames are numbered per connection and direction, and the
+/// handshake is frame 1. The body has no length prefix and is valid only during the filter call.
 /// </summary>
 public readonly record struct ProxiedFrame(int Connection, FrameDirection Direction, int Number, ReadOnlyMemory<byte> Body);
 
-/// <summary>Forwards the bytes of one direction. The proxy closes the connection when either direction returns.</summary>
+/// <summary>Forwards the bytes of one direction. The proxy closes the connection when the relay of either direction completes.</summary>
 public delegate Task ByteRelay(Socket from, Socket to, FrameDirection direction, CancellationToken cancellationToken);
 
 /// <summary>
-/// A TCP proxy on a loopback port that injects network faults. A black hole withholds data and the end of the stream until it is healed,
-/// which looks like packet loss followed by retransmission.
+/// A TCP proxy on a loopback port that injects network faults. In black-hole mode, it holds back all data and socket closes until it is
+/// healed, which looks like packet loss followed by retransmission.
 /// </summary>
 public sealed class FaultProxy : IAsyncDisposable
 {
@@ -68,10 +68,8 @@ public sealed class FaultProxy : IAsyncDisposable
     /// <summary>Decides what happens to each frame, on the thread that forwards it. Null forwards every frame.</summary>
     public Func<ProxiedFrame, FrameVerdict>? Filter { get; set; }
 
-    /// <summary>The delay of each chunk of data sent to the server.</summary>
     public TimeSpan DelayToServer { get; set; }
 
-    /// <summary>The delay of each chunk of data sent to the client.</summary>
     public TimeSpan DelayToClient { get; set; }
 
     /// <summary>Whether new connections are reset at once.</summary>
@@ -94,12 +92,11 @@ public sealed class FaultProxy : IAsyncDisposable
     }
 
     /// <summary>
-    /// Starts a proxy that forwards bytes instead of frames, with one relay for each connection. Filters, delays and black holes do not
-    /// apply to those bytes.
+    /// Starts a proxy that forwards raw bytes through one relay per connection. Filters, delays and black holes do not apply.
     /// </summary>
     public static FaultProxy Start(Func<CancellationToken, Task<Socket>> connect, Func<ByteRelay> createRelay) => new(connect, createRelay);
 
-    /// <summary>Opens a connection to the server behind a proxy.</summary>
+    /// <summary>Opens a proxy's connection to its target server.</summary>
     public static async Task<Socket> ConnectAsync(IPEndPoint target, CancellationToken cancellationToken, int? receiveBuffer = null)
     {
         Socket server = new(target.AddressFamily, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
@@ -124,14 +121,14 @@ public sealed class FaultProxy : IAsyncDisposable
             link.Cut();
     }
 
-    /// <summary>Withholds all data and the end of every connection until <see cref="Heal"/> is called.</summary>
+    /// <summary>Holds back all data and socket closes until <see cref="Heal"/> is called.</summary>
     public void BlackHole()
     {
         ToServerGate.Close();
         ToClientGate.Close();
     }
 
-    /// <summary>Withholds all data and the end of every connection in one direction.</summary>
+    /// <summary>Holds back all data and socket closes in one direction.</summary>
     public void BlackHole(FrameDirection direction) => (direction == FrameDirection.ToServer ? ToServerGate : ToClientGate).Close();
 
     /// <summary>Ends a black hole and forwards everything that it withheld.</summary>
@@ -142,8 +139,8 @@ public sealed class FaultProxy : IAsyncDisposable
     }
 
     /// <summary>
-    /// Applies a verdict to the n-th frame from now in one direction, counted over all connections, and forwards all other frames. The task
-    /// completes when that frame arrives.
+    /// Counts the frames of all connections in one direction from now on, and applies the verdict to frame number <paramref name="count"/>.
+    /// Other frames are forwarded. The task completes when that frame arrives.
     /// </summary>
     public Task OnFrame(FrameDirection direction, int count, FrameVerdict verdict)
     {
@@ -198,7 +195,7 @@ public sealed class FaultProxy : IAsyncDisposable
         }
     }
 
-    /// <summary>A gate that makes callers wait while it is closed.</summary>
+    /// <summary>Makes callers wait while it is closed.</summary>
     internal sealed class Gate
     {
         private volatile TaskCompletionSource? _closed;

@@ -1,8 +1,8 @@
 namespace Coordination.Testing;
 
-/// <summary>The timeout for every event that a test expects.</summary>
+/// <summary>Holds the timeout that tests use whenever they wait for an expected event.</summary>
 public static class Hang
 {
-    /// <summary>The timeout is so long that only a hang reaches it, even on a busy machine. It is not a check of speed.</summary>
+    /// <summary>Long enough that only a hang exceeds it, even on a busy machine. It does not test speed.</summary>
     public static readonly TimeSpan Limit = TimeSpan.FromMinutes(3);
 }

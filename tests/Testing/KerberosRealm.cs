@@ -15,7 +15,7 @@ public sealed class KerberosRealm : IAsyncDisposable
     /// <summary>The <c>krb5.conf</c> of the realm, for <c>KRB5_CONFIG</c> and <c>java.security.krb5.conf</c>.</summary>
     public string ConfigurationFile => _home.Combine("krb5.conf");
 
-    /// <summary>The variables that keep a process's Kerberos library inside this realm and its directory.</summary>
+    /// <summary>The environment variables that make a process's Kerberos library use only this realm and its directory.</summary>
     public IReadOnlyDictionary<string, string?> Environment => new Dictionary<string, string?>(StringComparer.Ordinal)
     {
         ["KRB5_CONFIG"] = ConfigurationFile,
@@ -94,7 +94,7 @@ public sealed class KerberosRealm : IAsyncDisposable
     private Task<string> RunAsync(string tool, string[] arguments, CancellationToken cancellationToken) =>
         ProcessRunner.CheckAsync(tool, arguments, new ProcessOptions { Environment = Environment }, cancellationToken);
 
-    /// <summary>Formats the configuration of both the clients and the KDC. DNS lookups are off, so no traffic leaves the machine.</summary>
+    /// <summary>Returns the Kerberos configuration for clients and the KDC. DNS is off, so no traffic leaves the machine.</summary>
     private string Configuration(int port) => $$"""
         [libdefaults]
             default_realm = {{Name}}

@@ -2,7 +2,7 @@ using Coordination.Server;
 
 namespace Coordination.Testing;
 
-/// <summary>Transfers leadership with retries, for tests that depend only on the result.</summary>
+/// <summary>Transfers leadership with retries, for tests that need a particular leader but do not test the transfer itself.</summary>
 public static class LeadershipTransfer
 {
     /// <summary>Makes a member the leader. It retries, because one slow fsync can make the ensemble reject a transfer.</summary>

@@ -5,7 +5,7 @@ using System.Threading.Channels;
 
 namespace Coordination.Testing;
 
-/// <summary>Starts proxies that imitate a bad link to a loopback port, for any protocol.</summary>
+/// <summary>Starts proxies that simulate a slow or unreliable network link to a loopback port. They work with any protocol.</summary>
 public static class LinkProxy
 {
     /// <summary>Delays the bytes in both directions without limiting their rate.</summary>
@@ -36,7 +36,7 @@ public static class LinkProxy
         }
     });
 
-    /// <summary>Limits the rate of each connection in each direction. The small socket buffer makes the server wait too.</summary>
+    /// <summary>Limits the bandwidth per connection and direction. A small receive buffer makes the server's sends block too.</summary>
     public static FaultProxy Throttle(int port, Func<int> bytesPerSecond) => Start(
         port,
         () => async (from, to, _, token) =>
@@ -51,7 +51,7 @@ public static class LinkProxy
         },
         receiveBuffer: 64 << 10);
 
-    /// <summary>Resets each connection, even within a packet, after a number of bytes that counts both directions.</summary>
+    /// <summary>Resets each connection, even mid-packet, once the bytes sent in both directions together exceed a limit.</summary>
     public static FaultProxy Cut(int port, Func<long> nextLimit, Action onCut) => Start(port, () =>
     {
         long left = nextLimit();
@@ -72,7 +72,7 @@ public static class LinkProxy
         };
     });
 
-    /// <summary>Returns a relay that forwards the part of each chunk that a filter returns, by default all of it.</summary>
+    /// <summary>Returns a relay that passes each chunk through an optional filter and forwards the result.</summary>
     public static ByteRelay Forward(Func<FrameDirection, Memory<byte>, Memory<byte>>? filter = null) => async (from, to, direction, token) =>
     {
         Memory<byte> buffer = new byte[64 << 10];

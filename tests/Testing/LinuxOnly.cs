@@ -2,7 +2,7 @@ using Coordination.Server.Storage;
 
 namespace Coordination.Testing;
 
-/// <summary>Marks tests of features that exist only on Linux, such as epoll.</summary>
+/// <summary>For tests of features that exist only on Linux, such as epoll.</summary>
 public static class LinuxOnly
 {
     /// <summary>Skips the running test on any other platform.</summary>

@@ -4,9 +4,8 @@ using System.Net.Sockets;
 namespace Coordination.Testing;
 
 /// <summary>
-/// Finds ports for programs that cannot bind port 0. The ports are below the ephemeral range. Each test process uses its own block, and
-/// cycles through the whole block before it reuses a port. An unrelated program can still take a port before it is used, so be prepared to
-/// retry with another one.
+/// Finds ports for programs that cannot bind port 0. The ports are below the ephemeral range. Each test process has its own block of ports,
+/// and uses all of them before it reuses one. An unrelated program can still take a port first, so callers should retry with another port.
 /// </summary>
 public static class LoopbackPort
 {
@@ -19,7 +18,7 @@ public static class LoopbackPort
 
     private static readonly Lock Gate = new();
 
-    // The process holds the socket for its lifetime. The system releases it however the process exits.
+    // The socket that locks the port block stays open until the process exits, and the operating system then releases it.
     private static readonly (int Start, Socket? Claim) Block = ClaimBlock();
     private static int _next;
 
@@ -57,8 +56,8 @@ public static class LoopbackPort
     }
 
     /// <summary>
-    /// Claims a block by binding an abstract Unix socket, which acts as a lock between processes. If all blocks are taken, two processes
-    /// share one.
+    /// Claims a block of ports by binding an abstract Unix socket, which acts as a lock between processes. If all blocks are taken, two
+    /// processes share one.
     /// </summary>
     private static (int Start, Socket? Claim) ClaimBlock()
     {

@@ -3,7 +3,7 @@ using Microsoft.Extensions.Logging.Testing;
 
 namespace Coordination.Testing;
 
-/// <summary>Collects the logs of all servers of an ensemble, and formats them with times for the output of a failed test.</summary>
+/// <summary>Collects the logs of all servers of an ensemble, and formats them with timestamps for the output of a failed test.</summary>
 public sealed class MemberLog : ILoggerFactory
 {
     private readonly DateTimeOffset _start = TimeProvider.System.GetUtcNow();
@@ -28,7 +28,7 @@ public sealed class MemberLog : ILoggerFactory
     {
     }
 
-    /// <summary>Adds a line from the test itself.</summary>
+    /// <summary>Adds a message from the test to the log.</summary>
     public void Note(string line) => CreateLogger("test").LogInformation("{Line}", line);
 
     /// <inheritdoc/>

@@ -4,7 +4,7 @@ using System.Net.Sockets;
 
 namespace Coordination.Testing;
 
-/// <summary>An ensemble member in its own process. It keeps its ports and its directory over restarts.</summary>
+/// <summary>An ensemble member in its own process. It keeps its ports and its directory across restarts.</summary>
 public sealed class MemberProcess : IAsyncDisposable
 {
     private static readonly TimeSpan ResponseTimeout = TimeSpan.FromSeconds(5);
@@ -46,7 +46,7 @@ public sealed class MemberProcess : IAsyncDisposable
     /// <summary>The directory that contains <c>myid</c> and, under <c>version-2</c>, the snapshots and logs.</summary>
     public string DataDirectory => _home.Combine("data");
 
-    /// <summary>The member's <c>dataLogDir</c>, which is <see cref="DataDirectory"/> unless the options separate them.</summary>
+    /// <summary>The member's <c>dataLogDir</c>. It equals <see cref="DataDirectory"/> unless <c>SeparateLogDirectory</c> is set.</summary>
     public string LogDirectory => _options.SeparateLogDirectory ? _home.Combine("log") : DataDirectory;
 
     public string ConfigurationFile => _home.Combine("zoo.cfg");
@@ -56,7 +56,7 @@ public sealed class MemberProcess : IAsyncDisposable
 
     public bool IsPaused { get; private set; }
 
-    /// <summary>Completes when the member is running and not paused. Each stop or pause replaces it with a new task.</summary>
+    /// <summary>Completes when the member is running and not paused. A stop or pause replaces it with a pending task.</summary>
     public Task Running => Volatile.Read(ref _running).Task;
 
     public RunningProcess Process => _process ?? throw new InvalidOperationException($"Server {Id} is not running.");
@@ -77,7 +77,7 @@ public sealed class MemberProcess : IAsyncDisposable
             WriteConfiguration();
         IsPaused = false;
 
-        // The audit log writes a line for each change, which would push earlier messages out of the default buffer.
+        // Keep more output, because the audit log writes a line per change and would push earlier messages out of the default buffer.
         ProcessOptions process = new() { WorkingDirectory = _home.Path, Environment = _options.Environment, MaxOutput = 32 << 20 };
         string[] command =
         [
@@ -158,7 +158,7 @@ public sealed class MemberProcess : IAsyncDisposable
     public override string ToString() =>
         $"server.{Id} ({Kind})\n{string.Join("\n--\n", _earlier.TakeLast(2).Select(Tail))}\n--\n{Tail(_process is { } process ? OutputOf(process) : null)}";
 
-    /// <summary>Rewrites <c>zoo.cfg</c> as it was at the first start.</summary>
+    /// <summary>Restores <c>zoo.cfg</c> to its initial content.</summary>
     public void WriteConfiguration()
     {
         Dictionary<string, string> lines = new(StringComparer.Ordinal)

@@ -4,18 +4,18 @@ using Microsoft.Extensions.Time.Testing;
 namespace Coordination.Testing;
 
 /// <summary>
-/// A <see cref="FakeTimeProvider"/> that shows which timers are set. Code often sets a timer on another thread, and a test that advances
-/// the clock before that would leave the timer waiting forever.
+/// A <see cref="FakeTimeProvider"/> that lets a test wait until a timer is set. Code often sets a timer on another thread, and if the test
+/// advanced the clock too early, the timer would never fire.
 /// </summary>
 public sealed class ObservedTimeProvider : FakeTimeProvider
 {
     private readonly ConcurrentDictionary<ObservedTimer, DateTimeOffset> _deadlines = new();
 
-    /// <summary>Waits until a number of timers are set to fire for the first time exactly this long from now.</summary>
+    /// <summary>Waits until at least <paramref name="timers"/> timers are first due exactly <paramref name="dueTime"/> from now.</summary>
     public Task WaitForTimerAsync(TimeSpan dueTime, int timers = 1) => Eventually.HoldsAsync(
         () => _deadlines.Values.Count(deadline => deadline == GetUtcNow() + dueTime) >= timers, () => $"no timer is due in {dueTime}.");
 
-    /// <summary>Waits as <see cref="WaitForTimerAsync"/> does, then advances the clock to that timer.</summary>
+    /// <summary>Calls <see cref="WaitForTimerAsync"/>, and then advances the clock so that the timers fire.</summary>
     public async Task AdvanceToTimerAsync(TimeSpan dueTime, int timers = 1)
     {
         await WaitForTimerAsync(dueTime, timers);
@@ -32,8 +32,8 @@ public sealed class ObservedTimeProvider : FakeTimeProvider
         () => $"expected that {what}.");
 
     /// <summary>
-    /// Advances the clock in steps until a task completes, and then awaits the task. A busy machine takes more steps, so a step must be far
-    /// shorter than any timeout that should not fire.
+    /// Advances the clock in steps until a task completes, and then awaits the task. More steps pass on a busy machine, so keep the step
+    /// far shorter than any timeout that must not fire.
     /// </summary>
     public async Task AdvanceUntilAsync(Task task, TimeSpan step)
     {

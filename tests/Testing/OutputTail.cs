@@ -2,7 +2,7 @@ using System.Text;
 
 namespace Coordination.Testing;
 
-/// <summary>A bounded record of a program's output, in which a test can wait for a line. Thread-safe.</summary>
+/// <summary>A thread-safe buffer of a program's most recent output. A test can wait for a line to appear in it.</summary>
 internal sealed class OutputTail(int capacity)
 {
     private readonly Lock _gate = new();

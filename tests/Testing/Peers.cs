@@ -45,19 +45,17 @@ public enum Peer
 /// <summary>Locates the external programs. <c>eng/install-peers.sh</c> installs them all.</summary>
 public static class Peers
 {
-    /// <summary>When this variable is 1, a test whose peer is absent fails instead of being skipped.</summary>
+    /// <summary>If this environment variable is 1, a test that needs a missing program fails instead of being skipped.</summary>
     public const string RequiredVariable = "COORDINATION_REQUIRE_PEERS";
 
-    /// <summary>xunit v3's documented contract: an exception whose message starts with this skips the test.</summary>
+    /// <summary>xunit v3 skips a test that throws an exception whose message starts with this prefix.</summary>
     internal const string SkipToken = "$XunitDynamicSkip$";
 
     private const string Jars = "/usr/share/java";
     private static readonly ConcurrentDictionary<Peer, string?> Absences = new();
 
-    /// <summary>The <c>ip</c> command, which manages network links and namespaces.</summary>
     public const string IpTool = "/usr/sbin/ip";
 
-    /// <summary>The <c>bridge</c> command, which configures the ports of a network bridge.</summary>
     public const string BridgeTool = "/usr/sbin/bridge";
 
     public static string Java => "/usr/bin/java";
@@ -112,11 +110,11 @@ public static class Peers
         $"{Jars}/jackson-annotations.jar",
         $"{Jars}/guava.jar");
 
-    /// <summary>Whether a peer is installed.</summary>
+    /// <summary>Whether an external program is installed.</summary>
     public static bool Has(Peer peer) => Absences.GetOrAdd(peer, FindAbsence) is null;
 
-    /// <summary>Skips the running test if a peer is absent; fails it if <see cref="RequiredVariable"/> is 1.</summary>
-    /// <exception cref="PeerAbsentException">A peer is absent.</exception>
+    /// <summary>Skips the running test if a program is not installed, or fails it if <see cref="RequiredVariable"/> is 1.</summary>
+    /// <exception cref="PeerAbsentException">A program is not installed.</exception>
     public static void Require(params Peer[] peers)
     {
         foreach (Peer peer in peers)
@@ -156,5 +154,5 @@ public static class Peers
         Directory.Exists("/usr/lib/python3/dist-packages/kazoo");
 }
 
-/// <summary>A test needs a program that is not installed. A message that starts with xunit's skip token skips the test.</summary>
+/// <summary>Thrown when a test needs a program that is not installed. xunit skips the test if the message has its skip prefix.</summary>
 public sealed class PeerAbsentException(string message) : Exception(message);

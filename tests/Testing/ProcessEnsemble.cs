@@ -20,24 +20,23 @@ public enum MemberKind
 public sealed record ProcessEnsembleOptions
 {
     /// <summary>
-    /// Whether timeouts are so long that a busy machine neither deposes a leader nor expires a session. A killed member is still detected at
-    /// once. Turn this off only in a test that waits for one of those timeouts.
+    /// Whether to use timeouts so long that no leader is deposed and no session expires, even on a busy machine. A killed member is still
+    /// detected at once. Turn this off only in a test that waits for one of those timeouts.
     /// </summary>
     public bool Steady { get; init; } = true;
 
     /// <summary>The implementation of each member. Server IDs start at 1.</summary>
     public IReadOnlyList<MemberKind> Kinds { get; init; } = [MemberKind.Current, MemberKind.Current, MemberKind.Current];
 
-    /// <summary>The server IDs of the observers.</summary>
     public IReadOnlySet<long> Observers { get; init; } = new HashSet<long>();
 
     /// <summary>
-    /// Whether followers serve the observers (<c>observerMasterPort</c>). All members use the same port for that, so each gets its own
-    /// loopback address.
+    /// Whether observers replicate from followers (<c>observerMasterPort</c>). That port is the same for all members, so each member gets
+    /// its own loopback address.
     /// </summary>
     public bool ObserverMasters { get; init; }
 
-    /// <summary>Whether each member has a <c>dataLogDir</c> of its own.</summary>
+    /// <summary>Whether each member's <c>dataLogDir</c> differs from its <c>dataDir</c>.</summary>
     public bool SeparateLogDirectory { get; init; }
 
     /// <summary>The network that the members run in, or null for loopback.</summary>
@@ -50,12 +49,12 @@ public sealed record ProcessEnsembleOptions
     public IReadOnlyDictionary<string, string> Configuration { get; init; } = new Dictionary<string, string>();
 
     /// <summary>
-    /// An existing <c>zoo.cfg</c> to start from, or null for the tests' own settings. Each member replaces only its directories, its client
-    /// address and the member list. <c>myid</c> is then a symbolic link, as in Debian's package.
+    /// A <c>zoo.cfg</c> to use as a template, or null for the test defaults. Each member replaces only the directories, the client address
+    /// and the member list. With a template, <c>myid</c> is a symbolic link, as in Debian's package.
     /// </summary>
     public string? Template { get; init; }
 
-    /// <summary>System properties (<c>-Dname=value</c>) for members of either kind.</summary>
+    /// <summary>System properties (<c>-Dname=value</c>) for both Apache and Coordination members.</summary>
     public IReadOnlyDictionary<string, string> SystemProperties { get; init; } = new Dictionary<string, string>();
 
     /// <summary>Environment variables to set on top of the inherited ones.</summary>
@@ -66,8 +65,7 @@ public sealed record ProcessEnsembleOptions
 }
 
 /// <summary>
-/// An ensemble of server processes as users run them, each with its own <c>zoo.cfg</c> and <c>myid</c>. All four-letter commands are
-/// enabled.
+/// An ensemble of real server processes, each with its own <c>zoo.cfg</c>, <c>myid</c> and all four-letter commands enabled.
 /// </summary>
 public sealed class ProcessEnsemble : IAsyncDisposable
 {
@@ -97,12 +95,12 @@ public sealed class ProcessEnsemble : IAsyncDisposable
     /// <summary>All members, running or not.</summary>
     public IReadOnlyList<MemberProcess> Members => _members;
 
-    /// <summary>The <c>server.N=…</c> lines.</summary>
+    /// <summary>The <c>server.N=…</c> lines of <c>zoo.cfg</c>.</summary>
     public IReadOnlyList<string> Lines { get; }
 
     public string ConnectionString => string.Join(',', _members.Select(static member => member.ConnectionString));
 
-    /// <summary>Creates the directories of the members and starts none of them.</summary>
+    /// <summary>Creates the members and their directories, but does not start them.</summary>
     public static ProcessEnsemble Create(ProcessEnsembleOptions options) => new(options);
 
     /// <summary>
@@ -144,7 +142,7 @@ public sealed class ProcessEnsemble : IAsyncDisposable
     /// </summary>
     public Task<MemberProcess> ServesAsync(CancellationToken cancellationToken = default) => ServesAsync(_members, cancellationToken);
 
-    /// <summary>Waits until the given members serve, regardless of the others. Returns the leader.</summary>
+    /// <summary>Waits until the given members serve, ignoring all other members. Returns the leader.</summary>
     public async Task<MemberProcess> ServesAsync(IReadOnlyList<MemberProcess> members, CancellationToken cancellationToken = default)
     {
         MemberProcess? leader = null;

@@ -11,7 +11,7 @@ public sealed record ProcessResult(int ExitCode, string Output, string Error, bo
 
 public sealed record ProcessOptions
 {
-    /// <summary>Text for standard input, which is then closed. Null leaves it closed from the start.</summary>
+    /// <summary>The text to write to standard input before closing it. If null, standard input is closed at once.</summary>
     public string? Input { get; init; }
 
     /// <summary>The time after which the program and its children are killed.</summary>
@@ -22,7 +22,7 @@ public sealed record ProcessOptions
 
     public string? WorkingDirectory { get; init; }
 
-    /// <summary>The maximum number of characters kept of each output. The oldest text is dropped.</summary>
+    /// <summary>The maximum number of characters to keep of standard output and of standard error. The oldest text is dropped.</summary>
     public int MaxOutput { get; init; } = 256 * 1024;
 }
 

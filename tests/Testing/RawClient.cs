@@ -20,7 +20,7 @@ public sealed class RawClient : IDisposable
 
     private SslStream? _tls;
 
-    /// <summary>A token for a wait that starts now. Each wait gets the full timeout, however long the test has been running.</summary>
+    /// <summary>Restarts the timeout and returns its token, so that each wait gets the full <see cref="Hang.Limit"/>.</summary>
     private CancellationToken Limit
     {
         get
@@ -47,7 +47,7 @@ public sealed class RawClient : IDisposable
 
     public IPEndPoint LocalEndPoint => (IPEndPoint)_socket.LocalEndPoint!;
 
-    /// <summary>Connects the socket and sends nothing.</summary>
+    /// <summary>Connects the socket without sending a handshake.</summary>
     public static async Task<RawClient> DialAsync(EndPoint server, int? receiveBuffer = null)
     {
         Socket socket = new(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
@@ -76,7 +76,7 @@ public sealed class RawClient : IDisposable
         return client;
     }
 
-    /// <summary>Opens a session as soon as a server serves. <paramref name="describe"/> supplies the message for a timeout.</summary>
+    /// <summary>Opens a session once the server is serving. <paramref name="describe"/> supplies the timeout message.</summary>
     public static async Task<RawClient> ConnectWhenServingAsync(EndPoint server, int timeoutMilliseconds, Func<string> describe)
     {
         RawClient? client = null;
@@ -154,7 +154,6 @@ public sealed class RawClient : IDisposable
         await SendBytesAsync(_output.WrittenMemory);
     }
 
-    /// <summary>Sends raw bytes, without framing.</summary>
     public async Task SendBytesAsync(ReadOnlyMemory<byte> bytes)
     {
         if (_tls is not null)
@@ -184,11 +183,10 @@ public sealed class RawClient : IDisposable
         return await FillAsync(frame) ? frame : null;
     }
 
-    /// <summary>Receives the available bytes that fit, and returns their count, or 0 at the end of the connection.</summary>
+    /// <summary>Receives into the buffer, and returns the number of bytes read, or 0 if the connection has ended.</summary>
     public ValueTask<int> ReceiveAsync(Memory<byte> target) =>
         _tls?.ReadAsync(target, Limit) ?? _socket.ReceiveAsync(target, SocketFlags.None, Limit);
 
-    /// <summary>Reads until the connection is closed.</summary>
     public async Task<byte[]> ReadToEndAsync()
     {
         using MemoryStream all = new();
@@ -200,7 +198,7 @@ public sealed class RawClient : IDisposable
         }
         catch (Exception e) when (e is SocketException or IOException)
         {
-            // A reset ends the data just as a graceful close does.
+            // Treat a connection reset like a graceful close.
         }
 
         return all.ToArray();

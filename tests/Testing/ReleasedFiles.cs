@@ -1,6 +1,6 @@
 namespace Coordination.Testing;
 
-/// <summary>Finds the API listings and the data that each release left in tests/Releases.</summary>
+/// <summary>Locates the API listings and data directories of past releases in tests/Releases.</summary>
 public static class ReleasedFiles
 {
     private static readonly string Root = RepositoryRoot.Combine("tests", "Releases");
@@ -9,7 +9,7 @@ public static class ReleasedFiles
     public static IReadOnlyList<string> Versions =>
         [.. new DirectoryInfo(Root).EnumerateDirectories().Select(static release => release.Name).Order(StringComparer.Ordinal)];
 
-    /// <summary>The version to record, from <c>FREEZE_RELEASE</c>. It is null in an ordinary test run.</summary>
+    /// <summary>The version whose files the tests should write, from <c>FREEZE_RELEASE</c>. It is null in an ordinary test run.</summary>
     public static string? VersionToFreeze => Environment.GetEnvironmentVariable("FREEZE_RELEASE") is { Length: > 0 } release ? release : null;
 
     /// <summary>Returns the given release and all later ones.</summary>
@@ -24,7 +24,7 @@ public static class ReleasedFiles
         TempDirectory copy = new("released-");
         copy.CopyFrom(PathOf(release, name));
 
-        // Git does not keep file modes, and the server rejects a secret that other users can read.
+        // Restrict the permissions: Git does not preserve them, and the server rejects a secret file that other users can read.
         foreach (string secret in Directory.EnumerateFiles(copy.Path, "*.secret", SearchOption.AllDirectories))
         {
             if (!OperatingSystem.IsWindows())

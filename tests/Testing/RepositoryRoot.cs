@@ -3,7 +3,7 @@ namespace Coordination.Testing;
 /// <summary>Locates files in the repository that the tests run in.</summary>
 public static class RepositoryRoot
 {
-    /// <summary>Returns the absolute path of a path that is relative to the solution's directory.</summary>
+    /// <summary>Resolves a path relative to the solution's directory.</summary>
     public static string Combine(params string[] parts)
     {
         DirectoryInfo root = new(AppContext.BaseDirectory);

@@ -95,7 +95,7 @@ public sealed partial class RunningProcess : IAsyncDisposable
         }
         catch (IOException)
         {
-            // The process has exited or closed its input. Its exit code and output explain that better than a broken pipe.
+            // The process has exited or closed its input. Ignore the error, because the exit code and the output are more informative.
         }
     }
 
@@ -161,8 +161,8 @@ public sealed partial class RunningProcess : IAsyncDisposable
     }
 
     /// <summary>
-    /// Reads a pipe on a dedicated thread. On Unix, an asynchronous pipe read blocks a thread-pool thread, and a busy machine can take
-    /// seconds to add another, which stalls the test.
+    /// Reads a pipe on a dedicated thread. On Unix, an asynchronous pipe read blocks a thread-pool thread, and on a busy machine the pool
+    /// can take seconds to add a thread, which stalls the test.
     /// </summary>
     private static Task PumpAsync(StreamReader reader, OutputTail tail) => Task.Factory.StartNew(
         () => Pump(reader, tail), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);

@@ -4,7 +4,7 @@ namespace Coordination.Testing;
 
 public sealed record ServerProcessOptions
 {
-    /// <summary>Milliseconds per tick. Sessions last at least one tick, and Apache rounds their expiry up to a whole tick.</summary>
+    /// <summary>The tick in milliseconds, which is also the minimum session timeout. Apache rounds expiry up to a tick.</summary>
     public int TickTime { get; init; } = 500;
 
     /// <summary>Settings for <c>zoo.cfg</c> that add to or override the defaults.</summary>
@@ -39,7 +39,7 @@ public abstract class ServerProcess : IAsyncDisposable
         Directory.CreateDirectory(DataDirectory);
     }
 
-    /// <summary>The client port; it stays the same over restarts.</summary>
+    /// <summary>The client port, which stays the same across restarts.</summary>
     public int Port { get; private set; }
 
     public string ConnectionString => $"127.0.0.1:{Port}";
@@ -149,8 +149,8 @@ public abstract class ServerProcess : IAsyncDisposable
         {
             try
             {
-                // Another server on the same port would also respond, so the response must name this data directory. Each attempt has a
-                // timeout, because a socket that connects to a free loopback port can connect to itself and never get a response.
+                // Check the data directory in the response, because another server may have taken the port. Each attempt needs a timeout,
+                // because a socket that connects to an unused loopback port can connect to itself and never get a response.
                 using var attempt = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token);
                 attempt.CancelAfter(TimeSpan.FromSeconds(5));
                 if ((await FourLetterWord.SendCommandAsync(Port, "conf", attempt.Token)).Contains(DataDirectory, StringComparison.Ordinal))

@@ -9,8 +9,8 @@ public static class ServerProgram
     private const string ServletApi = "/usr/share/java/servlet-api.jar";
 
     /// <summary>
-    /// The program and its first arguments. By default it is the server built with the tests. <c>COORDINATION_SERVER_PROGRAM</c> names a
-    /// published program instead, so that the same tests can check the Native AOT build.
+    /// The server executable and its leading arguments. The default is the server built with the tests. Set
+    /// <c>COORDINATION_SERVER_PROGRAM</c> to a published executable to run the same tests against the Native AOT build.
     /// </summary>
     public static IReadOnlyList<string> Command { get; } =
         Environment.GetEnvironmentVariable("COORDINATION_SERVER_PROGRAM") is { Length: > 0 } published
@@ -29,7 +29,7 @@ public static class ServerProgram
         throw new FileNotFoundException(isRequired ? missing : Peers.SkipToken + missing, server);
     }
 
-    /// <summary>Returns the command that runs a <c>zoo.cfg</c>. Skips the test if the server is not installed.</summary>
+    /// <summary>Returns the command that starts a server with a <c>zoo.cfg</c>. Skips the test if that server is not installed.</summary>
     internal static string[] CommandFor(MemberKind kind, string file, IReadOnlyDictionary<string, string> properties, bool standalone)
     {
         Dictionary<string, string> all = new(StringComparer.Ordinal)
@@ -61,7 +61,7 @@ public static class ServerProgram
         ];
     }
 
-    /// <summary>Whether a server that has exited failed because one of its ports was in use.</summary>
+    /// <summary>Whether an exited server process failed because one of its ports was in use.</summary>
     internal static bool FailedToBind(RunningProcess process) =>
         process.ExitCode == AddressInUse || $"{process.Output}{process.Error}".Contains("BindException", StringComparison.Ordinal);
 

@@ -15,7 +15,6 @@ public static class ServerResourceUsage
 
     public static int Threads(this CoordinationProcess server) => Directory.EnumerateFileSystemEntries($"/proc/{server.Process.Id}/task").Count();
 
-    /// <summary>Processor time used so far.</summary>
     public static TimeSpan CpuTime(this CoordinationProcess server)
     {
         string stat = File.ReadAllText($"/proc/{server.Process.Id}/stat");
@@ -23,7 +22,7 @@ public static class ServerResourceUsage
         return TimeSpan.FromMilliseconds(10 * (long.Parse(fields[11]) + long.Parse(fields[12])));
     }
 
-    /// <summary>The output lines of the current process.</summary>
+    /// <summary>The lines that the server has written to standard output and standard error since its last start.</summary>
     public static string[] LogLines(this CoordinationProcess server) =>
         $"{server.Process.Output}{server.Process.Error}".Split('\n', StringSplitOptions.RemoveEmptyEntries);
 

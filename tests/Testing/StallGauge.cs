@@ -3,7 +3,7 @@ using System.Diagnostics;
 namespace Coordination.Testing;
 
 /// <summary>
-/// Measures how long this machine delays an almost idle thread. Only latency beyond that delay can be attributed to the server.
+/// Measures the machine's scheduling delays with an almost idle thread, so that a test does not blame them on the server.
 /// </summary>
 public sealed class StallGauge : IDisposable
 {

@@ -1,6 +1,5 @@
 namespace Coordination.Testing;
 
-/// <summary>A temporary directory that is deleted on disposal.</summary>
 public sealed class TempDirectory : IDisposable
 {
     public TempDirectory(string prefix = "coordination-") => Path = Directory.CreateTempSubdirectory(prefix).FullName;
@@ -30,7 +29,7 @@ public sealed class TempDirectory : IDisposable
         }
         catch (IOException)
         {
-            // A killed process may still be writing a file. The system cleans its temporary directory eventually.
+            // A killed process may still be writing a file. Leave the directory for the operating system to clean up.
         }
     }
 }

@@ -4,7 +4,7 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace Coordination.Testing;
 
-/// <summary>Issues certificates for a test. It uses P-256 keys, which are fast to generate and which every client accepts.</summary>
+/// <summary>A certificate authority for tests. It uses P-256 keys, which are fast to generate and which every client accepts.</summary>
 public sealed class TestAuthority : IDisposable
 {
     /// <summary>The extended key usage of a server certificate.</summary>
@@ -39,7 +39,7 @@ public sealed class TestAuthority : IDisposable
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         CertificateRequest request = AuthorityRequest(new X500DistinguishedName(subject), key);
 
-        // Uses the issuer's validity period. A period counted from now could end after the issuer's.
+        // Reuse the issuer's validity period, because a certificate must not expire after its issuer.
         using X509Certificate2 certificate = request.Create(
             _issuer, new DateTimeOffset(_issuer.NotBefore), new DateTimeOffset(_issuer.NotAfter), RandomNumberGenerator.GetBytes(8));
         return new TestAuthority(certificate.CopyWithPrivateKey(key));
@@ -82,7 +82,7 @@ public sealed class TestAuthority : IDisposable
         request.CertificateExtensions.Add(names.Build());
     }
 
-    /// <summary>Writes a certificate, further certificates and the private key to a PEM file. A password encrypts the key.</summary>
+    /// <summary>Writes a certificate, any additional certificates and the private key to a PEM file. A password encrypts the key.</summary>
     public static void WritePem(string path, X509Certificate2 certificate, string? password = null, params X509Certificate2[] others)
     {
         using ECDsa key = certificate.GetECDsaPrivateKey()!;

@@ -7,13 +7,13 @@ namespace Coordination.Testing;
 /// Creates clients whose failure timeouts fire only when the test advances their clock, so that a busy machine cannot fail a test.
 /// </summary>
 /// <remarks>
-/// The clock drives the connect and operation timeouts, the heartbeats, the session deadline and the status probes. Reconnects, retry pauses,
-/// the cleanup of lock parents and the wait of a closing client stay in real time. A client on a stopped clock sends no heartbeats, so
-/// give its server a stopped clock too. For a server that runs in real time, pass <see cref="TimeProvider.System"/>.
+/// The clock drives the connect and operation timeouts, the heartbeats, the session deadline and the status probes. Reconnect and retry
+/// delays, the cleanup of lock parent znodes and the close timeout use real time. A client with a stopped clock sends no heartbeats, so
+/// stop its server's clock too. If the server runs in real time, pass <see cref="TimeProvider.System"/>.
 /// </remarks>
 public static class TestClient
 {
-    /// <summary>Creates a client like <see cref="CoordinationClient.Create"/>. Without a clock, no timeout ever fires.</summary>
+    /// <summary>Creates a client. If <paramref name="clock"/> is null, its failure timeouts never fire.</summary>
     public static CoordinationClient Create(string connectionString, Action<CoordinationOptions>? configure = null, TimeProvider? clock = null)
     {
         var options = new CoordinationOptions { ConnectionString = connectionString };
@@ -32,7 +32,7 @@ public static class TestClient
         return new(options, services);
     }
 
-    /// <summary>Configures a client in a service container with the same clock that <see cref="Create"/> uses.</summary>
+    /// <summary>Makes a client in a service container use a test clock, as <see cref="Create"/> does.</summary>
     public static ICoordinationBuilder UseTestClock(this ICoordinationBuilder builder, TimeProvider? clock = null)
     {
         builder.Services.Configure<CoordinationHooks>(CoordinationBuilder.NameOf(builder.ServiceKey), hooks => hooks.Time = TimeOf(clock, null));

@@ -3,7 +3,7 @@ using Xunit;
 namespace Coordination.Testing;
 
 /// <summary>
-/// Writes a test's statistics to the test output and, if <see cref="Variable"/> names a file, appends them to that file for
+/// Writes a test's statistics to the test output. If <see cref="Variable"/> names a file, also appends them to that file for
 /// <c>eng/prove.sh</c>.
 /// </summary>
 public static class TestReport

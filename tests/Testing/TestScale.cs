@@ -10,7 +10,7 @@ public static class TestScale
 {
     public const string Variable = "COORDINATION_PROOF";
 
-    /// <summary>Returns the count for the current scale.</summary>
+    /// <summary>Returns the argument that matches the scale selected by <c>COORDINATION_PROOF</c>.</summary>
     /// <exception cref="InvalidOperationException">The variable has an unknown value.</exception>
     public static int Of(int quick, int middle, int full) => Environment.GetEnvironmentVariable(Variable) switch
     {
@@ -20,11 +20,11 @@ public static class TestScale
         var other => throw new InvalidOperationException($"{Variable} must be quick, middle or full, but is '{other}'."),
     };
 
-    /// <summary>Returns the time limit of a randomized run. At the full scale there is no limit.</summary>
+    /// <summary>Returns the time limit of a randomized test, which is unlimited if the scale is <c>full</c>.</summary>
     public static TimeSpan Budget(int seconds) => Of(0, 0, 1) == 1 ? TimeSpan.MaxValue : TimeSpan.FromSeconds(seconds);
 
     /// <summary>
-    /// Returns the value of a variable such as <c>COORDINATION_KILL_ROUNDS</c> if it is set, and otherwise the count for the current scale.
+    /// Returns the count for the current scale, unless an environment variable such as <c>COORDINATION_KILL_ROUNDS</c> overrides it.
     /// </summary>
     public static int Of(string variable, int quick, int middle, int full) =>
         Environment.GetEnvironmentVariable(variable) is { Length: > 0 } text

@@ -32,7 +32,7 @@ internal sealed class ClientWatch(string path, WatchKind kind, long since)
     /// <summary>The zxid up to which all events have been delivered.</summary>
     public long Since { get; set; } = since;
 
-    /// <summary>Whether the first event removes the watch.</summary>
+    /// <summary>Whether this is a one-time watch.</summary>
     public bool IsOnce => Kind < WatchKind.Persistent;
 
     /// <summary>The changes to the watched path that trigger the watch.</summary>
@@ -89,7 +89,7 @@ internal sealed class ClientWatches(SimulatedCluster cluster, int number, long t
             _watches.Add(new ClientWatch(request.Path, kind, zxid));
     }
 
-    /// <summary>Checks that the removed watches have delivered all earlier events. They must not fire again.</summary>
+    /// <summary>Checks a removeWatches response. All earlier events must have arrived, and the watches must not fire again.</summary>
     public void WatchesAreRemoved(Request request, in ReplyHeader header)
     {
         CheckWatches(header.Zxid);
@@ -162,7 +162,7 @@ internal sealed class ClientWatches(SimulatedCluster cluster, int number, long t
         return wanted;
     }
 
-    /// <summary>Handles an event that was missed while disconnected. It consumes the matching one-time watch.</summary>
+    /// <summary>Handles the event for a change made while the client was disconnected, and removes its one-time watch.</summary>
     private void ReceiveMissed(string path, NodeChange change)
     {
         if (AreSet)
@@ -182,7 +182,6 @@ internal sealed class ClientWatches(SimulatedCluster cluster, int number, long t
         _ => change is NodeChange.ChildrenChanged or NodeChange.Deleted,
     };
 
-    /// <summary>Builds the request that restores the watches after a reconnect.</summary>
     public SetWatches2 ToRequest(long seen)
     {
         _askedFrom = seen;

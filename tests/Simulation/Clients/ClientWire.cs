@@ -38,10 +38,8 @@ internal sealed class ClientWire(SimulatedClient client, SimulatedServer server,
     /// <summary>Whether the client has stopped reading, so that the server must buffer its output.</summary>
     public bool IsStuck { get; set; }
 
-    /// <summary>Whether the server's end is closed.</summary>
     public bool IsClosedAtServer { get; set; }
 
-    /// <summary>Whether the client's end is closed.</summary>
     public bool IsClosedAtClient { get; set; }
 
     /// <summary>Bytes at the client that do not form a complete frame yet.</summary>

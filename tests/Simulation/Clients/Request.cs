@@ -3,7 +3,6 @@ using Coordination.Simulation.Rules;
 
 namespace Coordination.Simulation.Clients;
 
-/// <summary>The kinds of operations that a client performs.</summary>
 internal enum OperationKind
 {
     Create,
@@ -76,7 +75,7 @@ internal sealed class Request
     /// <summary>The highest zxid that any client had seen when this request was sent.</summary>
     public long After { get; init; }
 
-    /// <summary>The minimum zxid of the response, because of a preceding sync on this connection.</summary>
+    /// <summary>The minimum zxid that the response must have, because a sync preceded this request on the connection.</summary>
     public long MustSee { get; set; }
 
     public bool IsWrite => Code is OpCode.Create or OpCode.Create2 or OpCode.CreateContainer or OpCode.CreateTtl or OpCode.SetData or OpCode.Delete
@@ -88,7 +87,7 @@ internal sealed class Request
     /// <summary>Whether the client has received a rejection for the request.</summary>
     public bool IsRefused { get; set; }
 
-    /// <summary>The expected response.</summary>
+    /// <summary>The result that the model expects.</summary>
     public Outcome Outcome { get; set; }
 
     /// <summary>The expected results of a multi's operations.</summary>

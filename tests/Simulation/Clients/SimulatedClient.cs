@@ -32,13 +32,13 @@ internal sealed class SimulatedClient
     private bool _hasAskedToClose;
     private bool _isReadOnly;
 
-    // Whether this connection imitates another client that presents the session id with a wrong password.
+    // Whether the current connection simulates an impostor that sends this client's session id with a wrong password.
     private bool _usesWrongPassword;
 
     // The last connection on which a reconnect handshake got no response.
     private ClientWire? _unanswered;
 
-    // Whether the session may have moved to another server, or still may: an unanswered handshake can arrive late.
+    // Whether the session may be attached to another server, now or later, because an unanswered handshake can arrive late.
     private bool _mayBeElsewhere;
 
     /// <summary>The replica on which this session was last a local session; null if it never was one.</summary>
@@ -59,7 +59,7 @@ internal sealed class SimulatedClient
 
     public int Number { get; }
 
-    /// <summary>Operation weights that override the plan's.</summary>
+    /// <summary>The relative frequency of each <see cref="OperationKind"/>; null to use the weights of the run's plan.</summary>
     public int[]? Weights { get; set; }
 
     /// <summary>The only server that the client connects to; 0 for any.</summary>
@@ -77,7 +77,6 @@ internal sealed class SimulatedClient
     /// <summary>Whether the client's process is suspended: it sends no requests and no pings, and does not time out.</summary>
     public bool IsSuspended { get; set; }
 
-    /// <summary>Whether no request is in flight.</summary>
     public bool IsQuiet => _sent.Count == 0;
 
     private long Self => 100 + Number;
@@ -137,7 +136,6 @@ internal sealed class SimulatedClient
         Disconnect(notifiesServer: _random.NextBool(700));
     }
 
-    /// <summary>Handles the crash of a server.</summary>
     public void OnServerStopped(SimulatedServer server)
     {
         if (_wire is not { } wire || wire.Server != server)
@@ -150,7 +148,7 @@ internal sealed class SimulatedClient
             wire.IsDead = true;
     }
 
-    /// <summary>Delivers the frames sent over a half-open connection, even if the client has moved. The responses are lost.</summary>
+    /// <summary>Delivers the frames that a half-open connection held, even if the client has reconnected. Responses are lost.</summary>
     public void SendLate(ClientWire wire)
     {
         while (wire.Late.TryDequeue(out byte[]? frame))
@@ -160,7 +158,7 @@ internal sealed class SimulatedClient
         }
     }
 
-    /// <summary>Handles bytes from the server, or the end of the stream.</summary>
+    /// <summary>Handles the arrival of bytes, or of the end of the stream, from the server.</summary>
     public void Arrived(ClientWire wire)
     {
         if (ReadsFrom > _cluster.Now)
@@ -211,7 +209,7 @@ internal sealed class SimulatedClient
             _server = Home != 0 ? Home : 1 + _random.Below(_cluster.Servers.Length);
         SimulatedServer server = _cluster.Server(_server);
 
-        // In read-only mode, a member with foreign data serves a tree that the model does not know.
+        // Avoid read-only servers that have another ensemble's data, because the model cannot check their responses.
         if (!server.IsUp || server.PausedUntil > _cluster.Now || (server.Condition.IsForeign && _cluster.Plan.LocalSessions))
         {
             _server = 0;
@@ -355,9 +353,9 @@ internal sealed class SimulatedClient
     }
 
     /// <summary>
-    /// Checks that a "session moved" disconnect is justified. If the client has only reconnected to the same server, the disconnect is
-    /// wrong and could repeat forever. The check skips observer masters, which provide several routes to the leader, and also local
-    /// sessions and Apache leaders, which have their own rules.
+    /// Checks that a server disconnects a client as "session moved" only if the session may really have moved. A wrong disconnect could
+    /// repeat forever. The check is skipped in runs with observer masters, which provide several routes to the leader, and in runs with
+    /// local sessions or Apache servers, which follow other rules.
     /// </summary>
     public void CheckMovedDisconnect(ClientWire wire)
     {
@@ -390,8 +388,8 @@ internal sealed class SimulatedClient
     }
 
     /// <summary>
-    /// Whether the client has lost its local session, because it has changed servers or its server has restarted. Even if the session was
-    /// just upgraded to a global one, another server need not know that until the client has seen the upgrade's zxid.
+    /// Whether the client has lost its local session by switching servers or through a server restart. An upgrade to a global session
+    /// counts only once the client has seen its zxid, because until then the new server may not have applied it.
     /// </summary>
     private bool HasLeftItsServer(ModelSession known) =>
         _localTo is { } home && known.OpenedBy > _seen && !ReferenceEquals(_cluster.Server(_server).Replica, home);
@@ -408,8 +406,8 @@ internal sealed class SimulatedClient
     }
 
     /// <summary>
-    /// Checks a read-only server's response. After a restart, its tree may contain uncommitted entries, so reads cannot be checked then.
-    /// The client does not remember the zxids that it sees here.
+    /// Checks a read-only server's response. Reads are not checked if the server has restarted, because its tree may then contain
+    /// uncommitted entries. The response's zxid does not advance the client's last seen zxid.
     /// </summary>
     private void ReceiveReadOnlyResponse(in ReplyHeader header, ref JuteReader reader)
     {
@@ -447,7 +445,6 @@ internal sealed class SimulatedClient
 
         AskForWanted();
 
-        // Pipeline a random number of requests.
         int count = _cluster.Plan.Workload.Depth > 1 ? 1 + _random.Below(_cluster.Plan.Workload.Depth) : 1;
         for (; count > 0 && _wire is not null && _isConnected && _sent.Count < _cluster.Plan.Workload.Depth; count--)
             Decide(Draw());
@@ -578,7 +575,6 @@ internal sealed class SimulatedClient
 
     private void RemoveWatches()
     {
-        // Usually pick a watched path.
         string path = _watches.Count > 0 && _random.NextBool(800) ? _watches.PathAt(_random.Below(_watches.Count)) : Path();
         WatcherType type = _random.Of(WatcherType.Children, WatcherType.Data, WatcherType.Any, WatcherType.Persistent, WatcherType.PersistentRecursive);
         Send(NewRequest(OpCode.RemoveWatches, path, version: (int)type));
@@ -792,7 +788,7 @@ internal sealed class SimulatedClient
         MemberList expected = Members.At(zxid);
         MemberList shown = MemberList.Of(QuorumConfiguration.Parse(text));
 
-        // The first leader assigns a version to the initial member list without a transaction.
+        // Accept a different version for the initial member list, because the first leader assigns it without a transaction.
         bool isSame = shown.HasSameMembers(expected) && (shown.Since == expected.Since || (expected.Since == Zxid.Zero && shown.Since.Counter == 0));
         if (!isSame)
             throw new ViolationException("D2", $"{request} at {new Zxid(zxid)} returned {shown}, but the members are {expected}");
@@ -800,8 +796,8 @@ internal sealed class SimulatedClient
     }
 
     /// <summary>
-    /// Changes the quota of a top-level subtree. The limits and usage znodes are created and deleted together. Otherwise the trees could
-    /// differ, because only a server that starts from a snapshot recounts a usage znode that has no limits.
+    /// Creates, changes, deletes or reads the quota of a top-level subtree. One multi creates or deletes both the limits znode and the
+    /// usage znode. A usage znode without limits could differ between servers, because only a server that loads a snapshot recalculates it.
     /// </summary>
     private void ChangeQuota()
     {
@@ -884,8 +880,8 @@ internal sealed class SimulatedClient
         if (!_sent.TryDequeue(out Request? request) || request.Xid != header.Xid)
             throw new ViolationException("N3", $"client {Number} received xid {header.Xid}, but expected a reply to {request}");
 
-        // A disk-full rejection is not progress, because writes must succeed once space is free. A rejection for the memory limit is
-        // progress, because the tree may stay full.
+        // A disk-full rejection does not count as progress, because writes must succeed once space is free. A memory-limit rejection does
+        // count, because the tree may stay full.
         if (header.Error != ErrorCode.NotReadOnly || (request.Zxid != 0 && _cluster.Plan.Memory is not null))
             Progress++;
         if (header.Zxid < request.MustSee || header.Zxid < _mustSee)
@@ -1028,7 +1024,7 @@ internal sealed class SimulatedClient
                     throw new ViolationException("D2", $"{request} at {new Zxid(header.Zxid)}: {string.Join(' ', children)} instead of {string.Join(' ', node.Children)}");
                 break;
             case OpCode.GetAcl:
-                // The admin permission also allows reading the ACL.
+                // getAcl succeeds even if the ACL denies reads, because the admin permission is sufficient.
                 IReadOnlyList<Acl> expected = ModelNode.AclOf(node.IsHidden);
                 if (!reader.ReadAcls()!.SequenceEqual(expected))
                     throw new ViolationException("D2", $"{request} at {new Zxid(header.Zxid)} returned a different ACL than the model");
@@ -1039,7 +1035,7 @@ internal sealed class SimulatedClient
         Same(request, ZnodeStat.Read(ref reader), node.WireStat);
     }
 
-    /// <summary>Checks a multi-read: all reads see the same state, and each has its own result.</summary>
+    /// <summary>Checks a multi-read response: each read has its own result, and all results come from the same tree state.</summary>
     private void CheckReads(Request request, in ReplyHeader header, ref JuteReader reader)
     {
         Same(request, header.Error, ErrorCode.Ok);

@@ -13,7 +13,7 @@ internal static class BitRot
     // The offset of the timestamp's last byte in a transaction header. The timestamp follows the session id, the xid and the zxid.
     private const int TimeByte = 8 + 4 + 8 + 7;
 
-    /// <summary>Flips a bit in any snapshot or log, mostly in the newest log, and often in its last records.</summary>
+    /// <summary>Flips a bit in a random snapshot or log file, with a bias toward the last records of the newest log.</summary>
     public static void FlipAny(SimulatedServer server, RandomSource random)
     {
         string[] logs = Files(server, SimulatedServer.LogFiles);

@@ -7,11 +7,11 @@ namespace Coordination.Simulation.Disk;
 /// <summary>Produces the disk of a member of another ensemble, by simulating that ensemble.</summary>
 internal static class ForeignDisk
 {
-    // Each epoch takes one simulated election, so their number is limited.
+    // Limit the epoch, because reaching it takes one simulated election per epoch.
     private const int HighestEpoch = 40;
 
     /// <summary>
-    /// Returns a disk whose epoch is usually higher than the given epoch. Some disks come from release 0.1.0 and have no identity.
+    /// Returns a disk whose epoch usually exceeds <paramref name="epoch"/>. Some disks lack an ensemble identity, as in 0.1.0.
     /// </summary>
     public static DiskCopy Create(RandomSource random, int epoch)
     {

@@ -99,7 +99,6 @@ internal sealed class PagedBytes
         }
     }
 
-    /// <summary>Shares a page of another buffer.</summary>
     public void Share(PagedBytes source, int page)
     {
         source._pages[page].IsUnshared = false;
@@ -109,7 +108,7 @@ internal sealed class PagedBytes
     /// <summary>Whether a page was never written.</summary>
     public bool IsBlank(int page) => _pages[page].Bytes is null;
 
-    /// <summary>Creates a copy-on-write copy.</summary>
+    /// <summary>Returns a copy that shares each page until either buffer writes to it.</summary>
     public PagedBytes Copy()
     {
         for (int i = 0; i < _pages.Length; i++)
@@ -141,7 +140,7 @@ internal sealed class PagedBytes
     {
         public byte[]? Bytes;
 
-        /// <summary>Whether the page is unshared and may be changed in place.</summary>
+        /// <summary>Whether no other buffer uses the page, so that it can be changed in place.</summary>
         public bool IsUnshared;
     }
 }

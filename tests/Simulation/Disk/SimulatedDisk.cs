@@ -7,9 +7,9 @@ namespace Coordination.Simulation.Disk;
 internal sealed class SimulatedCrashException() : Exception("The simulated machine lost power.");
 
 /// <summary>
-/// An in-memory disk that tracks what is durable. A crash keeps or drops each unsynced 512-byte sector and size change independently.
-/// Directory changes survive in order, as in a journal, except that single deletions may be lost. As on Linux, a failed fsync drops the
-/// pending data and the next fsync succeeds.
+/// An in-memory disk that tracks which data is durable. In a crash, each unsynced 512-byte sector and each file size change survives or is
+/// lost independently. Directory changes survive in order, as with a journal, but individual deletions may be lost. As on Linux, a failed
+/// fsync drops the unsynced data and the next fsync succeeds.
 /// </summary>
 internal sealed class SimulatedDisk : IDisk
 {
@@ -19,10 +19,10 @@ internal sealed class SimulatedDisk : IDisk
     private readonly HashSet<string> _directories = new(DiskPaths.Comparer);
     private readonly HashSet<string> _locks = new(DiskPaths.Comparer);
 
-    /// <summary>The number of mutating calls so far.</summary>
+    /// <summary>The number of calls so far that modify the disk.</summary>
     public int Operations { get; private set; }
 
-    /// <summary>The 1-based operation during which power fails; 0 for never.</summary>
+    /// <summary>The value of <see cref="Operations"/> at which power fails; 0 for never.</summary>
     public int CrashAt { get; set; }
 
     /// <summary>The value of <see cref="Syncs"/> at which an fsync fails; 0 for never.</summary>
@@ -33,7 +33,6 @@ internal sealed class SimulatedDisk : IDisk
 
     public int Writes { get; private set; }
 
-    /// <summary>The disk space to report.</summary>
     public DiskSpace Available { get; set; } = new(1L << 40, 1L << 40);
 
     /// <summary>Whether an fsync has failed. The server has seen the error and must stop.</summary>
@@ -41,7 +40,7 @@ internal sealed class SimulatedDisk : IDisk
 
     public int Syncs { get; private set; }
 
-    /// <summary>Loads a real directory as durable content.</summary>
+    /// <summary>Creates a disk that contains a durable copy of a real directory.</summary>
     public static SimulatedDisk From(string source, string target)
     {
         SimulatedDisk disk = new();
@@ -55,7 +54,7 @@ internal sealed class SimulatedDisk : IDisk
         return disk;
     }
 
-    /// <summary>Copies the disk, and makes all visible content durable in the copy.</summary>
+    /// <summary>Copies the disk. In the copy, unsynced writes are durable too.</summary>
     public SimulatedDisk Copy()
     {
         SimulatedDisk copy = new();
@@ -68,7 +67,7 @@ internal sealed class SimulatedDisk : IDisk
     /// <summary>Writes a file durably.</summary>
     public void Put(string path, byte[] content) => Put(path, new SimulatedFile(content));
 
-    /// <summary>The visible content of a file, including unsynced writes.</summary>
+    /// <summary>The content of a file, including unsynced writes.</summary>
     public byte[] Get(string path) => Existing(path).Content.ToArray();
 
     /// <summary>The durable content of a file; null if a crash may remove the file.</summary>

@@ -1,6 +1,6 @@
 namespace Coordination.Simulation.Disk;
 
-/// <summary>A file of a <see cref="SimulatedDisk"/>: its durable content, its visible content and its dirty sectors.</summary>
+/// <summary>A simulated file. Tracks the content that reads see, the durable content and the dirty sectors.</summary>
 internal sealed class SimulatedFile
 {
     private const int Sector = 512;
@@ -10,7 +10,7 @@ internal sealed class SimulatedFile
     private readonly PagedBytes _durable;
     private readonly PagedBytes _content;
 
-    // False after a failed fsync, which leaves visible data that will never be durable.
+    // False after a failed fsync, which leaves readable data that is neither dirty nor durable.
     private bool _differsOnlyWhereDirty = true;
 
     public SimulatedFile(byte[] durable)
@@ -26,7 +26,7 @@ internal sealed class SimulatedFile
 
     public int Length => _content.Length;
 
-    /// <summary>The visible content, including unsynced writes.</summary>
+    /// <summary>The content that reads see, including unsynced writes.</summary>
     public PagedBytes Content => _content;
 
     public PagedBytes Durable => _durable;
@@ -76,7 +76,7 @@ internal sealed class SimulatedFile
             if (from >= to)
                 continue;
 
-            // Share a complete or new page between the durable and the visible content. Such a page is rarely written again.
+            // Share a full or new page with the durable content instead of copying it, because it is rarely written again.
             int page = sector / SectorsOfPage;
             if (_differsOnlyWhereDirty && (sector % SectorsOfPage == SectorsOfPage - 1 || _durable.IsBlank(page)))
                 _durable.Share(_content, page);
@@ -88,7 +88,7 @@ internal sealed class SimulatedFile
         _sizes.Clear();
     }
 
-    /// <summary>Simulates a failed fsync: the pages are marked clean, so the data stays visible but is never written.</summary>
+    /// <summary>Simulates a failed fsync: dirty sectors are marked clean, so their data stays readable but never becomes durable.</summary>
     public void DropPending()
     {
         _differsOnlyWhereDirty = false;

@@ -5,13 +5,12 @@ using Coordination.Simulation.Clients;
 
 namespace Coordination.Simulation.Ensemble;
 
-/// <summary>A simulated server's client connections.</summary>
 internal sealed class ClientConnections(SimulatedServer server, SimulatedCluster cluster)
 {
     // A client that does not read is disconnected when its unsent output exceeds this many bytes.
     private const int MaxUnreadBytes = 1000;
 
-    // The request size in bytes that a client with no request in flight may send even under backpressure.
+    // Even under backpressure, a client with no request in flight may send a request of up to this many bytes.
     private const int SmallRequest = 256;
 
     private static readonly IPEndPoint ClientEndPoint = new(IPAddress.Loopback, 40_000);
@@ -30,7 +29,7 @@ internal sealed class ClientConnections(SimulatedServer server, SimulatedCluster
         return wire;
     }
 
-    /// <summary>Handles a client's frame or the end of its stream.</summary>
+    /// <summary>Handles the arrival of a frame, or of the end of the stream, from a client.</summary>
     public void Arrived(ClientWire wire)
     {
         if (!wire.ToServer.TryDequeue(out byte[]? frame) || wire.IsClosedAtServer || !server.IsUp)

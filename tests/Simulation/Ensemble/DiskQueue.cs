@@ -6,17 +6,17 @@ using Coordination.Simulation.Disk;
 
 namespace Coordination.Simulation.Ensemble;
 
-/// <summary>A disk job: log entries to append, or a command that is ordered between them.</summary>
+/// <summary>A disk job: either log entries to append, or a command such as a truncation.</summary>
 internal sealed class DiskJob
 {
-    /// <summary>The entries to append; null for a command.</summary>
+    /// <summary>The entries to append; null if the job is a command.</summary>
     public LogBatch? Entries { get; init; }
 
     public DiskCommand Command { get; init; }
 
     public RecoveredState? Received { get; init; }
 
-    /// <summary>Whether the tree contains transactions that the truncation removes.</summary>
+    /// <summary>Whether the tree must be rebuilt, because it contains transactions that the truncation removes.</summary>
     public bool MustRebuild { get; init; }
 
     /// <summary>The tree that was rebuilt after a truncation.</summary>
@@ -27,8 +27,8 @@ internal sealed class DiskJob
 }
 
 /// <summary>
-/// A server's queue of disk jobs. Like the real log thread, it runs jobs in order and batches those that have accumulated. A batch takes
-/// effect when its duration ends. A crash before then applies only some of its operations.
+/// A server's queue of disk jobs. Like the real log thread, it runs all waiting jobs in order as one batch. A batch changes the disk only
+/// when its simulated duration has elapsed. A crash before then applies only some of its operations.
 /// </summary>
 internal sealed class DiskQueue(SimulatedServer server, SimulatedCluster cluster, RandomSource random)
 {
@@ -63,7 +63,7 @@ internal sealed class DiskQueue(SimulatedServer server, SimulatedCluster cluster
 
     public bool IsIdle => !_isRunning && _waiting.Count == 0;
 
-    /// <summary>Whether the disk is idle and no completion is pending, so that the loop may fsync inline.</summary>
+    /// <summary>Whether the disk is idle and all completed jobs are reported, so that the server's loop may fsync inline.</summary>
     public bool IsQuiet => IsIdle && _completed.Count == 0;
 
     public void Submit(DiskJob job)
@@ -82,10 +82,9 @@ internal sealed class DiskQueue(SimulatedServer server, SimulatedCluster cluster
         Done(++_number);
     }
 
-    /// <summary>Stalls the disk.</summary>
     public void Delay(long microseconds) => _busyUntil = cluster.Now + microseconds;
 
-    /// <summary>Executes the running batch when its duration ends, and reports each completion to the server.</summary>
+    /// <summary>Applies the running batch once its duration has elapsed, and reports each completed job to the server.</summary>
     public void Done(long number)
     {
         if (number != _number || !_isRunning)
@@ -148,7 +147,7 @@ internal sealed class DiskQueue(SimulatedServer server, SimulatedCluster cluster
         if (!IsPowerLossScheduled)
             return;
 
-        // The event is not tied to a server, because it must fire even while the server is paused.
+        // The power-loss event names no server, because a paused server's events are deferred.
         IsPowerLossScheduled = false;
         int incarnation = server.Incarnation;
         Action stop = () =>
@@ -173,7 +172,7 @@ internal sealed class DiskQueue(SimulatedServer server, SimulatedCluster cluster
         }
     }
 
-    /// <summary>Appends consecutive batches with one fsync.</summary>
+    /// <summary>Appends the entries of consecutive jobs with one fsync.</summary>
     private int Append(List<DiskJob> jobs, int at, bool hasCompletions)
     {
         LogBatch batch = jobs[at].Entries!;

@@ -23,14 +23,14 @@ internal enum EventKind
     /// <summary>A client's timer fires.</summary>
     ClientActs,
 
-    /// <summary>The next round of random faults is drawn.</summary>
+    /// <summary>The next round of random faults is injected.</summary>
     Fault,
 
     /// <summary>An arbitrary callback runs.</summary>
     Call,
 }
 
-/// <summary>A scheduled event. If it names a server, it is deferred while that server is paused, which sets <c>HasWaited</c>.</summary>
+/// <summary>A scheduled event. If its server is paused, the event is deferred and <c>HasWaited</c> is set.</summary>
 internal readonly record struct SimulatedEvent(
     EventKind Kind, SimulatedServer? Server, object? Target = null, long Number = 0, bool HasWaited = false);
 

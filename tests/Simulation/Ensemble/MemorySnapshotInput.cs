@@ -4,7 +4,7 @@ using Coordination.Server.Tree;
 
 namespace Coordination.Simulation.Ensemble;
 
-/// <summary>Reads the body of a fully received snapshot.</summary>
+/// <summary>Reads a fully received snapshot from memory.</summary>
 internal sealed class MemorySnapshotInput(byte[] body) : ISnapshotInput
 {
     private int _position;

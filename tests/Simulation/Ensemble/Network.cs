@@ -3,8 +3,9 @@ using Coordination.Protocol;
 namespace Coordination.Simulation.Ensemble;
 
 /// <summary>
-/// The network between servers. Quorum connections deliver in order with a delay, and hold data during a partition until it heals or they
-/// break. Election connections carry each server's latest notification. Each direction can be cut separately.
+/// The network between servers. A quorum connection delivers data in order, after a delay. During a partition it holds the data until the
+/// partition heals or the connection breaks. An election connection carries the sender's latest notification. Each direction can be cut
+/// separately.
 /// </summary>
 internal sealed class Network
 {
@@ -33,10 +34,8 @@ internal sealed class Network
     /// <summary>The quorum connections. Closed ones are removed at the next connect.</summary>
     public IReadOnlyList<PeerWire> Wires => _wires;
 
-    /// <summary>Whether traffic in one direction is blocked.</summary>
     public bool IsCut(long from, long to) => _cuts[from, to];
 
-    /// <summary>Whether traffic flows in both directions.</summary>
     public bool IsConnected(long one, long other) => !_cuts[one, other] && !_cuts[other, one];
 
     /// <summary>Whether a learner can connect to a leader.</summary>
@@ -49,9 +48,11 @@ internal sealed class Network
         _blockedQuorumPorts.Add(sid);
     }
 
-    /// <summary>Drops the traffic of every connection to a server's election port. Of two servers, the one with the higher id connects.</summary>
+    /// <summary>
+    /// Drops the traffic of every connection to a server's election port. Only servers with higher ids open such connections.
+    /// </summary>
     /// <param name="sid">The server.</param>
-    /// <param name="alsoOutgoing">Whether the server's own connections to election ports are blocked too.</param>
+    /// <param name="alsoOutgoing">Whether to also block the connections that this server opens to servers with lower ids.</param>
     public void BlockElectionPort(long sid, bool alsoOutgoing)
     {
         _cluster.Probes.Hit("election-port-blocked");
@@ -65,18 +66,17 @@ internal sealed class Network
         }
     }
 
-    /// <summary>Draws the latency of one packet.</summary>
+    /// <summary>Returns a random latency for one packet.</summary>
     public long Latency()
     {
         int typical = _cluster.Plan.LinkLatency;
         long latency = (typical / 2) + _random.Exponential(typical / 2);
         long delay = _random.NextBool(20) ? _random.Exponential(typical * 20) : 0;
 
-        // A healed network must not delay a packet beyond syncLimit.
+        // After the faults end, cap the delay so that it cannot cause a syncLimit timeout.
         return latency + (_cluster.Faults.HasEnded ? Math.Min(delay, _cluster.Plan.Tick * 1000L) : delay);
     }
 
-    /// <summary>Cuts one direction.</summary>
     public void Cut(long from, long to)
     {
         if (from == to || _cuts[from, to])
@@ -120,7 +120,7 @@ internal sealed class Network
             server.Connections.DeliverLateFrames();
     }
 
-    /// <summary>Resets the election connections of a server that has started, and notifies both ends of their reachability.</summary>
+    /// <summary>Resets a started server's election connections, and notifies both ends whether each connection is up.</summary>
     public void Started(SimulatedServer server)
     {
         foreach (SimulatedServer other in _cluster.Servers)
@@ -135,7 +135,7 @@ internal sealed class Network
         }
     }
 
-    /// <summary>Closes the connections of a server that has stopped. After a silent stop, its peers see no end of stream.</summary>
+    /// <summary>Closes a stopped server's connections. If <paramref name="isSilent"/> is set, its peers are not notified.</summary>
     public void Stopped(SimulatedServer server, bool isSilent)
     {
         foreach (PeerWire wire in _wires)
@@ -166,7 +166,6 @@ internal sealed class Network
         }
     }
 
-    /// <summary>Connects a learner to its leader.</summary>
     public void Connect(SimulatedServer learner, SimulatedServer leader, bool asObserver)
     {
         PeerWire wire = new(learner, leader, ++_lastWire, asObserver);
@@ -230,7 +229,6 @@ internal sealed class Network
         Enqueue(to, bytes.ToArray());
     }
 
-    /// <summary>Sends the end of the stream.</summary>
     public void SendEnd(PeerEnd to)
     {
         if (!to.HasEnded && !to.Wire.IsDead)
@@ -259,7 +257,7 @@ internal sealed class Network
         frame.EndFrame(mark);
         ElectionPair pair = _pairs[from.Sid, to];
 
-        // A partition in either direction prevents a new connection. The transport keeps the last message until it connects.
+        // A partition in either direction prevents connecting. Like the real transport, keep the last message until connected.
         byte[] message = frame.WrittenSpan.ToArray();
         pair.Unsent = pair.IsReachable ? null : message;
         if (!pair.IsReachable)
@@ -277,8 +275,7 @@ internal sealed class Network
     /// <summary>Delivers the notifications that are due, unless a partition blocks them.</summary>
     public void Arrive(ElectionPair pair)
     {
-        // Deliver all messages that are due, not one per event. If a server was killed while paused, the events of the old process fire
-        // long after those of the new one.
+        // Deliver all due messages, not one per event, because the events of a server that was killed while paused fire very late.
         while (pair.InFlight.TryPeek(out Notice next) && next.ArrivesAt <= _cluster.Now)
         {
             pair.InFlight.Dequeue();
@@ -324,7 +321,7 @@ internal sealed class Network
         });
     }
 
-    /// <summary>Breaks the connection to a process that has ended, even if the server restarts immediately.</summary>
+    /// <summary>Reports a broken election connection after the remote process has ended, even if it restarts immediately.</summary>
     private void BreakLater(SimulatedServer observer, ElectionPair pair) => observer.Later(Latency(), () =>
     {
         if (!pair.IsReachable)
@@ -374,7 +371,6 @@ internal sealed class ElectionPair(long from, long to)
     /// <summary>Messages that a partition has held back.</summary>
     public Queue<byte[]> Held { get; } = new();
 
-    /// <summary>The arrival time of the last message in flight.</summary>
     public long LastArrival { get; set; }
 
     /// <summary>The last message, if there was no connection to send it on.</summary>
@@ -402,5 +398,5 @@ internal sealed class ElectionPair(long from, long to)
     }
 }
 
-/// <summary>A notification in flight.</summary>
+/// <summary>An election notification in flight.</summary>
 internal readonly record struct Notice(long ArrivesAt, byte[] Message);

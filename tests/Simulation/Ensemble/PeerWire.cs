@@ -15,7 +15,7 @@ internal readonly record struct Piece(long ArrivesAt, byte[]? Bytes);
 /// <summary>A quorum connection between a learner and its leader. It delivers bytes in order in each direction until it breaks.</summary>
 internal sealed class PeerWire
 {
-    /// <summary>The packet state that the invariant checks track for this connection.</summary>
+    /// <summary>What the invariant checks have recorded about the packets sent on this connection.</summary>
     public SentPackets Packets { get; } = new();
 
     public PeerWire(SimulatedServer learner, SimulatedServer leader, long id, bool isForObservers)
@@ -29,10 +29,9 @@ internal sealed class PeerWire
 
     public PeerEnd AtLeader { get; }
 
-    /// <summary>Whether the connection drops all traffic. An end may not have noticed yet.</summary>
+    /// <summary>Whether the connection drops all traffic. The two servers may not have noticed yet.</summary>
     public bool IsDead { get; set; }
 
-    /// <summary>Whether both ends are closed.</summary>
     public bool HasEnded => AtLearner.HasEnded && AtLeader.HasEnded;
 
     /// <inheritdoc/>
@@ -58,7 +57,6 @@ internal sealed class PeerEnd
     /// <summary>The server core's view of the connection.</summary>
     public PeerLink Link { get; }
 
-    /// <summary>Data in flight to this end.</summary>
     public Queue<Piece> Incoming { get; } = new();
 
     /// <summary>The arrival time of the last data in flight.</summary>
@@ -70,7 +68,6 @@ internal sealed class PeerEnd
     /// <summary>Bytes that have arrived but are not processed yet.</summary>
     public FrameBuffer Received { get; } = new(512);
 
-    /// <summary>Whether this end has connected.</summary>
     public bool IsOpen { get; set; }
 
     /// <summary>Whether this end is closed or its server has stopped.</summary>
@@ -96,10 +93,10 @@ internal sealed class SnapshotReception(Zxid zxid)
     private readonly List<byte> _body = [];
     private RecoveredState? _state;
 
-    /// <summary>Whether the snapshot is complete, so that the next bytes are a packet.</summary>
+    /// <summary>Whether the whole snapshot has arrived, so that any further bytes belong to packets.</summary>
     public bool HasAll => _scanner.IsComplete;
 
-    /// <summary>The time at which bytes last arrived.</summary>
+    /// <summary>The time at which snapshot bytes last arrived.</summary>
     public long ProgressAt { get; set; }
 
     /// <summary>The ensemble identity in the loaded tree.</summary>

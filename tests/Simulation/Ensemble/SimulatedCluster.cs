@@ -50,7 +50,7 @@ internal sealed class SimulatedCluster
 
     public Probes Probes { get; } = new();
 
-    /// <summary>The initial members.</summary>
+    /// <summary>The ensemble's initial configuration.</summary>
     public QuorumConfiguration Configuration { get; }
 
     /// <summary>The servers in order of id, including non-members.</summary>
@@ -62,7 +62,6 @@ internal sealed class SimulatedCluster
 
     public CommittedSequence Committed { get; }
 
-    /// <summary>The invariant checks.</summary>
     public InvariantChecker Rules { get; }
 
     /// <summary>The expected state of the tree and the sessions.</summary>
@@ -78,7 +77,6 @@ internal sealed class SimulatedCluster
     /// <summary>A hash of all events so far, for checking that a run is deterministic.</summary>
     public ulong Hash => _hash;
 
-    /// <summary>The configuration entry of a server.</summary>
     public static QuorumMember MemberOf(long sid, QuorumRole role) => new(
         sid, role, [new QuorumAddress("127.0.0.1", (int)(2000 + sid), (int)(3000 + sid))], new HostPort("127.0.0.1", (int)(4000 + sid)));
 
@@ -103,7 +101,6 @@ internal sealed class SimulatedCluster
         }
     }
 
-    /// <summary>Processes the next event.</summary>
     public void Step()
     {
         SimulatedEvent what = Events.Take(out long time);
@@ -134,7 +131,7 @@ internal sealed class SimulatedCluster
             Mix(((ulong)touched.Sid << 56) ^ touched.StateHash);
     }
 
-    /// <summary>Processes events until a time or a step count, whichever comes first.</summary>
+    /// <summary>Processes events until the given time or step number is reached.</summary>
     public void RunUntil(long time, long lastStep = long.MaxValue)
     {
         bool hasEnded = false;
@@ -144,7 +141,6 @@ internal sealed class SimulatedCluster
             Step();
     }
 
-    /// <summary>Describes the state of all servers and their connections.</summary>
     public string Describe() => string.Join("\n  ", Servers.Select(static server => server.ToString()))
         + "\n  " + string.Join("\n  ", Network.Wires);
 

@@ -15,8 +15,8 @@ using Coordination.Simulation.Rules;
 
 namespace Coordination.Simulation.Ensemble;
 
-/// <summary>The details of a power loss.</summary>
-/// <param name="Operations">The index of the running batch's operation at which power fails; null if the batch never starts.</param>
+/// <summary>When a power loss happens and how much data survives it.</summary>
+/// <param name="Operations">The index of the disk operation in the running batch at which power fails; null for before the batch.</param>
 /// <param name="Survival">The probability that each unsynced change survives.</param>
 internal readonly record struct PowerLoss(int? Operations, double Survival);
 
@@ -33,14 +33,14 @@ internal sealed class SimulatedServer : IMemberState
     private const string Log = "/log";
     private static readonly Server.Operations.AccessRules Operator = new() { SuperDigest = DigestIdentity.Create(Clients.SimulatedClient.Operator) };
 
-    /// <summary>How long an inline fsync can block the loop before another thread takes over, in microseconds.</summary>
+    /// <summary>The microseconds for which an inline fsync can block the server's loop before another thread takes over the loop.</summary>
     private const long LongestInPlace = 2 * LogPipeline.WatchdogInterval * 1000;
 
     public const string LogFiles = Log + "/version-2";
 
     public const string SnapshotFiles = Data + "/version-2";
 
-    /// <summary>The maximum number of file sets in the quarantine folder.</summary>
+    /// <summary>How many sets of snapshots and logs the quarantine folder can hold.</summary>
     public const int QuarantineLimit = 3;
 
     private const int RecordDelay = 5000;
@@ -91,13 +91,11 @@ internal sealed class SimulatedServer : IMemberState
     /// <summary>The copy of the server's log that the invariant checks use.</summary>
     public ShadowLog Shadow { get; private set; } = new();
 
-    /// <summary>The other state that the invariant checks track for the server.</summary>
     public ServerRecord Record { get; } = new();
 
     /// <summary>Incremented at each start and stop, so that callbacks of an earlier process are ignored.</summary>
     public int Incarnation { get; private set; }
 
-    /// <summary>The time at which the server's pause ends.</summary>
     public long PausedUntil { get; private set; }
 
     /// <summary>Whether the server, after a pause, reads its clients' sockets before it handles timers and peers.</summary>
@@ -106,7 +104,7 @@ internal sealed class SimulatedServer : IMemberState
     /// <summary>The number of unprocessed events that arrived during a pause.</summary>
     public int Waiting { get; set; }
 
-    /// <summary>The time until which the server is paused or its disk is busy. No progress is required before then.</summary>
+    /// <summary>The time until which the server is paused or its disk is busy. The checks require no progress before then.</summary>
     public long HeldUpUntil => Math.Max(PausedUntil, _diskJobs.BusyUntil);
 
     public bool IsUp => Replica is not null;
@@ -141,14 +139,13 @@ internal sealed class SimulatedServer : IMemberState
         SnapRetainCount = _cluster.Plan.SnapRetain,
         SnapshotSizeFactor = _cluster.Plan.SnapshotSizeFactor,
 
-        // The limit is small, so that runs exceed it.
+        // Keep only a few logs for lagging members, so that runs reach the limit.
         MaxLaggingLogBytes = _cluster.Plan.SnapshotSizeFactor > 1 ? 1 << 16 : 0,
         TrustsEmpty = !Condition.IsWiped,
         RepairsDamage = IsCurrent,
         QuarantineLimit = QuarantineLimit,
     };
 
-    /// <summary>A hash of the server's state.</summary>
     public ulong StateHash => Replica is null
         ? 0
         : (ulong)Replica.LastProcessed.Value ^ (Replica.State.Tree.Digest << 1) ^ ((ulong)Replica.Status.State << 40) ^ (ulong)Shadow.DurableCount;
@@ -206,10 +203,8 @@ internal sealed class SimulatedServer : IMemberState
         Disk = Disk.AfterCrash(_random.ToRandom(), loss?.Survival ?? _random.Of(0, 1, 0.5, 0.5, 0.9, 0.1));
     }
 
-    /// <summary>Schedules a power loss for the disk's next batch.</summary>
     public void SchedulePowerLoss() => _diskJobs.IsPowerLossScheduled = true;
 
-    /// <summary>Cancels the scheduled power loss.</summary>
     public void CancelPowerLoss() => _diskJobs.IsPowerLossScheduled = false;
 
     /// <summary>Pauses the process. Its events accumulate and arrive together when it resumes.</summary>
@@ -223,7 +218,7 @@ internal sealed class SimulatedServer : IMemberState
 
     public void FailNextSync() => Disk.FailSyncAt = Disk.Syncs + 1;
 
-    /// <summary>Simulates free space dropping to the reserve, or recovering.</summary>
+    /// <summary>Simulates that the free disk space has dropped to the reserve, or has risen above it again.</summary>
     public void SetDiskFull(bool isFull)
     {
         if (IsDiskFull == isFull)
@@ -232,10 +227,9 @@ internal sealed class SimulatedServer : IMemberState
         Later(1, ReportDiskSpace);
     }
 
-    /// <summary>Stalls the disk.</summary>
     public void DelayDisk(long microseconds) => _diskJobs.Delay(microseconds);
 
-    /// <summary>Begins a loop iteration.</summary>
+    /// <summary>Begins an iteration of the server's event loop.</summary>
     public Replica Begin()
     {
         if (_isInIteration)
@@ -246,7 +240,7 @@ internal sealed class SimulatedServer : IMemberState
         return Replica;
     }
 
-    /// <summary>Ends the loop iteration and executes its effects.</summary>
+    /// <summary>Ends the loop iteration and executes the replica's output.</summary>
     public void End()
     {
         Replica replica = Replica!;
@@ -259,7 +253,7 @@ internal sealed class SimulatedServer : IMemberState
         CarryOut(replica);
         _isInIteration = false;
 
-        // If a test has set a response budget, the test also resumes the waiting responses.
+        // Process waiting responses later, unless a test has set a response budget and processes them itself.
         if (replica.HasWaitingResponses && !_isResponseDue && replica.ResponseBudget is null)
         {
             _isResponseDue = true;
@@ -271,7 +265,6 @@ internal sealed class SimulatedServer : IMemberState
         SetTimer(replica);
     }
 
-    /// <summary>Runs a loop iteration with one input.</summary>
     public void RunIteration(Action<Replica> input)
     {
         input(Begin());
@@ -312,7 +305,6 @@ internal sealed class SimulatedServer : IMemberState
         Disk.DurableContent(Path.Combine(SnapshotFiles, name)) is { } bytes
         && int.TryParse(System.Text.Encoding.ASCII.GetString(bytes), out int epoch) ? epoch : -1;
 
-    /// <summary>Whether the log files have unsynced changes.</summary>
     public bool HasPendingLog => Disk.HasPending(LogFiles);
 
     TreeSnapshot? IMemberState.TryBeginSnapshot() => Replica!.State.Tree.HasSnapshot ? null : Replica.BeginSnapshot();
@@ -390,7 +382,7 @@ internal sealed class SimulatedServer : IMemberState
         InitLimit = RunPlan.InitLimit,
         SyncLimit = _cluster.Plan.SyncLimit,
 
-        // These are the default timeouts, shortened for short ticks so that they still expire before syncLimit and initLimit.
+        // Use the default timeouts, but shorten them if the tick is short, so that they expire before syncLimit and initLimit.
         HeartbeatTimeout = HasHeartbeats ? Math.Min(1500, _cluster.Plan.Tick * 5 / 2) : 0,
         ElectionTimeout = IsCurrent ? Math.Min(2000, _cluster.Plan.Tick * 5) : 0,
         ReconfigEnabled = _cluster.Plan.Reconfigures,
@@ -440,7 +432,6 @@ internal sealed class SimulatedServer : IMemberState
         }
     }
 
-    /// <summary>Reports a completed disk job to the replica.</summary>
     public void ReportDiskJob(DiskJob job)
     {
         Replica replica = Begin();
@@ -476,7 +467,7 @@ internal sealed class SimulatedServer : IMemberState
         End();
     }
 
-    /// <summary>Replaces the tree. The new tree is not known to be committed yet.</summary>
+    /// <summary>Replaces the replica's tree. The new tree may contain uncommitted entries.</summary>
     public void Replace(RecoveredState state)
     {
         Record.Applied = -1;
@@ -485,7 +476,7 @@ internal sealed class SimulatedServer : IMemberState
 
     public void BeginSnapshot()
     {
-        // Never snapshot a tree whose data may be lost: the next start would trust that snapshot.
+        // Do not take a snapshot after data loss, because the next start would treat the incomplete tree as valid.
         if (_areSnapshotsSuspended || HasLostData || Condition.IsForeign || _snapshot is not null || Replica!.State.Tree.HasSnapshot)
             return;
 
@@ -573,7 +564,7 @@ internal sealed class SimulatedServer : IMemberState
             PauseForInlineSync();
     }
 
-    /// <summary>Pauses the server during an inline fsync. If the fsync takes too long, the server resumes without it.</summary>
+    /// <summary>Pauses the server during an inline fsync, for at most <see cref="LongestInPlace"/>.</summary>
     private void PauseForInlineSync()
     {
         long limit = _cluster.Now + LongestInPlace;
@@ -702,7 +693,7 @@ internal sealed class SimulatedServer : IMemberState
     {
         private const int SliceBytes = 2000;
 
-        /// <returns>Whether more slices remain.</returns>
+        /// <summary>Writes the next part of the snapshot, and returns whether more remains.</summary>
         public bool Continue()
         {
             using FrameBuffer slice = new();
@@ -733,14 +724,14 @@ internal sealed class SimulatedServer : IMemberState
         RunIteration(replica => replica.Ensemble!.LearnerArrived(end.Link));
     }
 
-    /// <summary>Reports that the connection to the leader is established.</summary>
+    /// <summary>Notifies the replica that its connection to the leader is established.</summary>
     public void Reach(PeerEnd end)
     {
         end.IsOpen = true;
         RunIteration(replica => replica.Ensemble!.LeaderReached(end.Link));
     }
 
-    /// <summary>Handles bytes from a peer, or the end of the stream.</summary>
+    /// <summary>Handles the arrival of bytes, or of the end of the stream, from a peer.</summary>
     public void Arrived(PeerEnd end, Piece piece)
     {
         if (piece.Bytes is not { } bytes)
@@ -861,8 +852,9 @@ internal sealed class SimulatedServer : IMemberState
     }
 
     /// <summary>
-    /// Reports a connection's unsent bytes. In a run with a memory budget, bytes count as unsent until they arrive, as with a tiny socket
-    /// buffer. Snapshot and log transfers do not count, because the real host produces them only as fast as the socket accepts them.
+    /// Updates the count of a connection's unsent bytes. In a run with a memory budget, bytes count as unsent until they arrive, which
+    /// simulates a tiny socket buffer. Snapshot and log transfers do not count, because the real server produces them only as fast as the
+    /// socket accepts them.
     /// </summary>
     private void ReportUnsent(PeerEnd sender)
     {
@@ -871,7 +863,7 @@ internal sealed class SimulatedServer : IMemberState
             sender.Link.Unsent = receiver.Incoming.Sum(piece => piece.ArrivesAt > receiver.TransferArrivesAt ? piece.Bytes?.Length ?? 0 : 0);
     }
 
-    /// <summary>Closes this end. The core is notified in a later iteration, because one may be running now.</summary>
+    /// <summary>Closes one end of a connection. The replica is notified later, because it may be in the middle of an iteration.</summary>
     private void End(PeerEnd end)
     {
         if (end.HasEnded)
@@ -903,7 +895,7 @@ internal sealed class SimulatedServer : IMemberState
         TryConnect(command.Sid, ++_connecting, 0, command.Kind == NetworkCommandKind.ConnectAsObserver);
     }
 
-    /// <summary>Whether the committed or the latest configuration has a server's address.</summary>
+    /// <summary>Whether the given server is in this server's committed or last seen configuration.</summary>
     private bool Knows(long sid)
     {
         Membership membership = Replica!.Ensemble!.Membership;
@@ -931,7 +923,6 @@ internal sealed class SimulatedServer : IMemberState
     /// <summary>The directories of the snapshots and logs that are in use.</summary>
     public static string[] DataDirectories => [SnapshotFiles, LogFiles];
 
-    /// <summary>The directories of the quarantine folder.</summary>
     public static IEnumerable<string> QuarantineDirectories =>
         from slot in Enumerable.Range(1, QuarantineLimit)
         from root in (string[])[Data, Log]
@@ -946,7 +937,6 @@ internal sealed class SimulatedServer : IMemberState
     /// <summary>Whether the server has stored its ensemble's identity durably.</summary>
     public bool KnowsIdentity => Store?.Commits.TryRead() is { } record && record.Id != Guid.Empty;
 
-    /// <summary>Whether the quarantine folder has space for another set of files.</summary>
     public bool HasQuarantineSlot => new Quarantine(Disk, StorageOptions).Available > 0;
 
     /// <summary>Copies the disk. No write may be in flight.</summary>
@@ -994,7 +984,7 @@ internal sealed class SimulatedServer : IMemberState
 
     private void StartWithoutFiles(string reason, bool hasAcceptedLoss)
     {
-        // The member has discarded its foreign history, so it is no longer foreign. Its old files must still be quarantined.
+        // Accepting the data loss discarded the foreign history, but the old files must still be moved to quarantine.
         if (hasAcceptedLoss && Condition.IsForeign)
             (Shadow, Condition) = (new ShadowLog(), new DiskCondition { IsSuspect = true });
         _cluster.Rules.StartedWithoutFiles(this, reason);
@@ -1008,7 +998,7 @@ internal sealed class SimulatedServer : IMemberState
         _cluster.Probes.Hit("vote-regained");
     }
 
-    /// <summary>Writes the commit record a moment after it changes, as the real host does on a timer thread.</summary>
+    /// <summary>Writes the commit record shortly after it changes, as the real server does on a timer thread.</summary>
     private void RecordCommits(CommitRecord record)
     {
         if (!IsCurrent || record == _record)
@@ -1029,7 +1019,7 @@ internal sealed class SimulatedServer : IMemberState
         }
         catch (DiskSyncException failed)
         {
-            // The real host continues here. The simulator stops, because it injects only one fsync failure and the log would miss it.
+            // The real server would continue. Stop instead: only one fsync failure is injected, so the log would never see an error.
             DiskFailed(failed);
         }
         catch (DiskException)
@@ -1038,10 +1028,10 @@ internal sealed class SimulatedServer : IMemberState
         }
     }
 
-    /// <summary>The store for configurations; null if reconfiguration is disabled.</summary>
+    /// <summary>Stores dynamic configurations; null if reconfiguration is disabled.</summary>
     public IConfigurationStore? Configurations { get; private set; }
 
-    // The role that an operator writes into the configuration of a non-member.
+    // The role that the simulated operator configures for a server that is not a member.
     private QuorumRole RoleOfNonMember => _cluster.Plan.Script is not null || _random.NextBool(700) ? QuorumRole.Participant : QuorumRole.Observer;
 
     private ZabStart StartFrom(RecoveredMember member)
@@ -1053,7 +1043,7 @@ internal sealed class SimulatedServer : IMemberState
         QuorumConfiguration? next = files.ReadNext();
         QuorumConfiguration members = ReadMembers(files) is { } known && IsUsableMemberList(known, next) ? known : WriteMembers();
 
-        // Servers with odd ids act as embedded servers, which prefer the membership in their data if it is newer.
+        // Servers with odd ids simulate embedded servers, which use the member list in their data if it is newer than the configured one.
         string? file = Sid % 2 == 0 ? ConfigurationFile : null;
         EnsembleOptions options = new()
         {
@@ -1068,7 +1058,7 @@ internal sealed class SimulatedServer : IMemberState
         return Store!.StartOf(member, ConfigurationFiles.CommittedOf(options, proposed), proposed);
     }
 
-    // A joining server can start with its existing files. In half of the cases, the simulated operator writes a new member list anyway.
+    // A joining server can reuse its configuration files. Half of the time, the simulated operator writes a new member list anyway.
     private bool IsUsableMemberList(QuorumConfiguration known, QuorumConfiguration? next) =>
         known.Find(Sid) is not null || (ConfigurationFiles.FindOwn(known, next, Sid) is not null && _random.NextBool(500));
 
@@ -1080,7 +1070,7 @@ internal sealed class SimulatedServer : IMemberState
         return $", members {MemberList.Of(known.Committed)}{(known.Proposed is { } next ? $", next {MemberList.Of(next)}" : "")}";
     }
 
-    /// <summary>Reads the member list as the real server does, without the warnings.</summary>
+    /// <summary>Reads the member list as the real server does, but logs no warnings.</summary>
     private QuorumConfiguration? ReadMembers(DynamicConfigurationFiles files)
     {
         if (SmallFile.TryRead(Disk, ConfigurationFile) is not { } text)
@@ -1092,7 +1082,7 @@ internal sealed class SimulatedServer : IMemberState
             : QuorumConfiguration.Parse(entries.Where(static entry => QuorumConfiguration.IsKey(entry.Key)));
     }
 
-    /// <summary>Configures a new or removed server as the manual instructs: with the current members and the server itself.</summary>
+    /// <summary>Writes a non-member's configuration as the manual instructs: the current members plus the server itself.</summary>
     private QuorumConfiguration WriteMembers()
     {
         MemberList present = _cluster.Rules.Members.Present;

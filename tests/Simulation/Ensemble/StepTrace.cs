@@ -3,7 +3,7 @@ using System.Text;
 
 namespace Coordination.Simulation.Ensemble;
 
-/// <summary>A ring buffer of a run's last steps, for diagnosing a failure. It costs a few stores per step.</summary>
+/// <summary>A ring buffer of a run's last steps, for diagnosing a failure. Recording a step takes only a few memory writes.</summary>
 internal sealed class StepTrace
 {
     public const int Kept = 4096;
@@ -23,7 +23,6 @@ internal sealed class StepTrace
         Everything?.WriteLine(Text(step));
     }
 
-    /// <summary>Formats the last steps, one per line.</summary>
     public string Dump(int max = Kept)
     {
         StringBuilder text = new();

@@ -6,14 +6,14 @@ namespace Coordination.Simulation.Episodes;
 /// <summary>Episodes in which one member starts with bad data.</summary>
 internal static class DiskEpisodes
 {
-    /// <summary>Fails if the data of another ensemble replaces this ensemble's, or is deleted, or keeps a quorum from electing a leader.</summary>
+    /// <summary>Fails if the foreign data replaces this ensemble's data, is deleted, or prevents a quorum from electing a leader.</summary>
     public static readonly Episode Foreign = new("A member starts on the disk of another ensemble, and elections follow", StartOnForeignDisk)
     {
         Fits = static plan => plan.Kinds.AreAllCurrent,
         CoverageProbes = ["disk-foreign", "ForeignMember", "elected-beside-stranger"],
     };
 
-    /// <summary>Fails if a member with a damaged file does not start, votes, or loses that file.</summary>
+    /// <summary>Fails if a member with a damaged file cannot start, votes before it is repaired, or does not preserve the file.</summary>
     public static readonly Episode Damaged = new("A member starts with a flipped bit, and loses power while it repairs itself", Damage)
     {
         CoverageProbes = ["started-without-files", "member-repaired"],

@@ -3,11 +3,11 @@ using Coordination.Simulation.Scenarios;
 namespace Coordination.Simulation.Episodes;
 
 /// <summary>
-/// A sequence of faults in which each one waits for the effect of the previous one. Independent random faults rarely line up this way.
-/// Unlike a scenario, an episode works with any plan, so random runs play episodes before their random faults begin.
+/// A sequence of faults, each injected after the previous one has taken effect. Independent random faults rarely produce such a sequence.
+/// Unlike a scenario, an episode needs no special plan, so a random run can play episodes before its random faults.
 /// </summary>
 /// <param name="Name">A one-sentence description.</param>
-/// <param name="Execute">The script. It starts with every member serving.</param>
+/// <param name="Execute">The script. Every member is serving when it starts.</param>
 internal sealed record Episode(string Name, Action<ScenarioContext, RandomSource> Execute)
 {
     private const ulong Purpose = 0xE915;
@@ -20,17 +20,17 @@ internal sealed record Episode(string Name, Action<ScenarioContext, RandomSource
         NetworkEpisodes.BlockedPort,
         DiskEpisodes.Foreign,
 
-        // This episode runs last, because a member can detect the damage at any later start and then loses its vote.
+        // This episode runs last, because the member may detect the damage at any later restart and then lose its vote.
         DiskEpisodes.Damaged,
     ];
 
-    /// <summary>Whether a plan has what the episode needs.</summary>
+    /// <summary>Whether the episode can run with a given plan.</summary>
     public Func<RunPlan, bool> Fits { get; init; } = static _ => true;
 
-    /// <summary>The coverage probes that show that the episode reached its state.</summary>
+    /// <summary>The coverage probes that prove that the episode produced the intended situation.</summary>
     public string[] CoverageProbes { get; init; } = [];
 
-    /// <summary>Chooses the episodes of a random run. They need a fixed membership that can lose a voter.</summary>
+    /// <summary>Chooses the episodes of a random run. Episodes require at least three voters and no reconfiguration.</summary>
     public static Episode[] Draw(RunPlan plan)
     {
         RandomSource random = new(plan.Seed ^ Purpose);

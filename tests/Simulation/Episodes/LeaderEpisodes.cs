@@ -5,10 +5,10 @@ using Coordination.Simulation.Scenarios;
 
 namespace Coordination.Simulation.Episodes;
 
-/// <summary>Episodes in which the ensemble elects a new leader before the old one notices.</summary>
+/// <summary>Episodes in which the ensemble elects a new leader while the old one still acts as leader.</summary>
 internal static class LeaderEpisodes
 {
-    /// <summary>Fails if a leader confirms a <c>sync</c> with replies that the quorum sent before the <c>sync</c> arrived.</summary>
+    /// <summary>Fails if a leader answers a <c>sync</c> based on follower replies that were sent before the <c>sync</c> arrived.</summary>
     public static readonly Episode Suspended = new("A suspended leader is replaced, and its first input afterwards is a sync", Suspend)
     {
         Fits = static plan => plan.Clients > 1,
@@ -16,8 +16,8 @@ internal static class LeaderEpisodes
     };
 
     /// <summary>
-    /// Fails if an election prefers a higher last zxid to a later epoch. Each leader logs entries that no other member has, and only a
-    /// minimal quorum is running to elect the next leader.
+    /// Fails if an election ranks candidates by last zxid instead of by epoch first. Each leader logs entries that no other member has, and
+    /// only a minimal quorum is running to elect the next leader.
     /// </summary>
     public static readonly Episode Stranded = new("Leaders are partitioned at once, and each logs uncommitted entries", Strand)
     {
@@ -98,7 +98,7 @@ internal static class LeaderEpisodes
         foreach (PeerWire wire in cluster.Network.Wires.Where(wire => wire.AtLeader.Server == leader))
             cluster.Network.Break(wire);
 
-        // Opening a session and moving a session both write a log entry.
+        // Move the clients to the isolated leader, which then logs an entry for each session that is opened or moved.
         Zxid shared = leader.Shadow.Last;
         foreach (SimulatedClient client in cluster.Clients)
             client.MoveTo(leader.Sid);

@@ -22,7 +22,7 @@ internal static class NetworkEpisodes
 
         if (random.NextBool(500))
         {
-            // The blocked server has the longest log, so it wins the election again. It can still follow another leader.
+            // The blocked server has the longest log, so it wins the election again. It cannot lead, but it can follow another leader.
             cluster.Network.BlockQuorumPort(victim);
             context.Require("another member leads", () => context.Leader != 0 && context.Leader != victim);
             context.RequireAllToServe();

@@ -4,15 +4,15 @@ using Coordination.Simulation.Ensemble;
 
 namespace Coordination.Simulation.Rules;
 
-/// <summary>An entry that a server has served.</summary>
+/// <summary>A log entry that is known to be committed.</summary>
 /// <param name="Zxid">The zxid of the transaction.</param>
 /// <param name="Hash">The hash of the entry's bytes.</param>
 /// <param name="Digest">The tree's digest after the entry; null if unknown.</param>
 internal readonly record struct CommittedEntry(Zxid Zxid, ulong Hash, ulong? Digest);
 
 /// <summary>
-/// The committed history, of which every server must serve a prefix. An entry is appended when a server first serves it or becomes leader
-/// with it, and must then be durable on a quorum.
+/// The committed history. Every server's tree must match a prefix of it. An entry is added when it first appears in a serving server's tree
+/// or in a new leader's history, and must then be durable on a quorum.
 /// </summary>
 internal sealed class CommittedSequence(SimulatedCluster cluster)
 {
@@ -22,7 +22,7 @@ internal sealed class CommittedSequence(SimulatedCluster cluster)
 
     public Zxid Last => _entries.Count > 0 ? _entries[^1].Zxid : Zxid.Zero;
 
-    /// <summary>Checks that a server's tree contains only committed entries, and appends those that it is the first to serve.</summary>
+    /// <summary>Checks a serving server's tree against the committed history, and adds any newly committed entries.</summary>
     public void Served(SimulatedServer server)
     {
         Zxid last = server.Replica!.LastProcessed;
@@ -38,7 +38,6 @@ internal sealed class CommittedSequence(SimulatedCluster cluster)
         CheckDigest(server, last);
     }
 
-    /// <summary>Whether any server has served an entry.</summary>
     public bool Contains(ShadowEntry entry)
     {
         int count = CountUpTo(entry.Zxid);
@@ -63,8 +62,8 @@ internal sealed class CommittedSequence(SimulatedCluster cluster)
     }
 
     /// <summary>
-    /// Checks that a new leader has every entry committed in earlier epochs. The rest of its history becomes committed too, even if it is
-    /// never served.
+    /// Checks that a new leader has every entry committed in earlier epochs. The other entries of its history now count as committed too,
+    /// even if the leader never serves clients.
     /// </summary>
     public void Established(SimulatedServer leader, int epoch)
     {
@@ -125,7 +124,7 @@ internal sealed class CommittedSequence(SimulatedCluster cluster)
         byte[] bytes = cluster.Rules.Proposals.Take(entry.Zxid);
         Transaction transaction = TransactionCodec.Read(bytes);
 
-        // A leader whose tree has diverged writes wrong digests.
+        // The digest is unknown if any tree has diverged, because a leader with such a tree logs wrong digests.
         bool isDigestKnown = !Array.Exists(cluster.Servers, static other => other.Condition.HasDiverged);
         _entries.Add(new CommittedEntry(entry.Zxid, entry.Hash, isDigestKnown ? transaction.Digest : null));
         cluster.Commits++;

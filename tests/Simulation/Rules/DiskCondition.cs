@@ -1,6 +1,6 @@
 namespace Coordination.Simulation.Rules;
 
-/// <summary>The faults injected into a member's data. The invariant checks derive the member's expected behavior from them.</summary>
+/// <summary>The faults injected into a member's data, which determine the behavior that the invariant checks expect.</summary>
 internal sealed class DiskCondition
 {
     /// <summary>The disk was replaced by an empty one, and the member runs with <c>db.autocreate=no</c>.</summary>
@@ -15,7 +15,7 @@ internal sealed class DiskCondition
     /// <summary>The tree was changed in memory, without a transaction.</summary>
     public bool HasDiverged { get; set; }
 
-    /// <summary>The member has requested that its files be quarantined, so a restart may find them marked as unusable.</summary>
+    /// <summary>The member has asked to quarantine its files, so they may be marked as unusable when it restarts.</summary>
     public bool IsSuspect { get; set; }
 
     /// <summary>The member has marked its files as unusable, and has not installed a snapshot since.</summary>
@@ -27,7 +27,7 @@ internal sealed class DiskCondition
     /// <summary>The files that must be in the quarantine folder.</summary>
     public List<DataFile> Quarantined { get; } = [];
 
-    /// <summary>Whether the ensemble can count on this member's vote, also after a restart.</summary>
+    /// <summary>Whether the member can vote, both now and after a restart.</summary>
     public bool IsReliable => !IsWiped && !IsForeign && !IsDamaged && !IsSetAside;
 }
 

@@ -11,7 +11,7 @@ internal sealed class IntegrityRules(SimulatedCluster cluster)
     private Zxid? _identityChosenAt;
     private bool _hasHadForeignDisk;
 
-    /// <summary>Checks that only one committed transaction chooses the ensemble's identity.</summary>
+    /// <summary>Checks that only one committed transaction sets the ensemble identity.</summary>
     public void IdentityChosen(Zxid zxid)
     {
         if (_identityChosenAt is { } earlier)
@@ -20,7 +20,7 @@ internal sealed class IntegrityRules(SimulatedCluster cluster)
         cluster.Probes.Hit("identity-chosen");
     }
 
-    /// <summary>Checks a member that has started without using its files.</summary>
+    /// <summary>Checks that a member ignores its files at startup only if they may be damaged, and leaves them unchanged.</summary>
     public void StartedWithoutFiles(SimulatedServer server, string reason)
     {
         DiskCondition condition = server.Condition;
@@ -36,7 +36,7 @@ internal sealed class IntegrityRules(SimulatedCluster cluster)
         server.Shadow.SetAside();
     }
 
-    /// <summary>Checks a member that has started from its files. The start completes any interrupted snapshot installation.</summary>
+    /// <summary>Checks a member that has recovered from its files, which completes any interrupted snapshot installation.</summary>
     public void StartedWithFiles(SimulatedServer server, bool hasAcceptedLoss)
     {
         if (server.Condition.IsSetAside && server.Shadow.Installing is null && !hasAcceptedLoss)
@@ -46,7 +46,7 @@ internal sealed class IntegrityRules(SimulatedCluster cluster)
         CheckQuarantine(server);
     }
 
-    /// <summary>Checks a member whose snapshots and logs were replaced.</summary>
+    /// <summary>Checks that a member has moved its unusable snapshots and logs to quarantine when it replaced them.</summary>
     public void Replaced(SimulatedServer server)
     {
         DiskCondition condition = server.Condition;

@@ -7,8 +7,8 @@ using Coordination.Simulation.Ensemble;
 namespace Coordination.Simulation.Rules;
 
 /// <summary>
-/// Checks the invariants after every step by inspecting disks, trees and the traffic between servers. docs/internals/simulation.md lists the
-/// invariants by name.
+/// Checks the invariants after every step by inspecting disks, trees and the traffic between servers. The invariants are listed in
+/// docs/internals/simulation.md.
 /// </summary>
 internal sealed class InvariantChecker(SimulatedCluster cluster)
 {
@@ -27,13 +27,11 @@ internal sealed class InvariantChecker(SimulatedCluster cluster)
     /// <summary>The rules for a memory limit; null if the run has none.</summary>
     public MemoryRules? Memory { get; } = cluster.Plan.Memory is { } budget ? new MemoryRules(cluster, budget) : null;
 
-    /// <summary>The rules for members with bad data.</summary>
     public IntegrityRules Integrity { get; } = new(cluster);
 
     /// <summary>The number of established leaders so far.</summary>
     public int Leaders => _leaders.Count;
 
-    /// <summary>Checks the state that a server has recovered.</summary>
     public void Recovered(SimulatedServer server, ShadowLog.Recovered found, RecoveredState state, bool hasAcceptedLoss)
     {
         Integrity.StartedWithFiles(server, hasAcceptedLoss);
@@ -57,14 +55,14 @@ internal sealed class InvariantChecker(SimulatedCluster cluster)
         CheckEpochs(server);
     }
 
-    /// <summary>Checks a server that has started without using its snapshots and logs. It must keep its epochs.</summary>
+    /// <summary>Checks a server that has ignored its snapshots and logs at startup. It must still keep its epochs.</summary>
     public void StartedWithoutFiles(SimulatedServer server, string reason)
     {
         Integrity.StartedWithoutFiles(server, reason);
         CheckEpochs(server);
     }
 
-    /// <summary>Forgets a server's promises because its disk was replaced.</summary>
+    /// <summary>Forgets the epochs that a server has accepted, because its disk was replaced.</summary>
     public void DiskExchanged(SimulatedServer server)
     {
         Packets.ForgetPromises(server.Sid);
@@ -108,12 +106,11 @@ internal sealed class InvariantChecker(SimulatedCluster cluster)
         server.Shadow.Persist(zxid);
     }
 
-    /// <summary>Checks the epochs after the disk has saved them.</summary>
     public void EpochsSaved(SimulatedServer server) => CheckEpochs(server);
 
     /// <summary>
-    /// Checks a truncation, which may remove a committed entry only if a quorum still has that entry. This happens when a leader does not
-    /// know yet that its last proposals are committed: it makes a member truncate them, and then resends them.
+    /// Checks that a log truncation removes a committed entry only if a quorum still has that entry. A leader that does not know yet that
+    /// its last proposals are committed can make a member truncate them, and then resends them.
     /// </summary>
     public void Truncated(SimulatedServer server, Zxid last)
     {
@@ -145,10 +142,9 @@ internal sealed class InvariantChecker(SimulatedCluster cluster)
         }
     }
 
-    /// <summary>Checks a server after a loop iteration.</summary>
     public void AfterIteration(SimulatedServer server)
     {
-        // A server that has served its tree may apply only committed entries, even after it stops serving.
+        // Once a server has served clients from a tree, it may apply only committed entries to it, even after it stops serving.
         if (server.Replica!.IsServing || server.Record.Applied >= 0)
             cluster.Committed.Served(server);
         Memory?.AfterIteration(server);
@@ -158,7 +154,8 @@ internal sealed class InvariantChecker(SimulatedCluster cluster)
 
     /// <summary>
     /// Checks a newly established leader, whose history is now committed. If that history contains a reconfiguration, the leader may
-    /// transfer leadership in the same iteration. The checks then never see it lead, but later quorums no longer need the old members.
+    /// transfer leadership in the same iteration, so the other checks never see it lead. They must still learn of the commit, because later
+    /// quorums no longer need the old members.
     /// </summary>
     public void Established(SimulatedServer server)
     {

@@ -31,16 +31,13 @@ internal sealed class MemberHistory(SimulatedCluster cluster)
     /// <summary>The member list that an entry sets; null if the entry is not a reconfiguration.</summary>
     public MemberList? ChangeAt(Zxid zxid) => _proposed.GetValueOrDefault(zxid.Value);
 
-    /// <summary>Records that an entry is committed.</summary>
     public void Committed(Zxid zxid)
     {
         if (ChangeAt(zxid) is { } next)
             _committed.Add(next);
     }
 
-    /// <summary>
-    /// Whether an entry of a server's log is durable on every required quorum, counting only servers that have reached the epoch.
-    /// </summary>
+    /// <summary>Whether a log entry is durable on every required quorum. Only servers in <paramref name="epoch"/> or later count.</summary>
     public bool IsCommittable(SimulatedServer server, ShadowEntry entry, int epoch)
     {
         MemberList before = Before(server, entry.Zxid);
@@ -51,7 +48,7 @@ internal sealed class MemberHistory(SimulatedCluster cluster)
         return IsOnQuorum(before, entry, epoch) || (before.Since < Present.Since && IsOnQuorum(Present, entry, epoch));
     }
 
-    /// <summary>Whether an entry is durable on a quorum of the given members, counting only servers that have reached the epoch.</summary>
+    /// <summary>Whether an entry is durable on a quorum of the members. Only servers in the given epoch or later count.</summary>
     public bool IsOnQuorum(MemberList members, ShadowEntry entry, int epoch)
     {
         VoterSet holders = default;

@@ -39,7 +39,6 @@ internal sealed class MemberList
 
     public bool HasSameMembers(MemberList other) => _roles.SequenceEqual(other._roles);
 
-    /// <summary>The member list after a reconfiguration.</summary>
     public MemberList After(MemberChange change, Zxid zxid)
     {
         SortedDictionary<long, QuorumRole> next = change.ReplacesAll ? [] : new(_roles);

@@ -12,7 +12,7 @@ internal sealed class MemoryRules(SimulatedCluster cluster, MemoryBudget budget)
 {
     private const int IdentityBytes = 41;
 
-    // An allowance for ACLs. The model does not count their memory, but the leader counts a new ACL once per write in flight.
+    // The tolerance for ACL memory. The model ignores ACLs, but the leader counts a new ACL once per write in flight.
     private const int AclBytes = 2500;
 
     // The size of the tree before the first transaction, including the member list.
@@ -23,7 +23,7 @@ internal sealed class MemoryRules(SimulatedCluster cluster, MemoryBudget budget)
         (record is MultiTransaction multi ? multi.Records : [record]).ToList()
         .FindIndex(static part => part is ErrorTransaction { Code: ErrorCode.NotReadOnly });
 
-    /// <summary>Checks a refusal. The model has applied the request, and has not rolled it back yet.</summary>
+    /// <summary>Checks that a request rejected for lack of memory really does not fit. Call it before the model rolls it back.</summary>
     /// <param name="request">The request.</param>
     /// <param name="bytesBefore">The size of the model's tree before the request.</param>
     public void Refused(Request request, long bytesBefore)
@@ -38,14 +38,14 @@ internal sealed class MemoryRules(SimulatedCluster cluster, MemoryBudget budget)
         cluster.Probes.Hit(request.Parts is null ? "growth-refused" : "multi-growth-refused");
     }
 
-    /// <summary>Checks the size of a server's tree.</summary>
+    /// <summary>Checks that a server's tree is within the memory budget.</summary>
     public void AfterIteration(SimulatedServer server)
     {
         DataTree tree = server.Replica!.State.Tree;
         if (server.Replica.LastProcessed == Zxid.Zero)
             _emptyTreeBytes = Math.Max(_emptyTreeBytes, tree.MemoryBytes);
 
-        // The leader writes the ensemble identity even if the tree is full.
+        // Exclude the ensemble identity, which the leader writes even if the tree is full.
         if (server.IsServing && tree.MemoryBytes - IdentityBytes > budget.TreeBytes)
             throw new ViolationException("M1", $"{server} has a tree of {tree.MemoryBytes} bytes, but its budget is {budget.TreeBytes}");
     }

@@ -26,10 +26,10 @@ internal sealed class Model(SimulatedCluster cluster)
     /// <summary>Records a write before its client sends it.</summary>
     public void Register(Request request) => _requests.Add((request.Session, request.Xid), request);
 
-    /// <summary>When a client sent a write; null if no client sent it.</summary>
+    /// <summary>The time at which a client sent the write; null if no client sent it.</summary>
     public long? SentAt((long Session, int Xid) request) => _requests.GetValueOrDefault(request)?.SentAt;
 
-    /// <summary>Records a local session, which no transaction has opened.</summary>
+    /// <summary>Records a local session. Local sessions are opened without a transaction.</summary>
     public void RegisterLocal(long session) => _localSessions.Add(session);
 
     /// <summary>Returns a session; null if no transaction has opened it.</summary>
@@ -41,7 +41,6 @@ internal sealed class Model(SimulatedCluster cluster)
         .OrderBy(static session => session.Key)
         .Select(static session => (session.Key, session.Value.Timeout));
 
-    /// <summary>Applies a committed transaction.</summary>
     public void Apply(in Transaction transaction)
     {
         TransactionHeader header = transaction.Header;
@@ -49,7 +48,7 @@ internal sealed class Model(SimulatedCluster cluster)
         switch (transaction.Record)
         {
             case CreateSessionTransaction when _sessions.ContainsKey(header.SessionId) && _localSessions.Contains(header.SessionId):
-                // A server repeats an upgrade if it cannot know whether an earlier leader committed it.
+                // A server upgrades a local session again if it cannot know whether an earlier leader committed the first upgrade.
                 cluster.Probes.Hit("session-upgraded-twice");
                 return;
             case CreateSessionTransaction create:
@@ -91,8 +90,8 @@ internal sealed class Model(SimulatedCluster cluster)
             return;
         }
 
-        // Under an Apache leader, an observer master rejects late writes of a moved session with this error. The write can even come from
-        // the client's current server, because a late handshake may have moved the session back to an earlier one.
+        // Under an Apache leader, an observer master returns BadArguments for late writes of a moved session. This can even affect a write
+        // sent to the client's current server, because a late handshake may have moved the session back to a previous server.
         if (transaction.Record is ErrorTransaction { Code: ErrorCode.BadArguments } && cluster.Plan.ObserverMasters && cluster.Plan.Kinds.Apache != 0)
         {
             Refuse(request, ErrorCode.BadArguments);
@@ -224,8 +223,8 @@ internal sealed class Model(SimulatedCluster cluster)
     }
 
     /// <summary>
-    /// The expected result of a reconfiguration. The model cannot predict errors due to unreachable members or an unfinished
-    /// reconfiguration, so it accepts those from the leader.
+    /// The expected result of a reconfiguration. The model cannot predict errors caused by unreachable members or by another
+    /// reconfiguration in progress, so it accepts them whenever the leader reports them.
     /// </summary>
     private Outcome ChangeMembers(MemberChange change, Zxid zxid, TransactionRecord record)
     {
@@ -282,7 +281,6 @@ internal sealed class Model(SimulatedCluster cluster)
     }
 }
 
-/// <summary>A session in the model.</summary>
 internal sealed class ModelSession(long openedBy, int timeout)
 {
     /// <summary>The zxid that opened the session.</summary>

@@ -22,14 +22,13 @@ internal enum Visibility
     /// <summary>No watcher is notified, because the ACL denies reads.</summary>
     Hidden,
 
-    /// <summary>The transaction made several changes, and only some were visible.</summary>
+    /// <summary>The transaction changed the znode several times, and watchers are notified of only some of the changes.</summary>
     Partly,
 }
 
 /// <summary>The state of a znode in the model after a transaction.</summary>
 internal sealed record ModelNode
 {
-    /// <summary>A znode that does not exist.</summary>
     public static readonly ModelNode Absent = new();
 
     private static readonly Acl[] Hidden = [new(Permissions.All & ~Permissions.Read, "world", "anyone")];
@@ -43,7 +42,7 @@ internal sealed record ModelNode
     /// <summary>How many times the transaction that produced this state changed the znode.</summary>
     public int Times { get; init; } = 1;
 
-    /// <summary>Whether the ACL denies reads. A deleted znode keeps the value that it had before the deletion.</summary>
+    /// <summary>Whether the znode's ACL denies reads. Deleting the znode does not change this flag.</summary>
     public bool IsHidden { get; init; }
 
     /// <summary>Whether watchers are notified of <see cref="Change"/>.</summary>
@@ -84,14 +83,14 @@ internal sealed class ModelHistory
 
     public ModelNode Present => _states.Count > 0 ? _states[^1] : ModelNode.Absent;
 
-    /// <summary>The state after a transaction.</summary>
+    /// <summary>The znode's state after the transaction with the given zxid.</summary>
     public ModelNode At(long zxid)
     {
         int count = CountUpTo(zxid);
         return count > 0 ? _states[count - 1] : ModelNode.Absent;
     }
 
-    /// <summary>The first transaction after a zxid that made one of these changes; 0 if there is none.</summary>
+    /// <summary>The zxid of the first later transaction that made any of the given changes; 0 if there is none.</summary>
     public long FirstAfter(long zxid, NodeChange changes)
     {
         for (int i = CountUpTo(zxid); i < _states.Count; i++)
@@ -103,14 +102,14 @@ internal sealed class ModelHistory
         return 0;
     }
 
-    /// <summary>The transactions after a zxid that changed the znode.</summary>
+    /// <summary>The zxids of the later transactions that changed the znode.</summary>
     public IEnumerable<long> ChangesAfter(long zxid) => _states.Skip(CountUpTo(zxid)).Select(static state => state.Zxid);
 
     /// <summary>The changes that a transaction made to the znode.</summary>
     public NodeChange ChangeAt(long zxid) => At(zxid) is { } state && state.Zxid == zxid ? state.Change : NodeChange.None;
 
     /// <summary>Records a new state. Several changes by one transaction merge into one state.</summary>
-    /// <returns>The replaced state of the same transaction, for <see cref="Undo"/>; null if there was none.</returns>
+    /// <returns>The state that the same transaction had set earlier, to pass to <see cref="Undo"/>; null if there was none.</returns>
     public ModelNode? Set(ModelNode state)
     {
         Visibility visibility = state.IsHidden ? Visibility.Hidden : Visibility.Open;

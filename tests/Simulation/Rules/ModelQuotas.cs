@@ -6,8 +6,8 @@ using Coordination.Server.Operations;
 namespace Coordination.Simulation.Rules;
 
 /// <summary>
-/// Models quotas on top-level subtrees: their usage, the content of the usage znodes, and which writes may be rejected. A leader validates
-/// a write against its applied tree, which may be several transactions old.
+/// Models the quotas of top-level subtrees: their usage, the data of their usage znodes, and which writes may be rejected. A leader checks
+/// a quota against its applied tree, which may lag the write by several transactions.
 /// </summary>
 internal sealed class ModelQuotas(ModelTree tree, Probes probes)
 {
@@ -21,20 +21,20 @@ internal sealed class ModelQuotas(ModelTree tree, Probes probes)
     private long _from;
     private int _refused;
 
-    /// <summary>The znode with the limits of a subtree.</summary>
+    /// <summary>The path of the znode that holds a subtree's quota limits.</summary>
     public static string LimitsOf(string subtree) => $"{Root}{subtree}/zookeeper_limits";
 
-    /// <summary>The znode with the usage of a subtree.</summary>
+    /// <summary>The path of the znode that holds a subtree's quota usage.</summary>
     public static string UsageOf(string subtree) => Root + subtree + UsageName;
 
-    /// <summary>Formats limits as a client writes them.</summary>
+    /// <summary>Formats the data of a quota limits znode.</summary>
     public static byte[] ToText(int count, int bytes) =>
         Encoding.ASCII.GetBytes(string.Create(CultureInfo.InvariantCulture, $"count=-1,bytes=-1=;byteHardLimit={bytes};countHardLimit={count}"));
 
-    /// <summary>Records the oldest tree state against which the leader may have validated a proposal.</summary>
+    /// <summary>Records the oldest tree state against which the leader may have checked a proposal's quota.</summary>
     public void RecordCheck(long zxid, long at) => _checkedAt[zxid] = at;
 
-    /// <summary>Adds a znode's state to the usage (sign 1) or subtracts it (sign -1).</summary>
+    /// <summary>Adds a znode to its subtree's quota usage if <paramref name="sign"/> is 1, or subtracts it if the sign is -1.</summary>
     public void Count(string path, ModelNode state, int sign)
     {
         if (!state.Exists)
@@ -114,7 +114,7 @@ internal sealed class ModelQuotas(ModelTree tree, Probes probes)
         return (count == 0 || used[0] + count <= max[^1]) && (bytes == 0 || used[1] + bytes <= max[^2]);
     }
 
-    /// <summary>Parses the numbers in a quota znode's data, in order.</summary>
+    /// <summary>Returns the numbers in a quota znode's data, in order of appearance.</summary>
     private static long[] Read(ModelNode node)
     {
         string[] pairs = Encoding.ASCII.GetString(node.Data!).Split(',', ';');

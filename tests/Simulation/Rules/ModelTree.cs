@@ -29,16 +29,14 @@ internal sealed class ModelTree
         Quotas = new ModelQuotas(this, probes);
     }
 
-    /// <summary>The quota model; null if the run has no quotas.</summary>
     public ModelQuotas? Quotas { get; }
 
-    /// <summary>The memory of the znodes that clients have created, without their ACLs.</summary>
+    /// <summary>The memory used by the znodes that clients have created, excluding their ACLs.</summary>
     public long MemoryBytes { get; private set; }
 
     /// <summary>All paths that ever existed.</summary>
     public IEnumerable<string> Paths => _nodes.Keys;
 
-    /// <summary>All states of a znode.</summary>
     public ModelHistory History(string path)
     {
         if (!_nodes.TryGetValue(path, out ModelHistory? history))
@@ -46,7 +44,7 @@ internal sealed class ModelTree
         return history;
     }
 
-    /// <summary>The changes after one zxid, up to and including another.</summary>
+    /// <summary>The znode changes with a zxid above <paramref name="after"/> and at most <paramref name="upTo"/>.</summary>
     public IEnumerable<(long Zxid, string Path, NodeChange Change)> ChangesBetween(long after, long upTo)
     {
         int at = _changes.Count;
@@ -165,7 +163,7 @@ internal sealed class ModelTree
         return new Outcome(ErrorCode.Ok, null, changed.WireStat);
     }
 
-    /// <summary>Replaces data that the server maintains. The version and time do not change, and no watch fires.</summary>
+    /// <summary>Replaces the data of a server-maintained znode. Its version and time do not change, and no watch fires.</summary>
     public void Overwrite(long zxid, string path, byte[] data) =>
         Set(path, History(path).Present with { Zxid = zxid, Change = NodeChange.None, Data = data });
 
@@ -215,11 +213,11 @@ internal sealed class ModelTree
     }
 
     /// <summary>
-    /// Whether the session's close transaction, which lists each ephemeral path with its length, stays within the size limit.
+    /// Whether the session's close transaction, which lists all its ephemerals, stays within the size limit with one more path.
     /// </summary>
     private bool FitsInCloseTransaction(long session, string path)
     {
-        // No run comes near the default limit, so skip the sum.
+        // Skip the calculation for the default limit, which no run comes close to.
         if (_maxEphemeralBytes == RareFeatures.None.MaxEphemeralBytes
             || EphemeralsOf(session).Append(path).Sum(static owned => sizeof(int) + owned.Length) <= _maxEphemeralBytes)
             return true;

@@ -6,7 +6,7 @@ using Coordination.Simulation.Ensemble;
 
 namespace Coordination.Simulation.Rules;
 
-/// <summary>Checks the packets and votes that servers send against their disks.</summary>
+/// <summary>Checks that the packets and votes that a server sends are consistent with the data on its disk.</summary>
 internal sealed class PacketRules(SimulatedCluster cluster)
 {
     private readonly HashSet<(long Sid, Zxid Last, long Epoch)> _candidacies = [];
@@ -15,8 +15,8 @@ internal sealed class PacketRules(SimulatedCluster cluster)
     public void ForgetPromises(long sid) => _promises.RemoveWhere(promise => promise.Sid == sid);
 
     /// <summary>
-    /// Checks that a candidate's vote matches its disk. Only the first vote is checked: other servers repeat it, and the candidate may
-    /// receive it back after its log was truncated.
+    /// Checks that a server's vote for itself matches its disk. Each vote is checked only the first time that it is sent, because other
+    /// servers echo it, and the server may adopt the echo after its log was truncated.
     /// </summary>
     public void VoteSent(SimulatedServer server, in ElectionNotification vote)
     {
@@ -31,9 +31,7 @@ internal sealed class PacketRules(SimulatedCluster cluster)
         }
     }
 
-    /// <summary>
-    /// The zxid that a server may report. A server that may have lost data must report <see cref="Vote.Untrusted"/> instead of zero.
-    /// </summary>
+    /// <summary>The last zxid that a server must report. After data loss, it is <see cref="Vote.Untrusted"/> rather than zero.</summary>
     private static Zxid ReportableZxid(SimulatedServer server) => server.HasLostData ? Vote.Untrusted : server.Shadow.Durable;
 
     /// <summary>Adds a received packet to the trace.</summary>
@@ -56,7 +54,7 @@ internal sealed class PacketRules(SimulatedCluster cluster)
         }
     }
 
-    /// <summary>Checks part of a transfer: either packets, or SNAP followed by the snapshot's bytes.</summary>
+    /// <summary>Checks the next chunk that a leader sends to synchronize a learner: either packets, or SNAP and snapshot bytes.</summary>
     public void TransferSent(SimulatedServer server, PeerEnd end)
     {
         if (end.Transfer is HistoryPiece)

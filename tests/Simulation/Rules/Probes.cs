@@ -8,10 +8,9 @@ internal sealed class Probes
     private readonly Dictionary<string, long> _hits = new(StringComparer.Ordinal);
     private readonly Dictionary<string, int> _runs = new(StringComparer.Ordinal);
 
-    /// <summary>How often each probe was hit.</summary>
     public IReadOnlyDictionary<string, long> Hits => _hits;
 
-    /// <summary>The number of merged runs that hit a probe.</summary>
+    /// <summary>The number of runs that hit a probe, among those merged by <see cref="Add"/>.</summary>
     public int RunsWith(string name) => _runs.GetValueOrDefault(name);
 
     public void Hit(string name) => CollectionsMarshal.GetValueRefOrAddDefault(_hits, name, out _)++;

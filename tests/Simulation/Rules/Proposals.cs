@@ -8,7 +8,7 @@ namespace Coordination.Simulation.Rules;
 /// <summary>Every proposed entry. Checks that each zxid is proposed once, by one leader, and always has the same content.</summary>
 internal sealed class Proposals
 {
-    // The type follows the session id, xid, zxid and time.
+    // In a transaction header, the type follows the session id, the xid, the zxid and the time.
     private const int TypeOffset = 8 + 4 + 8 + 8;
 
     private readonly Dictionary<long, (ulong Hash, byte[]? Bytes)> _known = [];
@@ -32,7 +32,7 @@ internal sealed class Proposals
         PeerStatus status = server.Replica!.Status;
         int type = BinaryPrimitives.ReadInt32BigEndian(bytes[TypeOffset..]);
 
-        // The leader may have stepped down later in the same iteration.
+        // Also check LedEpoch, because the leader may have stepped down later in the same iteration.
         bool isPrimary = (status is { State: PeerState.Leading, IsEstablished: true } && status.Epoch == zxid.Epoch) || server.Record.LedEpoch == zxid.Epoch;
         if (!isPrimary && !IsForApache(server, zxid, type))
             throw new ViolationException("Z7", $"{server} logs {zxid}, which no leader has proposed");
@@ -58,8 +58,8 @@ internal sealed class Proposals
     }
 
     /// <summary>
-    /// Whether an entry is a no-op for an Apache server. Such a server truncates its log only if the leader's history ends later than its
-    /// own. A leader whose epoch is durable may therefore propose a no-op before it is established.
+    /// Whether an entry is the no-op that a leader may propose before it is established, once its epoch is durable. An Apache learner needs
+    /// the no-op, because it truncates its log only if the leader's last zxid is higher than its own.
     /// </summary>
     private static bool IsForApache(SimulatedServer server, Zxid zxid, int type)
     {
@@ -69,7 +69,7 @@ internal sealed class Proposals
         return true;
     }
 
-    /// <summary>Returns an entry's bytes when it is first committed, and releases them.</summary>
+    /// <summary>Returns the bytes of a newly committed entry, and stops storing them.</summary>
     public byte[] Take(Zxid zxid)
     {
         (ulong hash, byte[]? bytes) = _known[zxid.Value];

@@ -11,12 +11,12 @@ internal sealed class RecoveryMeter(SimulatedCluster cluster)
     private bool _isBack = true;
 
     /// <summary>
-    /// Microseconds from healing until a new leader is established, which commits its history. Null if the previous leader continued,
-    /// because the time of its next commit depends on the clients.
+    /// The microseconds from the end of the faults until a new leader is established. Null if the previous leader stayed in place, because
+    /// the time of its next commit depends on the clients.
     /// </summary>
     public long? Outage { get; private set; }
 
-    /// <summary>The highest number of elections that one server has entered since the run healed.</summary>
+    /// <summary>The highest number of elections that any one server has entered since the faults ended.</summary>
     public int Searches => cluster.Servers.Max(static server => server.Record.Searches);
 
     /// <summary>Records that all faults have healed.</summary>
@@ -29,7 +29,8 @@ internal sealed class RecoveryMeter(SimulatedCluster cluster)
     }
 
     /// <summary>
-    /// Records a commit. Only a proposal made after healing shows recovery, because the leader of an earlier one may have stopped.
+    /// Records a commit. Only an entry proposed after the faults ended proves recovery, because the leader that proposed an older entry may
+    /// have stopped since.
     /// </summary>
     public void Committed(Zxid zxid) => _isBack |= zxid > _proposedBefore;
 

@@ -14,7 +14,7 @@ internal sealed class ServerRecord
     /// <summary>The last epoch that the server promised.</summary>
     public int Promised { get; set; }
 
-    /// <summary>The number of committed entries in the served tree; -1 until the server serves that tree.</summary>
+    /// <summary>The number of committed entries in the server's tree; -1 until the server serves clients from that tree.</summary>
     public int Applied { get; set; } = -1;
 
     /// <summary>The last epoch that the server led.</summary>
@@ -29,7 +29,7 @@ internal sealed class ServerRecord
     /// <summary>The last zxid in the server's tree at the start of the current iteration.</summary>
     public long TreeBefore { get; set; }
 
-    /// <summary>How many elections the server has entered since the run healed, not counting restarts.</summary>
+    /// <summary>The number of elections that the server has entered since the faults ended, excluding those after a restart.</summary>
     public int Searches { get; set; }
 
     public void Stopped() => Applied = -1;
@@ -56,12 +56,10 @@ internal sealed class SentPackets
     /// <summary>Proposals that were sent but not committed.</summary>
     public Queue<Zxid> Open { get; } = new();
 
-    /// <summary>Whether NEWLEADER was sent.</summary>
     public bool IsNewLeaderSent { get; set; }
 
-    /// <summary>Whether the learner has acknowledged the history.</summary>
     public bool IsHistoryAcknowledged { get; set; }
 
-    /// <summary>Whether a snapshot is being sent, in which case the bytes are not packets.</summary>
+    /// <summary>Whether a snapshot is being sent, so that outgoing bytes must not be parsed as packets.</summary>
     public bool IsInSnapshot { get; set; }
 }

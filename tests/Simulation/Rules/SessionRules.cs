@@ -17,8 +17,8 @@ internal sealed class SessionRules(SimulatedCluster cluster)
     public bool IsClosing(long session) => _isClosing.Contains(session);
 
     /// <summary>
-    /// Records a proposal as activity of its session. The activity is dated to when the client sent the request, because the request may
-    /// have been queued at the leader for a long time.
+    /// Records a proposal as session activity. Uses the time at which the client sent the request, because the request may have waited at
+    /// the leader for a long time.
     /// </summary>
     public void Proposed(SimulatedServer leader, Zxid zxid, (long Session, int Xid) request, bool isClose)
     {
@@ -36,9 +36,7 @@ internal sealed class SessionRules(SimulatedCluster cluster)
         }
     }
 
-    /// <summary>
-    /// Checks that an expired session was silent for its whole timeout since the leader took over, allowing for clock drift.
-    /// </summary>
+    /// <summary>Checks that a session expires only after a full timeout of inactivity under one leader, allowing for drift.</summary>
     public void Expired(Zxid zxid, long session, ModelSession known)
     {
         long silence = _silences[zxid.Value] / 1000 * (1000 + cluster.Plan.Drift) / 1000;
@@ -46,7 +44,7 @@ internal sealed class SessionRules(SimulatedCluster cluster)
             throw new ViolationException("N1", $"{zxid} expires session 0x{session:x} after {silence} ms, but its timeout is {known.Timeout} ms");
     }
 
-    /// <summary>Checks a server's local sessions and connections against its table of global sessions.</summary>
+    /// <summary>Checks that a server's local sessions and connections are consistent with its table of global sessions.</summary>
     public static void CheckTables(SimulatedServer server)
     {
         Replica replica = server.Replica!;

@@ -9,7 +9,7 @@ internal readonly record struct ShadowEntry(Zxid Zxid, ulong Hash);
 
 /// <summary>
 /// An independent record of the entries that a server has submitted to its log, and of how many are durable. The invariant checks use it
-/// instead of trusting the server. Entries that a snapshot covers are known only by the snapshot's zxid.
+/// instead of trusting the server. Entries that a snapshot covers are not stored; only the snapshot's zxid is.
 /// </summary>
 internal sealed class ShadowLog
 {
@@ -18,13 +18,12 @@ internal sealed class ShadowLog
     /// <summary>The zxid of the snapshot that precedes the entries.</summary>
     public Zxid Base { get; private set; }
 
-    /// <summary>How many entries are durable.</summary>
     public int DurableCount { get; private set; }
 
-    /// <summary>The zxid of the truncation in flight.</summary>
+    /// <summary>The zxid to which the log is being truncated; null if no truncation is in progress.</summary>
     public Zxid? Cutting { get; set; }
 
-    /// <summary>The zxid of the snapshot installation in flight.</summary>
+    /// <summary>The zxid of the snapshot that is being installed; null if there is none.</summary>
     public Zxid? Installing { get; private set; }
 
     private (Zxid Base, List<ShadowEntry> Entries) Installed { get; set; }
@@ -32,13 +31,13 @@ internal sealed class ShadowLog
     /// <summary>The entries after <see cref="Base"/>.</summary>
     public IReadOnlyList<ShadowEntry> Entries => _entries;
 
-    /// <summary>The last entry submitted to the disk.</summary>
+    /// <summary>The zxid of the last entry submitted to the disk.</summary>
     public Zxid Last => _entries.Count > 0 ? _entries[^1].Zxid : Base;
 
-    /// <summary>The last entry that is durable.</summary>
+    /// <summary>The zxid of the last durable entry.</summary>
     public Zxid Durable => DurableCount > 0 ? _entries[DurableCount - 1].Zxid : Base;
 
-    /// <summary>Copies the log for a disk copy, in which all entries are durable.</summary>
+    /// <summary>Copies the log to accompany a copy of the disk. All entries of the copy count as durable.</summary>
     public ShadowLog Copy()
     {
         ShadowLog copy = new() { Base = Base, DurableCount = _entries.Count };
@@ -82,7 +81,7 @@ internal sealed class ShadowLog
         return low;
     }
 
-    /// <summary>The last entry of earlier epochs.</summary>
+    /// <summary>The zxid of the last entry before the given epoch.</summary>
     public Zxid LastBefore(int epoch)
     {
         int count = CountUpTo(Zxid.Create(epoch, 0));
@@ -107,7 +106,6 @@ internal sealed class ShadowLog
         return index >= 0 && index < DurableCount && _entries[index].Zxid == zxid;
     }
 
-    /// <summary>Removes the entries after a zxid.</summary>
     public void Truncate(Zxid last)
     {
         int count = CountUpTo(last);
@@ -117,9 +115,7 @@ internal sealed class ShadowLog
             Base = last;
     }
 
-    /// <summary>
-    /// Records that the server has started without its files. The files still contain the durable entries, and no write is in flight.
-    /// </summary>
+    /// <summary>Records that the server ignored its files at startup. Keeps the durable entries, which are still in those files.</summary>
     public void SetAside()
     {
         Truncate(Durable);
@@ -151,7 +147,7 @@ internal sealed class ShadowLog
     /// <returns>A description of the violation, or null.</returns>
     public string? Resolve(Recovered found)
     {
-        // The snapshot may be older than the last log entries, if the leader has not committed them. It still replaces the log.
+        // An installed snapshot replaces the log even if the log had later entries, which the leader had not committed.
         if (Installing is { } installed && found.Snapshot == installed && found.Entries.Count == 0
             && (installed < Durable || !(installed == Base || Knows(installed))))
         {

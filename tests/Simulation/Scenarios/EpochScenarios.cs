@@ -31,7 +31,10 @@ internal static class EpochScenarios
         CoverageProbes = ["scenario-promised-more"],
     };
 
-    /// <summary>Fails if a leader counts itself before its epoch is durable, or if the others wait too long for a crashed winner.</summary>
+    /// <summary>
+    /// Fails if a leader counts itself toward the quorum before its epoch is durable, or if the other members wait too long for an election
+    /// winner that has crashed.
+    /// </summary>
     public static readonly Scenario WinnerCrashes = new("The election winner loses power before it is established", static context =>
     {
         context.Begin();
@@ -60,7 +63,7 @@ internal static class EpochScenarios
         CoverageProbes = ["scenario-elected-and-gone"],
     };
 
-    /// <summary>Fails if an observer counts toward the quorum for an epoch, a history or a commit.</summary>
+    /// <summary>Fails if an observer counts toward the quorum that accepts an epoch, acknowledges NEWLEADER or commits an entry.</summary>
     public static readonly Scenario OneVoterAndObservers = new("One voter and two observers do not form a quorum", static context =>
     {
         context.Begin();
@@ -82,7 +85,7 @@ internal static class EpochScenarios
         Adapt = static plan => plan with { Observers = 2 },
     };
 
-    /// <summary>Fails if observers count in place of a follower that has voted but cannot save the new epoch.</summary>
+    /// <summary>Fails if acknowledgments from observers establish a leader while its only follower cannot save the new epoch.</summary>
     public static readonly Scenario HungFollowerAndObservers = new("Observers do not replace a follower whose disk hangs", static context =>
     {
         context.Begin();

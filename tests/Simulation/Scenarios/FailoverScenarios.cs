@@ -6,17 +6,17 @@ namespace Coordination.Simulation.Scenarios;
 /// <summary>Scenarios that check the documented failover times, in virtual time and with the default timeouts.</summary>
 internal static class FailoverScenarios
 {
-    /// <summary>Fails if followers need <c>syncLimit</c> to notice that the leader is gone.</summary>
+    /// <summary>Fails if followers detect the loss of the leader only after <c>syncLimit</c>.</summary>
     public static readonly Scenario SilentLeader = Timed("The leader vanishes silently", voters: 3, seconds: 2, static context => context.Isolate(3));
 
-    /// <summary>Fails if a winner that no follower can reach wins again.</summary>
+    /// <summary>Fails if an election winner that no follower can reach also wins the next election.</summary>
     public static readonly Scenario UnreachableWinner = Timed("The winner's quorum port is blocked", voters: 3, seconds: 5, static context =>
     {
         context.Cluster.Network.BlockQuorumPort(2);
         context.Kill(3);
     });
 
-    /// <summary>Fails if the others wait for <c>initLimit</c> while the winner saves its epoch.</summary>
+    /// <summary>Fails if the other members wait a whole <c>initLimit</c> for an election winner that cannot save its epoch.</summary>
     public static readonly Scenario HangingWinner = Timed("The winner's disk hangs", voters: 5, seconds: 5, static context =>
     {
         context.Server(4).DelayDisk(30_000_000);

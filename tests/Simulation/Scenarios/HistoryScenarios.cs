@@ -55,8 +55,8 @@ internal static class HistoryScenarios
     };
 
     /// <summary>
-    /// Fails if an Apache server keeps entries that it must truncate. The leader prevents that by proposing a no-op entry before it is
-    /// established.
+    /// Fails if an Apache server keeps uncommitted entries that the new leader lacks. The leader forces their truncation by proposing a
+    /// no-op entry before it is established.
     /// </summary>
     public static readonly Scenario CutForApache = new("An Apache server must truncate before a leader is established", static context =>
     {
@@ -81,7 +81,7 @@ internal static class HistoryScenarios
         CoverageProbes = ["empty-entry-first"],
     };
 
-    /// <summary>Fails if a truncation leaves a newer snapshot, or if truncated entries reappear.</summary>
+    /// <summary>Fails if a snapshot that contains truncated entries survives the truncation, or if those entries reappear.</summary>
     public static readonly Scenario NeverCommitted = new("An isolated leader's uncommitted entries and snapshot are truncated", static context =>
     {
         context.Begin();
@@ -117,7 +117,7 @@ internal static class HistoryScenarios
         CoverageProbes = ["sync-trunc", "sync-trunc-diff", "log-cut"],
     };
 
-    /// <summary>Fails if a leader's in-memory history has a gap, even in the entries that it received while it was a follower.</summary>
+    /// <summary>Fails if a leader's in-memory history has a gap, including among the entries that it received as a follower.</summary>
     public static readonly Scenario EveryPlaceInMemory = new("Members rejoin with histories of every length and then lead", static context =>
     {
         context.Begin();
@@ -154,7 +154,7 @@ internal static class HistoryScenarios
         }
     })
     {
-        // With heartbeats, the heartbeat timeout would fire before the snapshot timeout.
+        // Disable heartbeats, because their timeout would fire before the snapshot timeout.
         Adapt = static plan => plan with { ForceSnapshot = true, HasHeartbeats = false, Workload = plan.Workload with { LargeValues = 1000 } },
         CoverageProbes = ["snapshot-stopped-coming"],
     };

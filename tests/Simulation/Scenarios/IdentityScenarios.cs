@@ -4,11 +4,11 @@ using Coordination.Simulation.Ensemble;
 
 namespace Coordination.Simulation.Scenarios;
 
-/// <summary>Scenarios in which members must distinguish two similar histories.</summary>
+/// <summary>Scenarios in which members must distinguish their own ensemble's history from a similar one.</summary>
 internal static class IdentityScenarios
 {
     /// <summary>
-    /// Fails if members use an ensemble identity before it is committed. They would then refuse the first leader as foreign.
+    /// Fails if members adopt an uncommitted ensemble identity, which would make them reject the first leader as foreign.
     /// </summary>
     public static readonly Scenario UncommittedIdentity = new("The first leader's ensemble identity is never committed", static context =>
     {
@@ -36,9 +36,8 @@ internal static class IdentityScenarios
     };
 
     /// <summary>
-    /// Fails if members confuse two epochs that have the same number. Two runs with the same seed end the first epoch at the same
-    /// transaction, and begin the second epoch at different times. The second run commits fewer entries, so its zxids look like a prefix of
-    /// the first run's.
+    /// Fails if members confuse two different epochs that have the same number. A second run with the same seed shares the first epoch, but
+    /// starts the second epoch at a different time. It commits fewer entries, so its zxids look like a prefix of the first run's.
     /// </summary>
     public static readonly Scenario ReusedEpoch = new("A restored majority uses an epoch number again", static context =>
     {

@@ -5,7 +5,7 @@ using Coordination.Simulation.Ensemble;
 
 namespace Coordination.Simulation.Scenarios;
 
-/// <summary>Scenarios in which data is foreign, lost, damaged or diverged.</summary>
+/// <summary>Scenarios in which a member's data is lost, damaged, diverged or from another ensemble.</summary>
 internal static class IntegrityScenarios
 {
     /// <summary>Fails if a leader with a live quorum steps down because a member starts on an old volume with a higher epoch.</summary>
@@ -26,8 +26,8 @@ internal static class IntegrityScenarios
     };
 
     /// <summary>
-    /// Fails if a member discards committed writes because the majority was restored from older disks. A second run with the same seed
-    /// starts identically and then commits the writes that the majority never sees.
+    /// Fails if a member discards committed writes because the majority was restored from old backups. The member's disk comes from a
+    /// second run with the same seed, which commits additional writes that the majority lacks.
     /// </summary>
     public static readonly Scenario RestoredMajority = new("Two members are restored from backups, and the third has newer writes", static context =>
     {
@@ -106,7 +106,7 @@ internal static class IntegrityScenarios
         CoverageProbes = ["QuarantineFull"],
     };
 
-    /// <summary>Fails if damaged members count in a quorum before an operator has accepted the loss.</summary>
+    /// <summary>Fails if damaged members count toward a quorum before an operator has accepted the data loss.</summary>
     public static readonly Scenario TwoDamaged = new("Two of three members are damaged, and an operator accepts the loss on one", static context =>
     {
         context.Begin();
@@ -136,7 +136,7 @@ internal static class IntegrityScenarios
         context.MakeLead(3);
         foreach (SimulatedServer server in (SimulatedServer[])[context.Server(1), context.Server(3)])
         {
-            // No client reads the root, so only the digest shows the change.
+            // No client reads the root znode, so only the tree digest can reveal a change to it.
             context.Commit(20);
             DataTree tree = server.Replica!.State.Tree;
             tree.Overwrite(tree.Find("")!.Value, [1]);

@@ -1,8 +1,8 @@
 namespace Coordination.Simulation.Scenarios;
 
 /// <summary>
-/// All partitions of three servers: each of the six directions is up or down, under each of the three leaders. The ensemble must make
-/// progress whenever two servers are connected in both directions.
+/// Scenarios for every partition of three servers: each of the six one-way links is up or down, and each server is the initial leader once.
+/// The ensemble must make progress whenever two servers are connected in both directions.
 /// </summary>
 internal static class LinkStates
 {

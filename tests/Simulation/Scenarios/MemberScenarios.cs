@@ -106,7 +106,7 @@ internal static class MemberScenarios
             bool leaves = context.Cluster.Rules.Members.Present.RoleOf(other) is not null && context.Cluster.Rules.Members.Present.Voters.Length > 2;
             context.AskForMembers(leaves ? [] : [(other, i % 4 == 3 ? QuorumRole.Observer : QuorumRole.Participant)], leaves ? [other] : []);
 
-            // The leader rejects a reconfiguration that would have no quorum.
+            // The wait needs a deadline, because the leader never proposes a reconfiguration that would have no quorum.
             long deadline = context.Cluster.Now + (context.Cluster.Plan.Tick * 20_000L);
             context.Until("a reconfiguration is proposed", () => leader.Replica is { Ensemble.Membership.Proposed: not null } || context.Cluster.Now > deadline);
             if (leader.Replica is { Ensemble.Membership.Proposed: not null })
@@ -174,7 +174,8 @@ internal static class MemberScenarios
     };
 
     /// <summary>
-    /// Fails if only old voters may lead. The new voters have longer logs than the last old voter, so they never follow it.
+    /// Fails if only voters of the old configuration may lead. The new voters never follow the remaining old voter, because its log is
+    /// shorter.
     /// </summary>
     public static readonly Scenario NewVotersHaveMore = new("The new voters have longer logs than the last old voter", static context =>
     {
@@ -205,7 +206,7 @@ internal static class MemberScenarios
         CoverageProbes = ["reconfig-Ok"],
     };
 
-    /// <summary>Fails if electing a new voter needs an old voter that has missed the reconfiguration.</summary>
+    /// <summary>Fails if a new voter cannot be elected without an old voter that has missed the reconfiguration.</summary>
     public static readonly Scenario UnawareOldVoter = new("New voters are ahead of one old voter, and the other missed the reconfiguration", static context =>
     {
         context.Cast(1, 11, 1, OperationKind.SetData, OperationKind.Create);
@@ -238,8 +239,8 @@ internal static class MemberScenarios
     };
 
     /// <summary>
-    /// Fails if the next leader treats a committed reconfiguration as pending. The previous leader committed that reconfiguration, its own
-    /// removal, at the moment it was established.
+    /// Fails if the next leader treats a committed reconfiguration as pending. The reconfiguration removes the previous leader, which
+    /// committed it in the same step in which it became established.
     /// </summary>
     public static readonly Scenario EstablishedToLeave = new("A new leader commits its own removal and transfers leadership at once", static context =>
     {
@@ -248,7 +249,7 @@ internal static class MemberScenarios
         {
             context.MakeLead(1);
 
-            // When the leader stops, only it and the leaving member have logged the reconfiguration.
+            // Stall the disks of servers 2 and 3, so that only the leader and the leaving member log the reconfiguration.
             context.Server(2).DelayDisk(context.Cluster.Plan.Tick * 10_000L);
             context.Server(3).DelayDisk(context.Cluster.Plan.Tick * 10_000L);
             context.AskForMembers([], [4]);
@@ -263,7 +264,7 @@ internal static class MemberScenarios
             for (long sid = 2; sid <= 4; sid++)
                 context.Start(sid);
 
-            // Server 4 announces the new membership in the same iteration. Pause it so that it cannot help the next leader.
+            // Server 4 announces the new membership as soon as it commits it. Pause it then, so that it cannot help the next leader.
             context.Until("the reconfiguration is committed", () => leaving.Replica!.Ensemble!.Membership.Committed.Find(4) is null);
             if (leaving.Replica!.Status.Leader != 4)
                 context.Cluster.Probes.Hit("scenario-established-to-leave");
@@ -280,8 +281,8 @@ internal static class MemberScenarios
     };
 
     /// <summary>
-    /// Fails if a rejoining server crashes and forgets which quorum must approve its return. It could then complete the reconfiguration
-    /// with a former member, while the only current voter continues alone.
+    /// Fails if a rejoining server forgets, after a crash, which old quorum must approve the reconfiguration that adds it. It could then
+    /// commit that reconfiguration with a former member, while the only current voter continues separately.
     /// </summary>
     public static readonly Scenario ReturnCutShort = new("A rejoining server loses power, and a former member restarts", static context =>
     {
@@ -318,8 +319,8 @@ internal static class MemberScenarios
     };
 
     /// <summary>
-    /// Fails if a server that has missed one reconfiguration uses the outdated members as the quorum for the next one. It could complete
-    /// that reconfiguration with them, while the current members continue separately.
+    /// Fails if a server that has missed one reconfiguration uses its outdated member list as the old quorum of the next one. It could then
+    /// commit that reconfiguration with former members, while the current members continue separately.
     /// </summary>
     public static readonly Scenario MissedAChange = new("One reconfiguration commits and another starts while a member synchronizes", MissAChange)
     {

@@ -4,7 +4,6 @@ using Coordination.Simulation.Ensemble;
 
 namespace Coordination.Simulation.Scenarios;
 
-/// <summary>Scenarios in which the members have little memory.</summary>
 internal static class MemoryScenarios
 {
     /// <summary>Fails if pipelined writes or a new leader overshoot the budget, or if a write that frees memory is refused.</summary>
@@ -26,7 +25,7 @@ internal static class MemoryScenarios
         CoverageProbes = ["growth-refused", "multi-growth-refused"],
     };
 
-    /// <summary>Fails if a leader buffers without limit for a follower, or disconnects the follower that its quorum needs.</summary>
+    /// <summary>Fails if a leader buffers unlimited data for a follower, or disconnects one that it needs for a quorum.</summary>
     public static readonly Scenario PausedFollowers = new("One follower pauses under large writes, and then the other one", static context =>
     {
         SimulatedCluster cluster = context.Cluster;

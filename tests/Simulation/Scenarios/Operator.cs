@@ -5,7 +5,7 @@ namespace Coordination.Simulation.Scenarios;
 /// <summary>The steps of the procedures in docs/server/repair.md, for an ensemble of three.</summary>
 internal sealed class Operator(ScenarioContext context)
 {
-    /// <summary>The number of start orders. Consecutive seeds cover them all.</summary>
+    /// <summary>The number of orders in which three members can start. Consecutive seeds cover them all.</summary>
     public const int StartOrderCount = 6;
 
     private static readonly long[][] StartOrders = [[1, 2, 3], [1, 3, 2], [2, 1, 3], [2, 3, 1], [3, 1, 2], [3, 2, 1]];
@@ -41,7 +41,7 @@ internal sealed class Operator(ScenarioContext context)
         others[1 - initialized].LoseDisk();
     }
 
-    /// <summary>Starts the members in the seed's order, with pauses and restarts in between, and requires that all of them serve.</summary>
+    /// <summary>Starts the members in an order chosen by the seed, with pauses and restarts in between. All must then serve.</summary>
     public void StartAll()
     {
         foreach (long sid in StartOrders[(context.Cluster.Plan.Seed + StartOrderCount - 1) % StartOrderCount])

@@ -37,7 +37,7 @@ internal static class ProcedureScenarios
         CoverageProbes = ["vote-regained"],
     };
 
-    /// <summary>Fails if a salvaged prefix replaces the complete history.</summary>
+    /// <summary>Fails if the partial history salvaged from a damaged member replaces the complete history.</summary>
     public static readonly Scenario TooManyDamaged = new("An operator accepts the loss on one of two damaged members", static context =>
     {
         Operator user = new(context);
@@ -76,7 +76,7 @@ internal static class ProcedureScenarios
     };
 
     /// <summary>
-    /// Fails if a wrong tree and its copy outvote the correct tree, or if the member with the correct tree loses its vote.
+    /// Fails if two members with the same corrupted tree outvote the member with the correct tree, or if that member loses its vote.
     /// </summary>
     public static readonly Scenario CopyOfWrongTree = new("An operator decides between two trees after one was copied", static context =>
     {
@@ -89,7 +89,7 @@ internal static class ProcedureScenarios
         context.Server(1).LoseDisk();
         context.Commit(20);
 
-        // No client reads the root, so only the digest shows the change.
+        // No client reads the root znode, so only the tree digest can reveal a change to it.
         DataTree tree = context.Server(3).Replica!.State.Tree;
         tree.Overwrite(tree.Find("")!.Value, [1]);
         context.Server(3).Condition.HasDiverged = true;
@@ -143,7 +143,7 @@ internal static class ProcedureScenarios
         CoverageProbes = ["HistoryElsewhere"],
     };
 
-    /// <summary>Fails if an excluded member serves the data that caused its exclusion, even after it restarts while partitioned.</summary>
+    /// <summary>Fails if a member with foreign data serves reads from it, even after a restart while partitioned.</summary>
     public static readonly Scenario KeptOut = new("An operator leaves an excluded member running with read-only mode on", static context =>
     {
         if (context.Cluster.Plan.Seed % 2 == 0)
@@ -173,13 +173,12 @@ internal static class ProcedureScenarios
         Adapt = static plan => plan with { LocalSessions = true },
     };
 
-    /// <summary>All procedures.</summary>
     public static readonly Scenario[] All =
         [KeepLeadersHistory, KeepOneHistory, TooManyDamaged, WrongTreeOnDisk, CopyOfWrongTree, OnlyCopy, KeptOut];
 
     /// <summary>
-    /// Starts server 1 with a history that has diverged from the ensemble's and would win an election against it. A second run with the
-    /// same seed writes that history. Its last epoch number equals or exceeds the ensemble's.
+    /// Starts server 1 with a history that has diverged from the ensemble's history and would win an election. The history comes from a
+    /// second run with the same seed, and its last epoch is at least as high as the ensemble's.
     /// </summary>
     private static void StartOnFork(ScenarioContext context)
     {

@@ -1,14 +1,14 @@
 namespace Coordination.Simulation.Scenarios;
 
-/// <summary>A scripted sequence of faults. It runs with any seed, which determines everything that the script does not.</summary>
+/// <summary>A scripted sequence of faults. It works with any seed, and the seed decides everything that the script leaves open.</summary>
 /// <param name="Name">A one-sentence description.</param>
-/// <param name="Execute">The script. The usual final checks follow it: healing, progress and comparison.</param>
+/// <param name="Execute">The script. <see cref="FinalChecks"/> run after it.</param>
 internal sealed record Scenario(string Name, Action<ScenarioContext> Execute)
 {
     /// <summary>Adjusts the fault-free plan for this scenario.</summary>
     public Func<RunPlan, RunPlan> Adapt { get; init; } = static plan => plan;
 
-    /// <summary>The coverage probes that some run must hit to show that the scenario reached its state.</summary>
+    /// <summary>The coverage probes that at least one run must hit, to prove that the scenario produces the intended situation.</summary>
     public string[] CoverageProbes { get; init; } = [];
 
     public RunResult Run(ulong seed, TextWriter? everything = null) =>

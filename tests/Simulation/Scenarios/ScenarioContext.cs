@@ -8,7 +8,7 @@ using Coordination.Simulation.Rules;
 
 namespace Coordination.Simulation.Scenarios;
 
-/// <summary>The actions available to a scenario. A wait that times out throws a violation.</summary>
+/// <summary>The actions available to a scenario. A wait that times out throws a <see cref="ViolationException"/>.</summary>
 internal sealed class ScenarioContext(SimulatedCluster cluster)
 {
     public SimulatedCluster Cluster { get; } = WithWriter(cluster);
@@ -39,15 +39,14 @@ internal sealed class ScenarioContext(SimulatedCluster cluster)
 
     public void Pass(int ticks) => Cluster.RunUntil(Cluster.Now + (Tick * ticks));
 
-    /// <summary>Runs step by step until a condition holds. Throws a violation with the description after the given ticks.</summary>
+    /// <summary>Runs until a condition holds, or throws after the given number of ticks.</summary>
     public void Until(string what, Func<bool> isSo, int ticks = 150)
     {
         if (!TryUntil(isSo, ticks))
             throw new ViolationException("scenario", $"timed out waiting until {what}\n  {Cluster.Describe()}");
     }
 
-    /// <summary>Runs step by step until a condition holds or the ticks have passed.</summary>
-    /// <returns>Whether the condition holds.</returns>
+    /// <summary>Runs until a condition holds or <paramref name="ticks"/> have passed, and returns whether the condition holds.</summary>
     public bool TryUntil(Func<bool> isSo, int ticks)
     {
         long limit = Cluster.Now + (Tick * ticks);
@@ -61,7 +60,7 @@ internal sealed class ScenarioContext(SimulatedCluster cluster)
         return true;
     }
 
-    /// <summary>Waits for progress that the ensemble must make while a fault lasts. The limit allows for the slowest plan.</summary>
+    /// <summary>Waits for progress that must happen despite an ongoing fault. The timeout allows for slow disks and links.</summary>
     public void Require(string what, Func<bool> isSo)
     {
         if (!TryUntil(isSo, 60 + (int)(Cluster.Plan.Slowness / Tick)))
@@ -71,17 +70,16 @@ internal sealed class ScenarioContext(SimulatedCluster cluster)
     /// <summary>Requires that every running server serves under one leader.</summary>
     public void RequireAllToServe() => Require("every running member serves", AllServe);
 
-    /// <summary>Requires a new leader, and stops at the step in which it is established.</summary>
+    /// <summary>Requires that a new leader is established, and returns in the same step.</summary>
     public SimulatedServer RequireNextLeader() => RequireLeaderAfter(Cluster.Rules.Leaders);
 
-    /// <summary>Requires that more than this many leaders have been established, and returns the latest.</summary>
+    /// <summary>Waits until more than <paramref name="leaders"/> leaders have been established, and returns the latest.</summary>
     public SimulatedServer RequireLeaderAfter(int leaders)
     {
         Require("a quorum that can communicate elects a leader", () => Cluster.Rules.Leaders > leaders);
         return Cluster.Servers.MaxBy(static server => server.Record.LedEpoch)!;
     }
 
-    /// <summary>Whether the other voters form a quorum.</summary>
     public bool IsQuorumWithout(params long[] sids)
     {
         Quorum quorum = Cluster.Rules.Members.Present.Quorum;
@@ -94,14 +92,14 @@ internal sealed class ScenarioContext(SimulatedCluster cluster)
     /// <summary>Waits until every running server serves under one leader.</summary>
     public void UntilAllServe() => Until("every running member serves", AllServe);
 
-    /// <summary>Waits until this many more entries are committed.</summary>
+    /// <summary>Waits until <paramref name="count"/> more entries are committed.</summary>
     public void Commit(int count)
     {
         long wanted = Cluster.Commits + count;
         Until($"{count} more entries are committed", () => Cluster.Commits >= wanted, 150 + count);
     }
 
-    /// <summary>Transfers leadership until this server leads.</summary>
+    /// <summary>Transfers leadership until the given server leads.</summary>
     public void MakeLead(long sid)
     {
         UntilAllServe();
@@ -113,7 +111,7 @@ internal sealed class ScenarioContext(SimulatedCluster cluster)
         }
     }
 
-    /// <summary>Kills the leader, starts it again, and requires that every member serves under the next one.</summary>
+    /// <summary>Kills and restarts the leader, and requires that every member then serves under a new leader.</summary>
     public void RestartLeader()
     {
         RequireAllToServe();
@@ -174,7 +172,7 @@ internal sealed class ScenarioContext(SimulatedCluster cluster)
     public void Heal() => Cluster.Network.Heal();
 
     /// <summary>
-    /// Adds a voter, removes a member, or both (0 for none). The first client retries until all serving members have the change.
+    /// Adds a voter, removes a member, or both; an id of 0 means none. Retries until all serving members apply the change.
     /// </summary>
     public void ChangeMembers(long joining = 0, long leaving = 0)
     {
@@ -210,7 +208,7 @@ internal sealed class ScenarioContext(SimulatedCluster cluster)
         Cluster.Servers,
         server => !server.IsUp || server.Condition.IsForeign || (server.IsServing && server.Replica!.Status.Epoch == leader.Replica!.Status.Epoch));
 
-    /// <summary>Ensures that one client writes: scripts wait for commits, and a seed may draw only readers.</summary>
+    /// <summary>Ensures that at least one client writes, because scenarios wait for commits and a seed may produce only readers.</summary>
     private static SimulatedCluster WithWriter(SimulatedCluster cluster)
     {
         if (Array.TrueForAll(cluster.Clients, static client => client.Weights is not null))

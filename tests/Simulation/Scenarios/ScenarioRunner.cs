@@ -2,7 +2,6 @@ using System.Diagnostics;
 
 namespace Coordination.Simulation.Scenarios;
 
-/// <summary>Runs scenarios from the command line.</summary>
 internal static class ScenarioRunner
 {
     /// <summary>Runs each scenario with several seeds and prints the results.</summary>

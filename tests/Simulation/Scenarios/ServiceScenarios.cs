@@ -5,7 +5,7 @@ using Coordination.Simulation.Rules;
 
 namespace Coordination.Simulation.Scenarios;
 
-/// <summary>Scenarios about what clients see.</summary>
+/// <summary>Scenarios about the guarantees that clients rely on.</summary>
 internal static class ServiceScenarios
 {
     /// <summary>Fails if a deposed leader answers a sync without confirming its quorum.</summary>
@@ -32,7 +32,7 @@ internal static class ServiceScenarios
         CoverageProbes = ["scenario-two-lead", "sync-answered"],
     };
 
-    /// <summary>Fails if a deposed leader reports a session as expired that the new leader has opened.</summary>
+    /// <summary>Fails if a deposed leader reports that a session has expired, although the new leader has just opened it.</summary>
     public static readonly Scenario YoungSession = new("A partitioned leader expires no session that its successor opened", static context =>
     {
         // Server 5 is down, so the clients that connect only to it have no session yet.
@@ -60,7 +60,7 @@ internal static class ServiceScenarios
         CoverageProbes = ["scenario-two-lead", "session-reattached"],
     };
 
-    /// <summary>Fails if the leader expires the sessions of clients that only read from other servers.</summary>
+    /// <summary>Fails if the leader expires the sessions of clients that send only reads and are connected to other servers.</summary>
     public static readonly Scenario ReadersStay = new("Readers on followers keep sessions across leadership transfers", static context =>
     {
         for (int sid = 1; sid <= 3; sid++)
@@ -108,8 +108,8 @@ internal static class ServiceScenarios
     };
 
     /// <summary>
-    /// Fails if a follower that lags accepts a client that has seen a later zxid. Opening a local session needs no transaction, so it does
-    /// not make the follower catch up.
+    /// Fails if a lagging follower accepts a client that has seen a later zxid. The clients use local sessions, because opening a global
+    /// session would force the follower to catch up.
     /// </summary>
     public static readonly Scenario LaggingFollower = new("Clients open local sessions on a follower whose disk lags", static context =>
     {
@@ -191,7 +191,7 @@ internal static class ServiceScenarios
         CoverageProbes = ["session-upgraded", "session-expired"],
     };
 
-    /// <summary>Fails if a request is proposed after its session's upgrade has used the last zxid of the epoch.</summary>
+    /// <summary>Fails if the leader proposes a request after the upgrade of its local session used the epoch's last zxid.</summary>
     public static readonly Scenario LastNumber = new("Local sessions are upgraded at the last zxid of an epoch", static context =>
     {
         context.Cast(0, 8, 0, OperationKind.CreateEphemeral, OperationKind.CloseSession, OperationKind.SetData);
@@ -241,8 +241,8 @@ internal static class ServiceScenarios
     };
 
     /// <summary>
-    /// Fails if the final checks require progress from servers that are still paused. The seed chooses whether the leader, all servers or
-    /// all disks pause.
+    /// Fails if the final checks require progress from servers that are still paused. The seed chooses what is paused: the leader, all
+    /// servers or all disks.
     /// </summary>
     public static readonly Scenario PausedDuringFinalChecks = new("Faults heal during a long pause of servers or disks", static context =>
     {

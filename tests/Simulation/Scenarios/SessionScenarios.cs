@@ -7,8 +7,8 @@ namespace Coordination.Simulation.Scenarios;
 internal static class SessionScenarios
 {
     /// <summary>
-    /// Fails if a session can own more ephemerals than its close transaction can list. No follower could read that entry, so the leader
-    /// would lose all its followers (ZOOKEEPER-4306).
+    /// Fails if a session can own more ephemerals than its close transaction can list. That transaction would be too large for the
+    /// followers to read, so the leader would lose them all (ZOOKEEPER-4306).
     /// </summary>
     public static readonly Scenario FullSessions = new("Sessions close with the maximum size of ephemerals", static context =>
     {
@@ -31,7 +31,7 @@ internal static class SessionScenarios
     };
 
     /// <summary>
-    /// Fails if a slow watcher loses events with its connection, or receives them after a response that shows the change.
+    /// Fails if a slow watcher loses events when it is disconnected, or receives an event after a response that shows the change.
     /// </summary>
     public static readonly Scenario SlowWatchers = new("Watchers stop reading, and some are disconnected", static context =>
     {
@@ -57,7 +57,7 @@ internal static class SessionScenarios
         CoverageProbes = ["scenario-slow-reader-served", "scenario-slow-reader-cut", "watches-set-again", "missed-event-told"],
     };
 
-    /// <summary>Fails if a session id without its password is enough to take over or close the session.</summary>
+    /// <summary>Fails if a client that has only the session id, and not the password, can take over or close the session.</summary>
     public static readonly Scenario WrongSessionPasswords = new("Clients try to resume sessions with wrong passwords", static context =>
     {
         context.Begin();
@@ -82,7 +82,7 @@ internal static class SessionScenarios
         context.Until("all clients have sessions", () => Array.TrueForAll(context.Cluster.Clients, static client => client.Session != 0));
         for (int i = 0; i < 8; i++)
         {
-            // The delay is longer than a client waits for a handshake response, so that its next handshake is logged in a later batch.
+            // Stall the disks for longer than a client's handshake timeout, so that its retried handshake is logged in a later batch.
             HangDisks(context, 5);
             foreach (SimulatedClient client in context.Cluster.Clients)
                 client.LoseConnection();
@@ -97,8 +97,8 @@ internal static class SessionScenarios
     };
 
     /// <summary>
-    /// Fails if a session's revalidation overtakes its upgrade. An Apache server has sent the upgrade first, but the upgrade is queued
-    /// after a sync.
+    /// Fails if the leader revalidates a local session before it processes the session's upgrade. An Apache server forwards the upgrade
+    /// first, but the leader queues the upgrade behind a sync.
     /// </summary>
     public static readonly Scenario BehindSyncs = new("Clients reconnect while their session upgrades wait for syncs", static context =>
     {

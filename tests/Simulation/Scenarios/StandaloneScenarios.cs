@@ -5,12 +5,12 @@ using Coordination.Simulation.Standalone;
 namespace Coordination.Simulation.Scenarios;
 
 /// <summary>
-/// Scenarios for code that runs only in a standalone server. They borrow the run's clock and event queue. The run's ensemble starts only
-/// afterwards.
+/// Scenarios for code that runs only in a standalone server. They use only the simulated cluster's clock and event queue, and its ensemble
+/// does not start until they have finished.
 /// </summary>
 internal static class StandaloneScenarios
 {
-    /// <summary>Fails if delaying a create reorders the log, exceeds the delay limit or loses a write.</summary>
+    /// <summary>Fails if the commit delay reorders the log, exceeds its maximum or loses a write.</summary>
     public static readonly Scenario BusyLock = new("A standalone server delays the creates of a busy lock, and stops during a delay", static context =>
     {
         RandomSource random = new(context.Cluster.Plan.Seed);

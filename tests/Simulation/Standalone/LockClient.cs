@@ -5,7 +5,7 @@ using Coordination.Server.Runtime.Persistence;
 
 namespace Coordination.Simulation.Standalone;
 
-/// <summary>A client of a <see cref="StandaloneServer"/> that takes one lock, releases it and queues again.</summary>
+/// <summary>A client of a <see cref="StandaloneServer"/> that repeatedly acquires and releases one lock.</summary>
 internal sealed class LockClient
 {
     /// <summary>The maximum number of clients that contend for the lock.</summary>
@@ -24,11 +24,11 @@ internal sealed class LockClient
     private int _xid;
     private int _replies;
 
-    /// <summary>Connects and starts to contend.</summary>
+    /// <summary>Connects and starts to contend for the lock.</summary>
     /// <param name="server">The server.</param>
-    /// <param name="number">Distinguishes the client's znode from those of all other clients.</param>
-    /// <param name="queue">The contenders in order. It replaces the watches that real clients use.</param>
-    /// <param name="random">Decides the network's delays and how long the lock is held.</param>
+    /// <param name="number">Makes the name of the client's znode unique.</param>
+    /// <param name="queue">The clients that wait for the lock, in order. Real clients would use watches instead.</param>
+    /// <param name="random">Chooses the network delays and how long the lock is held.</param>
     public LockClient(StandaloneServer server, int number, Queue<LockClient> queue, RandomSource random)
     {
         (_server, _queue, _random) = (server, queue, random);
@@ -43,7 +43,7 @@ internal sealed class LockClient
 
     private string Path => $"{Parent}/{_link.Id}";
 
-    /// <summary>Takes the reply from the connection. The reply must not show a transaction that is not durable.</summary>
+    /// <summary>Reads a reply, and checks that it exposes no transaction that is not yet durable.</summary>
     public void Receive()
     {
         if (_link.Output.Length == 0)
@@ -74,7 +74,7 @@ internal sealed class LockClient
             Hold();
     });
 
-    // Most clients release the lock soon enough to share an fsync with the delayed create. Some hold it longer than the delay.
+    // Usually release the lock soon enough to share an fsync with a delayed create. Sometimes hold it beyond the commit delay.
     private void Hold() => _server.Later(_random.NextBool(900) ? _random.Below(300) : _random.Below(20_000), () =>
         Send(OpCode.Delete, new DeleteRequest(Path, -1), () =>
         {

@@ -26,7 +26,6 @@ internal sealed class StandaloneServer : IDisposable
     private long _diskIdleAt;
     private bool _isUp = true;
 
-    /// <summary>Recovers from the disk.</summary>
     public StandaloneServer(SimulatedCluster cluster, SimulatedDisk disk, RandomSource random)
     {
         (_cluster, _random) = (cluster, random);
@@ -50,7 +49,7 @@ internal sealed class StandaloneServer : IDisposable
     /// <summary>The last transaction that the replica has proposed.</summary>
     public Zxid Proposed { get; private set; }
 
-    /// <summary>Whether a create is being delayed.</summary>
+    /// <summary>Whether <see cref="CommitDelay"/> is holding back a create.</summary>
     public bool IsDelaying => _delay.DueAt != long.MaxValue;
 
     /// <summary>Runs an action after some microseconds, unless the process has ended by then.</summary>
@@ -83,7 +82,7 @@ internal sealed class StandaloneServer : IDisposable
         outbox.Clear();
     }
 
-    /// <summary>Stops gracefully, which writes everything that was proposed.</summary>
+    /// <summary>Stops gracefully, after writing all proposed transactions to the log.</summary>
     public void Stop()
     {
         RunIteration(static _ => { }, isStopping: true);
@@ -92,7 +91,6 @@ internal sealed class StandaloneServer : IDisposable
         _storage.Close();
     }
 
-    /// <summary>Ends the process.</summary>
     public void Dispose()
     {
         _isUp = false;
