@@ -2,7 +2,6 @@ using System.CommandLine;
 
 namespace Coordination.Bench;
 
-/// <summary>Creates the options that several commands share.</summary>
 internal static class CommonOptions
 {
     public static Option<int> Runs(int defaultValue) =>

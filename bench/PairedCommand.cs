@@ -74,7 +74,7 @@ internal static class PairedCommand
         List<(Sample Before, Sample After)> pairs = [];
         for (int i = 0; i < count; i++)
         {
-            // Alternate the order, because the first sample leaves work behind, such as a snapshot.
+            // Alternate which build runs first, because a sample can leave background work, such as a snapshot, that slows the next one.
             int first = i % 2;
             (Sample a, Sample b) = (drive(first), drive(1 - first));
             pairs.Add(first == 0 ? (a, b) : (b, a));

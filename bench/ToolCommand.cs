@@ -6,7 +6,7 @@ using Coordination.Bench.Targets;
 
 namespace Coordination.Bench;
 
-/// <summary>Times <c>coordination get</c> beside <c>etcdctl get</c>, each as a whole process against its own server on loopback.</summary>
+/// <summary>Compares the process run times of <c>coordination get</c> and <c>etcdctl get</c>, each against a local server.</summary>
 internal static class ToolCommand
 {
     private const double Target = 3;

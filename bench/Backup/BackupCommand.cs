@@ -11,8 +11,8 @@ using Coordination.Protocol;
 namespace Coordination.Bench.Backup;
 
 /// <summary>
-/// `backup`: the longest write while a snapshot is taken and downloaded, against the same load for the same time without one. The exit code
-/// is 1 if a write takes more than 100 ms during a backup.
+/// `backup`: compares the slowest write during a backup (taking and downloading a snapshot) with the slowest write under the same load
+/// without a backup. The exit code is 1 if a write takes more than 100 ms during a backup.
 /// </summary>
 internal static class BackupCommand
 {
@@ -83,7 +83,7 @@ internal static class BackupCommand
             met);
     }
 
-    /// <summary>Discards the bytes, because a backup is normally written to another machine's disk.</summary>
+    /// <summary>Downloads a backup and discards it, because backups are normally written to another machine's disk.</summary>
     private static async Task<long> DownloadAsync(HttpClient client)
     {
         using HttpResponseMessage response = await client.GetAsync("/commands/snapshot", HttpCompletionOption.ResponseHeadersRead);
@@ -91,7 +91,7 @@ internal static class BackupCommand
         return response.Content.Headers.ContentLength ?? 0;
     }
 
-    /// <summary>Keeps one write in flight on each session until the activity ends, and returns how long that took.</summary>
+    /// <summary>Keeps one write in flight on each session while the activity runs, and returns the activity's duration.</summary>
     private static async Task<TimeSpan> WriteDuringAsync(ServerProcess server, LatencyHistogram latency, Func<Task> activity)
     {
         LoadSession[] sessions = [.. Enumerable.Range(0, Sessions).Select(i => LoadSession.Open(server.EndPoint, new RequestFrames(i, 100, "/bench/c"), 1))];

@@ -82,7 +82,7 @@ internal static class CapacityCommand
             },
             static client => client.IsConfirmed);
 
-        // The new leader expires a session at the latest one timeout and one tick after the election.
+        // Wait one session timeout and one tick after the election, which is the latest that the new leader could expire a session.
         long end = Environment.TickCount64 + FleetClient.TimeoutMilliseconds + 2000;
         fleet.Measure(static () => { }, _ => Environment.TickCount64 > end);
         using WireSession writer = WireSession.Open(survivor.EndPoint);

@@ -7,7 +7,7 @@ namespace Coordination.Bench.Capacity;
 /// <summary>Runs many <see cref="FleetClient"/> instances on one thread.</summary>
 internal sealed class Fleet : IDisposable
 {
-    // Limits the time between two reads, so that a wave of connections does not delay the responses to other clients.
+    // Limits the connects and pings per iteration, so that a burst of them does not delay reading the other clients' responses.
     private const int MaxTicksPerIteration = 128;
 
     private readonly Epoll _epoll = new();

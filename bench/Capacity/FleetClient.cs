@@ -35,7 +35,7 @@ internal sealed class FleetClient(int number, IReadOnlyList<IPEndPoint> servers,
 
     public bool IsExpired { get; private set; }
 
-    /// <summary>Connects or pings if either is due, and returns whether it did.</summary>
+    /// <summary>Connects or sends a ping if either is due. Returns false if nothing was due.</summary>
     public bool Tick(long now)
     {
         if (now < _dueAt || IsExpired)

@@ -7,7 +7,6 @@ using Coordination.Protocol;
 
 namespace Coordination.Bench.Changes;
 
-/// <summary>What one change does.</summary>
 internal enum ChangeKind
 {
     /// <summary>Deletes the oldest of <see cref="ChangeFixture.Members"/> and creates a new one.</summary>
@@ -17,7 +16,7 @@ internal enum ChangeKind
     Set,
 }
 
-/// <summary>The bytes that this process allocated for a change, and the time from its first write until the reader saw its last.</summary>
+/// <summary>The bytes allocated for a batch of changes, and the time from the first write until the reader saw the last change.</summary>
 internal readonly record struct ChangeCost(long Bytes, TimeSpan Time);
 
 /// <summary>A set of znodes of one size, with a writing client and a reading client.</summary>
@@ -49,7 +48,7 @@ internal sealed class ChangeFixture : IAsyncDisposable
 
     public int Size { get; }
 
-    /// <summary>The number of changes so far.</summary>
+    /// <summary>The number of changes written so far.</summary>
     public int Written { get; private set; }
 
     public CoordinationClient Reader { get; }
@@ -59,10 +58,10 @@ internal sealed class ChangeFixture : IAsyncDisposable
     /// <summary>The parent of znodes that are both service instances and group members.</summary>
     public ZnodePath Members { get; }
 
-    /// <summary>The znodes of a configuration. Every change ends with the last one.</summary>
+    /// <summary>The znodes of the configuration keys. Every batch of changes writes the last key last.</summary>
     public ZnodePath[] Keys { get; }
 
-    /// <summary>The number of replacements up to the one that created a member, or -1 if this fixture did not create it.</summary>
+    /// <summary>Returns how many changes had been written when the named member was created, or -1 for any other name.</summary>
     public int ChangesUpTo(string? member) =>
         member is ['m', ..] ? int.Parse(member.AsSpan(1), CultureInfo.InvariantCulture) - Size + 1 : -1;
 
@@ -103,7 +102,7 @@ internal sealed class ChangeFixture : IAsyncDisposable
             await CatchUpAsync();
         TimeSpan time = Stopwatch.GetElapsedTime(started);
 
-        // Work that ends just after the notification belongs to this change.
+        // Wait briefly, so that allocations made just after the notification are counted too.
         await Task.Delay(count == 1 ? 1 : 20);
         return new(GC.GetTotalAllocatedBytes(precise: true) - allocated, time);
     }
@@ -115,7 +114,7 @@ internal sealed class ChangeFixture : IAsyncDisposable
         await _writer.DisposeAsync();
     }
 
-    // The prefix sorts after the GUID that a partitioner uses as its own member ID.
+    // The "m" prefix makes these names sort after the GUID that a partitioner uses as its own member ID.
     private static string Name(int number) => string.Create(CultureInfo.InvariantCulture, $"m{number:D7}");
 
     private IZnodeTransaction AddChange(IZnodeTransaction transaction, int key)

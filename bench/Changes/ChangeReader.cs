@@ -10,9 +10,7 @@ using Microsoft.Extensions.Hosting;
 namespace Coordination.Bench.Changes;
 
 /// <summary>One way to watch a set of znodes.</summary>
-/// <param name="Name">The name in the table.</param>
-/// <param name="Kind">The znodes and how they change.</param>
-/// <param name="Observe">Starts the reader. It emits the number of changes that it has seen.</param>
+/// <param name="Observe">Starts the reader and returns a stream of the number of changes that it has seen.</param>
 internal sealed record ChangeReader(string Name, ChangeKind Kind, Func<ChangeFixture, IObservable<int>> Observe)
 {
     public static readonly ChangeReader[] All =
@@ -43,16 +41,16 @@ internal sealed record ChangeReader(string Name, ChangeKind Kind, Func<ChangeFix
         },
     ];
 
-    /// <summary>The smaller of the two sizes. The larger is ten times as much.</summary>
+    /// <summary>The number of znodes in the small fixture. The large fixture has ten times as many.</summary>
     public int Size { get; init; } = 100;
 
-    /// <summary>Whether any change rebuilds the whole result by design. Such a reader has no target for the cost of a single change.</summary>
+    /// <summary>Whether the reader is designed to rebuild its whole result on every change, and so has no per-change cost target.</summary>
     public bool ReadsEverything { get; init; }
 
-    /// <summary>The limit for the median time of a single change at the larger size, if there is one.</summary>
+    /// <summary>The target for the median latency of a single change in the large fixture, or null for no target.</summary>
     public TimeSpan? LatencyTarget { get; init; }
 
-    // A reader that lags can see all deletions before the first creation.
+    // The list can be empty, because a lagging reader can see all deletions before the first creation.
     private static T? Last<T>(IReadOnlyList<T> items)
         where T : class => items.Count == 0 ? null : items[^1];
 
@@ -66,7 +64,7 @@ internal sealed record ChangeReader(string Name, ChangeKind Kind, Func<ChangeFix
     private static IObservable<int> Group(ChangeFixture fixture) =>
         fixture.Reader.CreateGroup(fixture.Members).Select(view => fixture.ChangesUpTo(Last(view.Members)?.Id));
 
-    // A partitioner and a picker raise no event for a change, so a subscriber to the same znodes reports the progress.
+    // Partitioners and pickers raise no change events, so a second subscriber to the same znodes reports the progress.
     private static IObservable<int> Partitioner(ChangeFixture fixture) => Observable.Using(
         static () => new CancellationDisposable(),
         stop =>

@@ -73,7 +73,7 @@ internal static class ChangesCommand
         return (single with { Writer = writer.Single }, full with { Writer = writer.Full });
     }
 
-    // The sizes alternate, so that JIT compilation and other load affect both alike.
+    // Alternate between the two fixtures, so that JIT compilation and background load affect both equally.
     private static async Task<(SizePair Single, SizePair Full)> SampleAsync(ChangeFixture small, ChangeFixture large, int runs)
     {
         (SizePair single, SizePair full) = (new(), new());
@@ -103,7 +103,7 @@ internal static class ChangesCommand
         return isMet;
     }
 
-    /// <summary>The samples of one kind of change at both sizes.</summary>
+    /// <summary>The samples of one kind of change in the small and the large fixture.</summary>
     private sealed record SizePair
     {
         public Trials SmallBytes { get; } = new();
@@ -114,7 +114,7 @@ internal static class ChangesCommand
 
         public Trials LargeTime { get; } = new();
 
-        /// <summary>The same changes without a reader.</summary>
+        /// <summary>The baseline: the cost of writing the same changes while no reader is watching.</summary>
         public SizePair? Writer { get; init; }
 
         public void Add(ChangeCost small, ChangeCost large)

@@ -37,13 +37,11 @@ internal sealed class ClientProcess : IDisposable
 
     public string Name { get; }
 
-    /// <summary>Starts the Coordination client.</summary>
     public static ClientProcess Coordination() =>
         new(KnownServers.CoordinationName,
             new ProcessStartInfo("dotnet") { ArgumentList = { typeof(ClientProcess).Assembly.Location, "client-peer" } });
 
-    /// <summary>Compiles and starts the Java client, which uses Curator and Apache ZooKeeper.</summary>
-    /// <param name="directory">The directory for the compiled classes.</param>
+    /// <summary>Compiles the Java client, which uses Curator, into <paramref name="directory"/> and starts it.</summary>
     public static ClientProcess Java(string directory)
     {
         string classPath = string.Join(':', JarNames.Select(static name => $"{Jars}/{name}.jar"));
@@ -57,9 +55,7 @@ internal sealed class ClientProcess : IDisposable
 
     /// <summary>Runs one workload. Opening and closing the sessions is not measured.</summary>
     /// <param name="work"><c>lock</c>, <c>release</c> or <c>get</c>.</param>
-    /// <param name="server">The server to connect to.</param>
-    /// <param name="count">The number of contenders, or of requests in flight.</param>
-    /// <param name="duration">The duration of the sample.</param>
+    /// <param name="count">The number of lock contenders or, for <c>get</c>, the number of requests in flight.</param>
     public ClientSample Drive(string work, IPEndPoint server, int count, TimeSpan duration)
     {
         NotifyAll(string.Create(CultureInfo.InvariantCulture, $"{work} {server} {count} {duration.TotalSeconds}"));

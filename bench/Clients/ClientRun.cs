@@ -4,10 +4,6 @@ using Coordination.Bench.Targets;
 
 namespace Coordination.Bench.Clients;
 
-/// <summary>The settings of the <c>client</c> command.</summary>
-/// <param name="Runs">Number of runs. The median is reported.</param>
-/// <param name="Duration">The duration of one sample.</param>
-/// <param name="WarmUp">The warm-up time for each workload and client.</param>
 internal sealed record ClientSettings(int Runs, TimeSpan Duration, TimeSpan WarmUp);
 
 /// <summary>Runs every workload on both clients in turn.</summary>

@@ -2,11 +2,9 @@ using Coordination.Bench.Reporting;
 
 namespace Coordination.Bench.Clients;
 
-/// <summary>One metric of a workload, and its target.</summary>
-/// <param name="MetricName">The name and unit of the metric.</param>
+/// <summary>One metric of a workload, and its performance target.</summary>
 /// <param name="Of">Reads the metric from a sample.</param>
-/// <param name="Kind">How the result is compared with the target, and whether the target is relative to the Java client.</param>
-/// <param name="Threshold">The target, as a ratio or an absolute value.</param>
+/// <param name="Threshold">The target: an absolute value or a multiple of the Java client's result, depending on the kind.</param>
 internal sealed record ClientMetric(string MetricName, Func<ClientSample, double> Of, TargetKind Kind, double Threshold)
 {
     public static ClientMetric Throughput(double threshold) => new("cycles/s", static sample => sample.PerSecond, TargetKind.AtLeastTimesApache, threshold);
@@ -31,7 +29,6 @@ internal sealed record ClientWorkload(string Name, string Order, int Count, bool
     private const int Contenders = 10;
     private const int InFlight = 100;
 
-    /// <summary>All client workloads.</summary>
     public static IReadOnlyList<ClientWorkload> All { get; } =
     [
         new("lock, 10 contenders, Coordination server", "lock", Contenders, OnApache: false, ClientMetric.Throughput(2)),

@@ -72,7 +72,7 @@ internal static class DashboardCommand
         return missed == 0 ? 0 : 1;
     }
 
-    /// <summary>Each page gets a new application, so that its first request finds no session and nothing cached.</summary>
+    /// <summary>Measures a page in a new application, so that the first request starts without a session or cached data.</summary>
     private static async Task<Timing> MeasureAsync(string server, string page)
     {
         WebApplicationBuilder builder = WebApplication.CreateEmptyBuilder(new());
@@ -109,7 +109,7 @@ internal static class DashboardCommand
                     complete ??= elapsed.Elapsed.TotalMilliseconds;
             }
 
-            // The browser polls at this rate during a scan. The host intercepts Ctrl+C, so its token must end the loop.
+            // Poll as often as the browser does during a scan. The host intercepts Ctrl+C, so stop the loop when the host stops.
             await Task.Delay(100, app.Lifetime.ApplicationStopping);
         }
 

@@ -9,8 +9,8 @@ using Coordination.Bench.Targets;
 namespace Coordination.Bench.Ensembles;
 
 /// <summary>
-/// `catchup`: a follower misses more than the leader keeps in memory, and restarts while a client writes at a fixed rate. The exit code is
-/// 1 if it serves later than an Apache follower does.
+/// `catchup`: restarts a follower that has missed more transactions than the leader keeps in memory, while a client writes at a fixed rate.
+/// The exit code is 1 if the follower takes longer to resume serving than an Apache follower does.
 /// </summary>
 internal static class CatchUpCommand
 {

@@ -102,7 +102,7 @@ internal sealed class EnsembleRun(EnsembleSettings settings)
     }
 
     /// <summary>
-    /// Uses fresh ensembles and a fixed number of requests, because a fixed duration would give the faster one more data to store.
+    /// Measures memory on new ensembles after a fixed number of requests. In a fixed time, the faster ensemble would store more data.
     /// </summary>
     private void Memory()
     {
@@ -151,7 +151,7 @@ internal sealed class EnsembleRun(EnsembleSettings settings)
             ? [static () => KnownServers.CoordinationEnsemble(), static () => KnownServers.ApacheEnsemble()]
             : [static () => KnownServers.CoordinationEnsemble()];
 
-    // The order alternates between runs, so that no ensemble always follows the same one.
+    // Reverse the order on every other run, so that neither ensemble is always measured first.
     private static void Each(int run, List<EnsembleProcesses> ensembles, Action<EnsembleProcesses> action)
     {
         foreach (EnsembleProcesses ensemble in run % 2 == 0 ? ensembles.AsEnumerable().Reverse() : ensembles)

@@ -1,12 +1,10 @@
 namespace Coordination.Bench.Ensembles;
 
-/// <summary>The settings of the <c>ensemble</c> command.</summary>
 internal sealed record EnsembleSettings
 {
     /// <summary>The number of paired runs of each workload. The median is reported.</summary>
     public required int Runs { get; init; }
 
-    /// <summary>The duration of one sample.</summary>
     public required TimeSpan Duration { get; init; }
 
     /// <summary>The warm-up time for each workload and ensemble.</summary>
@@ -21,13 +19,12 @@ internal sealed record EnsembleSettings
     /// <summary>The number of rolling restarts.</summary>
     public required int Restarts { get; init; }
 
-    /// <summary>Znodes created before resident memory is read.</summary>
+    /// <summary>The number of znodes to create before resident memory is measured.</summary>
     public required int Znodes { get; init; }
 
     /// <summary>Names, or parts of names, of the workloads to measure. Empty for all.</summary>
     public required IReadOnlyList<string> Only { get; init; }
 
-    /// <summary>Whether Apache's ensemble is left out.</summary>
     public bool SkipApache { get; init; }
 
     public bool Wants(string name) =>

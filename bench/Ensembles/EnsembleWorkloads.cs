@@ -4,10 +4,8 @@ using Coordination.Bench.Targets;
 
 namespace Coordination.Bench.Ensembles;
 
-/// <summary>An ensemble workload and its targets. Its sessions are spread over all servers.</summary>
-/// <param name="Name">The name in the results.</param>
+/// <summary>An ensemble workload and its performance targets. Its sessions are spread over all servers.</summary>
 /// <param name="Drive">Runs the workload on an ensemble for about the given time.</param>
-/// <param name="Metrics">The metrics and their targets.</param>
 internal sealed record EnsembleWorkload(string Name, Func<EnsembleProcesses, TimeSpan, Sample> Drive, params MetricTarget[] Metrics)
 {
     /// <summary>Whether the workload sends one write at a time, so that <see cref="Floor"/> is a lower bound for its latency.</summary>

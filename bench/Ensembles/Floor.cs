@@ -8,8 +8,8 @@ using Microsoft.Win32.SafeHandles;
 namespace Coordination.Bench.Ensembles;
 
 /// <summary>
-/// Measures the lower bound for a single write on any server: one fsync on this disk and two loopback round trips, from the client to the
-/// leader and from the leader to its followers. A client of a follower needs a third round trip.
+/// Measures the lowest write latency that any ensemble could reach: one fsync on this disk and two loopback round trips (client to leader,
+/// and leader to followers). A write through a follower needs a third round trip.
 /// </summary>
 internal static class Floor
 {

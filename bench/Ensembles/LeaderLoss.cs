@@ -3,7 +3,6 @@ using Coordination.Bench.Targets;
 
 namespace Coordination.Bench.Ensembles;
 
-/// <summary>How a leader is lost.</summary>
 internal enum LossKind
 {
     /// <summary>The process is killed, and the operating system closes its connections.</summary>
@@ -13,9 +12,7 @@ internal enum LossKind
     Stopped,
 }
 
-/// <summary>
-/// Measures the time from the loss of the leader until a client of another server completes a write that it sent afterward.
-/// </summary>
+/// <summary>Measures the time from losing the leader until a write sent to another server after that moment succeeds.</summary>
 internal static class LeaderLoss
 {
     private static readonly TimeSpan Before = TimeSpan.FromMilliseconds(300);

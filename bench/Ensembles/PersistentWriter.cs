@@ -95,14 +95,13 @@ internal sealed class PersistentWriter : IDisposable
     }
 }
 
-/// <summary>Records when the first write after a given moment succeeds.</summary>
+/// <summary>Records when the first write that was sent after a given time succeeds.</summary>
 internal sealed class WriteRecord
 {
     private readonly object _lock = new();
     private long _from = long.MaxValue;
     private long _answeredAt;
 
-    /// <summary>Reports a successful write.</summary>
     public void Succeeded(long sentAt)
     {
         lock (_lock)
@@ -114,9 +113,7 @@ internal sealed class WriteRecord
         }
     }
 
-    /// <summary>Waits for the first success of a write that was sent after a moment.</summary>
-    /// <param name="moment">A <see cref="Stopwatch"/> timestamp.</param>
-    /// <returns>The time from that moment until the response.</returns>
+    /// <summary>Returns the time from a <see cref="Stopwatch"/> timestamp until a write that was sent after it succeeds.</summary>
     public TimeSpan FirstAfter(long moment)
     {
         lock (_lock)

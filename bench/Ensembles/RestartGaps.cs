@@ -27,8 +27,7 @@ internal sealed class RestartGaps : IDisposable
             _ = WriteToEndAsync(servers, $"/gap-{i}");
     }
 
-    /// <summary>Restarts every server once, the leader last.</summary>
-    /// <returns>The longest gap of each restart.</returns>
+    /// <summary>Restarts every server once, the leader last, and returns the longest gap between writes during each restart.</summary>
     public static IReadOnlyList<TimeSpan> Measure(EnsembleProcesses ensemble)
     {
         ServerProcess leader = ensemble.Leader();
@@ -41,7 +40,7 @@ internal sealed class RestartGaps : IDisposable
             server.Restart();
             ensemble.AwaitFollower(server);
 
-            // The gap ends only when the last client has written again.
+            // A gap is recorded only when it ends, so give every client time to complete another write.
             Thread.Sleep(Before);
             longest.Add(gaps.Take());
         }

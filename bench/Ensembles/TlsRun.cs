@@ -8,7 +8,7 @@ using Coordination.Bench.Targets;
 
 namespace Coordination.Bench.Ensembles;
 
-/// <summary>Compares throughput over TLS with the same build without TLS, and with Apache over TLS.</summary>
+/// <summary>Compares Coordination's throughput over TLS with its throughput without TLS, and with Apache's over TLS.</summary>
 internal sealed class TlsRun : IDisposable
 {
     private const double TimesApache = 2.5;
@@ -48,7 +48,7 @@ internal sealed class TlsRun : IDisposable
             hasTargets: true);
     }
 
-    /// <summary>Measures TLS between clients and a standalone server. These rows have no targets.</summary>
+    /// <summary>Measures TLS between clients and a standalone server. These results have no performance targets.</summary>
     public bool ToClients()
     {
         string[] Settings(int port) =>

@@ -4,7 +4,7 @@ using Coordination.Bench.Targets;
 
 namespace Coordination.Bench.Etcd;
 
-/// <summary>Members of Debian's etcd on loopback, with the default settings except for the log level.</summary>
+/// <summary>A cluster of Debian's etcd on loopback, with the default settings except for the log level.</summary>
 internal sealed class EtcdCluster : IDisposable
 {
     private static readonly GrpcRequest Status = new("/etcdserverpb.Maintenance/Status", []);
@@ -31,7 +31,7 @@ internal sealed class EtcdCluster : IDisposable
 
     public string Version => Encoding.UTF8.GetString(Protobuf.Read(GrpcClients.Call(Leader().EndPoint, Status), 2).Bytes);
 
-    /// <summary>Waits until all members respond and name the same leader, and returns the leader.</summary>
+    /// <summary>Waits until all members report the same leader, and returns that leader.</summary>
     public ServerProcess Leader()
     {
         ServerProcess? leader = null;
@@ -42,7 +42,7 @@ internal sealed class EtcdCluster : IDisposable
 
     public void Dispose()
     {
-        // A graceful stop would wait for a leadership transfer.
+        // Kill the members, because a graceful stop would wait for a leadership transfer.
         foreach (ServerProcess server in Servers)
         {
             server.Kill();

@@ -6,7 +6,7 @@ using Coordination.Bench.Targets;
 
 namespace Coordination.Bench.Etcd;
 
-/// <summary>`etcd`: compares an ensemble of three servers with three members of etcd. The rows have no targets.</summary>
+/// <summary>`etcd`: compares a three-server ensemble with a three-member etcd cluster. The results have no performance targets.</summary>
 internal static class EtcdCommand
 {
     private const int Watchers = 1000;

@@ -20,7 +20,7 @@ internal sealed class EtcdLoad(EtcdCluster cluster)
         for (int i = 0; i < clients.All.Count; i++)
             GrpcClients.Call(target.Of(i), Put(RequestFrames.KeyOf(i)));
 
-        // A single session spends an equal share of the time on each member, as in LoadDriver.
+        // A single-session workload runs against each member for an equal share of the time, as in LoadDriver.
         int[][] groups = [.. Enumerable.Range(0, clients.All.Count).Chunk(cell.Sessions)];
         var latency = new LatencyHistogram();
         var meter = new SampleMeter(target);
@@ -53,7 +53,7 @@ internal sealed class EtcdLoad(EtcdCluster cluster)
         return meter.Finish(latency);
     }
 
-    /// <summary>Measures the time from a put until the last of the leader's watchers has the event, as <see cref="WatchFanOut"/> does.</summary>
+    /// <summary>Like <see cref="WatchFanOut"/>, measures the time from a put until every watcher on the leader has the event.</summary>
     public Sample FanOut(int watchers, int rounds)
     {
         using var clients = new GrpcClients(Enumerable.Repeat(cluster.Leader().EndPoint, watchers));

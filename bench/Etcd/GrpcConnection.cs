@@ -11,7 +11,7 @@ namespace Coordination.Bench.Etcd;
 /// <param name="message">The request, of less than 16 KiB.</param>
 internal sealed class GrpcRequest(string method, byte[] message)
 {
-    /// <summary>HPACK with the static table only: POST, http, the path, the authority and the content type.</summary>
+    /// <summary>The method, scheme, path, authority and content type headers, encoded with HPACK's static table only.</summary>
     public byte[] Headers { get; } =
         [0x83, 0x86, 0x04, (byte)method.Length, .. Encoding.ASCII.GetBytes(method), 0x01, 4, .. "etcd"u8, 0x0F, 0x10, 16, .. "application/grpc"u8];
 
@@ -22,8 +22,8 @@ internal sealed class GrpcRequest(string method, byte[] message)
 }
 
 /// <summary>
-/// A minimal gRPC client on a raw descriptor. A general HTTP/2 client would take a large part of the two cores away from etcd. This one
-/// does no flow control: it grants the largest windows at the start, and its own requests in flight are far below the server's window.
+/// A minimal gRPC client on a raw socket descriptor, because a full HTTP/2 client would take too much CPU time away from etcd. It needs no
+/// flow control: it advertises the maximum window sizes at the start, and sends far less than the server's window allows.
 /// </summary>
 internal sealed class GrpcConnection : IDisposable
 {
@@ -62,7 +62,7 @@ internal sealed class GrpcConnection : IDisposable
     /// <summary>The number of calls that ended without a response.</summary>
     public int Failures { get; private set; }
 
-    /// <summary>Queues a call. <see cref="Flush"/> sends it, and so does the end of <see cref="Receive"/>.</summary>
+    /// <summary>Queues a call until the next <see cref="Flush"/> or the end of the next <see cref="Receive"/>.</summary>
     public void Call(GrpcRequest request, Action<byte[]> onResponse)
     {
         _lastStream += 2;
@@ -156,9 +156,7 @@ internal sealed class GrpcClients : IDisposable
         return response!;
     }
 
-    /// <summary>Receives until a condition holds, and throws if a call fails.</summary>
-    /// <param name="isDone">The condition.</param>
-    /// <param name="betweenBatches">Runs after each batch of responses that does not meet the condition.</param>
+    /// <summary>Processes responses until <paramref name="isDone"/> returns true, and throws if a call fails.</summary>
     public void ReceiveUntil(Func<bool> isDone, Action? betweenBatches = null)
     {
         for (bool isFirst = true; !isDone(); isFirst = false)
@@ -171,7 +169,7 @@ internal sealed class GrpcClients : IDisposable
         }
     }
 
-    /// <summary>Receives from the readable connections, and returns their number and the total of their failed calls.</summary>
+    /// <summary>Reads from every readable connection. Returns the number of those connections and of their failed calls.</summary>
     public (int Count, int Failures) Poll(int timeoutMilliseconds)
     {
         Span<long> ready = stackalloc long[256];

@@ -13,7 +13,7 @@ internal static class Protobuf
 
     public static byte[] Field(int number, string value) => Field(number, Encoding.UTF8.GetBytes(value));
 
-    /// <summary>Returns the first field with a number. An absent field is zero and empty.</summary>
+    /// <summary>Returns the first field that has the given field number, or zero and an empty array if there is none.</summary>
     public static (long Value, byte[] Bytes) Read(byte[] message, int number)
     {
         using var reader = new BinaryReader(new MemoryStream(message));

@@ -6,7 +6,7 @@ using Coordination.Protocol;
 
 namespace Coordination.Bench.Footprint;
 
-/// <summary>A session that sends requests in batches and waits for every reply. It fills a server and is not timed.</summary>
+/// <summary>A session that fills a server with data before a measurement. It sends requests in batches and waits for every reply.</summary>
 internal sealed class BulkSession : IDisposable
 {
     private const int Batch = 500;
@@ -34,7 +34,6 @@ internal sealed class BulkSession : IDisposable
 
     public void Watch(string path) => Add(OpCode.Exists, new ExistsRequest(path, Watch: true));
 
-    /// <summary>Keeps the session alive.</summary>
     public void Ping()
     {
         Add(OpCode.Ping, default(EmptyRecord));

@@ -29,7 +29,7 @@ internal static class DataLoader
 
     public static string UnderOneParent(int number) => string.Create(CultureInfo.InvariantCulture, $"/bench/{number:0000000000}");
 
-    /// <summary>Sets watches from every session. <paramref name="path"/> maps the indexes of a session and a watch to a path.</summary>
+    /// <summary>Sets watches from every session. <paramref name="path"/> returns the path for a session index and a watch index.</summary>
     public static void Watch(IReadOnlyList<BulkSession> sessions, int each, Func<int, int, string> path)
     {
         for (int i = 0; i < sessions.Count; i++)

@@ -5,8 +5,8 @@ using System.Text;
 namespace Coordination.Bench.Footprint;
 
 /// <summary>
-/// Runs inside a measured Coordination server as a startup hook, so that the server needs no such endpoint of its own. A client that
-/// connects to its socket receives the size of the managed heap after a full collection.
+/// A startup hook that runs inside a measured Coordination server, so that the server itself needs no diagnostic endpoint. It listens on a
+/// socket and answers each connection with the size of the managed heap after a full garbage collection.
 /// </summary>
 internal static class HeapReporter
 {

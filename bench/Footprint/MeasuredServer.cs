@@ -20,7 +20,6 @@ internal sealed class MeasuredServer : IDisposable
 
     public ServerProcess Process { get; }
 
-    /// <summary>Resident set of the process.</summary>
     public long Resident => ProcessUsage.Of(Process.Id).ResidentBytes;
 
     /// <summary>Starts a Coordination server. The startup hook is added only if live bytes are measured.</summary>
@@ -72,7 +71,7 @@ internal sealed class MeasuredServer : IDisposable
         return 0;
     }
 
-    /// <summary>The class histogram runs a full collection before it counts. Its last line is the total.</summary>
+    /// <summary>Reads the total from the last line of the JVM's class histogram, which is taken after a full garbage collection.</summary>
     private long JavaHeap()
     {
         var info = new ProcessStartInfo("jcmd")

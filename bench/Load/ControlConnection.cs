@@ -13,7 +13,6 @@ internal sealed class ControlConnection : IDisposable
 
     private ControlConnection(NetworkStream stream) => _stream = stream;
 
-    /// <param name="server">The server's address.</param>
     /// <param name="timeout">The timeout for the handshake, in milliseconds.</param>
     public static ControlConnection Open(IPEndPoint server, int timeout = 10_000)
     {

@@ -5,8 +5,8 @@ using Coordination.Bench.Native;
 namespace Coordination.Bench.Load;
 
 /// <summary>
-/// Generates the load of one cell with one thread, one epoll instance and raw sockets. It must not use more threads, because a machine with
-/// two cores has to leave the other core to the server.
+/// Generates the load of one <see cref="Cell"/> on raw sockets with epoll. It must use only one thread, so that the server has the other
+/// core of a two-core machine.
 /// </summary>
 internal sealed class LoadDriver(LoadTarget target)
 {
@@ -33,7 +33,7 @@ internal sealed class LoadDriver(LoadTarget target)
         {
             Run(sessions, cell with { Workload = Workload.Get }, TimeSpan.FromMilliseconds(50), long.MaxValue);
 
-            // The offset keeps the sessions of a mixed workload from all writing at the same time.
+            // Start each session at a different offset, so that the sessions of a mixed workload do not all write at the same time.
             for (int i = 0; i < sessions.Length; i++)
                 sessions[i].Serial = cell.Workload == Workload.Mixed ? i : 0;
 
@@ -79,7 +79,7 @@ internal sealed class LoadDriver(LoadTarget target)
     }
 
     /// <summary>
-    /// A single session's latency depends on whether its server is the leader, so each server gets an equal share of the time.
+    /// Runs one session at a time, each on a different server, because latency depends on whether the server is the leader.
     /// </summary>
     private static void OneAfterTheOther(LoadSession[] sessions, Cell cell, TimeSpan duration, LatencyHistogram latency)
     {
@@ -110,7 +110,7 @@ internal sealed class LoadDriver(LoadTarget target)
         }
     }
 
-    /// <summary>Sends requests until the time is over or each session has reached its limit, then waits for those in flight.</summary>
+    /// <summary>Sends requests until the duration or the per-session limit is reached, then waits for the outstanding replies.</summary>
     public static LatencyHistogram Run(LoadSession[] sessions, Cell cell, TimeSpan duration, long limitPerSession)
     {
         var latency = new LatencyHistogram();

@@ -10,7 +10,7 @@ namespace Coordination.Bench.Load;
 
 /// <summary>
 /// A session that keeps a fixed number of requests in flight and times each one. Replies arrive in request order, so a ring buffer of start
-/// times is enough. Without TLS, the measured requests bypass the stream and use the descriptor.
+/// times is enough. Without TLS, measured requests are sent directly on the socket descriptor instead of the stream.
 /// </summary>
 internal sealed class LoadSession : IDisposable
 {
@@ -37,7 +37,7 @@ internal sealed class LoadSession : IDisposable
 
     public int InFlight => _xid + 1 - _oldestXid;
 
-    /// <summary>The number that the next create or delete writes into its path.</summary>
+    /// <summary>The numeric path suffix for the next create or delete request.</summary>
     public long Serial { get; set; }
 
     public long Errors { get; private set; }
@@ -58,7 +58,6 @@ internal sealed class LoadSession : IDisposable
         return new LoadSession(stream, (int)socket.Handle, frames, pipeline);
     }
 
-    /// <summary>Sends <paramref name="count"/> more requests.</summary>
     public void Request(Workload workload, int count)
     {
         long now = Stopwatch.GetTimestamp();
@@ -96,7 +95,7 @@ internal sealed class LoadSession : IDisposable
         }
         catch (IOException)
         {
-            // The session then ends by expiry.
+            // If the session cannot be closed, it expires instead.
         }
 
         _stream.Dispose();

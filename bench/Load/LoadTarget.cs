@@ -5,8 +5,8 @@ using Coordination.Protocol;
 
 namespace Coordination.Bench.Load;
 
-/// <summary>The target of a load: one server, or the servers of an ensemble, over which the sessions are spread.</summary>
-/// <param name="endPoints">The addresses that receive sessions, in round-robin order.</param>
+/// <summary>The servers that receive the generated load: a standalone server, or the members of an ensemble.</summary>
+/// <param name="endPoints">The addresses over which the sessions are distributed round-robin.</param>
 /// <param name="processes">The processes whose CPU time and memory are added up.</param>
 internal sealed class LoadTarget(IReadOnlyList<IPEndPoint> endPoints, IReadOnlyList<int> processes)
 {
@@ -18,13 +18,11 @@ internal sealed class LoadTarget(IReadOnlyList<IPEndPoint> endPoints, IReadOnlyL
     /// <summary>The TLS port for the measured sessions of a <see cref="LoadDriver"/>, or null for plain text.</summary>
     public (IPEndPoint EndPoint, SslClientAuthenticationOptions Options)? Tls { get; init; }
 
-    /// <summary>Number of servers that take sessions.</summary>
     public int Servers => endPoints.Count;
 
-    /// <summary>The process of the first server.</summary>
     public int FirstProcess => processes[0];
 
-    /// <summary>The server of a session.</summary>
+    /// <summary>Returns the address of the server that the session with this index connects to.</summary>
     public IPEndPoint Of(int session) => endPoints[session % endPoints.Count];
 
     /// <summary>Returns the combined resource usage of all processes.</summary>

@@ -31,16 +31,16 @@ internal sealed class LockContender(WireSession session, string parent) : IDispo
 
     public int Descriptor => session.Descriptor;
 
-    /// <summary>Joins the queue.</summary>
+    /// <summary>Joins the lock's queue.</summary>
     public void Begin()
     {
         _startedAt = Stopwatch.GetTimestamp();
         Ask(Step.Creating, _create);
     }
 
-    /// <summary>Reads the available frames and takes the next step.</summary>
+    /// <summary>Reads the available frames and performs the next step of the lock recipe.</summary>
     /// <param name="latency">Receives the time from joining the queue to acquiring the lock.</param>
-    /// <param name="mayContinue">Whether to join again after a release.</param>
+    /// <param name="mayContinue">Whether to join the queue again after releasing the lock.</param>
     /// <returns>Whether this contender has finished.</returns>
     public bool React(LatencyHistogram latency, bool mayContinue)
     {

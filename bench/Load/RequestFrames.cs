@@ -13,7 +13,7 @@ internal sealed class RequestFrames
     private const int XidOffset = sizeof(int);
     private const int PathOffset = sizeof(int) + RequestHeader.Size + sizeof(int);
 
-    // Its xid stays 0, so a session does not count its reply as an operation.
+    // The sync keeps xid 0, so that its reply is not counted as a completed operation.
     private static readonly byte[] Sync = Frame(OpCode.Sync, new SyncRequest("/"));
 
     private readonly byte[] _get;

@@ -3,7 +3,7 @@ using Coordination.Bench.Native;
 
 namespace Coordination.Bench.Load;
 
-/// <summary>Measures the elapsed time and the CPU time of the servers and the load generator, starting at its construction.</summary>
+/// <summary>Measures the elapsed time, and the CPU time of the servers and the load generator, since the meter was created.</summary>
 internal sealed class SampleMeter(LoadTarget target)
 {
     private readonly ProcessUsage _serversBefore = target.Usage();

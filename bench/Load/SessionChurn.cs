@@ -21,8 +21,7 @@ internal sealed class SessionChurn(LoadTarget target)
     {
     }
 
-    /// <param name="concurrency">Sessions being opened or closed at any moment.</param>
-    /// <param name="duration">How long to keep opening new sessions.</param>
+    /// <param name="concurrency">The number of sessions that are being opened or closed at any moment.</param>
     public Sample Drive(int concurrency, TimeSpan duration)
     {
         var latency = new LatencyHistogram();

@@ -18,8 +18,7 @@ internal sealed class WatchFanOut(IPEndPoint server, int serverProcess) : IDispo
     private readonly List<WireSession> _watchers = [];
     private readonly Epoll _epoll = new();
 
-    /// <param name="watchers">The number of watching sessions.</param>
-    /// <param name="rounds">The number of changes. Every watcher sees each one.</param>
+    /// <param name="rounds">The number of times that the znode is changed. Every watcher is notified of each change.</param>
     public Sample Drive(int watchers, int rounds)
     {
         using (ControlConnection control = ControlConnection.Open(server))
@@ -46,8 +45,8 @@ internal sealed class WatchFanOut(IPEndPoint server, int serverProcess) : IDispo
                 watcher.Send(Arm);
             ReceiveFromAll(events: false);
 
-            // On loopback, the receiver also pays for sending the TCP acknowledgment, which costs four times as much as the receive.
-            // Acknowledge the replies before the change, and delay the acknowledgments of the events until after it.
+            // On loopback, sending a TCP ACK costs the receiver four times as much as the receive call. To keep that cost out of the
+            // measurement, acknowledge the replies now, and delay the ACKs for the watch events until the round has ended.
             foreach (WireSession watcher in _watchers)
                 TcpDescriptor.Acknowledge(watcher.Descriptor);
 
@@ -84,8 +83,8 @@ internal sealed class WatchFanOut(IPEndPoint server, int serverProcess) : IDispo
     }
 
     /// <summary>
-    /// Sleeps briefly so that more frames arrive. Otherwise every event would wake the load generator, at the cost of the server's core.
-    /// That cost exists only because both run on one machine.
+    /// Sleeps briefly, so that frames are read in batches. Otherwise the server would spend CPU time waking the load generator for every
+    /// event, a cost that exists only because both run on one machine.
     /// </summary>
     public static unsafe void Gather()
     {

@@ -45,7 +45,6 @@ internal sealed class WireSession : IDisposable
         return session;
     }
 
-    /// <summary>Sends a complete frame.</summary>
     public void Send(ReadOnlySpan<byte> frame) => TcpDescriptor.Send(Descriptor, frame);
 
     /// <summary>Reads the available bytes. <see cref="TryTake"/> then returns the frames in them.</summary>
@@ -107,7 +106,7 @@ internal sealed class WireSession : IDisposable
         }
         catch (Exception error) when (error is IOException or TimeoutException)
         {
-            // The session then ends by expiry.
+            // If the session cannot be closed, it expires instead.
         }
 
         Disconnect();

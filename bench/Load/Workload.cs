@@ -1,6 +1,5 @@
 namespace Coordination.Bench.Load;
 
-/// <summary>The requests that the sessions send.</summary>
 internal enum Workload
 {
     /// <summary>New persistent znodes under one parent.</summary>
@@ -22,14 +21,12 @@ internal enum Workload
     Delete,
 }
 
-/// <summary>A workload with its concurrency and value size.</summary>
-/// <param name="Workload">The requests to send.</param>
-/// <param name="Sessions">Connections, one session each.</param>
-/// <param name="Pipeline">Requests each session keeps in flight.</param>
-/// <param name="ValueSize">Bytes of data in a znode.</param>
+/// <summary>One benchmark case: a workload with its concurrency and value size.</summary>
+/// <param name="Sessions">The number of sessions, each with its own connection.</param>
+/// <param name="Pipeline">The number of requests that each session keeps in flight.</param>
 internal readonly record struct Cell(Workload Workload, int Sessions, int Pipeline, int ValueSize);
 
-/// <summary>The result of one run of a cell.</summary>
+/// <summary>The result of one run of a <see cref="Cell"/>.</summary>
 internal sealed record Sample
 {
     public required long Operations { get; init; }

@@ -10,7 +10,7 @@ using Coordination.Protocol;
 
 namespace Coordination.Bench.Locks;
 
-/// <summary><c>locks costs</c>: breaks down the cost of one lock cycle, and measures the requests that no design can avoid.</summary>
+/// <summary><c>locks costs</c>: breaks down the cost of acquiring and releasing a lock, and compares it with a lower bound.</summary>
 internal static class LockCostsCommand
 {
     private const string Probe = "/probe";
@@ -57,7 +57,7 @@ internal static class LockCostsCommand
             "Requests", "Transactions", "Fsyncs", "Client CPU µs", "Server CPU µs", "One write, µs");
         foreach (LockWorkload workload in workloads)
         {
-            // The floor for new names is the fewest requests that create and delete the same znodes, with no lock logic.
+            // When every cycle uses a new lock name, also measure a lower bound: creating and deleting the same znodes without lock logic.
             LockSystem[] systems = workload.NewNames ? [sdk, new(sdk.Server, () => Bare(sdk.Server))] : [sdk];
             foreach (LockSystem system in systems.Append(redis))
                 await workload.WarmUpAsync(system);
@@ -85,7 +85,7 @@ internal static class LockCostsCommand
         return table;
     }
 
-    /// <summary>Returns the rate of cycles, the costs per cycle, and the time of a single write just afterward.</summary>
+    /// <summary>Returns the lock cycles per second, the costs per cycle, and the latency of a single write just afterward.</summary>
     private static async Task<double[]> SampleAsync(LockWorkload workload, LockSystem system, CoordinationClient client, TimeSpan duration)
     {
         double[] before = await CountAsync(system.Server, client);
@@ -113,7 +113,7 @@ internal static class LockCostsCommand
             client.Dispose);
     }
 
-    /// <summary>Returns the totals for the table's columns from requests to server CPU.</summary>
+    /// <summary>Returns the running totals of requests, transactions, fsyncs, client CPU time and server CPU time.</summary>
     private static async Task<double[]> CountAsync(ServerProcess server, CoordinationClient client)
     {
         ZnodeStat written = await client.SetAsync(Probe, ReadOnlyMemory<byte>.Empty);

@@ -13,7 +13,7 @@ namespace Coordination.Bench.Locks;
 /// <param name="Close">Closes the client's connections.</param>
 internal sealed record LockClient(Func<string, ValueTask<IAsyncDisposable>> AcquireAsync, Action Close);
 
-/// <summary>A running server and the library that takes locks on it. Both have their default settings.</summary>
+/// <summary>A running lock server and the client library that is used with it, both with their default settings.</summary>
 internal sealed class LockSystem(ServerProcess server, Func<LockClient> connect) : IDisposable
 {
     public ServerProcess Server => server;
@@ -43,7 +43,7 @@ internal sealed class LockSystem(ServerProcess server, Func<LockClient> connect)
         ServerProcess server = PeerServers.PostgreSql();
         return new LockSystem(server, () =>
         {
-            // The application name gives each client its own pool. The pool stays under the server's limit of 100 connections.
+            // A distinct application name gives each client its own connection pool. Keep the pool size under the server's limit of 100.
             string connection = $"Host=127.0.0.1;Port={server.EndPoint.Port};Username=postgres;Maximum Pool Size=90;"
                 + $"Application Name={Guid.NewGuid():N}";
             return new LockClient(

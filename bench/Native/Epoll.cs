@@ -2,14 +2,14 @@ using System.Runtime.InteropServices;
 
 namespace Coordination.Bench.Native;
 
-/// <summary>Level-triggered readiness of many descriptors, each identified by a tag. One thread waits, and any thread can add.</summary>
+/// <summary>A level-triggered epoll instance that identifies descriptors by tag. One thread waits, and any thread can add one.</summary>
 internal sealed unsafe class Epoll : IDisposable
 {
     private const uint Readable = 1;
     private const int Add = 1;
     private const int Capacity = 256;
 
-    // The kernel's struct is packed on x86-64 and naturally aligned elsewhere.
+    // The kernel's epoll_event struct is packed on x86-64 and naturally aligned elsewhere.
     private static readonly int EntrySize = RuntimeInformation.ProcessArchitecture == Architecture.X64 ? 12 : 16;
     private static readonly int TagOffset = EntrySize - sizeof(long);
 

@@ -4,9 +4,7 @@ using System.Runtime.InteropServices;
 
 namespace Coordination.Bench.Native;
 
-/// <summary>
-/// Sockets as raw descriptors. A load generator that opens thousands per second cannot afford objects, finalizers and handles.
-/// </summary>
+/// <summary>Operates on raw socket descriptors, because Socket objects are too costly at thousands of connections per second.</summary>
 internal static unsafe class TcpDescriptor
 {
     private const int InternetFamily = 2;
@@ -52,7 +50,7 @@ internal static unsafe class TcpDescriptor
         _ = Libc.SetOption(descriptor, TcpLevel, NoDelayOption, &one, sizeof(int));
     }
 
-    /// <summary>Acknowledges the received data immediately, and delays the next acknowledgment until the next request.</summary>
+    /// <summary>Sends a TCP ACK for the received data now, and then switches the socket back to delayed ACKs.</summary>
     public static void Acknowledge(int descriptor)
     {
         int value = 1;

@@ -3,7 +3,7 @@ using Coordination.Bench.Targets;
 
 namespace Coordination.Bench.Reporting;
 
-/// <summary>Writes results into the manual. Each table replaces only the text between its own two markers.</summary>
+/// <summary>Writes results into the documentation. Each table replaces only the text between its own start and end markers.</summary>
 internal static class BenchmarkPage
 {
     /// <summary>Replaces a section with the command line, the date and hardware, the conditions of the run, and the results.</summary>

@@ -1,6 +1,6 @@
 namespace Coordination.Bench.Reporting;
 
-/// <summary>How a result is compared with its performance target (a "bar").</summary>
+/// <summary>How a result is compared with its performance target.</summary>
 internal enum TargetKind
 {
     /// <summary>The result must be at least this multiple of the Apache result. Used for throughput.</summary>
@@ -16,7 +16,7 @@ internal enum TargetKind
 /// <summary>One metric of one workload: the results of Coordination, Apache and the stub in the same run, and the target.</summary>
 internal sealed record ResultRow
 {
-    /// <summary>A throughput target is capped at this share of the stub's throughput in the same run.</summary>
+    /// <summary>A throughput target is capped at this fraction of the stub server's throughput in the same run.</summary>
     public const double ShareOfStub = 0.8;
 
     /// <summary>The workload, for example "get 10x10".</summary>
@@ -25,7 +25,6 @@ internal sealed record ResultRow
     /// <summary>The metric and its unit, for example "CPU µs/op".</summary>
     public required string MetricName { get; init; }
 
-    /// <summary>Coordination's result.</summary>
     public required double Coordination { get; init; }
 
     /// <summary>Apache's result; NaN if it was not measured.</summary>
@@ -34,25 +33,21 @@ internal sealed record ResultRow
     /// <summary>The stub's result; NaN if the workload has no stub.</summary>
     public double Stub { get; init; } = double.NaN;
 
-    /// <summary>How the target is applied.</summary>
     public required TargetKind Kind { get; init; }
 
     /// <summary>The target, as a ratio or an absolute value.</summary>
     public required double Threshold { get; init; }
 
-    /// <summary>The text of the Notes column; may be empty.</summary>
     public string Note { get; init; } = "";
 
-    /// <summary>Coordination's result divided by Apache's.</summary>
     public double Ratio => Coordination / Apache;
 
     /// <summary>Whether the target is capped, because not even a server that does no work could reach it.</summary>
     public bool IsCapped => Kind == TargetKind.AtLeastTimesApache && Stub * ShareOfStub < Threshold * Apache;
 
-    /// <summary>Whether there was anything to compare with.</summary>
+    /// <summary>Whether all results that are needed to check the target were measured.</summary>
     public bool IsMeasured => !double.IsNaN(Coordination) && (Kind == TargetKind.AtMost || !double.IsNaN(Apache));
 
-    /// <summary>Whether the target is met.</summary>
     public bool IsMet => Kind switch
     {
         _ when !IsMeasured => false,

@@ -8,8 +8,6 @@ internal static class ResultTable
 {
     public static Table Of(IEnumerable<ResultRow> rows) => Of(rows, "Standalone server (medians)", "Stub");
 
-    /// <param name="rows">The rows.</param>
-    /// <param name="title">The title of the table.</param>
     /// <param name="beside">The heading of the reference column, such as "Stub".</param>
     public static Table Of(IEnumerable<ResultRow> rows, string title, string beside)
     {
@@ -33,10 +31,7 @@ internal static class ResultTable
         return table;
     }
 
-    /// <summary>Compares Coordination with one other product, whose results are in <see cref="ResultRow.Apache"/>.</summary>
-    /// <param name="otherProduct">The heading of the other product's column.</param>
-    /// <param name="rows">The rows.</param>
-    /// <param name="title">The title of the table.</param>
+    /// <summary>Compares Coordination with one other product, whose results are stored in <see cref="ResultRow.Apache"/>.</summary>
     public static Table Beside(string otherProduct, IEnumerable<ResultRow> rows, string title)
     {
         var table = new Table(
@@ -46,7 +41,7 @@ internal static class ResultTable
         return table;
     }
 
-    /// <summary>The last line of a command's output.</summary>
+    /// <summary>Formats a command's last line of output, which reports how many targets were missed.</summary>
     public static string Outcome(int missed, int total) =>
         missed == 0 ? $"All {total} targets are met." : $"{missed} of {total} targets are not met.";
 

@@ -2,12 +2,12 @@ using Coordination.Bench.Load;
 
 namespace Coordination.Bench.Reporting;
 
-/// <summary>The repeated samples of one cell on one server. The median of each metric is computed separately.</summary>
+/// <summary>The repeated samples of one workload on one server. The median of each metric is computed separately.</summary>
 internal sealed class Samples
 {
     private readonly List<Sample> _all = [];
 
-    /// <summary>Warms up each side, then samples them in turn. The order alternates, so that no side always follows the same one.</summary>
+    /// <summary>Warms up and then samples each of the compared systems. The order alternates between runs to avoid bias.</summary>
     public static Samples[] Alternate(int runs, TimeSpan warmUp, TimeSpan duration, params Func<TimeSpan, Sample>[] sides)
     {
         Samples[] samples = [.. sides.Select(static _ => new Samples())];

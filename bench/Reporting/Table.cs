@@ -35,7 +35,7 @@ internal sealed class Table(string title, params string[] columns)
         Spectre.Console.AnsiConsole.Write(table);
     }
 
-    /// <summary>Formats the table for the manual, without the columns about targets.</summary>
+    /// <summary>Formats the table for the documentation, without the Target and Met columns.</summary>
     public string ToMarkdown()
     {
         int[] shown = [.. Enumerable.Range(0, columns.Length).Where(i => columns[i] is not (TargetColumn or MetColumn))];

@@ -119,10 +119,9 @@ internal sealed class SnapshotMonitor : IDisposable
 
     public bool IsWriting => _isWriting;
 
-    /// <summary>The number of snapshots that have finished.</summary>
     public int Finished => _finished;
 
-    /// <summary>Waits until no snapshot is in progress, then resets the counter.</summary>
+    /// <summary>Waits until no snapshot is in progress, then resets <see cref="Finished"/>.</summary>
     public void AwaitQuiet()
     {
         Thread.Sleep(500);

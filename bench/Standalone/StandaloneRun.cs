@@ -6,9 +6,6 @@ using Coordination.Bench.Targets;
 namespace Coordination.Bench.Standalone;
 
 /// <summary>The settings of the <c>bars</c> command.</summary>
-/// <param name="Runs">Number of runs. The median is reported.</param>
-/// <param name="Duration">The duration of one sample.</param>
-/// <param name="WarmUp">The warm-up time for each workload and server.</param>
 /// <param name="Only">Names, or parts of names, of the workloads to measure. Empty for all.</param>
 /// <param name="WithMemory">Whether startup, snapshots and memory are measured too.</param>
 internal sealed record StandaloneSettings(int Runs, TimeSpan Duration, TimeSpan WarmUp, IReadOnlyList<string> Only, bool WithMemory)
@@ -77,7 +74,7 @@ internal sealed class StandaloneRun(StandaloneSettings settings)
         }
     }
 
-    // The order alternates between runs, so that no server always follows the same one.
+    // Alternate the order of the servers between runs, so that the order does not bias the results.
     private void Each(List<ServerUnderLoad> targets, int run, StandaloneWorkload work)
     {
         foreach (ServerUnderLoad target in run % 2 == 0 ? targets.AsEnumerable().Reverse() : targets)

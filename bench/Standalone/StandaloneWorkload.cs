@@ -4,11 +4,8 @@ using Coordination.Bench.Targets;
 
 namespace Coordination.Bench.Standalone;
 
-/// <summary>One metric of a workload, and its target.</summary>
-/// <param name="MetricName">The name and unit of the metric.</param>
+/// <summary>One metric of a workload, and its performance target.</summary>
 /// <param name="Of">Reads the metric from one server's samples.</param>
-/// <param name="Kind">How the result is compared with the target.</param>
-/// <param name="Threshold">The target ratio.</param>
 internal sealed record MetricTarget(string MetricName, Func<Samples, double> Of, TargetKind Kind, double Threshold)
 {
     public static MetricTarget Throughput(double threshold) => new("operations/s", samples => samples.PerSecond, TargetKind.AtLeastTimesApache, threshold);
@@ -20,10 +17,8 @@ internal sealed record MetricTarget(string MetricName, Func<Samples, double> Of,
     public static MetricTarget P99(double threshold) => new("p99 µs", samples => samples.P99, TargetKind.AtMostTimesApache, threshold);
 }
 
-/// <summary>A standalone workload and its targets.</summary>
-/// <param name="Name">The name in the results.</param>
+/// <summary>A workload for a standalone server, and its performance targets.</summary>
 /// <param name="Drive">Runs the workload on a server for about the given time.</param>
-/// <param name="Metrics">The metrics and their targets.</param>
 internal sealed record StandaloneWorkload(string Name, Func<ServerUnderLoad, TimeSpan, Sample> Drive, params MetricTarget[] Metrics)
 {
     /// <summary>The stub server that this workload is compared with.</summary>
@@ -31,7 +26,7 @@ internal sealed record StandaloneWorkload(string Name, Func<ServerUnderLoad, Tim
 
 }
 
-/// <summary>The kind of stub server. A stub shows the limit that the load generator and the machine impose.</summary>
+/// <summary>The kind of stub server. A stub does almost no work, so it shows the best result that this machine can measure.</summary>
 internal enum StubKind
 {
     None,

@@ -6,7 +6,7 @@ using Coordination.Bench.Native;
 
 namespace Coordination.Bench.Stubs;
 
-/// <summary>A minimal server without a data tree. One thread waits, reads, answers, fsyncs and sends.</summary>
+/// <summary>A minimal server without a data tree. A single thread reads the requests, fsyncs the log and sends the replies.</summary>
 internal sealed unsafe class EpollStub(StubLog log, bool fsyncs)
 {
     private const long ListenerTag = -1;

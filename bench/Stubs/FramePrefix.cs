@@ -2,10 +2,9 @@ using System.Buffers.Binary;
 
 namespace Coordination.Bench.Stubs;
 
-/// <summary>Finds the complete frames at the start of the received bytes.</summary>
 internal static class FramePrefix
 {
-    /// <summary>Returns the total length of the complete frames.</summary>
+    /// <summary>Returns the total length of the complete frames at the start of <paramref name="bytes"/>.</summary>
     public static int LengthIn(ReadOnlySpan<byte> bytes)
     {
         int position = 0;

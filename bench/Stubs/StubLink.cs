@@ -49,7 +49,6 @@ internal abstract class StubLink
         AwaitsLog = true;
     }
 
-    /// <summary>Sends the output.</summary>
     public void Flush()
     {
         if (Output.Length > 0)

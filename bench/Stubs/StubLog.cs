@@ -16,7 +16,7 @@ internal sealed class StubLog : IDisposable
     public StubLog(string directory) =>
         _file = File.OpenHandle(Path.Combine(directory, "log"), FileMode.Create, FileAccess.Write, FileShare.Read);
 
-    /// <summary>The entries of the current iteration.</summary>
+    /// <summary>The log entries of the current loop iteration, which have not been written yet.</summary>
     public FrameBuffer Pending { get; } = new(64 * 1024);
 
     public void Append(ReadOnlySpan<byte> entry)

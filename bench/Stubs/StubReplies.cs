@@ -4,8 +4,8 @@ using Coordination.Protocol;
 namespace Coordination.Bench.Stubs;
 
 /// <summary>
-/// Answers requests without a data tree, which is the least work that a server of this protocol can do. Reads return as many bytes as
-/// the last write had. Only the event loop calls it.
+/// Builds replies without a data tree, to do the least work that the ZooKeeper protocol allows. A read returns as many bytes as the most
+/// recent write contained. Only the event loop's thread uses this class.
 /// </summary>
 internal sealed class StubReplies
 {
@@ -29,11 +29,8 @@ internal sealed class StubReplies
         output.EndFrame(mark);
     }
 
-    /// <summary>Appends the reply to one frame.</summary>
-    /// <param name="frame">The frame without its length prefix.</param>
-    /// <param name="isHandshake">Whether this is the connection's first frame.</param>
-    /// <param name="output">The connection's output.</param>
-    /// <returns>Whether the reply has to wait until the frame is durable.</returns>
+    /// <summary>Appends the reply to a request. <paramref name="frame"/> has no length prefix.</summary>
+    /// <returns>Whether the reply must wait until the request has been fsynced.</returns>
     public bool Respond(ReadOnlySpan<byte> frame, bool isHandshake, FrameBuffer output)
     {
         LeftWatch = false;

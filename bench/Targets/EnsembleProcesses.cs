@@ -20,20 +20,17 @@ internal sealed class EnsembleProcesses : IDisposable
         Servers = servers;
     }
 
-    /// <summary>The name in the results.</summary>
     public string Name { get; }
 
     public IReadOnlyList<ServerProcess> Servers { get; }
 
     public IReadOnlyList<IPEndPoint> EndPoints => [.. Servers.Select(static server => server.EndPoint)];
 
-    /// <summary>All servers as one target of a load.</summary>
     public LoadTarget Target => new(EndPoints, [.. Servers.Select(static server => server.Id)]);
 
     /// <summary>Starts three servers at the same time, without waiting for them.</summary>
-    /// <param name="name">The name in the results.</param>
-    /// <param name="start">Returns the command to run for a member's configuration file.</param>
-    /// <param name="settings">More lines for every configuration file.</param>
+    /// <param name="start">Returns the command that starts a member, given its configuration file.</param>
+    /// <param name="settings">Additional lines for every configuration file.</param>
     public static EnsembleProcesses Launch(string name, Func<string, ProcessStartInfo> start, params string[] settings)
     {
         int[] ports = ServerProcess.FreePorts(3 * Size);

@@ -7,20 +7,17 @@ internal static class KnownServers
 {
     private const string ApacheJar = "/usr/share/java/zookeeper.jar";
 
-    // Apache's TLS needs parts of Netty that its manifest does not list.
+    // Apache ZooKeeper needs Netty jars for TLS that its own jar's manifest does not list.
     private const string ApacheClassPath = ApacheJar + ":/usr/share/java/netty-codec.jar:/usr/share/java/netty-all.jar";
 
-    // A published server that is named in the environment replaces both the JIT build and publishing.
+    // The path of the published server. If the environment variable supplies one, the benchmark does not publish its own.
     private static string? _published =
         Environment.GetEnvironmentVariable("COORDINATION_SERVER_PROGRAM") is { Length: > 0 } program ? Path.GetFullPath(program) : null;
 
-    /// <summary>The name of this project's server and client in the results.</summary>
     public const string CoordinationName = "Coordination";
 
-    /// <summary>The name of Apache ZooKeeper in the results.</summary>
     public const string ApacheName = "Apache 3.8.0";
 
-    /// <summary>Which build of the server is measured, as the results name it.</summary>
     public static string Build => _published is null ? "JIT" : "Native AOT";
 
     public static bool ApacheIsInstalled => File.Exists(ApacheJar);
@@ -40,8 +37,7 @@ internal static class KnownServers
         EnsembleProcesses.Launch(CoordinationName, static configuration => Command([.. ServerProgram(), configuration]), settings);
 
     /// <summary>Starts a Coordination server: the Native AOT build after <see cref="UsePublished"/>, and otherwise the JIT build.</summary>
-    /// <param name="name">The name in the results.</param>
-    /// <param name="settings">More lines for its configuration file.</param>
+    /// <param name="settings">Additional lines for the configuration file.</param>
     /// <param name="environment">Environment variables for the .NET runtime. If they are set, the JIT build is used.</param>
     public static ServerProcess Coordination(string name, IReadOnlyList<string> settings, IReadOnlyDictionary<string, string>? environment = null)
     {

@@ -47,9 +47,8 @@ internal sealed class ServerProcess : IDisposable
     public SessionChurn Churn => new(EndPoint, Id);
 
     /// <summary>Starts a server and waits until it grants a session.</summary>
-    /// <param name="name">The name in the results.</param>
     /// <param name="directory">An existing directory, which is deleted on disposal.</param>
-    /// <param name="start">Returns the command to run for a port.</param>
+    /// <param name="start">Returns the command that starts the server on a given port.</param>
     public static ServerProcess Start(string name, string directory, Func<int, ProcessStartInfo> start)
     {
         long startedAt = Stopwatch.GetTimestamp();
@@ -66,15 +65,12 @@ internal sealed class ServerProcess : IDisposable
         }
     }
 
-    /// <summary>Starts a server without waiting for it, because an ensemble member grants no sessions until there is a quorum.</summary>
-    /// <param name="name">The name in the results.</param>
-    /// <param name="directory">An existing directory, which is deleted on disposal.</param>
-    /// <param name="port">The port that the server will listen on.</param>
-    /// <param name="start">Returns the command to run for a port.</param>
+    /// <summary>
+    /// Like <see cref="Start"/>, but does not wait, because an ensemble member grants no sessions until there is a quorum.
+    /// </summary>
     public static ServerProcess Launch(string name, string directory, int port, Func<int, ProcessStartInfo> start) =>
         new(name, new IPEndPoint(IPAddress.Loopback, port), directory, start);
 
-    /// <summary>Returns the process's output so far.</summary>
     public IReadOnlyList<string> Output() => File.ReadAllLines(Path.Combine(_directory, "output.log"));
 
     /// <summary>Stops the process gracefully.</summary>

@@ -8,7 +8,7 @@ using Coordination.Recipes;
 
 namespace Coordination.ReleaseData;
 
-/// <summary>The znodes in the fixtures. The tests run against every release, so add to this content instead of changing it.</summary>
+/// <summary>The znodes in the release fixtures. The tests read the data of every release, so only add to this content.</summary>
 internal static class Content
 {
     /// <summary>Creates every kind of znode with every kind of write.</summary>

@@ -12,8 +12,8 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Coordination.ReleaseData;
 
-/// <summary>Runs the released servers and records what they store. Every server is killed, so the logs keep their padding.</summary>
-/// <param name="output">The directory of the release.</param>
+/// <summary>Runs a release's servers and saves their data as fixtures. The servers are killed, so the logs keep their padding.</summary>
+/// <param name="output">The release's fixture directory.</param>
 internal sealed class Fixtures(string output)
 {
     public async Task WriteStandaloneAsync()
@@ -55,12 +55,12 @@ internal sealed class Fixtures(string output)
         await new ToolFiles(Path.Combine(output, "tool")).WriteAsync(server.ConnectionString, $"127.0.0.1:{adminPort}");
         await RecordAsync("standalone", client);
 
-        // The server ends first, so the client cannot close its session or release its locks.
+        // Kill the server before disposing the client, so that the session and its locks remain in the stored data.
         await server.KillAsync();
         await client.DisposeAsync();
 
-        // Keep only the middle snapshot. With the first, a server could pass the test by replaying the whole log. With the backup's
-        // snapshot, the server would replay nothing.
+        // Keep only the middle snapshot, so that a server must both load a snapshot and replay the log. With the first snapshot, replaying
+        // the whole log would be enough to pass the test. With the last one, from the backup, there would be nothing to replay.
         foreach (string snapshot in Directory.GetFiles(files, "snapshot.*").Except([kept]))
             File.Delete(snapshot);
     }
@@ -137,7 +137,7 @@ internal sealed class Fixtures(string output)
             await Task.WhenAll(ensemble.Members.Select(member => ensemble.KillAsync(member.Id).AsTask()));
         }
 
-        // Changes a byte of the first transaction. Damage at the end of a log would look like an interrupted write.
+        // Corrupts a byte of the first transaction, because damage at the end of a log would look like an interrupted write.
         async Task DamageThirdMemberAsync()
         {
             string log = Directory.GetFiles(files, "log.*").Max(StringComparer.Ordinal)!;
@@ -150,7 +150,7 @@ internal sealed class Fixtures(string output)
         }
     }
 
-    /// <summary>Replaces the absolute path of a directory with <c>{directory}</c> in some of its text files.</summary>
+    /// <summary>Replaces the directory's absolute path with <c>{directory}</c> in the files that match the pattern.</summary>
     public static async Task HideDirectoryAsync(string directory, string pattern)
     {
         foreach (string file in Directory.GetFiles(directory, pattern, SearchOption.AllDirectories))
@@ -184,7 +184,7 @@ internal sealed class Fixtures(string output)
         return Process.Start("dotnet", [Path.Combine(AppContext.BaseDirectory, "server", "Coordination.Server.dll"), file]);
     }
 
-    /// <summary>Writes before and after member 3 is promoted from observer to voter.</summary>
+    /// <summary>Writes znodes both before and after promoting member 3 from observer to voter.</summary>
     private async Task FillEnsembleAsync(string name, string[] members)
     {
         CoordinationClient client = RecordedState.Connect(members[0]);

@@ -14,7 +14,7 @@ internal sealed class ToolFiles(string directory)
         await RunAsync($"backup backup.snapshot --admin {admin}");
         await RunAsync("export /in-log --output export.json");
 
-        // A context only names these files, but they must exist when it is saved.
+        // A context stores only the paths of these files, but the tool requires them to exist when it saves the context.
         string[] named = ["ca.pem", "ann.pem", "ann.key", "key.password", "ann.password"];
         foreach (string file in named)
             await File.WriteAllTextAsync(Path.Combine(directory, file), "");
@@ -34,7 +34,7 @@ internal sealed class ToolFiles(string directory)
             WorkingDirectory = directory,
         };
 
-        // The caller's own variables would take precedence over the context, and could name another server.
+        // Remove inherited COORDINATION_ variables, which would override the context and could point to another server.
         foreach (string name in start.Environment.Keys.Where(static name => name.StartsWith("COORDINATION_", StringComparison.Ordinal)).ToArray())
             start.Environment.Remove(name);
         start.Environment["COORDINATION_CONFIG_DIR"] = directory;

@@ -31,7 +31,7 @@ async Task<WebApplication> StartAsync(string colour)
     builder.WebHost.UseUrls("http://127.0.0.1:0");
     builder.Configuration["ConnectionStrings:Coordination"] = server.ConnectionString;
 
-    // The registration finds the port by itself. Outside Development, a loopback address is registered only if you set it.
+    // The registration detects the port. Outside Development, a loopback address is registered only if you set it explicitly.
     builder.AddCoordination().AddServiceDiscovery()
         .AddServiceRegistration("colours", static options => options.Address = "127.0.0.1");
     WebApplication app = builder.Build();

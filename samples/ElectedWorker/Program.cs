@@ -21,7 +21,7 @@ string server = connect ?? host.Services.GetRequiredService<ICoordinationEndpoin
 Console.WriteLine($"To add a process, run this sample again with: -- --connect {server}");
 await host.WaitForShutdownAsync();
 
-/// <summary>Increments a counter in a znode. The term guards each write, so the server rejects writes from a former leader.</summary>
+/// <summary>Increments a counter in a znode. Each write checks the leadership term, so a former leader's writes are rejected.</summary>
 internal sealed class Counter(ICoordinationClient client) : ElectedBackgroundService
 {
     protected override async Task ExecuteAsync(LeaderTerm term, CancellationToken stoppingToken)

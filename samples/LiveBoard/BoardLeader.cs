@@ -6,7 +6,7 @@ using Coordination.Recipes;
 
 namespace LiveBoard;
 
-/// <summary>Increments a counter on the elected instance. The term guards each write, so a former leader cannot change it.</summary>
+/// <summary>Increments a counter on the elected instance. Each write checks the leadership term, so a former leader cannot write.</summary>
 internal sealed class BoardLeader(ICoordinationClient client) : ElectedBackgroundService
 {
     public const string ElectionPath = "/liveboard/election";

@@ -12,7 +12,7 @@ internal enum LockState
     Held,
 }
 
-/// <summary>The lock on the page. Acquiring it can take a long time, so the wait continues after the HTTP request returns.</summary>
+/// <summary>The lock that the page controls. Acquiring it can take long, so the wait continues after the HTTP request returns.</summary>
 internal sealed class BoardLock(IDistributedLockProvider locks) : IAsyncDisposable
 {
     public const string BasePath = "/liveboard/locks";

@@ -23,11 +23,11 @@ if (servers is null && builder.Environment.IsDevelopment())
 WebApplication app = builder.Build();
 app.MapHealthChecks("/health");
 
-// Across all instances, only one request at a time pays an order. A competing request waits up to a second and then gets 409.
+// The lock lets only one request at a time pay an order, across all instances. Another request waits up to a second, then gets 409.
 app.MapPost("/orders/{id:int}/pay", static (int id, IDistributedLockHandle handle) => $"Paid order {id} with fencing token {handle.FencingToken}.")
     .RequireLock("orders/{id}");
 
-// A write reaches every instance. An invalid value, such as "abc" or 101, leaves the last valid one in use.
+// A new VAT rate reaches every instance. An invalid rate, such as "abc" or 101, leaves the last valid one in use.
 app.MapGet("/vat", static (IOptionsMonitor<Prices> prices) => prices.CurrentValue.Vat);
 app.MapPut("/vat/{percent}", static async (string percent, ICoordinationClient client, CancellationToken ct) =>
 {

@@ -2,7 +2,7 @@ using Coordination.Recipes;
 
 namespace Shop;
 
-/// <summary>Writes a report every minute, on one of the instances.</summary>
+/// <summary>Writes a report every minute. Each run happens on only one instance.</summary>
 /// <param name="logger">The log, which stands in for the report.</param>
 public sealed class SalesReport(ILogger<SalesReport> logger) : IScheduledJob
 {

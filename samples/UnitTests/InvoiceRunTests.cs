@@ -14,7 +14,7 @@ namespace Samples.UnitTests;
 public sealed class InvoiceRunTests
 {
     [Fact]
-    public async Task Nothing_is_sent_while_another_machine_holds_the_lock()
+    public async Task No_invoice_is_sent_while_another_machine_holds_the_lock()
     {
         var locks = Substitute.For<IDistributedLockProvider>();
         locks.CreateLock("invoices").TryAcquireAsync().Returns((IDistributedLockHandle?)null);
@@ -23,7 +23,7 @@ public sealed class InvoiceRunTests
     }
 
     [Fact]
-    public async Task Losing_the_lock_stops_the_run()
+    public async Task Losing_the_lock_stops_the_invoice_run()
     {
         using var lost = new CancellationTokenSource();
         var handle = Substitute.For<IDistributedLockHandle>();
@@ -42,7 +42,7 @@ public sealed class InvoiceRunTests
     }
 
     [Fact]
-    public async Task Session_expiry_stops_the_run_and_another_machine_takes_over()
+    public async Task Session_expiry_stops_the_invoice_run_and_another_machine_takes_over()
     {
         await using EmbeddedServer server = await EmbeddedServer.StartAsync();
         await using ServiceProvider first = Machine(server.ConnectionString);
@@ -62,7 +62,7 @@ public sealed class InvoiceRunTests
     }
 
     [Fact]
-    public async Task Network_failure_stops_the_run_and_another_machine_acquires_the_lock()
+    public async Task Network_failure_stops_the_invoice_run_and_another_machine_acquires_the_lock()
     {
         await using EmbeddedServer server = await EmbeddedServer.StartAsync();
         await using EmbeddedLink link = server.OpenLink();
@@ -73,7 +73,7 @@ public sealed class InvoiceRunTests
 
         int? sent = await new InvoiceRun(first.GetRequiredService<IDistributedLockProvider>()).RunAsync(async lost =>
         {
-            // Block all traffic. The client uses its own clock to decide when it can no longer rely on the lock.
+            // Block all traffic. The client then decides by its own clock that it may have lost the lock.
             link.Block();
             await Task.Delay(Timeout.InfiniteTimeSpan, lost).ContinueWith(static _ => { }, TaskScheduler.Default);
             return true;
@@ -86,7 +86,7 @@ public sealed class InvoiceRunTests
     }
 
     [Fact]
-    public async Task Run_succeeds_when_a_reply_is_lost()
+    public async Task Invoice_run_succeeds_when_a_server_reply_is_lost()
     {
         await using EmbeddedServer server = await EmbeddedServer.StartAsync();
         await using EmbeddedLink link = server.OpenLink();

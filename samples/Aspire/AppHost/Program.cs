@@ -8,7 +8,7 @@ AddService<Projects.Gateway>("gateway").WithHttpEndpoint(port: 5210).WithHttpHea
 
 await builder.Build().RunAsync();
 
-// A service that listens only on localhost registers only in the Development environment.
+// A service that listens only on localhost is not registered unless its environment is Development.
 IResourceBuilder<ProjectResource> AddService<TProject>(string name)
     where TProject : IProjectMetadata, new() =>
     builder.AddProject<TProject>(name).WithEnvironment("ASPNETCORE_ENVIRONMENT", "Development").WithReference(zk).WaitFor(zk);
