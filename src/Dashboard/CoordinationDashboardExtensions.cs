@@ -14,10 +14,12 @@ public static class CoordinationDashboardExtensions
     /// <remarks>The dashboard uses the client that <c>AddCoordination</c> registered. It reads nothing until a viewer opens it.</remarks>
     /// <param name="endpoints">The application or route group.</param>
     /// <param name="prefix">The path at which to serve the dashboard.</param>
-    /// <param name="configure">An optional callback that sets the options, such as who may read and write.</param>
+    /// <param name="configure">An optional callback that sets the options, such as the authorization policies.</param>
     /// <returns>A builder that adds conventions to all of the dashboard's endpoints.</returns>
     /// <exception cref="ArgumentException">A path or the login token in the options is not valid.</exception>
-    /// <exception cref="InvalidOperationException">The client is not registered, or a policy is set without authorization services.</exception>
+    /// <exception cref="InvalidOperationException">
+    /// The client is not registered, or a policy is set without authorization services.
+    /// </exception>
     public static IEndpointConventionBuilder MapCoordinationDashboard(
         this IEndpointRouteBuilder endpoints,
         [StringSyntax("Route")] string prefix = "/coordination",
@@ -38,7 +40,7 @@ public static class CoordinationDashboardExtensions
 
     private static void RequireServices(IServiceProvider services, CoordinationDashboardOptions options)
     {
-        // A container that cannot list its services reports a missing one on the first request instead.
+        // If the DI container cannot be queried, skip the check. A missing service then fails the first request instead.
         if (services.GetService<IServiceProviderIsKeyedService>() is not { } registered)
             return;
 

@@ -12,7 +12,7 @@ public sealed class CoordinationDashboardOptions
 {
     private const int MinTokenLength = 16;
 
-    /// <summary>Gets or sets the key of the client to use, or <see langword="null"/> to use the client that has no key.</summary>
+    /// <summary>Gets or sets the service key of a keyed client, or <see langword="null"/> to use the default client.</summary>
     public object? ServiceKey { get; set; }
 
     /// <summary>Gets or sets the name of the authorization policy that viewers must satisfy. It replaces the generated login token.</summary>
@@ -28,10 +28,12 @@ public sealed class CoordinationDashboardOptions
     public string? LoginToken { get; set; }
 
     /// <summary>
-    /// Gets or sets a value that indicates whether the dashboard generates no login token outside the Development environment, and answers
-    /// direct requests from the local machine instead. The default is <see langword="false"/>.
+    /// Gets or sets a value that indicates whether direct requests from the local machine are trusted outside the Development environment
+    /// too. If so, no login token is generated. The default is <see langword="false"/>.
     /// </summary>
-    /// <remarks>A reverse proxy or tunnel on the same machine can make every request look local, and would then publish the dashboard.</remarks>
+    /// <remarks>
+    /// A reverse proxy or tunnel on the same machine can make every request look local, and would then expose the dashboard.
+    /// </remarks>
     public bool TrustLoopback { get; set; }
 
     /// <summary>
@@ -41,16 +43,16 @@ public sealed class CoordinationDashboardOptions
     public string? WritePolicy { get; set; }
 
     /// <summary>
-    /// Gets the host names, without ports, that a request over a loopback connection may use besides <c>localhost</c> and loopback
-    /// addresses. Add the public name if a reverse proxy runs on the same machine.
+    /// Gets additional host names, without ports, that are accepted in the <c>Host</c> header on a loopback connection. <c>localhost</c>
+    /// and loopback addresses are always accepted. Add the public name if a reverse proxy runs on the same machine.
     /// </summary>
     public IList<string> AllowedHosts { get; } = [];
 
-    /// <summary>Gets or sets the path at which the configuration page opens. The default is <c>/config</c>.</summary>
+    /// <summary>Gets or sets the znode path that the configuration page shows initially. The default is <c>/config</c>.</summary>
     public string ConfigurationPath { get; set; } = "/config";
 
-    /// <summary>Gets or sets the path under which every service is listed. The default is <c>/services</c>.</summary>
-    /// <remarks>A limited search finds services elsewhere in the tree.</remarks>
+    /// <summary>Gets or sets the znode path under which services are registered. The default is <c>/services</c>.</summary>
+    /// <remarks>The dashboard also searches the rest of the tree for services, but visits only a limited number of znodes there.</remarks>
     public string ServicesPath { get; set; } = "/services";
 
     /// <summary>Gets the paths at and under which a lock is shown as an election. The list initially contains <c>/leaders</c>.</summary>
@@ -69,7 +71,7 @@ public sealed class CoordinationDashboardOptions
     /// </summary>
     public Func<ZnodePath, string, string?>? Validate { get; set; }
 
-    /// <summary>How long scans and cached reads outlive the last request for them.</summary>
+    /// <summary>How long scans and cached reads are kept after a viewer last requested them.</summary>
     internal TimeSpan IdleTimeout { get; set; } = TimeSpan.FromSeconds(15);
 
     /// <summary>The most znodes that the search for services outside <see cref="ServicesPath"/> visits in one pass.</summary>
@@ -81,7 +83,7 @@ public sealed class CoordinationDashboardOptions
         where reason is not null
         select $"The dashboard path '{path}' is not a valid znode path: {reason}.").FirstOrDefault();
 
-    /// <summary>The token must pass unchanged through a URL's fragment and an HTTP header.</summary>
+    /// <summary>Validates the login token, which must be usable without escaping in a URL fragment and in an HTTP header.</summary>
     private string? TokenViolation() =>
         LoginToken is null || (LoginToken.Length >= MinTokenLength && LoginToken.All(static c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_' or '+' or '/' or '='))
             ? null

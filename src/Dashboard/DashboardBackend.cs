@@ -69,8 +69,8 @@ internal sealed class DashboardBackend
         if (!_views.TryGetValue(request.View, out var view))
             throw new RequestRejectedException(StatusCodes.Status404NotFound, "The dashboard has no such view.");
 
-        // Each status probe opens a connection to every server, the history reads the whole configuration to find a gap, and the list of
-        // jobs reads every job.
+        // Cache the expensive views for longer: "ensemble" connects to every server, "history" reads the whole configuration to detect
+        // unrecorded writes, and "jobs" reads every job.
         var reuseFor = TimeSpan.FromMilliseconds(request.View is "ensemble" or "history" or "jobs" ? 800 : 80);
         return _reads.GetOrAdd(request, idle => new(_work, token => view(request, token), reuseFor, idle)).GetAsync();
     }

@@ -2,7 +2,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Coordination.Dashboard;
 
-/// <summary>Values are never logged, because they can be secrets.</summary>
+/// <summary>The dashboard's log messages. They never include znode values, which can be secrets.</summary>
 internal static partial class DashboardLog
 {
     public const string Category = "Coordination.Dashboard";

@@ -40,7 +40,7 @@ internal sealed class BackupCommand : CliCommand
         IReadOnlyList<Uri> servers = await call.Connection.RequireAdminUrlsAsync(cancellationToken);
         using HttpClient http = await call.Connection.CreateAdminClientAsync(cancellationToken);
 
-        // The suffix selects the compression.
+        // Keep a .gz extension on the temporary file, because the extension determines the compression format.
         string temporary = $"{path}.{Guid.NewGuid():N}.tmp{(Path.GetExtension(path) == ".gz" ? ".gz" : "")}";
         try
         {
@@ -64,8 +64,11 @@ internal sealed class BackupCommand : CliCommand
         }
     }
 
-    /// <summary>Renames the existing file unless the backup supersedes it. After a total loss, a scheduled job saves an empty tree.</summary>
-    /// <returns>The file's new path, or null if it may be replaced.</returns>
+    /// <summary>
+    /// Moves the existing file aside unless the new backup supersedes it. Otherwise, after a total data loss, a scheduled backup would
+    /// overwrite the last good one with an empty tree.
+    /// </summary>
+    /// <returns>The existing file's new path, or null if it may be overwritten.</returns>
     private static async Task<string?> KeepPreviousAsync(Invocation call, string path, BackupSummary backup, CancellationToken cancellationToken)
     {
         if (new FileInfo(path) is not { Exists: true, Length: > 0 })
@@ -75,7 +78,7 @@ internal sealed class BackupCommand : CliCommand
         if (reason is null)
             return null;
 
-        // A prefix preserves the suffix, which selects the compression.
+        // Add a prefix instead of a suffix, because the file extension determines the compression format.
         string kept = Enumerable.Range(1, int.MaxValue)
             .Select(number => Path.Combine(Path.GetDirectoryName(path)!, $"kept-{number}-{Path.GetFileName(path)}"))
             .First(static candidate => !Path.Exists(candidate));
@@ -150,9 +153,7 @@ internal sealed class BackupCommand : CliCommand
         await file.FlushAsync(cancellationToken);
     }
 
-    /// <summary>
-    /// Distinguishes a broken connection from a failure of the local disk. Another server is tried only after a broken connection.
-    /// </summary>
+    /// <summary>Reads the response. A broken connection throws HttpRequestException, so that it is not mistaken for a disk error.</summary>
     private static async Task<int> ReadAsync(Stream body, byte[] buffer, CancellationToken cancellationToken)
     {
         try

@@ -7,10 +7,8 @@ using Coordination.Server.Tree;
 namespace Coordination.Cli.Backups;
 
 /// <summary>Describes a verified backup without its tree, so that comparing two backups loads only one tree at a time.</summary>
-/// <param name="Zxid">The last transaction.</param>
-/// <param name="Znodes">The number of znodes.</param>
 /// <param name="Ensemble">The ensemble's identity. It is empty for a standalone server and for Apache ZooKeeper.</param>
-/// <param name="Since">Without an identity, the creation time of the oldest top-level znode, which distinguishes two histories.</param>
+/// <param name="Since">The creation time of the oldest top-level znode. It distinguishes ensembles that have no identity.</param>
 internal sealed record BackupSummary(Zxid Zxid, int Znodes, Guid Ensemble, long Since)
 {
     /// <summary>Loads and verifies a backup file.</summary>
@@ -21,7 +19,7 @@ internal sealed record BackupSummary(Zxid Zxid, int Znodes, Guid Ensemble, long 
         return new BackupSummary(state.LastZxid, state.Tree.Count, ensemble, ensemble == Guid.Empty ? OldestCreation(state.Tree) : 0);
     }
 
-    /// <summary>Why this backup must not replace a file, or null if the file is an earlier backup of the same history.</summary>
+    /// <summary>Returns why this backup must not overwrite a file, or null if the file is an earlier backup of the same data.</summary>
     public string? ReasonToKeep(string path)
     {
         BackupSummary old;

@@ -6,7 +6,7 @@ namespace Coordination.Cli.Backups;
 internal static class Blocking
 {
     /// <summary>Runs work on its own thread while progress is shown, and maps the server code's errors to exit codes.</summary>
-    /// <remarks>Cancellation only ends the wait, so pass a token only for work that changes nothing.</remarks>
+    /// <remarks>Cancellation ends the wait but does not stop the work, so pass a token only for read-only work.</remarks>
     public static async Task<T> RunAsync<T>(Invocation call, string activity, Func<T> work, CancellationToken cancellationToken)
     {
         using ProgressLine progress = call.Output.Progress(activity);

@@ -9,8 +9,7 @@ namespace Coordination.Cli.Backups;
 /// </summary>
 internal static class ConfiguredDirectories
 {
-    /// <param name="file">The full path of the file.</param>
-    /// <param name="resolve">Completes a relative path.</param>
+    /// <param name="resolve">Converts a relative path to an absolute one.</param>
     public static StorageOptions Read(string file, Func<string, string> resolve)
     {
         List<PropertyEntry> entries = EditedText.ParseProperties(ServerConfiguration.ReadText(file, $"Cannot read {file}"));
@@ -23,7 +22,7 @@ internal static class ConfiguredDirectories
             if (entries.Where(entry => entry.Key == key).Select(static entry => entry.Value.Trim()).LastOrDefault() is not { Length: > 0 } path)
                 return null;
 
-            // The server resolves a relative path against its own working directory, so a new directory could be the wrong one.
+            // The server resolves relative paths against its own working directory, so accept one only if the directory exists.
             return Path.IsPathRooted(path) || Directory.Exists(resolve(path))
                 ? resolve(path)
                 : throw CliException.Usage(

@@ -3,10 +3,10 @@ using System.Text.Json;
 
 namespace Coordination.Cli.Backups;
 
-/// <summary>Ends the wait for new sessions after a restore, through the AdminServer of any member.</summary>
+/// <summary>Ends the period after a restore in which the servers refuse new sessions. It works through any member's AdminServer.</summary>
 internal sealed class EndHoldCommand : CliCommand
 {
-    // The server answers within a few ticks. This limit only covers a server that stops answering.
+    // The server normally responds within a few ticks. This timeout matters only if the server hangs.
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(2);
 
     public EndHoldCommand()

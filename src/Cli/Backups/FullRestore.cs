@@ -5,34 +5,32 @@ using Coordination.Server.Storage;
 
 namespace Coordination.Cli.Backups;
 
-/// <summary>
-/// Builds the data directories of a new ensemble. All of them receive the same snapshot, and so one identity and one epoch.
-/// </summary>
+/// <summary>Builds the data directories of a new ensemble. All receive the same snapshot, so they share one identity and epoch.</summary>
 internal sealed class FullRestore(Invocation call, RestoreSource source, IReadOnlyList<StorageOptions> targets)
 {
     /// <summary>
-    /// The time within which members can join a restore. After that, its snapshot is treated as an ordinary backup: the ensemble has
-    /// probably issued fencing tokens since, which an empty directory cannot reveal.
+    /// How long after a restore further members can be set up from its snapshot. Later, the snapshot is treated as an ordinary backup,
+    /// because the ensemble has probably issued newer fencing tokens, and an empty target directory has no record of them.
     /// </summary>
     private const long JoinMilliseconds = 24 * 60 * 60 * 1000;
 
-    /// <summary>Whether a target may already have data, which is then moved aside.</summary>
+    /// <summary>Whether a target directory may already contain data, which is then moved aside.</summary>
     public bool Overwrite { get; init; }
 
     /// <summary>Whether to look for a running server of the old ensemble.</summary>
     public bool ChecksOldEnsemble { get; init; }
 
-    /// <summary>A fencing token that all new ones must exceed.</summary>
+    /// <summary>The value that all fencing tokens issued after the restore must exceed.</summary>
     public long AboveToken { get; init; }
 
-    /// <summary>The shortest wait for new sessions.</summary>
+    /// <summary>The minimum time for which the restored ensemble refuses new sessions.</summary>
     public TimeSpan Hold { get; init; }
 
     private static PhysicalDisk Disk => PhysicalDisk.Instance;
 
     private static long Now => TimeProvider.System.GetUtcNow().ToUnixTimeMilliseconds();
 
-    /// <summary>Starts a new history from the state at a point.</summary>
+    /// <summary>Restores the state at the given point as the initial state of a new ensemble.</summary>
     public async Task RestoreAsync(RestorePoint point, CancellationToken cancellationToken)
     {
         RequireFreeTargets();
@@ -57,7 +55,7 @@ internal sealed class FullRestore(Invocation call, RestoreSource source, IReadOn
         Report($"Restored the state at {past.Point}", past.Point, state, moved);
     }
 
-    /// <summary>Installs the snapshot that a restore wrote for another member, unchanged.</summary>
+    /// <summary>Installs an unchanged copy of the snapshot that an earlier restore wrote for another member.</summary>
     public async Task JoinAsync(CancellationToken cancellationToken)
     {
         RequireFreeTargets();
@@ -105,10 +103,8 @@ internal sealed class FullRestore(Invocation call, RestoreSource source, IReadOn
         }
     }
 
-    /// <summary>No directory changes until all are locked and have a verified snapshot.</summary>
-    /// <param name="state">The restored state.</param>
-    /// <param name="firstJoined">The index of the first target that is a copy. A restore has only one member that is not.</param>
-    /// <param name="cancellationToken">Stops before the first directory changes.</param>
+    /// <summary>Installs the state in every target directory, but only after all of them are locked and have a verified snapshot.</summary>
+    /// <param name="firstJoined">The index from which targets are marked as copies of the first restored member.</param>
     /// <returns>The folders that old data was moved to.</returns>
     private async Task<string[]> InstallAsync(RecoveredState state, int firstJoined, CancellationToken cancellationToken)
     {

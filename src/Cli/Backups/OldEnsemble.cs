@@ -8,8 +8,8 @@ using Coordination.Server.Tree;
 namespace Coordination.Cli.Backups;
 
 /// <summary>
-/// Looks for signs that the old ensemble is still running. Two ensembles would grant the same lock twice. No response proves nothing,
-/// because a running server may be unreachable from this machine.
+/// Looks for signs that the old ensemble is still running, because two ensembles would grant the same lock twice. The check is not
+/// conclusive: a running server may be unreachable from this machine.
 /// </summary>
 internal static class OldEnsemble
 {
@@ -37,11 +37,11 @@ internal static class OldEnsemble
         }
     }
 
-    /// <summary>Throws if a member in the tree's member list, or a server of the configured connection, accepts a connection.</summary>
+    /// <summary>Throws if any server in the backup's member list or in the connection settings accepts a TCP connection.</summary>
     /// <returns>The addresses that were unreachable.</returns>
     public static async Task<string[]> RequireUnreachableAsync(Invocation call, DataTree tree, CancellationToken cancellationToken)
     {
-        // A member listens on its election port in every state. The default server is skipped, because it may be unrelated.
+        // Probe the election ports, which are open in every server state. Skip the tool's default server, which may be unrelated.
         IEnumerable<QuorumAddress> members = ReconfigOperation.ReadFromTree(tree)?.Members.SelectMany(static member => member.Addresses) ?? [];
         DnsEndPoint[] addresses =
         [

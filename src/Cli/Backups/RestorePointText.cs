@@ -10,10 +10,7 @@ internal static partial class RestorePointText
 {
     private const RegexOptions Options = RegexOptions.ExplicitCapture | RegexOptions.CultureInvariant;
 
-    /// <summary>Reads a zxid, a time, or a duration before now.</summary>
-    /// <param name="text">What the user typed.</param>
-    /// <param name="now">The current time.</param>
-    /// <param name="zone">The time zone of a time that has no offset.</param>
+    /// <summary>Parses a zxid, a time, or a duration before now. <paramref name="zone"/> applies to a time without a UTC offset.</summary>
     public static RestorePoint Parse(string text, DateTimeOffset now, TimeZoneInfo zone)
     {
         string value = string.Join(' ', text.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries)).Trim('"', '\'').ToUpperInvariant();
@@ -24,13 +21,13 @@ internal static partial class RestorePointText
             $"--to is '{text}', which is neither a zxid nor a time. Write 0x20000004d, 2026-03-01T14:05:00Z, '2026-03-01 14:05' or '5m ago'."));
     }
 
-    /// <summary>Reads a zxid or a fencing token: decimal, or hexadecimal with 0x. Digits with letters are hexadecimal, as in file names.</summary>
+    /// <summary>Parses a zxid or a fencing token: as hexadecimal if it starts with 0x or has letters, and otherwise as decimal.</summary>
     public static long? ParseNumber(string text)
     {
         ReadOnlySpan<char> digits = text.AsSpan().Trim();
         bool hasPrefix = digits.StartsWith("0x", StringComparison.OrdinalIgnoreCase);
 
-        // 5d could be a zxid or five days.
+        // A value such as 5d is ambiguous: it could be a hexadecimal zxid or five days.
         if (!hasPrefix && digits is [_, 'd' or 'D'] or [_, _, 'd' or 'D'])
             return null;
 
@@ -44,7 +41,7 @@ internal static partial class RestorePointText
         return age is null || !age.Any(char.IsLetter) ? null : Formats.ParseDuration(UnitWord().Replace(age, static word => word.Value[..1]));
     }
 
-    /// <summary>Only dates that begin with the year are read, because 03/04 means different days in different countries.</summary>
+    /// <summary>Parses a time. A date must begin with the year, because 03/04 means different days in different countries.</summary>
     private static DateTimeOffset? ParseTime(string value, DateTimeOffset now, TimeZoneInfo zone)
     {
         Match match = Time().Match(value);

@@ -8,7 +8,7 @@ namespace Coordination.Cli.Backups;
 /// <param name="Storage">The directories, or null for a file.</param>
 internal sealed record RestoreSource(string Path, StorageOptions? Storage)
 {
-    /// <summary>Finds out what a path is. <paramref name="resolve"/> completes a relative path in a <c>zoo.cfg</c>.</summary>
+    /// <summary>Detects the kind of source at a path. <paramref name="resolve"/> makes the paths in a <c>zoo.cfg</c> absolute.</summary>
     public static RestoreSource Find(string path, string? logDirectory, Func<string, string> resolve)
     {
         if (File.Exists(path) && System.IO.Path.GetExtension(path) == ".cfg")
@@ -43,7 +43,6 @@ internal sealed record RestoreSource(string Path, StorageOptions? Storage)
         return new RestoreSource(path, storage);
     }
 
-    /// <summary>Whether an existing log directory has a transaction log.</summary>
     public static bool HasLog(StorageOptions storage) => Directory.EnumerateFiles(storage.LogFiles, "log.*").Any();
 
     /// <summary>Describes a server's directories. Each may be named with or without <c>version-2</c>.</summary>
@@ -53,7 +52,7 @@ internal sealed record RestoreSource(string Path, StorageOptions? Storage)
         return DirectoryIdentity.AreSame(storage.SnapshotFiles, storage.LogFiles) ? storage with { DataLogDirectory = null } : storage;
     }
 
-    /// <summary>Rebuilds the state at a point, without changing or locking any file.</summary>
+    /// <summary>Rebuilds the state at the restore point, without changing or locking any file.</summary>
     public async Task<PastState> LoadAsync(Invocation call, RestorePoint point, CancellationToken cancellationToken)
     {
         PastState past;
@@ -77,7 +76,7 @@ internal sealed record RestoreSource(string Path, StorageOptions? Storage)
         return past;
     }
 
-    /// <summary>A sentence for an operator who tries another point after a restore has already replaced the source.</summary>
+    /// <summary>Returns a hint naming the folders to which an earlier restore moved the source's old data, or an empty string.</summary>
     private static string EarlierHistory(StorageOptions storage) =>
         Directory.GetDirectories(storage.DataDirectory, $"{RestoreFiles.OldDataPrefix}*") is { Length: > 0 } folders
             ? $" A restore has moved the earlier history to {string.Join(" and ", folders.Order(StringComparer.Ordinal))}, "

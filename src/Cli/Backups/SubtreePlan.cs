@@ -7,10 +7,8 @@ using PastZnode = Coordination.Server.Tree.Znode;
 
 namespace Coordination.Cli.Backups;
 
-/// <summary>Compares a past subtree with the running ensemble, and lists the writes that restore it. It never plans a delete.</summary>
-/// <param name="client">Reads the current znodes.</param>
-/// <param name="tree">The past tree.</param>
-/// <param name="overwrite">Whether an existing znode gets its past value and ACL.</param>
+/// <summary>Compares a backed-up subtree with the running ensemble, and lists the writes that restore it. It never deletes.</summary>
+/// <param name="overwrite">Whether an existing znode is reset to its backed-up value and ACL.</param>
 internal sealed class SubtreePlan(ICoordinationClient client, DataTree tree, bool overwrite)
 {
     private const int ReadsInFlight = 64;
@@ -20,25 +18,25 @@ internal sealed class SubtreePlan(ICoordinationClient client, DataTree tree, boo
     /// <summary>The creates and value changes, parents first.</summary>
     public List<BatchedWrite> Writes { get; } = [];
 
-    /// <summary>The ACLs to set after the writes, because an ACL can forbid them.</summary>
+    /// <summary>The ACLs to set. They are set last, because a restored ACL could deny the remaining writes.</summary>
     public List<(ZnodePath Path, Acl[] Acl)> Acls { get; } = [];
 
-    /// <summary>The sequence counters to raise above the restored names, including those of an earlier, interrupted run.</summary>
+    /// <summary>The sequence counters to raise above the numbers of restored znodes, including znodes from an interrupted run.</summary>
     public SequenceCounters Counters { get; } = new(maxSteps: 10_000_000);
 
-    /// <summary>Existing znodes that differ and are overwritten.</summary>
+    /// <summary>Existing znodes that differ from the backup and will be overwritten.</summary>
     public List<ZnodePath> Overwritten { get; } = [];
 
-    /// <summary>Existing znodes that differ and stay as they are.</summary>
+    /// <summary>Existing znodes that differ from the backup but will not be changed.</summary>
     public List<ZnodePath> Kept { get; } = [];
 
-    /// <summary>The number of znodes that already have their past value and ACL.</summary>
+    /// <summary>The number of znodes whose value and ACL already match the backup.</summary>
     public int Unchanged { get; private set; }
 
-    /// <summary>The number of past ephemeral znodes, which are not restored.</summary>
+    /// <summary>The number of ephemeral znodes in the backup, which are not restored.</summary>
     public int Ephemeral { get; private set; }
 
-    /// <summary>Plans the missing ancestors of a znode that returns to its own path. They get their past values and ACLs too.</summary>
+    /// <summary>Plans to recreate the missing ancestors of a subtree that is restored in place, with their old values and ACLs.</summary>
     public async Task AddAncestorsAsync(PastZnode top, ZnodePath path, CancellationToken cancellationToken)
     {
         for ((PastZnode past, ZnodePath at) = (top, path); !at.IsRoot; (past, at) = (past.Parent!.Value, at.Parent))
@@ -50,7 +48,7 @@ internal sealed class SubtreePlan(ICoordinationClient client, DataTree tree, boo
         Writes.AddRange(missing);
     }
 
-    /// <summary>Plans a subtree. Nothing is read under a znode that is missing.</summary>
+    /// <summary>Plans the writes for a subtree. Descendants of a missing znode are known to be missing, so they are not read.</summary>
     public async Task AddAsync(PastZnode top, ZnodePath path, ProgressLine progress, CancellationToken cancellationToken)
     {
         AddNumber(top, path);
@@ -90,7 +88,7 @@ internal sealed class SubtreePlan(ICoordinationClient client, DataTree tree, boo
 
     private void AddMissing(PastZnode top, ZnodePath path)
     {
-        // Without recursion, because a tree can be deeper than the stack.
+        // Use a queue instead of recursion, because a deep tree could overflow the stack.
         Queue<(PastZnode Past, ZnodePath Path)> missing = new([(top, path)]);
         while (missing.TryDequeue(out (PastZnode Past, ZnodePath Path) next))
         {
@@ -101,7 +99,7 @@ internal sealed class SubtreePlan(ICoordinationClient client, DataTree tree, boo
 
     private void AddExisting(PastZnode past, ZnodePath path, Current current)
     {
-        // An ephemeral znode belongs to a live session, and cannot have children.
+        // Leave an existing ephemeral znode unchanged: it belongs to a live session and cannot have children.
         if (current.IsEphemeral)
         {
             Kept.Add(path);
@@ -126,7 +124,7 @@ internal sealed class SubtreePlan(ICoordinationClient client, DataTree tree, boo
     {
         for (PastZnode? next = parent.FirstChild; next is { } child; next = child.NextSibling)
         {
-            // The server owns /zookeeper.
+            // Skip ephemeral znodes, and /zookeeper, which the server manages.
             if (ZnodeOwner.IsSession(child.Stat.EphemeralOwner))
             {
                 Ephemeral++;
@@ -141,7 +139,8 @@ internal sealed class SubtreePlan(ICoordinationClient client, DataTree tree, boo
     }
 
     /// <summary>
-    /// Records a name's sequence number. A number above the past counter is part of an ordinary name, such as a timestamp.
+    /// Records the sequence number in a znode's name. A number that exceeds the parent's backed-up counter is ignored, because it must be
+    /// part of an ordinary name, such as a timestamp.
     /// </summary>
     private void AddNumber(PastZnode past, ZnodePath path)
     {

@@ -7,22 +7,18 @@ using PastZnode = Coordination.Server.Tree.Znode;
 
 namespace Coordination.Cli.Backups;
 
-/// <summary>Puts one subtree back into a running ensemble, with ordinary writes. Running it again completes an interrupted run.</summary>
-/// <param name="call">The command.</param>
-/// <param name="past">The state to take the subtree from.</param>
-/// <param name="overwrite">Whether existing znodes get their past values and ACLs.</param>
-/// <param name="isDryRun">Whether to report without writing.</param>
+/// <summary>Restores one subtree into a running ensemble, with ordinary writes. Running it again completes an interrupted run.</summary>
+/// <param name="overwrite">Whether existing znodes are reset to their backed-up values and ACLs.</param>
 internal sealed class SubtreeRestore(Invocation call, PastState past, bool overwrite, bool isDryRun)
 {
     private const int Attempts = 3;
     private const int ListedPaths = 10;
 
-    /// <summary>Whether sequence counters stay as the creates leave them.</summary>
+    /// <summary>Whether to skip raising the parents' sequence counters above the numbers of the restored znodes.</summary>
     public bool SkipsCounters { get; init; }
 
-    /// <param name="from">The subtree in the past state, relative to the connection's chroot.</param>
-    /// <param name="into">Its path in the running ensemble.</param>
-    /// <param name="cancellationToken">Stops between two transactions.</param>
+    /// <param name="from">The subtree's path in the backup, relative to the connection's chroot.</param>
+    /// <param name="into">The destination path in the running ensemble.</param>
     public async Task RunAsync(ZnodePath from, ZnodePath into, CancellationToken cancellationToken)
     {
         string chroot = ChrootOf((await call.Connection.GetSettingsAsync(cancellationToken)).Server ?? "");
@@ -83,7 +79,7 @@ internal sealed class SubtreeRestore(Invocation call, PastState past, bool overw
     private async Task<SubtreePlan> PlanAsync(
         CoordinationClient client, PastZnode top, ZnodePath from, ZnodePath into, CancellationToken cancellationToken)
     {
-        // The connected member may not have applied the delete yet.
+        // Sync before comparing, because the connected server may not yet have applied the subtree's deletion.
         using ProgressLine progress = call.Output.Progress("Comparing");
         await client.SyncAsync(into, cancellationToken);
         SubtreePlan plan = new(client, past.State.Tree, overwrite);

@@ -3,7 +3,6 @@ using System.Text.Json;
 
 namespace Coordination.Cli.Contexts;
 
-/// <summary>The commands that manage saved connections.</summary>
 internal static class ContextCommands
 {
     public static IEnumerable<Command> All() =>
@@ -19,7 +18,6 @@ internal static class ContextCommands
     ];
 }
 
-/// <summary>Lists the saved contexts.</summary>
 internal sealed class ContextListCommand : CliCommand
 {
     public ContextListCommand()
@@ -128,7 +126,6 @@ internal sealed class ContextShowCommand : CliCommand
     }
 }
 
-/// <summary>Deletes a saved context.</summary>
 internal sealed class ContextRemoveCommand : CliCommand
 {
     private readonly Argument<string> _name = new("name") { Description = "The context." };
@@ -147,7 +144,7 @@ internal sealed class ContextRemoveCommand : CliCommand
         string name = call.Get(_name);
         var store = new ContextStore(call.Terminal);
 
-        // FileOf refuses a path, so this command deletes only files in the store.
+        // FileOf accepts only a context name, not a path, so this command cannot delete a file outside the context store.
         string file = store.FileOf(name);
         store.Find(name);
         if (store.Current == name)

@@ -17,7 +17,7 @@ internal abstract class CliCommand : Command
     {
         Examples = examples;
 
-        // Tool calls RunAsync itself. The action only tells the parser that no subcommand is required.
+        // The Tool class calls RunAsync directly. This dummy action only keeps the parser from requiring a subcommand.
         SetAction(static _ => ExitCodes.Success);
     }
 
@@ -51,12 +51,12 @@ internal abstract class CliCommand : Command
             Add(option);
     }
 
-    /// <summary>Adds <c>--yes</c>, which answers <see cref="Invocation.ConfirmAsync"/>.</summary>
+    /// <summary>Adds the <c>--yes</c> option, which skips the prompt in <see cref="Invocation.ConfirmAsync"/>.</summary>
     protected void AddYesOption() =>
         Add(Yes = new("--yes", "-y") { Description = "Do not ask for confirmation.", Arity = ArgumentArity.Zero });
 }
 
-/// <summary>A command that only holds subcommands, such as <c>config</c>. Its help shows the first example of each.</summary>
+/// <summary>A command that only groups subcommands, such as <c>config</c>. Its help shows each subcommand's first example.</summary>
 internal sealed class CommandGroup : Command
 {
     public CommandGroup(string name, string description, params Command[] subcommands)

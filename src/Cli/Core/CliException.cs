@@ -4,7 +4,7 @@ using Coordination.Server.Commands;
 
 namespace Coordination.Cli;
 
-/// <summary>Ends a command with an exit code and a message on standard error. The message may contain stored text.</summary>
+/// <summary>Ends a command with an exit code and an error message. The message is escaped on output, so it may quote znode data.</summary>
 internal sealed class CliException(int exitCode, string message, Exception? innerException = null) : Exception(message, innerException)
 {
     /// <summary>One of <see cref="ExitCodes"/>.</summary>

@@ -32,7 +32,7 @@ internal sealed class CommandTree
         Root.Add(new HelpOption("--help", "-h") { Description = "Show help and examples." });
     }
 
-    /// <summary>The root. A <see cref="RootCommand"/> would take its name from the assembly.</summary>
+    /// <summary>The root command. It is not a <see cref="RootCommand"/>, which would take its name from the assembly.</summary>
     public Command Root { get; } = new("coordination", "Run, inspect and back up Coordination and Apache ZooKeeper servers.");
 
     /// <summary>The top-level commands, in the groups and the order in which the help lists them.</summary>
@@ -45,13 +45,12 @@ internal sealed class CommandTree
         ("Tools", [.. ShellCommands.All(), .. UiCommands.All(), .. ContextCommands.All()]),
     ];
 
-    /// <summary>The options that choose the connection.</summary>
     public ConnectionOptions Connection { get; } = new();
 
-    /// <summary>Parses the arguments. Everything after <c>--</c> is a value, and a value that starts with <c>@</c> stays a value.</summary>
+    /// <summary>Parses the arguments. Everything after <c>--</c> is a value, and <c>@name</c> is not expanded as a response file.</summary>
     public (ParseResult Parsed, string[] Definitions) Parse(IReadOnlyList<string> arguments)
     {
-        // The parser's own bundling would read the value -hello as -h, and -server as -s erver.
+        // Turn off POSIX bundling, which would parse the value "-hello" as -h, and "-server" as "-s erver".
         var literal = new ParserConfiguration { ResponseFileTokenReplacer = null, EnablePosixBundling = false };
         string[] given = arguments is ["help", ..] ? [.. arguments.Skip(1), "--help"] : [.. arguments];
         ParseResult parsed = Root.Parse(given, literal);

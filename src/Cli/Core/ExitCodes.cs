@@ -2,7 +2,7 @@ using Coordination.Server.Commands;
 
 namespace Coordination.Cli;
 
-/// <summary>The exit codes of the tool. Those up to 10 mean the same as the server's. docs/cli.md lists them all.</summary>
+/// <summary>The tool's exit codes, all listed in docs/cli.md. Codes up to 10 have the same meaning as the server's exit codes.</summary>
 internal static class ExitCodes
 {
     public const int Success = ExitCode.Stopped;
@@ -43,7 +43,7 @@ internal static class ExitCodes
     /// <summary>The lock was lost while the command ran.</summary>
     public const int LockLost = 25;
 
-    /// <summary>The confirmation was declined, or could not be asked.</summary>
+    /// <summary>The user declined the confirmation prompt, or the tool could not prompt.</summary>
     public const int Declined = 26;
 
     /// <summary>The command ran and found a problem or a difference.</summary>

@@ -38,7 +38,7 @@ internal static class Help
         return ExitCodes.Success;
     }
 
-    /// <summary>Lists top-level commands by family. An empty line follows each family.</summary>
+    /// <summary>Lists the top-level commands in groups, with an empty line after each group.</summary>
     public static IEnumerable<string> ListCommands(CommandTree tree, Func<string, bool> isListed) => tree.Families.SelectMany(family =>
         family.Commands.Where(command => isListed(command.Name)).Select(static command => $"  {command.Name,-12}{command.Description}")
             .Prepend($"{family.Title}:").Append(""));

@@ -7,30 +7,26 @@ namespace Coordination.Cli;
 /// <summary>One run of a command: its arguments, streams, environment and connection. Commands never use <see cref="Console"/>.</summary>
 internal sealed class Invocation(ParseResult parsed, Terminal terminal, Output output, Connection connection)
 {
-    /// <summary>Creating the parents of a path takes time and memory quadratic in its depth.</summary>
+    /// <summary>The depth is limited because creating a path's parents takes time and memory quadratic in its depth.</summary>
     private const int MaxPathDepth = 1000;
 
     public ParseResult Parsed => parsed;
 
-    /// <summary>The raw streams, the environment variables and the working directory.</summary>
     public Terminal Terminal => terminal;
 
-    /// <summary>Writes results, tables, JSON, notes and progress.</summary>
     public Output Output => output;
 
-    /// <summary>The client options and the AdminServer. Nothing connects until you ask for it.</summary>
     public Connection Connection => connection;
 
-    /// <summary>Whether <c>--json</c> was given.</summary>
     public bool Json => output.IsJson;
 
     /// <summary>The <c>-Dname=value</c> arguments, if the command has <see cref="CliCommand.AcceptsDefinitions"/>.</summary>
     public IReadOnlyList<string> Definitions { get; init; } = [];
 
-    /// <summary>The znode that relative paths start from. It is the root outside the shell.</summary>
+    /// <summary>The znode against which relative paths are resolved. Only the interactive shell changes it from the root.</summary>
     public ZnodePath CurrentPath { get; set; }
 
-    /// <summary>Whether the command runs in the shell, whose session outlives it.</summary>
+    /// <summary>Whether the command runs in the interactive shell, where the session stays open after the command ends.</summary>
     public bool InShell { get; init; }
 
     public T? Get<T>(Option<T> option) => parsed.GetValue(option);

@@ -113,7 +113,7 @@ internal sealed class ProcessTerminal : Terminal, IDisposable
             Console.OutputEncoding = _consoleEncoding;
     }
 
-    // A blocked read cannot be canceled, and would take the first key of the shell's next line.
+    // Poll for a key, because a blocking read cannot be canceled and would consume the first key of the shell's next line.
     private static async Task<ConsoleKeyInfo> PollKeyAsync(CancellationToken cancellationToken)
     {
         while (!Console.KeyAvailable)

@@ -52,10 +52,10 @@ internal class Terminal
             : Path.GetFullPath(file, WorkingDirectory);
     }
 
-    /// <summary>Cancels the source on SIGINT or SIGTERM until the result is disposed. A second signal ends the process.</summary>
+    /// <summary>Cancels the token source on SIGINT or SIGTERM, until the result is disposed. A second signal ends the process.</summary>
     public virtual IDisposable? OnInterrupt(CancellationTokenSource source) => null;
 
-    /// <summary>Reads a key for the line editor. Ctrl+C is a key here, and the end of the input is Ctrl+D.</summary>
+    /// <summary>Reads a key for the line editor. Ctrl+C is returned as an ordinary key, and the end of the input as Ctrl+D.</summary>
     public virtual async Task<ConsoleKeyInfo> ReadKeyAsync(CancellationToken cancellationToken)
     {
         Decoder decoder = Encoding.UTF8.GetDecoder();

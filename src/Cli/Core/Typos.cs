@@ -14,7 +14,7 @@ internal static class Typos
     public static IEnumerable<Option> OptionsOf(Command command) => command.Options.Concat(
         command.Parents.OfType<Command>().SelectMany(OptionsOf).Where(static option => option.Recursive));
 
-    // The parser skips an unknown word, so it reads 'confg get' as 'get' with one argument too many.
+    // The parser skips an unknown word, so it would report 'confg get' as the 'get' command with an extra argument.
     private static string? UnknownCommand(Command group, ParseResult parsed)
     {
         Token? previous = null;
@@ -39,7 +39,7 @@ internal static class Typos
         return null;
     }
 
-    // The parser accepts a mistyped option as a value. Only the name is shown, because a secret may follow it.
+    // The parser treats a mistyped option as a value. Report only the option's name, because its value may be a secret.
     private static string? UnknownOption(ParseResult parsed)
     {
         var literal =
@@ -72,7 +72,7 @@ internal static class Typos
         _ => null,
     };
 
-    /// <summary>Names the nearest candidates: those within one or two edits, or else those that start with the text.</summary>
+    /// <summary>Suggests the names within one or two edits of the typed text or, if there are none, the names that start with it.</summary>
     private static string? Suggest(string typed, IEnumerable<string> names, string prefix)
     {
         string text = typed.TrimStart('-').ToUpperInvariant();
@@ -89,7 +89,7 @@ internal static class Typos
             : null;
     }
 
-    /// <summary>Counts insertions, deletions, replacements and swaps of two neighboring characters.</summary>
+    /// <summary>Returns the edit distance, counting insertions, deletions, substitutions and swaps of adjacent characters.</summary>
     private static int Distance(string from, string to)
     {
         int[][] edits = [.. Enumerable.Range(0, from.Length + 1).Select(i => Enumerable.Range(i, to.Length + 1).ToArray())];

@@ -6,12 +6,12 @@ using Coordination.Protocol;
 namespace Coordination.Cli.Ensembles;
 
 /// <summary>
-/// Rejects a membership change that adds a voter that is not running, or that leaves no fault tolerance. The servers check only that a
-/// majority of the new voters is running.
+/// Rejects a membership change if the new voter is not running, or if the ensemble could no longer tolerate a failure. The servers
+/// themselves check only that a majority of the new voters is running.
 /// </summary>
 internal static class ChangeGuard
 {
-    /// <summary>Throws if the change is unsafe. The lists differ in one member at most.</summary>
+    /// <summary>Throws if the change is unsafe. The current and the requested member lists must differ in at most one member.</summary>
     public static async Task RequireSafeAsync(
         Invocation call, QuorumConfiguration current, QuorumConfiguration wanted, CancellationToken cancellationToken)
     {
@@ -29,7 +29,7 @@ internal static class ChangeGuard
         if (changed is null && before.Length == after.Length)
             return null;
 
-        // Through a tunnel to one follower, the other members are unreachable even if they are running, so assume that they are.
+        // If the tool seems to be connected through a tunnel to one follower, it cannot probe the others, so assume that they run.
         bool isTunnel = status.Leader?.Diagnostics.ContainsKey("in_sync") != true
             && status.Servers.Count(static server => server.Role != ServerRole.Unreachable) == 1
             && !await AnyAcceptsAsync(before, cancellationToken);
@@ -37,7 +37,7 @@ internal static class ChangeGuard
         HashSet<long> running = [.. before.Where((_, i) => responses[i]).Select(static voter => voter.Id)];
         int spareBefore = running.Count - Majority(before);
 
-        // New ports on the same host open only with the change, so they cannot be checked.
+        // Skip a voter whose host is unchanged, because it opens its new ports only after the change.
         if (changed is not null
             && (!current.IsParticipant(changed.Id) || current.Find(changed.Id)!.Addresses[0].Host != changed.Addresses[0].Host))
         {
@@ -72,7 +72,7 @@ internal static class ChangeGuard
     private static CliException RejectionError(string reason) =>
         new(ExitCodes.CheckFailed, $"The members were not changed. {reason} To make the change anyway, pass --force.");
 
-    /// <summary>Asks the servers of the connection and the new voter, and throws unless they are one ensemble.</summary>
+    /// <summary>Gets the status of the configured servers and the new voter, and throws if they belong to different ensembles.</summary>
     private static async Task<EnsembleStatus> GetStatusAsync(Invocation call, QuorumMember? joining, CancellationToken cancellationToken)
     {
         CoordinationOptions options = await call.Connection.CreateOptionsAsync(cancellationToken);
@@ -87,12 +87,12 @@ internal static class ChangeGuard
         return await SplitCheck.RunAsync(call, client, status, cancellationToken) is { } split ? throw RejectionError(split.Message) : status;
     }
 
-    /// <summary>Returns why a server cannot vote at this address, or null.</summary>
+    /// <summary>Returns the reason why the joining server cannot act as a voter at its address, or null if it can.</summary>
     private static async Task<string?> ExamineAsync(
         QuorumMember joining, QuorumMember[] voters, EnsembleStatus status, CancellationToken cancellationToken)
     {
-        // The leader knows a follower by its id, so a wrong address would show only in the next election. A closed port proves nothing
-        // if this machine cannot reach the other election ports either.
+        // Probe the election port, because the leader identifies followers by ID, and a wrong address would go unnoticed until the next
+        // election. A failed probe counts only if this machine can reach another voter's election port.
         if (!await AcceptsAsync(joining, cancellationToken) && await AnyAcceptsAsync(voters, cancellationToken))
         {
             return $"Server {joining.Id} does not answer on its election port, {joining.Addresses[0].Election}. "
@@ -106,7 +106,7 @@ internal static class ChangeGuard
     }
 
     /// <summary>
-    /// Whether a voter is running, according to the leader or the voter itself. If neither responds, an open election port counts.
+    /// Whether the leader or the voter itself reports the voter as running. Without either report, probes its election port.
     /// </summary>
     private static async Task<bool> IsRunningAsync(QuorumMember member, EnsembleStatus status, CancellationToken cancellationToken)
     {

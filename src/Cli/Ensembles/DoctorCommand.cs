@@ -50,7 +50,7 @@ internal sealed class DoctorCommand : CliCommand
     {
         CoordinationOptions options = await call.Connection.CreateOptionsAsync(cancellationToken);
 
-        // The whole connection string is validated before its chroot is dropped.
+        // Create a temporary client to validate the whole connection string before its chroot is removed.
         await ClientSettings.CreateClient(options).DisposeAsync();
         options.ConnectionString = options.ConnectionString.Split('/')[0];
         await using CoordinationClient client = ClientSettings.CreateClient(options);

@@ -2,7 +2,6 @@ using System.CommandLine;
 
 namespace Coordination.Cli.Ensembles;
 
-/// <summary>The commands that examine and change a running ensemble.</summary>
 internal static class EnsembleCommands
 {
     public static IEnumerable<Command> All() =>

@@ -1,9 +1,8 @@
 namespace Coordination.Cli.Ensembles;
 
-/// <summary>How urgent a finding is.</summary>
 internal enum Severity
 {
-    /// <summary>A fact to know, or a check that could not run.</summary>
+    /// <summary>Information only, or a check that could not run.</summary>
     Note,
 
     /// <summary>The ensemble works, but is at risk.</summary>

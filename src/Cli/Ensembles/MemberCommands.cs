@@ -5,7 +5,6 @@ using Coordination.Protocol;
 
 namespace Coordination.Cli.Ensembles;
 
-/// <summary>Shows the member list.</summary>
 internal sealed class ListMembersCommand() : CliCommand("list", "Show the members and their addresses.", "coordination members list")
 {
     public override async Task<int> RunAsync(Invocation call, CancellationToken cancellationToken)
@@ -15,7 +14,7 @@ internal sealed class ListMembersCommand() : CliCommand("list", "Show the member
     }
 }
 
-/// <summary>Adds a member, or changes one's addresses or role.</summary>
+/// <summary>Adds a member, or changes the addresses or role of an existing member.</summary>
 internal sealed class AddMemberCommand : CliCommand
 {
     private readonly Argument<string> _member = new("member")
@@ -91,7 +90,7 @@ internal sealed class AddMemberCommand : CliCommand
                 throw new FormatException("it does not start with the member's id and '='");
             }
 
-            // In the request, a comma separates members.
+            // A comma is not allowed, because it separates members in the reconfig request.
             if (addresses.Any(static c => c is ',' or '\\' || char.IsWhiteSpace(c)))
                 throw new FormatException("it contains a comma, a backslash or a space");
 
@@ -105,7 +104,6 @@ internal sealed class AddMemberCommand : CliCommand
     }
 }
 
-/// <summary>Removes a member.</summary>
 internal sealed class RemoveMemberCommand : CliCommand
 {
     private readonly Argument<long> _id = new("id") { Description = "The member's id." };

@@ -8,7 +8,7 @@ namespace Coordination.Cli.Ensembles;
 /// <summary>Reads, changes and shows the member list for the <c>members</c> commands.</summary>
 internal static class Membership
 {
-    /// <summary>Reads the current list, and throws if the server is standalone.</summary>
+    /// <summary>Reads the current member list, and throws if the server is standalone.</summary>
     public static async Task<QuorumConfiguration> ReadAsync(ICoordinationClient client, CancellationToken cancellationToken)
     {
         await client.SyncAsync(ZnodePath.Root, cancellationToken);
@@ -23,7 +23,7 @@ internal static class Membership
         Arity = ArgumentArity.Zero,
     };
 
-    /// <summary>Replaces the list, unless that is unsafe or another change came first, and shows the result.</summary>
+    /// <summary>Replaces and prints the member list. Fails if the change is unsafe or the list was changed concurrently.</summary>
     public static async Task ChangeAsync(
         Invocation call, ICoordinationClient client, QuorumConfiguration current, IEnumerable<QuorumMember> members, bool force,
         CancellationToken cancellationToken)
@@ -32,7 +32,7 @@ internal static class Membership
             throw new CliException(
                 ExitCodes.Rejected, "The ensemble uses groups. Change them together with the members, with the SDK's ReconfigureAsync.");
 
-        // Servers accept a member without a plain-text client port only in a complete list.
+        // Send the complete member list, because an incremental reconfig rejects a member without a plain-text client port.
         var wanted = new QuorumConfiguration(members, current.Version);
         if (!force)
             await ChangeGuard.RequireSafeAsync(call, current, wanted, cancellationToken);
@@ -44,7 +44,7 @@ internal static class Membership
         }
         catch (CoordinationException e) when (e.Code == ErrorCode.ConnectionLoss)
         {
-            // A change that replaces the leader can close the connection after it has been committed.
+            // If the change replaced the leader, the connection can close even though the change was committed, so read the list again.
             result = await ReadAsync(client, cancellationToken);
             if (!result.HasSameMembers(wanted))
                 throw;

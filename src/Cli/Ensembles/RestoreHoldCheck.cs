@@ -2,7 +2,7 @@ using Coordination.Client;
 
 namespace Coordination.Cli.Ensembles;
 
-/// <summary>Reports the wait for new sessions after a restore, for <c>status</c> and <c>doctor</c>.</summary>
+/// <summary>Reports, for <c>status</c> and <c>doctor</c>, that the servers are still refusing new sessions after a restore.</summary>
 internal static class RestoreHoldCheck
 {
     /// <summary>Returns null if the servers accept sessions.</summary>

@@ -89,7 +89,7 @@ internal static class SecurityChecks
     private static QuorumMember? PlainMember(EnsembleStatus status) =>
         status.Configuration?.Members.FirstOrDefault(static member => member.ClientAddress is not null);
 
-    /// <summary>Tries one read without the certificate and the credentials.</summary>
+    /// <summary>Tests for anonymous access by attempting a read without the client certificate and the credentials.</summary>
     private static async Task<bool> AdmitsAnonymousClientsAsync(CoordinationOptions own, CancellationToken cancellationToken)
     {
         if (own is { Tls.CertificateFile: null, Credentials.Count: 0, Sasl.Mechanism: SaslMechanism.None })
@@ -103,7 +103,7 @@ internal static class SecurityChecks
         });
         try
         {
-            // A session would retry a rejected TLS handshake until its timeout. A status request fails at once.
+            // Probe with a status request, which fails at once. A session would retry a rejected TLS handshake until its timeout.
             if (own.Tls.Enabled
                 && !(await anonymous.GetEnsembleStatusAsync(new() { Timeout = own.ConnectTimeout }, cancellationToken)).HasQuorum)
                 return false;
@@ -112,7 +112,7 @@ internal static class SecurityChecks
         }
         catch (AccessDeniedException)
         {
-            // The client may not read the root, but it has a session.
+            // Reading the root was denied, but the server did grant the anonymous client a session.
             return true;
         }
         catch (CoordinationException)

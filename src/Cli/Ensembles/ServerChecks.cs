@@ -6,7 +6,7 @@ namespace Coordination.Cli.Ensembles;
 /// <summary>The checks of <c>doctor</c> that look at one server's status and metrics.</summary>
 internal static class ServerChecks
 {
-    // The servers answer at different moments, so a busy ensemble shows a lag of thousands without being behind.
+    // Servers are sampled at slightly different times, so a healthy but busy ensemble can show a lag of thousands of transactions.
     private const long MaxLag = 10_000;
     private const long GiB = 1L << 30;
 
@@ -76,7 +76,7 @@ internal static class ServerChecks
         if (Metric(server, "disk_free_bytes") is { } free && Metric(server, "disk_total_bytes") is { } total
             && free < Math.Min(total / 6, 10 * GiB))
         {
-            // By default, the server rejects writes at half of the error's threshold.
+            // By default, the server rejects writes once free space falls to half of the error threshold below.
             yield return new(free < Math.Min(total / 10, 2 * GiB) ? Severity.Error : Severity.Warning, "disk",
                 $"{server.Address} has {Formats.Bytes(free)} of {Formats.Bytes(total)} of disk space left.",
                 "Free or add space, or lower coordination.retainHistoryInMinutes. A nearly full disk stops writes.");
@@ -117,7 +117,7 @@ internal static class ServerChecks
         }
     }
 
-    /// <summary>The usage in percent, if it is 80 or more.</summary>
+    /// <summary>Returns the usage as a percentage of the limit, or null if it is below 80%.</summary>
     private static int? NearLimit(EnsembleServer server, string usage, string limit) =>
         Metric(server, usage) is { } used && Metric(server, limit) is > 0 and long max && used >= 0.8 * max ? (int)(100.0 * used / max) : null;
 }

@@ -3,7 +3,7 @@ using Coordination.Client;
 
 namespace Coordination.Cli.Ensembles;
 
-/// <summary>Turns a server's reply to <c>diag</c> into findings. The texts are the server's, so a new kind of fault needs no code here.</summary>
+/// <summary>Converts a server's <c>diag</c> reply to findings. The server supplies the texts, so new faults need no code here.</summary>
 internal static class ServerReport
 {
     public static IEnumerable<Finding> Findings(EnsembleServer server)
@@ -21,7 +21,7 @@ internal static class ServerReport
                 "Read its log. A Coordination server also reports the cause here if 4lw.commands.whitelist has mntr or diag.");
         }
 
-        // The problems in a serving member's log may already be resolved.
+        // Report a serving member's log entries with a lower severity, because those problems may already be resolved.
         foreach (Entry entry in log)
         {
             yield return new(
@@ -30,7 +30,7 @@ internal static class ServerReport
         }
     }
 
-    /// <summary>Replaces the SDK's general description of each server's problem with the server's own.</summary>
+    /// <summary>Replaces the SDK's generic description of each server's problem with the cause that the server itself reports.</summary>
     public static EnsembleStatus WithCauses(EnsembleStatus status) => status with
     {
         Servers = [.. status.Servers.Select(static server => server with { Problem = Cause(server) ?? server.Problem })],

@@ -10,9 +10,7 @@ internal static class SplitCheck
     private const string IdentityPrefix = "ensemble=";
     private const int IdentityLength = 32;
 
-    /// <summary>
-    /// Returns an error if the servers belong to several ensembles, or else null. <paramref name="client"/> supplied the status.
-    /// </summary>
+    /// <summary>Returns an error finding if the servers belong to more than one ensemble, and otherwise null.</summary>
     public static async Task<Finding?> RunAsync(
         Invocation call, ICoordinationClient client, EnsembleStatus status, CancellationToken cancellationToken)
     {
@@ -27,7 +25,7 @@ internal static class SplitCheck
         if (serving.Length < 2)
             return null;
 
-        // A deposed leader can claim its role for a while, but it cannot open a session.
+        // If several servers claim to lead, open a session with each: a deposed leader may still report its role, but grants no session.
         bool hasCompetingLeaders = serving.Count(static server => server.Role == ServerRole.Leader) > 1;
         View?[] views = await Task.WhenAll(serving.Select(async server =>
             (hasCompetingLeaders ? null : Reported(server)) ?? await ReadAsync(call, server, cancellationToken)));
@@ -57,7 +55,7 @@ internal static class SplitCheck
         if (one.Identity is not null && other.Identity is not null && one.Identity != other.Identity)
             return $"their identities are {one.Identity} and {other.Identity}";
 
-        // Lists differ during a change, and a member may list itself with a wildcard address. So one common member is enough.
+        // One shared address is enough, because member lists differ during a reconfiguration. A wildcard address matches any host.
         static bool AreSame(HostPort left, HostPort right) => left.Port == right.Port
             && (left.IsWildcard || right.IsWildcard || string.Equals(left.Host, right.Host, StringComparison.OrdinalIgnoreCase));
         return one.Members.Length > 0 && other.Members.Length > 0 && !one.Members.Any(left => other.Members.Any(right => AreSame(left, right)))

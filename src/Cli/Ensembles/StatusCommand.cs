@@ -14,7 +14,7 @@ internal sealed class StatusCommand()
         while sessions are held back after a restore. It is 20 if no server answers.
         """;
 
-    /// <summary>The members that the connection string lacks, and whose client addresses are unknown.</summary>
+    /// <summary>The members that could not be queried: they are not in the connection string and have no known client address.</summary>
     public static IEnumerable<QuorumMember> NotAsked(EnsembleStatus status) => status.Servers.All(static server => server.Id is not null)
         ? status.Configuration?.Members.Where(member => status.Servers.All(server => server.Id != member.Id)) ?? []
         : [];

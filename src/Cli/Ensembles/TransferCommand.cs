@@ -9,7 +9,7 @@ namespace Coordination.Cli.Ensembles;
 /// <summary>Moves leadership to another member, through the AdminServer.</summary>
 internal sealed partial class TransferCommand : CliCommand
 {
-    // The server ends a transfer after syncLimit. This limit only covers a server that stops answering.
+    // The server abandons a transfer after syncLimit. This timeout matters only if the server hangs.
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(5);
 
     private readonly Argument<long?> _member = new("member")
@@ -52,7 +52,7 @@ internal sealed partial class TransferCommand : CliCommand
         return ExitCodes.Success;
     }
 
-    /// <summary>Picks the member that can transfer leadership in one step, or else any voter.</summary>
+    /// <summary>Picks the AdminServer to send the request to, preferring the leader, then the target member, then any voter.</summary>
     private static async Task<Uri> ChooseAsync(
         HttpClient http, IReadOnlyList<Uri> urls, long? target, TimeSpan timeout, CancellationToken cancellationToken)
     {
@@ -65,7 +65,7 @@ internal sealed partial class TransferCommand : CliCommand
         if (best.Reply!.Voting)
             return best.Url;
 
-        // An observer cannot transfer leadership, but it knows the leader's host. Members on different hosts normally use the same port.
+        // An observer cannot transfer leadership, so ask it for the leader's host, and assume that the leader uses the same admin port.
         TransferResult leader = await SendAsync(http, HttpMethod.Get, best.Url, "leader", timeout, cancellationToken);
         return leader.Reply?.LeaderIp is { } host && Uri.CheckHostName(host) != UriHostNameType.Unknown
             ? new UriBuilder(best.Url) { Host = host }.Uri

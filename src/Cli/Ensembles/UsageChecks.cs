@@ -4,7 +4,7 @@ using Coordination.Protocol;
 
 namespace Coordination.Cli.Ensembles;
 
-/// <summary>The checks of <c>doctor</c> for quotas, and for the subtrees that use up the memory.</summary>
+/// <summary>The checks of <c>doctor</c> for quotas, and for the subtrees that use the most memory.</summary>
 internal static class UsageChecks
 {
     private const int Shown = 5;
@@ -51,7 +51,7 @@ internal static class UsageChecks
         return findings;
     }
 
-    /// <summary>Names the top-level subtrees that take the most memory, from up to <paramref name="limit"/> znodes.</summary>
+    /// <summary>Reports the top-level subtrees that use the most memory, based on at most <paramref name="limit"/> znodes.</summary>
     public static async Task<Finding> LargestSubtreesAsync(
         ICoordinationClient client, int limit, ProgressLine progress, CancellationToken cancellationToken)
     {

@@ -3,7 +3,7 @@ using Coordination.Protocol;
 
 namespace Coordination.Cli.Ensembles;
 
-/// <summary>The check of <c>doctor</c> for large values and long child lists. It reads no values, and goes level by level.</summary>
+/// <summary>The <c>doctor</c> check for large values and long child lists. It walks breadth-first and reads no values.</summary>
 internal static class ZnodeChecks
 {
     private const int LargeValue = 512 * 1024;
@@ -82,7 +82,7 @@ internal static class ZnodeChecks
         {
             stat = await client.ExistsAsync(path, cancellationToken) ?? default;
 
-            // Do not fetch a list that is already too long, because reading it would load the server.
+            // Do not list a znode that already has too many children, because the listing would put load on the server.
             return lists && stat.NumChildren is > 0 and < ManyChildren
                 ? new(path, stat, (await client.GetChildrenAsync(path, cancellationToken)).Names)
                 : new(path, stat, []);

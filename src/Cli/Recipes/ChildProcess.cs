@@ -12,16 +12,16 @@ internal sealed class ChildProcess : IDisposable
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(20);
 
-    /// <summary>A process of another user, or one that is stuck in the kernel, survives SIGKILL.</summary>
+    /// <summary>Limits the wait after SIGKILL, which cannot end another user's process or a process that is stuck in the kernel.</summary>
     private static readonly TimeSpan KillTimeout = TimeSpan.FromSeconds(10);
 
     private readonly Process _process;
     private readonly PosixSignalRegistration? _reaper;
 
-    /// <summary>The processes that earlier commands of a shell left running. Null if the tool does not adopt orphans.</summary>
+    /// <summary>Processes left running by earlier commands of the interactive shell. Null if the tool is not a child subreaper.</summary>
     private readonly HashSet<(int Id, string Started)>? _unrelated;
 
-    /// <summary>Descendants that were seen earlier. Without adoption, they cannot be found once their parent has ended.</summary>
+    /// <summary>The descendants seen so far. Unless the tool is a subreaper, a descendant cannot be found after its parent exits.</summary>
     private readonly HashSet<(int Id, string Started)> _known = [];
     private readonly Lock _gate = new();
 
@@ -63,7 +63,7 @@ internal sealed class ChildProcess : IDisposable
 
     public Task WaitAsync(CancellationToken cancellationToken) => _process.WaitForExitAsync(cancellationToken);
 
-    /// <summary>Sends a signal to the command alone, which decides how its children stop.</summary>
+    /// <summary>Sends a signal to the command's own process only, so that the command decides how to stop its children.</summary>
     public void Forward(int signal)
     {
         if (FindRunning().Contains(_process.Id))
@@ -98,14 +98,14 @@ internal sealed class ChildProcess : IDisposable
 
     private static bool IsChildOfTool(ProcessEntry entry) => entry.Parent == Environment.ProcessId;
 
-    /// <summary>The runtime collects only the command's exit code. Adopted processes would fill the process table.</summary>
+    /// <summary>Reaps adopted orphans, which would otherwise stay zombies because the runtime reaps only the command itself.</summary>
     private static void ReapOrphans(int commandId)
     {
         foreach (ProcessEntry entry in ProcessTable.Read().Where(entry => entry.HasEnded && IsChildOfTool(entry) && entry.Id != commandId))
             Posix.Reap(entry.Id);
     }
 
-    /// <summary>The process table is not read atomically. One read misses a process whose parent starts it and ends meanwhile.</summary>
+    /// <summary>Rechecks an empty result, because one read of the process table can miss a child whose parent forks and exits.</summary>
     private List<int> FindRunning() => ReadRunning() is [_, ..] running ? running : ReadRunning();
 
     private List<int> ReadRunning()
@@ -119,12 +119,12 @@ internal sealed class ChildProcess : IDisposable
                 || (IsChildOfTool(entry) && _unrelated?.Contains((entry.Id, entry.Started)) == false));
             _known.UnionWith(found.Select(static entry => (entry.Id, entry.Started)));
 
-            // The command counts until its exit code is known. Its first thread can end before the others do.
+            // Treat the command as running until its exit code is known, because its main thread can exit before its other threads.
             return [.. found.Where(entry => !entry.HasEnded || entry.Id == command).Select(static entry => entry.Id)];
         }
     }
 
-    /// <summary>Windows has no signal that asks one process to stop.</summary>
+    /// <summary>Kills the processes immediately, because Windows has no equivalent of SIGTERM.</summary>
     private async Task<List<int>> KillOnWindowsAsync()
     {
         try

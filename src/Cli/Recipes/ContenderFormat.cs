@@ -10,7 +10,7 @@ internal static class ContenderFormat
 {
     public static readonly string[] Headers = ["Identity", "Since", "Age", "Session", "Fencing token"];
 
-    /// <summary>The token is decimal, as applications see it. It is a string in JSON, because many readers round 64-bit numbers.</summary>
+    /// <summary>Formats a fencing token in decimal. JSON output uses this string too, because many parsers round 64-bit numbers.</summary>
     public static string Token(long fencingToken) => fencingToken.ToString(CultureInfo.InvariantCulture);
 
     public static string?[] Cells(LockContender contender) => contender.FencingToken == 0

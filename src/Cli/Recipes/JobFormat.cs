@@ -3,7 +3,6 @@ using Coordination.Recipes;
 
 namespace Coordination.Cli.Recipes;
 
-/// <summary>Formats scheduled jobs as tables and as JSON.</summary>
 internal static class JobFormat
 {
     public const string LocationHint = "If the application uses a chroot, add it to --server. If it sets BasePath, pass --path.";

@@ -47,7 +47,7 @@ internal sealed class JobsCommand : CliCommand
         return new(client, basePath);
     }
 
-    /// <summary>Reads a job, and explains a name that is invalid or unknown.</summary>
+    /// <summary>Reads a job's status, and throws with an explanation if the name is invalid or unknown.</summary>
     public static async Task<ScheduledJobStatus> FindAsync(ScheduledJobManager jobs, string name, CancellationToken cancellationToken)
     {
         try

@@ -3,7 +3,6 @@ using Coordination.Recipes.Inspection;
 
 namespace Coordination.Cli.Recipes;
 
-/// <summary>Lists elections with their leaders and candidates.</summary>
 internal sealed class LeadersCommand() : ScanCommand(
     "leaders", "List elections with their leaders and candidates.", "coordination leaders", "coordination leaders /leaders --json")
 {

@@ -6,15 +6,18 @@ using Coordination.Recipes;
 
 namespace Coordination.Cli.Recipes;
 
-/// <summary>Runs a command while it holds a lock.</summary>
+/// <summary>Acquires a lock and runs an external command while holding it.</summary>
 internal sealed class LockCommand : CliCommand
 {
     public const string TokenVariable = "COORDINATION_FENCING_TOKEN";
 
-    /// <summary>The client reports the loss at least a quarter of the session timeout before the deadline. Half of that is for cleanup.</summary>
+    /// <summary>
+    /// The command gets an eighth of the session timeout to stop after the lock is lost. That is half of the minimum notice, because the
+    /// client reports the loss at least a quarter of the timeout before the session can expire.
+    /// </summary>
     private const int GraceDivisor = 8;
 
-    /// <summary>Timers do not accept much longer waits.</summary>
+    /// <summary>The timeout is capped because .NET timers do not accept much longer ones.</summary>
     private static readonly TimeSpan LongestTimeout = TimeSpan.FromDays(24);
 
     private readonly Argument<string> _name = new("name") { Description = "The lock, as applications pass it to CreateLock." };
@@ -85,13 +88,13 @@ internal sealed class LockCommand : CliCommand
         }
     }
 
-    /// <summary>Returns only when the lock may be released.</summary>
+    /// <summary>Waits for the command, stopping it on a signal or a lost lock. Keep the lock until this method returns.</summary>
     private static async Task<int> SuperviseAsync(
         Invocation call, LockTarget target, ChildProcess child, IDistributedLockHandle handle, SignalRelay signals, TimeSpan grace)
     {
         await child.WaitAsync(handle.HandleLostToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
-        // A shell that a signal ends leaves its children running, and they are still doing the work that the lock protects.
+        // Stop the descendants too: a shell that is killed by a signal leaves its children running, still doing the protected work.
         bool isLost = handle.HandleLostToken.IsCancellationRequested;
         if ((isLost || signals.Interrupted.IsCancellationRequested) && await child.StopAsync(grace) is [_, ..] survivors)
             call.Output.Warning($"Cannot stop these processes, which keep running without the lock: {string.Join(", ", survivors)}.");
@@ -107,7 +110,7 @@ internal sealed class LockCommand : CliCommand
     {
         (string name, string[] command) = (call.Get(_name), call.Get(_command));
 
-        // Without the separator, the tool would parse the command's options as its own.
+        // Require the -- separator. Without it, the tool would parse the external command's options as its own.
         int afterSeparator = call.Parsed.Tokens.SkipWhile(static token => token.Type != TokenType.DoubleDash).Count() - 1;
         if (name.Length == 0 || command is [] or ["", ..] || afterSeparator != command.Length)
             throw CliException.Usage("Give one lock name, then '--' and the command, as in 'coordination lock deploy -- ./deploy.sh'.");

@@ -4,7 +4,7 @@ using Coordination.Recipes;
 
 namespace Coordination.Cli.Recipes;
 
-/// <summary>The znode that <c>lock</c> uses. Messages give its path with the chroot, because a forgotten chroot selects another lock.</summary>
+/// <summary>The znode that <c>lock</c> uses. Messages show its full path, because omitting the chroot selects a different lock.</summary>
 internal sealed class LockTarget
 {
     private const int MaxCandidates = 200;
@@ -24,14 +24,14 @@ internal sealed class LockTarget
     /// <summary>The lock's path, relative to the chroot.</summary>
     public ZnodePath Path { get; }
 
-    /// <summary>Finds the znode of a lock's name, or of a path as the user typed it.</summary>
+    /// <summary>Resolves the user's argument, which is a lock name or a path, to the lock's znode.</summary>
     public static async Task<LockTarget> ResolveAsync(Invocation call, string name, bool isPath, CancellationToken cancellationToken)
     {
         string servers = (await call.Connection.GetSettingsAsync(cancellationToken)).Server ?? "";
         string chroot = servers.IndexOf('/', StringComparison.Ordinal) is >= 0 and int slash ? servers[slash..].TrimEnd().TrimEnd('/') : "";
         if (isPath)
         {
-            // Clients delete the empty parents of a lock, except for the first level.
+            // Use the first path segment as the base path, because clients delete all other empty parents of a lock.
             ZnodePath path = call.ResolvePath(name);
             return new(name, chroot, path, path.Value.IndexOf('/', 1) is > 0 and int end ? path.Value[..end] : "/");
         }
@@ -44,8 +44,8 @@ internal sealed class LockTarget
     }
 
     /// <summary>
-    /// Warns if the base path is missing here but exists under another znode, which is then probably the application's chroot. A missing
-    /// base path alone means nothing, because the server deletes an empty container.
+    /// Warns if the locks' base path does not exist but the same path exists under another znode, which suggests that the user omitted the
+    /// application's chroot. A missing base path alone is normal, because the server deletes empty container znodes.
     /// </summary>
     public async Task CheckBasePathAsync(Invocation call, ICoordinationClient client, CancellationToken cancellationToken)
     {
@@ -61,7 +61,7 @@ internal sealed class LockTarget
         }
         catch (AccessDeniedException)
         {
-            // The znode exists. Taking a lock under it may still be permitted.
+            // The znode exists but cannot be read. Creating a lock under it may still be permitted.
         }
     }
 

@@ -3,7 +3,6 @@ using Coordination.Recipes.Inspection;
 
 namespace Coordination.Cli.Recipes;
 
-/// <summary>Lists locks with their holders and waiters.</summary>
 internal sealed class LocksCommand() : ScanCommand(
     "locks", "List locks and semaphores with their holders and waiters.", "coordination locks", "coordination locks /locks/orders --json")
 {

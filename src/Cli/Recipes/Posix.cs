@@ -3,7 +3,7 @@ using Microsoft.Win32.SafeHandles;
 
 namespace Coordination.Cli.Recipes;
 
-/// <summary>The process calls of Linux and macOS that .NET does not offer.</summary>
+/// <summary>The Linux and macOS process-control calls that .NET does not expose.</summary>
 internal static class Posix
 {
     public const int HangUp = 1;
@@ -22,15 +22,15 @@ internal static class Posix
     /// <summary>Sends a signal. The process may have ended, so failure is not reported.</summary>
     public static void Send(int processId, int signal) => _ = NativeKill(processId, signal);
 
-    /// <summary>Removes a child that has ended from the process table.</summary>
+    /// <summary>Removes an exited child process (a zombie) from the process table.</summary>
     public static void Reap(int processId) => _ = WaitPid(processId, status: 0, NoHang);
 
-    /// <summary>Makes this process the parent of its descendants whose own parent ends, so that it can still find them.</summary>
+    /// <summary>Makes this process a child subreaper, so that orphaned descendants become its children and can still be found.</summary>
     public static bool TryAdoptOrphans() => OperatingSystem.IsLinux() && Prctl(SetChildSubreaper, 1, 0, 0, 0) == 0;
 
     /// <summary>
-    /// The runtime ignores SIGPIPE, and a child would inherit that and keep writing to a closed pipe. A handler that does nothing has the
-    /// same effect in this process, but is reset in the child.
+    /// Installs an empty SIGPIPE handler. The runtime ignores SIGPIPE, and a child process would inherit that setting and keep writing to a
+    /// closed pipe. An empty handler has the same effect in this process, but is reset to the default in a child.
     /// </summary>
     public static void RestoreBrokenPipeForChildren()
     {
@@ -38,7 +38,7 @@ internal static class Posix
             _ = NativeSignal(BrokenPipe, harmless);
     }
 
-    /// <summary>Whether this process is in the foreground of a terminal, which sends Ctrl+C to its children too.</summary>
+    /// <summary>Whether this process is in the terminal's foreground process group, so that its children also receive Ctrl+C.</summary>
     public static bool IsInForeground()
     {
         try

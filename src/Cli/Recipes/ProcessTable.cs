@@ -3,11 +3,9 @@ using System.Globalization;
 
 namespace Coordination.Cli.Recipes;
 
-/// <summary>A process of this machine.</summary>
-/// <param name="Id">Its ID.</param>
-/// <param name="Parent">The ID of its parent.</param>
-/// <param name="Started">Its start time in any format. It distinguishes the process from a later one with the same ID.</param>
-/// <param name="HasEnded">Whether it has ended, but its parent has not yet collected its exit code.</param>
+/// <summary>A process on this machine.</summary>
+/// <param name="Started">Its start time in any format, which distinguishes the process from a later one with the same ID.</param>
+/// <param name="HasEnded">Whether it is a zombie: it has exited, but its parent has not yet collected its exit code.</param>
 internal sealed record ProcessEntry(int Id, int Parent, string Started, bool HasEnded);
 
 /// <summary>Lists the processes on Linux and macOS.</summary>

@@ -11,7 +11,7 @@ internal static class ProgramArguments
         if (!OperatingSystem.IsWindows() || Path.GetExtension(program).ToUpperInvariant() is not (".BAT" or ".CMD"))
             return new(program, arguments);
 
-        // No quoting protects these characters. The message leaves out the argument, which may be a secret.
+        // These characters cannot be escaped for cmd.exe. The error message omits the argument, which may be a secret.
         string[] words = [program, .. arguments];
         if (Array.FindIndex(words, static word => word.AsSpan().ContainsAny("\"%\r\n")) is >= 0 and int index)
         {
@@ -24,7 +24,7 @@ internal static class ProgramArguments
         return new(Path.Combine(Environment.SystemDirectory, "cmd.exe"), $"/d /v:off /s /c \"{string.Join(' ', words.Select(Quote))}\"");
     }
 
-    // A backslash before the closing quote is doubled for the program that the batch file passes its arguments to.
+    // Double trailing backslashes, so that a program that the batch file calls does not read them as escaping the closing quote.
     private static string Quote(string word) =>
         word.Length > 0 && word.All(static c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_' or '.' or ':' or '/' or '\\' or '+')
             ? word

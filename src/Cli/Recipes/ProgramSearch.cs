@@ -3,10 +3,10 @@ namespace Coordination.Cli.Recipes;
 /// <summary>Finds a program as a shell does. .NET's own search would prefer a file in the tool's folder or the working directory.</summary>
 internal static class ProgramSearch
 {
-    /// <summary>The exit code of shells for a file that cannot be run.</summary>
+    /// <summary>The exit code that shells use for a file that cannot be executed.</summary>
     public const int CannotRun = 126;
 
-    /// <summary>The exit code of shells for a missing command.</summary>
+    /// <summary>The exit code that shells use for a command that is not found.</summary>
     public const int NotFound = 127;
 
     private const UnixFileMode Executable = UnixFileMode.UserExecute | UnixFileMode.GroupExecute | UnixFileMode.OtherExecute;
@@ -33,7 +33,7 @@ internal static class ProgramSearch
             : !hasFolder && File.Exists(Path.Combine(terminal.WorkingDirectory, name)) ? $" To run the file in this folder, write ./{name}."
             : "";
 
-        // A quoted command line may contain a secret after its first word.
+        // Show only the first word, because the user may have quoted a whole command line that contains a secret.
         string shown = hasFolder || !name.Contains(' ') ? name : name.Split(' ')[0] + " ...";
         throw new CliException(NotFound, $"The command '{shown}' was not found{(hasFolder ? "" : " on the PATH")}.{advice}");
     }

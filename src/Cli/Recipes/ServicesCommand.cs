@@ -3,7 +3,6 @@ using Coordination.Recipes.Inspection;
 
 namespace Coordination.Cli.Recipes;
 
-/// <summary>Lists services with their instances.</summary>
 internal sealed class ServicesCommand() : ScanCommand(
     "services", "List services with their registered instances.", "coordination services", "coordination services /services/orders --json")
 {

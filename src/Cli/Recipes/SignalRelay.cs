@@ -3,8 +3,8 @@ using System.Runtime.InteropServices;
 namespace Coordination.Cli.Recipes;
 
 /// <summary>
-/// Keeps signals from ending the tool, which would leave the command running without the lock. A signal cancels the wait for the lock, or
-/// goes to the command once it runs.
+/// Intercepts signals, which would otherwise end the tool and leave the command running without the lock. Before the command starts, a
+/// signal cancels the wait for the lock. Afterward, signals are forwarded to the command.
 /// </summary>
 internal sealed class SignalRelay : IDisposable
 {
@@ -36,7 +36,7 @@ internal sealed class SignalRelay : IDisposable
     /// <summary>The exit code that a shell reports for the latest signal.</summary>
     public int ExitCode { get; private set; }
 
-    /// <summary>Starts the command, unless a signal has already arrived. This object disposes it.</summary>
+    /// <summary>Starts the command, unless a signal has already arrived. The relay owns and disposes the returned process.</summary>
     public ChildProcess Start(Func<ChildProcess> start)
     {
         lock (_gate)
@@ -73,7 +73,7 @@ internal sealed class SignalRelay : IDisposable
             ExitCode = SignalExitBase + signal;
             _ = _interrupted.CancelAsync();
 
-            // A console or terminal has already sent Ctrl+C to the command. Many programs skip their cleanup if they get it twice.
+            // Do not forward a Ctrl+C that the terminal has already sent to the command. Many programs skip their cleanup on a second one.
             if (_child is not null && !OperatingSystem.IsWindows() && !(signal is Posix.Interrupt or Posix.Quit && Posix.IsInForeground()))
                 _child.Forward(signal);
         }

@@ -16,12 +16,12 @@ internal sealed class CertificateAuthority : IDisposable
     private readonly ECDsa _key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
     private readonly X509Certificate2 _root;
 
-    // Machines whose clocks are behind must accept the certificates too.
+    // Backdate the certificates by a day, so that machines whose clocks are behind accept them too.
     private readonly DateTimeOffset _start = DateTimeOffset.UtcNow.AddDays(-1);
 
     public CertificateAuthority(string name)
     {
-        // The suffix distinguishes the roots of two ensembles in one trust store.
+        // The random suffix distinguishes the root certificates of two ensembles in one trust store.
         var request = new CertificateRequest($"CN={name} {RandomNumberGenerator.GetHexString(8)}", _key, HashAlgorithmName.SHA256);
         request.CertificateExtensions.Add(new X509BasicConstraintsExtension(true, true, 0, critical: true));
         request.CertificateExtensions.Add(new X509KeyUsageExtension(X509KeyUsageFlags.KeyCertSign | X509KeyUsageFlags.CrlSign, critical: true));
@@ -38,7 +38,7 @@ internal sealed class CertificateAuthority : IDisposable
     /// <summary>The root certificate and its private key.</summary>
     public string SecretPem => RootPem + _key.ExportPkcs8PrivateKeyPem() + "\n";
 
-    /// <summary>Returns a certificate and its private key. Without hosts, it can only identify a client.</summary>
+    /// <summary>Returns a certificate and its private key. If no hosts are given, it is valid only as a client certificate.</summary>
     public string Issue(string subject, params IReadOnlyCollection<string> hosts)
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);

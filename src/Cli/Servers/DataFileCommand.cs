@@ -29,7 +29,7 @@ internal sealed class DataFileCommand : CliCommand
 
     public override bool UsesConnection => false;
 
-    // Reading cannot be canceled, and it changes nothing, so a signal may end the process at once.
+    // Let a signal end the process at once. That is safe, because these commands only read, and they cannot be canceled.
     public override bool HandlesSignals => true;
 
     public override Task<int> RunAsync(Invocation call, CancellationToken cancellationToken) =>

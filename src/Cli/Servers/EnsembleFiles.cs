@@ -5,8 +5,8 @@ using Coordination.Protocol;
 namespace Coordination.Cli.Servers;
 
 /// <summary>
-/// Writes the files of a secure ensemble. One authority certifies the members and the administrator, and another the applications, so an
-/// application's certificate opens neither the quorum ports nor the AdminServer.
+/// Writes the files of a secure ensemble. One certificate authority signs the members' and the administrator's certificates, and a second
+/// one signs the applications', so that an application cannot access the quorum ports or the AdminServer.
 /// </summary>
 internal static class EnsembleFiles
 {
@@ -16,7 +16,7 @@ internal static class EnsembleFiles
     private const string Administrator = "CN=admin";
     private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;
 
-    /// <summary>Writes all files or none, and replaces nothing.</summary>
+    /// <summary>Writes either all of the files or none, and never overwrites an existing file.</summary>
     /// <returns>When the certificates expire.</returns>
     public static DateTimeOffset Write(EnsemblePlan plan, string directory)
     {

@@ -6,12 +6,7 @@ using Coordination.Server.Storage;
 
 namespace Coordination.Cli.Servers;
 
-/// <summary>Where one member of a new ensemble runs.</summary>
-/// <param name="Id">The member id.</param>
-/// <param name="Host">Its host name or IP address.</param>
-/// <param name="Ports">Its ports.</param>
-/// <param name="ConfigDirectory">The directory of its <c>zoo.cfg</c> and keys, on its host.</param>
-/// <param name="DataDirectory">Its data directory, on its host.</param>
+/// <summary>Where one member of a new ensemble runs. The directories are paths on the member's own host.</summary>
 internal sealed record PlannedMember(int Id, string Host, PlannedPorts Ports, string ConfigDirectory, string DataDirectory)
 {
     /// <summary>The folder that <c>init</c> writes for this member.</summary>
@@ -22,11 +17,9 @@ internal sealed record PlannedMember(int Id, string Host, PlannedPorts Ports, st
     public static string FolderOf(int id) => $"member-{id}";
 }
 
-/// <summary>The ports of one member.</summary>
 internal readonly record struct PlannedPorts(int Client, int Quorum, int Election, int Admin);
 
-/// <summary>The members of a new ensemble, and the rules for the arguments that describe them.</summary>
-/// <param name="Members">The three members.</param>
+/// <summary>The three members of a new ensemble, with parsers for the arguments of <c>init</c> that describe them.</summary>
 /// <param name="RunsInPlace">Whether the members run on this machine, from the folders that <c>init</c> writes.</param>
 internal sealed record EnsemblePlan(IReadOnlyList<PlannedMember> Members, bool RunsInPlace)
 {
@@ -39,7 +32,7 @@ internal sealed record EnsemblePlan(IReadOnlyList<PlannedMember> Members, bool R
     public static bool IsLoopback(string host) =>
         host == "localhost" || (IPAddress.TryParse(host, out IPAddress? ip) && IPAddress.IsLoopback(ip));
 
-    /// <summary>Returns three hosts: all the same, or all different.</summary>
+    /// <summary>Parses the hosts of the three members, which must be either all the same or all different.</summary>
     public static string[] ParseHosts(string text)
     {
         string[] hosts = [.. Words(text).Select(ParseHost)];
@@ -51,7 +44,7 @@ internal sealed record EnsemblePlan(IReadOnlyList<PlannedMember> Members, bool R
             : hosts;
     }
 
-    /// <summary>Returns three ports. Members that share a host count up from a single port.</summary>
+    /// <summary>Returns a port for each of the three members. On a shared host, a single port expands to three consecutive ones.</summary>
     public static int[] ParsePorts(string option, string text, bool shareHost)
     {
         int[] ports = [.. Words(text)
@@ -62,7 +55,7 @@ internal sealed record EnsemblePlan(IReadOnlyList<PlannedMember> Members, bool R
             : throw CliException.Usage($"{option} needs one port, or three separated by commas, and each member's must be from 1 to 65535.");
     }
 
-    /// <summary>Returns a path in the form that a <c>zoo.cfg</c> reads back unchanged.</summary>
+    /// <summary>Formats a path so that the server parses it from <c>zoo.cfg</c> unchanged.</summary>
     public static string ConfigPath(string path)
     {
         string written = (OperatingSystem.IsWindows() ? path.Replace('\\', '/') : path).TrimEnd('/');
@@ -93,7 +86,7 @@ internal sealed record EnsemblePlan(IReadOnlyList<PlannedMember> Members, bool R
     {
         string host = text is ['[', .. var inner, ']'] ? inner : text.TrimEnd('.');
 
-        // IPAddress also accepts a single number and a port after an IPv6 address.
+        // IPAddress.TryParse is too lenient: it also accepts a plain integer, and an IPv6 address followed by a port.
         if (IPAddress.TryParse(host, out IPAddress? ip))
         {
             bool isExact = ip.AddressFamily == AddressFamily.InterNetworkV6 ? !host.AsSpan().ContainsAny('[', '%') : ip.ToString() == host;

@@ -62,7 +62,7 @@ internal sealed class ServeCommand : CliCommand
         if (call.Get(_port) is { } port)
             definitions.Add($"-DclientPort={port}");
 
-        // The Docker image's variables would open a development server on all interfaces.
+        // Without a configuration file, ignore the Docker image's ZOO_ variables, which would expose the server on all interfaces.
         Dictionary<string, string> variables = call.Terminal.Variables
             .Where(variable => file is not null || !variable.Key.StartsWith("ZOO_", StringComparison.Ordinal))
             .ToDictionary(StringComparer.Ordinal);
@@ -89,7 +89,7 @@ internal sealed class ServeCommand : CliCommand
         return code == ExitCodes.Success ? code : throw new CliException(code, "The server failed. Its log has the cause.");
     }
 
-    /// <summary>The address at which a client on this machine reaches a listener.</summary>
+    /// <summary>Returns the address that a client on this machine uses to connect to a listening endpoint.</summary>
     private static string Reachable(IPEndPoint endpoint) =>
         endpoint.Address.Equals(IPAddress.Any) || endpoint.Address.Equals(IPAddress.IPv6Any)
             ? $"{IPAddress.Loopback}:{endpoint.Port}"

@@ -3,7 +3,6 @@ using Coordination.Server.Commands;
 
 namespace Coordination.Cli.Servers;
 
-/// <summary>The commands that create, run and examine a server on this machine.</summary>
 internal static class ServerCommands
 {
     public static IEnumerable<Command> All() =>

@@ -1,6 +1,6 @@
 namespace Coordination.Cli.Servers;
 
-/// <summary>Formats values for the commands that the tool suggests.</summary>
+/// <summary>Quotes arguments in the command lines that the tool suggests to the user.</summary>
 internal static class ShellWord
 {
     /// <summary>Quotes a value unless a shell reads it as one literal word. On Windows the quoting is PowerShell's.</summary>

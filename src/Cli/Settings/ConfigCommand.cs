@@ -41,7 +41,7 @@ internal abstract class ConfigCommand : CliCommand
         Add(_profiles);
     }
 
-    /// <summary>Returns the options that select a source, quoted for a POSIX shell.</summary>
+    /// <summary>Returns the command-line options that select a configuration source, quoted for a POSIX shell.</summary>
     protected static string ArgumentsOf(CoordinationConfigurationSource source)
     {
         static string Quote(string word) => word.All(static c => char.IsAsciiLetterOrDigit(c) || c is '/' or '.' or '_' or '-')
@@ -54,7 +54,7 @@ internal abstract class ConfigCommand : CliCommand
             + string.Concat(source.Profiles.Select(static profile => $" --profile {Quote(profile)}"));
     }
 
-    /// <summary>Connects, and determines the root and the layout.</summary>
+    /// <summary>Connects, and determines the configuration's root znode and layout.</summary>
     protected async Task<SettingStore> OpenAsync(Invocation call, CancellationToken cancellationToken)
     {
         ZnodePath root = call.ResolvePath(call.Get(_root) ?? new CoordinationConfigurationSource().Root);
@@ -81,7 +81,7 @@ internal abstract class ConfigCommand : CliCommand
         }
         catch (InvalidOperationException e) when (e is not ObjectDisposedException)
         {
-            // The root is reserved for reports or history.
+            // The requested root is a znode that is reserved for status reports or history.
             throw CliException.Usage(e.Message, e);
         }
     }

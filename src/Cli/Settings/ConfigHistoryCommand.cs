@@ -35,7 +35,7 @@ internal sealed class ConfigHistoryCommand : ConfigCommand
             return ExitCodes.Success;
         }
 
-        // The read warns about a second history.
+        // Read the configuration only to print its warnings, such as the warning about a duplicate history.
         await store.ReadStoredAsync(cancellationToken);
         IReadOnlyList<ConfigurationRevision> revisions = await writer.GetHistoryAsync(cancellationToken);
         if (call.Json)

@@ -42,7 +42,7 @@ internal sealed class ConfigImportCommand : ConfigWriteCommand
             SettingStore.RequireValid(stored.Snapshot);
         ConfigurationPlan plan = stored.PlanImport(file.Text, call.Get(_prune));
 
-        // A forgotten --root makes the keys of every other application count as missing from the file.
+        // Confirm before pruning: if the user forgot --root, the keys of every other application would be removed too.
         string[] removed =
             [.. plan.Changes.Where(static change => change.Change == ConfigurationChangeKind.Removed).Select(static change => change.Key)];
         if (call.Get(_prune) && !call.Get(_dryRun) && removed.Length > 0)

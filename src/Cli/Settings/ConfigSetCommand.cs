@@ -3,7 +3,6 @@ using Coordination.Recipes;
 
 namespace Coordination.Cli.Settings;
 
-/// <summary>Sets one configuration key.</summary>
 internal sealed class ConfigSetCommand : ConfigWriteCommand
 {
     private const int MaxValueBytes = 8 * 1024 * 1024;
@@ -78,8 +77,8 @@ internal sealed class ConfigSetCommand : ConfigWriteCommand
     }
 
     /// <summary>
-    /// Finds an existing key that differs only in its separators. Environment variables, paths and Java properties use separators that are
-    /// ordinary characters in a key.
+    /// Finds an existing key that differs only in its separators. Users may type <c>__</c>, <c>/</c> or <c>.</c> instead of <c>:</c>, but
+    /// those are ordinary characters in a key.
     /// </summary>
     private static string? FindLookalike(IReadOnlyDictionary<string, string?> stored, string key)
     {

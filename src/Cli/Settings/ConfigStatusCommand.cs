@@ -2,7 +2,7 @@ using Coordination.Recipes;
 
 namespace Coordination.Cli.Settings;
 
-/// <summary>Lists the running instances of a configuration.</summary>
+/// <summary>Lists the running application instances that use a configuration.</summary>
 internal sealed class ConfigStatusCommand() : ConfigCommand(
     "status", "Show which running instances have applied the configuration.", "coordination config status --root /config/orders")
 {
@@ -12,7 +12,7 @@ internal sealed class ConfigStatusCommand() : ConfigCommand(
     {
         SettingStore store = await OpenAsync(call, cancellationToken);
 
-        // The Spring Cloud layout is never detected, so the user has named a context.
+        // The Spring Cloud layout is never detected automatically, so here the user has selected it on the command line.
         IReadOnlyList<ConfigurationInstance> instances = store.Source.Layout == ConfigurationLayout.SpringCloud
             ? await (await ConfigurationRollout.BeginAsync(store.Client, store.Source, timeProvider: null, cancellationToken))
                 .WaitAsync(TimeSpan.Zero, cancellationToken)

@@ -25,7 +25,7 @@ internal sealed class ConfigWatchCommand : ConfigCommand
     {
         SettingStore store = await OpenAsync(call, cancellationToken);
 
-        // Events only request a read. Each read is a consistent snapshot, so the keys of one transaction are printed together.
+        // A watch event only triggers a read. Each read is a consistent snapshot, so the keys of one transaction are printed together.
         var changed = Channel.CreateBounded<bool>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite });
         using IDisposable subscription = store.Roots.Select(root => store.Client.ObserveTree(root)).Merge()
             .Where(static change => change.Kind != TreeChangeKind.Suspended)
@@ -53,7 +53,7 @@ internal sealed class ConfigWatchCommand : ConfigCommand
         return ExitCodes.Success;
     }
 
-    /// <returns>No snapshot if the read must be repeated.</returns>
+    /// <returns>A null snapshot if the read failed and must be retried.</returns>
     private static async Task<(ConfigurationSnapshot? Snapshot, string? Problem)> TryReadAsync(
         SettingStore store, CancellationToken cancellationToken)
     {

@@ -30,14 +30,14 @@ internal abstract class ConfigWriteCommand : ConfigCommand
         });
     }
 
-    /// <summary>Commits a plan, prints its keys, and waits for the instances if the user asked for that.</summary>
+    /// <summary>Commits a plan, prints the changed keys and, if requested, waits for the application instances to apply them.</summary>
     protected async Task<int> CommitAsync(Invocation call, SettingStore store, ConfigurationPlan plan, CancellationToken cancellationToken)
     {
         await store.CheckSizeAsync(plan, cancellationToken);
         return await WriteAsync(call, store, message => store.Writer.CommitAsync(plan, message, cancellationToken), cancellationToken);
     }
 
-    /// <summary>Makes a change, prints its keys, and waits for the instances if the user asked for that.</summary>
+    /// <summary>Makes a change, prints the changed keys and, if requested, waits for the application instances to apply them.</summary>
     protected async Task<int> WriteAsync(
         Invocation call, SettingStore store, Func<string?, Task<ConfigurationCommit>> write, CancellationToken cancellationToken)
     {

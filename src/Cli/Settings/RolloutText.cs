@@ -2,7 +2,7 @@ using Coordination.Recipes;
 
 namespace Coordination.Cli.Settings;
 
-/// <summary>Describes what the running instances did with a configuration.</summary>
+/// <summary>Describes whether the running application instances applied or rejected a configuration.</summary>
 internal static class RolloutText
 {
     public static string NoInstances(string root) =>

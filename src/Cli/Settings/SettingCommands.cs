@@ -2,7 +2,6 @@ using System.CommandLine;
 
 namespace Coordination.Cli.Settings;
 
-/// <summary>The commands that read and write live configuration.</summary>
 internal static class SettingCommands
 {
     public static IEnumerable<Command> All() =>

@@ -9,7 +9,7 @@ namespace Coordination.Cli.Settings;
 /// <summary>A file such as <c>appsettings.json</c>, with the keys that .NET's JSON provider reads from it.</summary>
 internal sealed record SettingFile(string Text, Dictionary<string, string?> Values)
 {
-    /// <summary>Well above what one transaction holds, even for a file in UTF-32.</summary>
+    /// <summary>The file size limit. Even for a UTF-32 file, it is well above what fits into one transaction.</summary>
     private const int MaxBytes = 8 * 1024 * 1024;
 
     private const int MaxKeyCharacters = 4 * MaxBytes;
@@ -33,7 +33,7 @@ internal sealed record SettingFile(string Text, Dictionary<string, string?> Valu
             : new(text, new(parsed.Values, StringComparer.OrdinalIgnoreCase));
     }
 
-    /// <summary>Every key repeats the names of its sections, so the keys can be far larger than the file.</summary>
+    /// <summary>Returns the total length of all keys. It can far exceed the file size, because keys repeat their section names.</summary>
     private static long SizeOfKeys(JsonElement element, long length) => length + element.ValueKind switch
     {
         JsonValueKind.Array => element.EnumerateArray().Sum(item => SizeOfKeys(item, length + 2)),

@@ -5,11 +5,11 @@ namespace Coordination.Cli.Settings;
 /// <summary>Selects and formats configuration keys for output.</summary>
 internal static class SettingKeys
 {
-    /// <summary>Whether a key is the section or is inside it. A null section contains every key.</summary>
+    /// <summary>Whether a key equals the section name or is nested under it. A null section contains every key.</summary>
     public static bool IsAtOrUnder(string key, string? section) => section is null
         || (key.StartsWith(section, StringComparison.OrdinalIgnoreCase) && (key.Length == section.Length || key[section.Length] == ':'));
 
-    /// <summary>Formats a key and its value. A null value has no equals sign, unlike an empty one.</summary>
+    /// <summary>Formats <c>key=value</c>, or only the key if the value is null.</summary>
     public static string Format(string key, string? value) => value is null ? key : $"{key}={value}";
 
     /// <summary>Writes the keys that a command changed. It leaves out the values, because this output often ends up in a build log.</summary>

@@ -19,14 +19,14 @@ internal sealed class SettingStore(Invocation call, CoordinationClient client, C
     /// <summary>The subtrees that the application reads. Changes go to the last one, which overrides the others.</summary>
     public IReadOnlyList<ZnodePath> Roots { get; } = ConfigurationSnapshot.From(source, []).Roots;
 
-    /// <summary>Throws if applications reject the snapshot.</summary>
+    /// <summary>Throws if the snapshot has an error that would make applications reject it.</summary>
     public static ConfigurationSnapshot RequireValid(ConfigurationSnapshot snapshot) => snapshot.Error is { } error
         ? throw new CliException(
             ExitCodes.DataRefused,
             $"{error} Running applications keep their previous values. Correct the znode, or replace everything with 'config import --prune'.")
         : snapshot;
 
-    /// <summary>Reads what the application sees.</summary>
+    /// <summary>Reads the effective configuration, as an application would see it.</summary>
     public async Task<ConfigurationSnapshot> ReadAsync(CancellationToken cancellationToken)
     {
         using ProgressLine progress = call.Output.Progress("Reading");
@@ -35,7 +35,7 @@ internal sealed class SettingStore(Invocation call, CoordinationClient client, C
         return snapshot;
     }
 
-    /// <summary>Reads the subtree that changes go to.</summary>
+    /// <summary>Reads only the subtree to which changes are written.</summary>
     public async Task<StoredConfiguration> ReadStoredAsync(CancellationToken cancellationToken)
     {
         using ProgressLine progress = call.Output.Progress("Reading");
@@ -44,7 +44,7 @@ internal sealed class SettingStore(Invocation call, CoordinationClient client, C
         return stored;
     }
 
-    /// <summary>Refuses a plan that cannot fit into a request, so that a dry run fails as the real one would.</summary>
+    /// <summary>Throws if a plan exceeds the request size limit, so that a dry run fails in the same way as a real run.</summary>
     public async Task CheckSizeAsync(ConfigurationPlan plan, CancellationToken cancellationToken)
     {
         int limit = (await call.Connection.CreateOptionsAsync(cancellationToken)).MaxRequestSize;

@@ -4,7 +4,7 @@ using Coordination.Protocol;
 
 namespace Coordination.Cli.Shell;
 
-/// <summary>The result of Tab: the new text before the cursor, and the choices if the text could not be extended.</summary>
+/// <summary>The result of pressing Tab: the new text before the cursor, and the candidates to list if the text is ambiguous.</summary>
 internal sealed record Completion(string Text, IReadOnlyList<string> Choices);
 
 /// <summary>Completes commands, options and znode paths.</summary>

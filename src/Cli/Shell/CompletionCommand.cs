@@ -74,7 +74,7 @@ internal sealed class CompletionCommand : CliCommand
         return Task.FromResult(ExitCodes.Success);
     }
 
-    /// <summary>Returns the choices for the last word. It never connects, and the shell completes file names if there is no choice.</summary>
+    /// <summary>Returns the completions for the last word, without connecting. If there are none, the shell completes file names.</summary>
     private static IEnumerable<string> Complete(string line, Invocation call)
     {
         List<ShellWord> words = ShellWords.Split(line);

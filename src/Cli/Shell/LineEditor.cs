@@ -63,7 +63,7 @@ internal sealed class LineEditor(Terminal terminal, IReadOnlyList<string> histor
             ? text.Length - rest.Length + end
             : text.Length;
 
-    // Returns the end or the start of the text that fits into a number of columns.
+    // Truncates the text to a number of columns, keeping either its end or its start.
     private static string Fit(string text, int columns, bool keepEnd)
     {
         int length = Math.Min(text.Length, Math.Max(0, columns));

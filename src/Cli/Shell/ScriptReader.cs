@@ -7,7 +7,7 @@ internal sealed class ScriptReader(TextReader reader)
 {
     private const int MaxLineLength = 16 * 1024 * 1024;
 
-    // Looking ahead for the LF of a CRLF would block on a pipe, so the next call skips it.
+    // Whether the last line ended with CR. The next call then skips a leading LF, because looking ahead would block on a pipe.
     private bool _followsReturn;
 
     /// <summary>Returns the next line, or null at the end of the input.</summary>

@@ -74,7 +74,7 @@ internal sealed class ShellCommand : CliCommand
             if (code is ExitCodes.Interrupted or ExitCodes.OutputClosed)
                 return code;
 
-            // After a failed cd, the next lines would act on the wrong znodes.
+            // Stop at the first error by default. After a failed cd, for example, later lines would act on the wrong znodes.
             if (code != ExitCodes.Success && !call.Get(_keepGoing))
             {
                 call.Output.Note($"Stopped at line {number}. To continue after errors, pass --keep-going.");
@@ -87,7 +87,7 @@ internal sealed class ShellCommand : CliCommand
         return result;
     }
 
-    // A signal during the wait must close the session, so that its ephemeral znodes are deleted at once.
+    // A signal that arrives while waiting for input must close the session, so that its ephemeral znodes are deleted at once.
     private static async Task<string?> ReadLineAsync(Invocation call, ScriptReader reader, CancellationToken cancellationToken)
     {
         using var interrupted = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);

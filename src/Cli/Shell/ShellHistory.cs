@@ -1,6 +1,6 @@
 namespace Coordination.Cli.Shell;
 
-/// <summary>The latest lines that the user typed. The file is private, because values can be secret.</summary>
+/// <summary>The lines that the user typed recently. Only its owner can read the history file, which may contain secrets.</summary>
 internal sealed class ShellHistory
 {
     private const int MaxLines = 1000;
@@ -24,7 +24,7 @@ internal sealed class ShellHistory
         if (line is "" or [' ', ..] || (Lines is [.., var last] && last == line))
             return;
 
-        // The file is read again, because another shell may have added to it.
+        // Read the history file again before writing it, because another shell may have added lines.
         Lines.Add(line);
         if (line.Length <= MaxLineLength)
             Access(file => PrivateFile.Write(file, Read(file).Append(line).TakeLast(MaxLines).Select(static saved => saved + "\n")));

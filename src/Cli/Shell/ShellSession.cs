@@ -3,7 +3,7 @@ using Coordination.Protocol;
 
 namespace Coordination.Cli.Shell;
 
-/// <summary>Runs the lines of a shell: its own few commands, and the tool's commands on the shared connection.</summary>
+/// <summary>Runs the lines of the interactive shell: its built-in commands, and the tool's commands on one shared connection.</summary>
 internal sealed class ShellSession(Invocation call, CoordinationClient client)
 {
     public const string Guide = """
@@ -36,7 +36,7 @@ internal sealed class ShellSession(Invocation call, CoordinationClient client)
             if (split is [.., { IsOpen: true }])
                 throw CliException.Usage("A quote is not closed. To use a quote as a character, put a backslash before it.");
 
-            // The examples in the help start with the tool's name.
+            // Skip a leading "coordination", so that examples can be pasted from the help.
             string[] words = [.. split.Select(static word => word.Text).Skip(split is [{ Text: "coordination" }, ..] ? 1 : 0)];
             return await RunAsync(words, cancellationToken);
         }

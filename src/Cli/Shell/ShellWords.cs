@@ -5,7 +5,7 @@ namespace Coordination.Cli.Shell;
 /// <summary>A word of a shell line, without its quotes. <see cref="IsOpen"/> means that its closing quote is missing.</summary>
 internal readonly record struct ShellWord(string Text, int Start, int End, bool IsOpen);
 
-/// <summary>Splits a line into words with the quotes of a POSIX shell, but without expansion.</summary>
+/// <summary>Splits a line into words with POSIX shell quoting rules, but without any expansion.</summary>
 internal static class ShellWords
 {
     public static List<ShellWord> Split(string line)
@@ -23,7 +23,7 @@ internal static class ShellWords
         return words;
     }
 
-    /// <summary>Returns the word as it must be typed.</summary>
+    /// <summary>Escapes a word so that the interactive shell parses it back unchanged.</summary>
     public static string Escape(string word) =>
         string.Concat(word.Select(static (c, i) => IsSpecial(c) || (i == 0 && c is ('{' or '[')) ? $"\\{c}" : c.ToString()));
 

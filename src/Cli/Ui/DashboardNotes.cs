@@ -18,6 +18,6 @@ internal sealed class DashboardNotes(Output output) : ILoggerProvider, ILogger
 
     public void Dispose()
     {
-        // The command owns the output.
+        // Nothing to dispose: the Output belongs to the command.
     }
 }

@@ -82,7 +82,7 @@ internal sealed class UiCommand : CliCommand
     private static Option<string> PathOption(string name, string description, string defaultPath) =>
         new(name) { Description = description, HelpName = "path", DefaultValueFactory = _ => defaultPath };
 
-    /// <summary>An empty builder reads no settings files and no <c>ASPNETCORE_</c> variables, which could add a public address.</summary>
+    /// <summary>Uses an empty builder, so that no settings file or <c>ASPNETCORE_</c> variable can add a public address.</summary>
     private static WebApplication Build(ICoordinationClient client, int port, Output output)
     {
         WebApplicationBuilder builder = WebApplication.CreateEmptyBuilder(new() { ContentRootPath = AppContext.BaseDirectory });
@@ -114,7 +114,7 @@ internal sealed class UiCommand : CliCommand
         };
     }
 
-    /// <summary>The tool handles Ctrl+C. The host's default lifetime would handle it too, even inside the shell.</summary>
+    /// <summary>A host lifetime that leaves Ctrl+C to the tool. The default lifetime would intercept it, even in the shell.</summary>
     private sealed class CommandLifetime : IHostLifetime
     {
         public Task WaitForStartAsync(CancellationToken cancellationToken) => Task.CompletedTask;

@@ -94,7 +94,7 @@ internal sealed class AclSetCommand : CliCommand
     }
 }
 
-/// <summary>Prints the ACL id of a user and a password.</summary>
+/// <summary>Prints the digest ACL ID for a user name and password.</summary>
 internal sealed class AclDigestCommand : CliCommand
 {
     private readonly Argument<string> _user = new("user") { Description = "The user name." };

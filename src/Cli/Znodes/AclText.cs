@@ -10,7 +10,7 @@ internal static partial class AclText
     private static readonly (char Letter, Permissions Permission)[] Letters =
         [('c', Permissions.Create), ('d', Permissions.Delete), ('r', Permissions.Read), ('w', Permissions.Write), ('a', Permissions.Admin)];
 
-    // An x509 id contains commas, so only a comma between permissions and a scheme separates entries.
+    // An x509 ID contains commas, so split entries only at a comma that follows permissions and precedes a scheme.
     [GeneratedRegex(@"(?<=:[cdrwa]{1,5})\s*,\s*(?=\w+:)", RegexOptions.IgnoreCase, 10_000)]
     private static partial Regex Separator { get; }
 
@@ -19,10 +19,10 @@ internal static partial class AclText
     public static string Format(Permissions permissions) =>
         string.Concat(Letters.Where(letter => permissions.HasFlag(letter.Permission)).Select(static letter => letter.Letter));
 
-    /// <summary>Whether the server hid the entry's hash, as it does from clients without the ADMIN permission.</summary>
+    /// <summary>Whether the server masked the entry's password hash, as it does for clients without the ADMIN permission.</summary>
     public static bool IsMasked(Acl entry) => entry.Scheme == "digest" && entry.Id?.EndsWith(":x", StringComparison.Ordinal) == true;
 
-    /// <summary>Parses entries. A message never quotes an id, because a mistaken one may contain a password.</summary>
+    /// <summary>Parses ACL entries. Error messages never quote an entry's ID, because a mistyped ID may contain a password.</summary>
     public static Acl[] Parse(IEnumerable<string> texts) =>
         [.. texts.SelectMany(static text => Separator.Split(text.Trim())).Select(ParseEntry)];
 
@@ -37,7 +37,7 @@ internal static partial class AclText
             Letters.Where(l => letters.Contains(l.Letter)).Aggregate(Permissions.None, static (all, l) => all | l.Permission);
         var entry = new Acl(permissions, text[..first], text[(first + 1)..last]);
 
-        // The server accepts any text as a hash, but no password would then match the entry.
+        // Validate the digest hash here. The server accepts any text, but no password would match a malformed hash.
         return entry.Scheme != "digest" || (entry.Id!.Split(':') is [_, var hash] && Base64.IsValid(hash, out int length) && length >= 20)
             ? entry
             : throw CliException.Usage(

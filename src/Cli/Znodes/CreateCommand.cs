@@ -4,7 +4,6 @@ using Coordination.Protocol;
 
 namespace Coordination.Cli.Znodes;
 
-/// <summary>Creates a znode and prints its path.</summary>
 internal sealed class CreateCommand : CliCommand
 {
     private readonly Argument<string> _path = ZnodeOptions.Path();

@@ -4,7 +4,6 @@ using Coordination.Protocol;
 
 namespace Coordination.Cli.Znodes;
 
-/// <summary>Prints the value of a znode.</summary>
 internal sealed class GetCommand : CliCommand
 {
     private readonly Argument<string> _path = ZnodeOptions.Path();
@@ -38,7 +37,7 @@ internal sealed class GetCommand : CliCommand
         {
             call.Output.Value(znode.Data.Span);
 
-            // In a script's output, the next command's result must start on a new line.
+            // In a shell script's output, add a line break so that the next command's result starts on a new line.
             if (call.InShell && !call.Terminal.IsOutputTerminal && znode.Data.Span is not [.., (byte)'\n'])
                 call.Output.Line();
         }

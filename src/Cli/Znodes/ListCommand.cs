@@ -4,7 +4,6 @@ using Coordination.Protocol;
 
 namespace Coordination.Cli.Znodes;
 
-/// <summary>Lists the children of a znode.</summary>
 internal sealed class ListCommand : CliCommand
 {
     private readonly Argument<string?> _path = ZnodeOptions.OptionalPath();

@@ -4,7 +4,6 @@ using Coordination.Protocol;
 
 namespace Coordination.Cli.Znodes;
 
-/// <summary>Deletes znodes or subtrees.</summary>
 internal sealed class RemoveCommand : CliCommand
 {
     private const int MaxRounds = 20;
@@ -86,7 +85,7 @@ internal sealed class RemoveCommand : CliCommand
     {
         List<WalkedZnode> all = await ListAsync(call, client, roots, call.Get(_ifExists), cancellationToken);
 
-        // An unreadable znode may have children, and deleting only the rest of the subtree would do damage.
+        // An unreadable znode may have children that cannot be listed, so refuse rather than delete only part of the subtree.
         if (all.Find(static znode => !znode.IsReadable) is { } hidden)
             throw new CliException(ExitCodes.AccessDenied, $"Cannot list {hidden.Path}, because its ACL denies access. Nothing was deleted.");
 
@@ -103,7 +102,7 @@ internal sealed class RemoveCommand : CliCommand
         return ExitCodes.Success;
     }
 
-    // Other clients can add and delete znodes meanwhile, so each round lists what is left.
+    // Other clients can create and delete znodes concurrently, so each attempt lists the remaining znodes again.
     private static async Task<int> DeleteWithRetriesAsync(
         Invocation call, CoordinationClient client, ZnodePath[] roots, List<WalkedZnode> left, CancellationToken cancellationToken)
     {

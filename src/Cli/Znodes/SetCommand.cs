@@ -4,7 +4,6 @@ using Coordination.Protocol;
 
 namespace Coordination.Cli.Znodes;
 
-/// <summary>Replaces the value of a znode.</summary>
 internal sealed class SetCommand : CliCommand
 {
     private readonly Argument<string> _path = ZnodeOptions.Path();

@@ -4,7 +4,6 @@ using Coordination.Protocol;
 
 namespace Coordination.Cli.Znodes;
 
-/// <summary>Prints the metadata of a znode.</summary>
 internal sealed class StatCommand : CliCommand
 {
     private readonly Argument<string> _path = ZnodeOptions.Path();

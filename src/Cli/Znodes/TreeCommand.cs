@@ -4,7 +4,6 @@ using Coordination.Protocol;
 
 namespace Coordination.Cli.Znodes;
 
-/// <summary>Draws a subtree.</summary>
 internal sealed class TreeCommand : CliCommand
 {
     private readonly Argument<string?> _path = ZnodeOptions.OptionalPath();
@@ -22,7 +21,7 @@ internal sealed class TreeCommand : CliCommand
         var options = new WalkOptions { MaxDepth = call.Get(_depth), ReadData = call.Get(_values), AllowUnreadable = true };
         List<WalkedZnode> all = await SubtreeWalker.ReadAllAsync(client, path, options, call.Output, cancellationToken);
 
-        // The JSON is a flat list, because JSON readers limit nesting and znodes do not.
+        // The JSON output is a flat list, because a znode tree can be deeper than JSON parsers allow.
         call.Output.Result(all.Select(znode => ToJson(znode, options)), Draw(all, options));
         return ZnodeOptions.ReportUnreadable(all);
     }

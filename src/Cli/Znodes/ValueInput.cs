@@ -27,7 +27,7 @@ internal sealed class ValueInput
         if ((value == "-" ? value : call.Get(_file)) is { } file)
             return await ReadFileAsync(call, file, cancellationToken);
 
-        // The runtime has already replaced the bytes of an argument that were not UTF-8.
+        // If an argument was not valid UTF-8, the runtime has already replaced the invalid bytes with U+FFFD.
         if (value?.Contains('\ufffd') == true)
             call.Output.Warning("The value contains U+FFFD, so it may not have been UTF-8. For exact bytes, use --file or --base64.");
         return value is null ? null : call.Get(_base64) ? FromBase64(value) : Encoding.UTF8.GetBytes(value);

@@ -40,7 +40,7 @@ internal sealed class WatchCommand : CliCommand
         }
     }
 
-    // A watch on one znode also works with servers that have no recursive watches.
+    // Uses a non-recursive watch, so that watching one znode also works on servers without recursive watches.
     private static async IAsyncEnumerable<TreeChange> WatchOneAsync(
         CoordinationClient client, ZnodePath path, [EnumeratorCancellation] CancellationToken cancellationToken)
     {

@@ -2,7 +2,6 @@ using System.CommandLine;
 
 namespace Coordination.Cli.Znodes;
 
-/// <summary>The commands that read and write znodes.</summary>
 internal static class ZnodeCommands
 {
     public static IEnumerable<Command> All() =>

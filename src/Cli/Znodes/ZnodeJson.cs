@@ -3,7 +3,7 @@ using Coordination.Protocol;
 
 namespace Coordination.Cli.Znodes;
 
-/// <summary>A znode in JSON output. A text value is in <see cref="Value"/>, and any other in <see cref="Base64"/>.</summary>
+/// <summary>A znode in JSON output. Text data is in <see cref="Value"/>, and binary data in <see cref="Base64"/>.</summary>
 internal sealed record ZnodeJson(string Path)
 {
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]

@@ -7,7 +7,7 @@ internal static class ZnodeOptions
 {
     public static Argument<string> Path() => new("path") { Description = "The znode." };
 
-    /// <summary>Creates a path that defaults to the root, or to the current path in the shell.</summary>
+    /// <summary>Creates an optional path argument, which defaults to the root or, in the shell, to the current path.</summary>
     public static Argument<string?> OptionalPath() =>
         new("path") { Description = "The znode. The default is /.", Arity = ArgumentArity.ZeroOrOne };
 
@@ -40,7 +40,7 @@ internal static class ZnodeOptions
             throw CliException.Usage($"{first.Name} cannot be combined with {second.Name}.");
     }
 
-    /// <summary>Reports the znodes that a listing could not enter, and returns the exit code of the listing.</summary>
+    /// <summary>Reports the znodes that the client was not permitted to read, and returns the command's exit code.</summary>
     public static int ReportUnreadable(IEnumerable<WalkedZnode> znodes)
     {
         string[] paths = [.. znodes.Where(static znode => !znode.IsReadable).Select(static znode => znode.Path.Value)];

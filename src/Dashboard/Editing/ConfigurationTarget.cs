@@ -8,30 +8,30 @@ namespace Coordination.Dashboard;
 /// <summary>The configuration that a page shows or an edit changes, with its writer.</summary>
 internal sealed class ConfigurationTarget(ICoordinationClient client, CoordinationConfigurationSource source, string user)
 {
-    /// <summary>How long a save waits for the instances. The configuration page shows later reports.</summary>
+    /// <summary>How long a save waits for application instances to report. Later reports appear on the configuration page.</summary>
     private static readonly TimeSpan RolloutWait = TimeSpan.FromSeconds(3);
 
     public ConfigurationWriter Writer { get; } = new(client, source) { Author = user };
 
-    /// <summary>Whether a znode holds instance reports or history.</summary>
+    /// <summary>Whether a path is reserved for the status reports of application instances or for the configuration history.</summary>
     public static bool IsReserved(ZnodePath path) =>
         path.Value.Contains("/:config-", StringComparison.Ordinal) && path.Value.Split('/').Any(static name => name is ":config-status" or ":config-history");
 
-    /// <summary>Finds the known root that contains a znode.</summary>
+    /// <summary>Finds the configuration that contains a znode, or returns null if there is no known configuration root for it.</summary>
     public static async Task<ConfigurationTarget?> FindAsync(ICoordinationClient client, ZnodePath path, string user, CancellationToken cancellationToken) =>
         await ConfigurationLocator.FindSourceAsync(client, path, cancellationToken) is { } source ? new(client, source, user) : null;
 
-    /// <summary>Treats a path as a root.</summary>
+    /// <summary>Opens the configuration whose root is the given path.</summary>
     public static async Task<ConfigurationTarget> AtAsync(ICoordinationClient client, ZnodePath root, string user, CancellationToken cancellationToken) =>
         IsReserved(root)
             ? throw new RequestRejectedException(status: 400, $"{root} holds instance reports or history, and no configuration.")
             : new(client, new() { Root = root.Value, Layout = await ConfigurationLocator.DetectLayoutAsync(client, root, cancellationToken) }, user);
 
-    /// <summary>Finds the configuration of a page. Without a known root, the page's own path is the root.</summary>
+    /// <summary>Finds the configuration that contains a page's path. If there is none, the page's path is used as the root.</summary>
     public static async Task<ConfigurationTarget> OfPageAsync(ICoordinationClient client, ZnodePath page, string user, CancellationToken cancellationToken) =>
         await FindAsync(client, page, user, cancellationToken) ?? await AtAsync(client, page, user, cancellationToken);
 
-    /// <summary>Commits a plan and reports what the running instances did with it.</summary>
+    /// <summary>Commits a plan and reports whether the running application instances applied it.</summary>
     public async Task<JsonObject> CommitAsync(ConfigurationPlan plan, string? message, Action committed, CancellationToken cancellationToken)
     {
         ConfigurationRollout? rollout = null;

@@ -8,15 +8,13 @@ namespace Coordination.Dashboard;
 /// <summary>The plan for a new key, or for a key that has no znode of its own.</summary>
 internal sealed record KeyEdit(ConfigurationTarget Target, string Key, ConfigurationPlan Plan)
 {
-    /// <summary>The znode that will hold the key.</summary>
+    /// <summary>The znode that will store the key.</summary>
     public ZnodePath Path { get; } = Plan.After.GetPaths(Key)[^1];
 
     /// <summary>The text that this znode will have: the value, or a JSON document that contains it.</summary>
     public string Text => StoredValue.From(Plan.After.Znodes.First(znode => znode.Path == Path).Data).Text ?? "";
 
-    /// <summary>
-    /// Plans a key's edit. The change's path is the page's path for a new key, or the znode of extra keys for an existing key.
-    /// </summary>
+    /// <summary>Plans a key's edit. The change's path is the page's path for a new key, or else the <c>:extra-keys</c> znode.</summary>
     public static async Task<KeyEdit> PlanAsync(ICoordinationClient client, ZnodeChange change, string text, CancellationToken cancellationToken)
     {
         (ConfigurationTarget target, string key) = change.Version is null || change.Path.IsRoot
@@ -41,7 +39,7 @@ internal sealed record KeyEdit(ConfigurationTarget Target, string Key, Configura
             ? known
             : await ConfigurationTarget.AtAsync(client, change.Path.Parent, change.User, cancellationToken);
 
-    /// <summary>The viewer types a key relative to the page, which can be above or under the root.</summary>
+    /// <summary>Resolves a new key, which the viewer types relative to the page's path. That path can be above or under the root.</summary>
     private static async Task<(ConfigurationTarget Target, string Key)> LocateNewAsync(
         ICoordinationClient client, ZnodeChange change, CancellationToken cancellationToken)
     {

@@ -9,32 +9,31 @@ using Microsoft.Extensions.Logging;
 
 namespace Coordination.Dashboard;
 
-/// <summary>Asks one holder to release its lock, with the signal of Curator's <c>Revoker</c>.</summary>
+/// <summary>Asks one specific holder to release its lock, with the same signal as Curator's <c>Revoker</c>.</summary>
 /// <remarks>
-/// <see cref="IDistributedLock.RequestReleaseAsync"/> asks the current holder, which may no longer be the one that the viewer chose.
+/// <see cref="IDistributedLock.RequestReleaseAsync"/> is not used, because it asks the current holder, which may no longer be the one that
+/// the viewer chose.
 /// </remarks>
-/// <param name="reader">Reads the lock.</param>
-/// <param name="isElection">Identifies elections, in which a participant's data is its ID and must stay as it is.</param>
-/// <param name="logger">Records the viewer and the holder of each request.</param>
+/// <param name="isElection">Identifies elections, whose znodes contain participant IDs that must not be overwritten.</param>
 /// <param name="invalidate">Discards cached views, so that the viewer sees the outcome of a write.</param>
 internal sealed class ReleaseRequests(ZnodeReader reader, Func<LockDescription, bool> isElection, ILogger logger, Action invalidate)
 {
     private const string Signal = "__REVOKE__";
 
     /// <summary>
-    /// Whether a holder can be asked to release. Semaphores and kazoo do not support that. A holder with an application name uses this
-    /// library, which does.
+    /// Whether a holder supports release requests. Semaphore holders and kazoo clients do not. A holder that reports an application name
+    /// uses this library, so it supports them even with kazoo's znode naming.
     /// </summary>
     public static bool CanRequestRelease(LockDescription queue, LockContender contender) =>
         contender is { IsHolder: true, FencingToken: not 0 } && (queue.Kind is RecipeKind.Mutex or RecipeKind.ReaderWriterLock)
         && (queue.Naming != ContenderNaming.Kazoo || contender.Application is not null);
 
-    /// <summary>Whether the znode has a request. This library removes the request when the holder has seen it.</summary>
+    /// <summary>Whether the contender's znode contains a release request. This library's holders clear it once they have seen it.</summary>
     public static bool IsReleaseRequested(LockContender contender) => contender.Identity.StartsWith(Signal, StringComparison.Ordinal);
 
     public static string IdentityOf(LockContender contender) => IsReleaseRequested(contender) ? contender.Identity[Signal.Length..].TrimStart() : contender.Identity;
 
-    /// <summary>The path of the change is the holder's znode, and <see cref="ZnodeChange.Created"/> is its fencing token.</summary>
+    /// <summary>Sends the request to the holder whose znode is the change's path and whose fencing token is its <c>Created</c>.</summary>
     public async Task<JsonObject> SendAsync(ZnodeChange change, CancellationToken cancellationToken)
     {
         Znode? znode = change.Path.IsRoot ? null : await reader.Client.TryGetAsync(change.Path, cancellationToken);
@@ -44,7 +43,7 @@ internal sealed class ReleaseRequests(ZnodeReader reader, Func<LockDescription, 
         LockContender holder = await FindHolderAsync(znode, cancellationToken)
             ?? throw new RequestRejectedException(StatusCodes.Status409Conflict, "This znode is not a lock holder that can receive the request. Nothing was sent.");
 
-        // Curator requires the data to be exactly the signal. This library also accepts it as a prefix, which keeps the identity visible.
+        // Curator requires the znode's data to be exactly the signal. This library also accepts the signal followed by the identity.
         bool mayBeCurator = holder.Application is null && znode.Path.Name.StartsWith("_c_", StringComparison.Ordinal);
         byte[] data = mayBeCurator ? Encoding.UTF8.GetBytes(Signal) : [.. Encoding.UTF8.GetBytes(IsReleaseRequested(holder) ? "" : Signal + " "), .. znode.Data.Span];
         try
@@ -59,7 +58,7 @@ internal sealed class ReleaseRequests(ZnodeReader reader, Func<LockDescription, 
         }
     }
 
-    /// <summary>Finds the holder. It does not read the other contenders, because their names determine their queue positions.</summary>
+    /// <summary>Finds the holder without reading the other contenders' data, because their names alone determine the queue order.</summary>
     private async Task<LockContender?> FindHolderAsync(Znode znode, CancellationToken cancellationToken)
     {
         Znode? parent = await reader.StatAsync(znode.Path.Parent, cancellationToken);

@@ -17,7 +17,7 @@ internal sealed record StoredValue(string? Text, Encoding? Marked, bool IsCompre
     private const int MaxDumpBytes = 4096;
     private const int BytesPerLine = 16;
 
-    /// <summary>UTF-32 precedes UTF-16, because its byte-order mark starts with that of UTF-16.</summary>
+    /// <summary>UTF-32 must be tested before UTF-16, because its byte-order mark starts with that of UTF-16.</summary>
     private static readonly Encoding[] MarkedEncodings =
     [
         new UTF8Encoding(encoderShouldEmitUTF8Identifier: true, throwOnInvalidBytes: true),
@@ -27,7 +27,7 @@ internal sealed record StoredValue(string? Text, Encoding? Marked, bool IsCompre
         new UnicodeEncoding(bigEndian: true, byteOrderMark: true, throwOnInvalidBytes: true),
     ];
 
-    /// <summary>A big-endian counter is valid UTF-8, but is not text. Tabs, line breaks and escape sequences do occur in text.</summary>
+    /// <summary>Control characters that mark data as binary even if it is valid UTF-8, as a big-endian counter can be.</summary>
     private static readonly SearchValues<char> BinaryCharacters =
         SearchValues.Create([.. Enumerable.Range(0, ' ').Select(static code => (char)code).Except("\t\n\r\f\e")]);
 
@@ -89,7 +89,7 @@ internal sealed record StoredValue(string? Text, Encoding? Marked, bool IsCompre
             using var stream = new GZipStream(new MemoryStream(data.ToArray()), CompressionMode.Decompress);
             int length = stream.ReadAtLeast(buffer, MaxDecompressedBytes, throwOnEndOfStream: false);
 
-            // The stream does not report truncation. The last four bytes of complete data are its decompressed length.
+            // GZipStream does not report truncated input, so check the decompressed length against the gzip trailer's last four bytes.
             bool isWhole = data.Length > sizeof(int) && BinaryPrimitives.ReadInt32LittleEndian(data.Span[^sizeof(int)..]) == length;
             return isWhole && length < MaxDecompressedBytes ? buffer[..length] : null;
         }

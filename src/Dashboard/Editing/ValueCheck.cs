@@ -24,7 +24,7 @@ internal static class ValueCheck
         ("a JSON array", static text => KindOf(text) == JsonValueKind.Array),
     ];
 
-    /// <summary>A template such as <c>{0} items</c> also starts with a brace, but has no quoted name after it.</summary>
+    /// <summary>Whether text looks like a JSON object, as opposed to a template such as <c>{0} items</c>.</summary>
     public static bool LooksLikeDocument(string text) =>
         (text.AsSpan().TrimStart() is ['{', .. var rest] && rest.TrimStart() is ['"', ..]) || KindOf(text) == JsonValueKind.Object;
 
@@ -34,7 +34,7 @@ internal static class ValueCheck
         if (KindOf(before ?? "") != JsonValueKind.Object)
             return LooksLikeDocument(after) && !LooksLikeDocument(before ?? "") ? DocumentError(path, after) : null;
 
-        // If the provider already rejected the old object, for example for having the names "a" and "A", it is not configuration.
+        // If the old JSON object was already invalid as configuration (for example, with both "a" and "A"), accept any new object.
         return KindOf(after) == JsonValueKind.Object && DocumentError(path, before!) is not null ? null : DocumentError(path, after);
     }
 

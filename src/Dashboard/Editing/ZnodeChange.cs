@@ -7,11 +7,10 @@ using Microsoft.AspNetCore.Http.Features;
 namespace Coordination.Dashboard;
 
 /// <summary>A write that a viewer requests.</summary>
-/// <param name="Path">The znode.</param>
 /// <param name="Text">The new value, or null for a delete.</param>
 /// <param name="Version">The version that the viewer saw, or null to create the znode.</param>
-/// <param name="Created">The zxid that created the znode that the viewer saw. A znode that is created again restarts its versions.</param>
-/// <param name="User">The viewer, for the log.</param>
+/// <param name="Created">The czxid that the viewer saw. It detects a recreated znode, whose version restarts at zero.</param>
+/// <param name="User">The viewer's name, for the log.</param>
 internal sealed record ZnodeChange(ZnodePath Path, string? Text, int? Version, string? Created, string User)
 {
     private const int MaxBodyBytes = 8 * 1024 * 1024;
@@ -19,16 +18,16 @@ internal sealed record ZnodeChange(ZnodePath Path, string? Text, int? Version, s
     /// <summary>The path of the configuration page on which the viewer made the change, or null.</summary>
     public ZnodePath? Page { get; init; }
 
-    /// <summary>The configuration key, if the change is not to a whole znode.</summary>
+    /// <summary>The configuration key to change, or null if the change applies to a whole znode.</summary>
     public string? Key { get; init; }
 
-    /// <summary>The viewer's message for the history.</summary>
+    /// <summary>The viewer's description of the change, which is stored in the configuration history.</summary>
     public string? Message { get; init; }
 
     /// <summary>The revision to roll back to. <see cref="Created"/> is then the zxid of the configuration that the viewer saw.</summary>
     public long? Revision { get; init; }
 
-    /// <summary>Whether the viewer agreed to roll back across a gap.</summary>
+    /// <summary>Whether the viewer agreed to roll back even though some writes since that revision are missing from the history.</summary>
     public bool Force { get; init; }
 
     public static async Task<ZnodeChange> ReadAsync(HttpContext context)

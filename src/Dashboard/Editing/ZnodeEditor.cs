@@ -7,11 +7,9 @@ using Microsoft.Extensions.Logging;
 
 namespace Coordination.Dashboard;
 
-/// <summary>Checks and applies writes. A write succeeds only if the znode is still as the viewer saw it.</summary>
-/// <param name="client">The client.</param>
-/// <param name="configurationPath">The fallback root for znodes under it that have no known root.</param>
-/// <param name="validate">The application's own check.</param>
-/// <param name="logger">Records who changed what.</param>
+/// <summary>Validates and applies writes. A write succeeds only if the znode has not changed since the viewer saw it.</summary>
+/// <param name="configurationPath">The configuration root to assume for znodes under this path if no other root is known.</param>
+/// <param name="validate">The application's own validation callback.</param>
 /// <param name="invalidate">Discards cached views, so that the viewer sees the outcome of a write.</param>
 internal sealed class ZnodeEditor(
     ICoordinationClient client, ZnodePath configurationPath, Func<ZnodePath, string, string?>? validate, ILogger logger, Action invalidate)
@@ -100,7 +98,7 @@ internal sealed class ZnodeEditor(
             throw new RequestRejectedException(StatusCodes.Status422UnprocessableEntity, error);
     }
 
-    /// <summary>Keys ignore case and paths do not, so several znodes can map to one key. Applications use only one of them.</summary>
+    /// <summary>Detects znodes whose paths differ only in case. They map to the same key, and applications use only one of them.</summary>
     private static string? FindDuplicate(ZnodeChange change, ConfigurationPlan plan) =>
         plan.After.GetKey(change.Path) is { } key && plan.After.GetPaths(key) is { Count: > 1 } paths && paths.Contains(change.Path)
         && (change.Version is null || paths[^1] != change.Path)
@@ -117,7 +115,7 @@ internal sealed class ZnodeEditor(
 
     private string? FindError(KeyEdit edit) => FindError(edit.Path, before: null, edit.Text);
 
-    /// <summary>Validates each value that a rollback writes. An empty parent is not a value.</summary>
+    /// <summary>Validates each value that a rollback writes, except for parent znodes without data.</summary>
     private string? FindError(ConfigurationPlan plan)
     {
         Dictionary<ZnodePath, Znode> before = plan.Before.Snapshot.Znodes.ToDictionary(static znode => znode.Path);
@@ -189,7 +187,7 @@ internal sealed class ZnodeEditor(
         return scope.Unrecorded();
     }
 
-    /// <summary>Reads the configuration that a znode belongs to. Compare the znode with what the viewer saw only after this read.</summary>
+    /// <summary>Reads the configuration that contains a znode. Call it before comparing the znode with what the viewer saw.</summary>
     private async Task<Scope> ReadScopeAsync(ZnodeChange change, CancellationToken cancellationToken)
     {
         ZnodePath root = change.Page ?? configurationPath;

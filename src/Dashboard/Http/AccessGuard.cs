@@ -6,17 +6,20 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Coordination.Dashboard;
 
-/// <summary>Decides who may read and write.</summary>
-/// <remarks>The policies are evaluated here, not through endpoint metadata, which <c>AllowAnonymous</c> on a parent group would disable.</remarks>
+/// <summary>Authorizes reads and writes.</summary>
+/// <remarks>
+/// The policies are evaluated here, not through endpoint metadata, which <c>AllowAnonymous</c> on a parent group would disable.
+/// </remarks>
 internal sealed class AccessGuard(CoordinationDashboardOptions options, LoginToken? token)
 {
     private const string WriteHeader = "X-Coordination-Dashboard";
 
     private readonly RequestOrigin _origin = new(options.AllowedHosts);
 
-    /// <param name="context">The request.</param>
-    /// <param name="isFile">Whether it is for an embedded file. Those hold no data, and the browser needs them to send the login token.</param>
-    /// <returns>False if the response is now a challenge to sign in.</returns>
+    /// <param name="isFile">
+    /// Whether a static file is requested. These need no token, because the script that sends it is one of them.
+    /// </param>
+    /// <returns>False if an authentication challenge was sent instead.</returns>
     /// <exception cref="RequestRejectedException">The viewer may not read.</exception>
     public async Task<bool> AdmitAsync(HttpContext context, bool isFile)
     {
@@ -51,7 +54,7 @@ internal sealed class AccessGuard(CoordinationDashboardOptions options, LoginTok
     {
         RequireSameOrigin(context.Request);
 
-        // An HTML form cannot set a header.
+        // Require a custom header as CSRF protection, because an HTML form cannot set one.
         if (!context.Request.Headers.ContainsKey(WriteHeader))
             throw Forbidden($"A write must have the {WriteHeader} header.");
         if (!await CanWriteAsync(context))

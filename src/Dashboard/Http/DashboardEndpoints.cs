@@ -15,7 +15,8 @@ internal sealed class DashboardEndpoints
     private readonly AccessGuard _guard;
 
     /// <summary>
-    /// Created for the first viewer, because resolving the client connects it. A duplicate created in a race has started nothing.
+    /// Created on the first request, because resolving the client opens its connection. If a race creates two backends, the unused one is
+    /// harmless, because it has not started any work.
     /// </summary>
     private readonly Lazy<DashboardBackend> _backend;
 

@@ -5,7 +5,7 @@ namespace Coordination.Dashboard;
 /// <summary>Serves the files of the <c>Assets</c> folder, which are embedded in the assembly.</summary>
 internal static class EmbeddedAssets
 {
-    /// <summary>The page uses relative URLs, so its own URL must end with a slash.</summary>
+    /// <summary>Serves the page. A URL without a trailing slash is redirected first, because the page uses relative URLs.</summary>
     public static Task SendPageAsync(HttpContext context)
     {
         string path = (context.Request.PathBase + context.Request.Path).ToUriComponent();

@@ -14,8 +14,8 @@ namespace Coordination.Dashboard;
 /// The secret that authorizes a viewer when a loopback address cannot be trusted, because a proxy may be forwarding the request.
 /// </summary>
 /// <remarks>
-/// The link has the token in its fragment, which reaches no access log, and the page sends it in a header. A cookie would also be sent to
-/// every other port of the same host.
+/// The login link carries the token in its URL fragment, which never appears in access logs, and the page then sends it in a header. A
+/// cookie is not used, because the browser would also send it to every other port of the same host.
 /// </remarks>
 internal sealed class LoginToken
 {
@@ -28,8 +28,6 @@ internal sealed class LoginToken
     private LoginToken(string value) => _value = value;
 
     /// <summary>Returns the token that viewers need, or null. A generated token is logged when the application has started.</summary>
-    /// <param name="services">The application's services.</param>
-    /// <param name="options">The options.</param>
     /// <param name="page">The metadata that marks the endpoint of the dashboard's page.</param>
     public static LoginToken? Create(IServiceProvider services, CoordinationDashboardOptions options, object page)
     {
@@ -65,7 +63,7 @@ internal sealed class LoginToken
         services.GetService<IServer>()?.Features.Get<IServerAddressesFeature>()?.Addresses.FirstOrDefault()?.TrimEnd('/') ?? "",
         static (address, host) => address.Replace($"://{host}", "://localhost", StringComparison.Ordinal));
 
-    /// <summary>Only the finished endpoint has the prefixes of the enclosing route groups.</summary>
+    /// <summary>Reads the page's URL path from the built endpoint, which is the only place that includes route group prefixes.</summary>
     private static string PagePath(IServiceProvider services, object page) => string.Concat(
         from endpoint in services.GetService<EndpointDataSource>()?.Endpoints.OfType<RouteEndpoint>() ?? []
         where endpoint.Metadata.Contains(page)

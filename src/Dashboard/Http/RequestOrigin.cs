@@ -3,7 +3,6 @@ using Microsoft.AspNetCore.Http;
 
 namespace Coordination.Dashboard;
 
-/// <summary>Determines where a request comes from.</summary>
 internal sealed class RequestOrigin(IEnumerable<string> allowedHosts)
 {
     /// <summary>The forwarded-headers middleware renames the headers that it applies to <c>X-Original-*</c>.</summary>
@@ -13,8 +12,8 @@ internal sealed class RequestOrigin(IEnumerable<string> allowedHosts)
     private readonly HashSet<string> _allowedHosts = new(allowedHosts, StringComparer.OrdinalIgnoreCase);
 
     /// <summary>
-    /// A reverse proxy on this machine also connects from a loopback address. Most proxies add a header. By default nginx adds none, but
-    /// older versions use HTTP/1.0, which no browser does.
+    /// Whether a request comes directly from this machine, and not through a local reverse proxy. Most proxies are recognized by a
+    /// forwarding header. nginx adds none by default, but its older versions are recognized by HTTP/1.0, which no browser uses.
     /// </summary>
     public static bool IsLocal(HttpContext context) =>
         IsLoopback(context.Connection.RemoteIpAddress)
@@ -24,15 +23,15 @@ internal sealed class RequestOrigin(IEnumerable<string> allowedHosts)
             Array.Exists(ProxyHeaders, header => name.StartsWith(header, StringComparison.OrdinalIgnoreCase)));
 
     /// <summary>
-    /// A website can make its own name resolve to a loopback address (DNS rebinding). Its scripts can add forwarding headers, so those do
-    /// not exempt a request, and the host that the middleware replaced is checked too.
+    /// Checks the Host header on loopback connections to prevent DNS rebinding. A malicious site's scripts can add forwarding headers, so
+    /// those do not exempt a request, and the original host that the forwarded-headers middleware replaced is checked too.
     /// </summary>
     public bool HasExpectedHost(HttpContext context) =>
         !IsLoopback(context.Connection.LocalIpAddress)
         || (IsExpected(context.Request.Host) && context.Request.Headers["X-Original-Host"].All(host => IsExpected(new(host))));
 
     /// <summary>
-    /// This does not rely on the browser's preflight request, which the application's CORS policy may allow. Browsers send
+    /// Detects a cross-site request without relying on the CORS preflight, which the application's policy may allow. Browsers send
     /// <c>Sec-Fetch-Site</c> only to HTTPS and loopback addresses.
     /// </summary>
     public bool IsCrossSite(HttpRequest request)

@@ -2,16 +2,15 @@ using System.Text.Json.Nodes;
 
 namespace Coordination.Dashboard;
 
-/// <summary>Something that needs attention.</summary>
-/// <param name="Subject">The server, lock, service, job or configuration root.</param>
-/// <param name="Text">What is wrong with it.</param>
-/// <param name="IsSevere">Whether something has failed, rather than being slow or degraded.</param>
+/// <summary>A problem that a health check found.</summary>
+/// <param name="Subject">The affected server, lock, service, job or configuration root.</param>
+/// <param name="IsSevere">Whether the subject has failed, rather than being slow or degraded.</param>
 internal sealed record Problem(string Subject, string Text, bool IsSevere)
 {
-    /// <summary>The path parameter of the page with the details, or null.</summary>
+    /// <summary>The <c>path</c> parameter for the link to the details page, or null.</summary>
     public string? Path { get; init; }
 
-    /// <summary>The item parameter of that page, or null.</summary>
+    /// <summary>The <c>item</c> parameter for the link to the details page, or null.</summary>
     public string? Item { get; init; }
 
     /// <summary>When the problem began, or null if that is not known.</summary>
@@ -19,10 +18,8 @@ internal sealed record Problem(string Subject, string Text, bool IsSevere)
 }
 
 /// <summary>The outcome of one health check.</summary>
-/// <param name="Summary">What was checked.</param>
-/// <param name="Problems">What was found.</param>
 /// <param name="IsChecked">Whether the check has finished.</param>
-/// <param name="Note">What the check had to leave out, or null.</param>
+/// <param name="Note">A description of anything that the check had to skip, or null.</param>
 internal sealed record AreaHealth(string Summary, IReadOnlyList<Problem> Problems, bool IsChecked = true, string? Note = null)
 {
     private const int MaxListed = 10;

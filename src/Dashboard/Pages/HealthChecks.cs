@@ -6,7 +6,7 @@ using Coordination.Recipes.Inspection;
 
 namespace Coordination.Dashboard;
 
-/// <summary>The rules of the overview. A check returns null while it has no result.</summary>
+/// <summary>The health checks of the overview page. A check returns null until it has a result.</summary>
 internal sealed class HealthChecks(ICoordinationClient client, RecipeScans scans, ScheduledJobManager jobs, BackgroundWork work)
 {
     private const int MaxLag = 10_000;
@@ -21,7 +21,7 @@ internal sealed class HealthChecks(ICoordinationClient client, RecipeScans scans
         EnsembleStatus status = await client.GetEnsembleStatusAsync(EnsembleView.Probe, cancellationToken);
         int reporting = status.Servers.Count(static server => server.Role != ServerRole.Unreachable);
 
-        // The session works, so the servers are running but do not allow the status command.
+        // If no server reports its status although the session is connected, the servers are running but block the status command.
         if (reporting == 0 && client.ConnectionProblem is null)
             throw new RequestRejectedException(status: 503, $"No server reports its status. {status.Servers.Select(static server => server.Problem).FirstOrDefault()}");
 
@@ -77,7 +77,7 @@ internal sealed class HealthChecks(ICoordinationClient client, RecipeScans scans
 
     private static Problem? Check(LockDescription queue)
     {
-        // An unreadable contender has no creation time.
+        // Skip waiters whose znodes could not be read. They have a fencing token of 0 and no creation time.
         if (queue.Waiters.FirstOrDefault(static waiter => waiter.FencingToken != 0) is not { } first || DateTimeOffset.UtcNow - first.Since < LongWait)
             return null;
 

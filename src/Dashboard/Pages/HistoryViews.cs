@@ -51,7 +51,7 @@ internal sealed class HistoryViews(ICoordinationClient client, ZnodePath configu
         };
     }
 
-    /// <summary>A value that is a whole document is compared by its keys, so that the difference is visible and its secrets are not.</summary>
+    /// <summary>Expands a change to a JSON document into one change per key, so that secrets can be hidden key by key.</summary>
     private static IEnumerable<ConfigurationKeyChange> Expand(ConfigurationKeyChange change) =>
         ValueCheck.KeysOf(change.OldValue ?? "{}") is { } before && ValueCheck.KeysOf(change.NewValue ?? "{}") is { } after
         && ConfigurationKeyChange.Between(before, after) is { Count: > 0 } inner

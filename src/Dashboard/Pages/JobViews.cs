@@ -3,7 +3,7 @@ using Coordination.Recipes;
 
 namespace Coordination.Dashboard;
 
-/// <summary>The scheduled jobs. With an item, the view shows that one job with its history.</summary>
+/// <summary>The view of the scheduled jobs. If the request names one job, the view shows only that job and its history.</summary>
 internal sealed class JobViews(ScheduledJobManager jobs)
 {
     public async Task<JsonObject?> JobsAsync(ViewRequest request, CancellationToken cancellationToken)
@@ -17,7 +17,7 @@ internal sealed class JobViews(ScheduledJobManager jobs)
         };
     }
 
-    /// <summary>An exception's message can quote a secret, so the list of jobs omits it.</summary>
+    /// <summary>Converts a job to JSON. Exception messages can contain secrets, so they are included only on the job's own page.</summary>
     private static JsonObject Describe(ScheduledJobStatus job, bool isOpen) => new()
     {
         ["path"] = job.Path.Value,

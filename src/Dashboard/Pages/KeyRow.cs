@@ -5,9 +5,8 @@ using Coordination.Recipes.Inspection;
 
 namespace Coordination.Dashboard;
 
-/// <summary>One row of the configuration page: a znode, or one of the keys in a root's znode of extra keys.</summary>
-/// <param name="Path">The znode.</param>
-/// <param name="Extra">The extra key and its value, or null.</param>
+/// <summary>One row of the configuration page: a znode, or one of the keys that are stored in an <c>:extra-keys</c> znode.</summary>
+/// <param name="Extra">The key and its value, or null if the row is a whole znode.</param>
 internal readonly record struct KeyRow(ZnodePath Path, KeyValuePair<string, string?>? Extra = null)
 {
     public static bool HoldsExtraKeys(ZnodePath path) => path.Value.EndsWith("/" + ConfigurationSnapshot.ExtraKeysName, StringComparison.Ordinal);

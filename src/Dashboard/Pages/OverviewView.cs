@@ -24,7 +24,8 @@ internal sealed class OverviewView(ICoordinationClient client, HealthChecks chec
     };
 
     /// <summary>
-    /// Omits stale results, which could be mistaken for a healthy state. Without a session, only the ensemble is checked.
+    /// Returns a check's result, unless it is stale and could falsely look healthy. While the client is disconnected, only the result of
+    /// the ensemble check is shown.
     /// </summary>
     private async Task<JsonObject> ReadAsync(string name, Func<CancellationToken, Task<AreaHealth?>> check)
     {

@@ -5,7 +5,7 @@ using Coordination.Recipes.Inspection;
 
 namespace Coordination.Dashboard;
 
-/// <summary>The locks, elections and services. With a path, a view lists all contenders or instances of that one recipe.</summary>
+/// <summary>The views of locks, elections and services. If the request has a path, the view shows that one recipe in full.</summary>
 internal sealed class RecipeViews(RecipeScans scans)
 {
     private const int ContendersInList = 3;
@@ -41,7 +41,7 @@ internal sealed class RecipeViews(RecipeScans scans)
         };
     }
 
-    /// <summary>The sort is stable, so equal locks stay in the order of their paths.</summary>
+    /// <summary>The sort is stable, so locks that compare equal stay in path order.</summary>
     private static IEnumerable<LockDescription> Sort(IEnumerable<LockDescription> queues, string order) => order switch
     {
         "waiters" => queues.OrderByDescending(static queue => queue.Waiters.Count()),

@@ -60,7 +60,7 @@ internal sealed class SearchViews(ZnodeReader reader, BackgroundWork work, Znode
         };
     }
 
-    /// <summary>A search that contains a slash applies to the whole path.</summary>
+    /// <summary>Matches the search text against the znode's name, or against its whole path if the text contains a slash.</summary>
     private static bool NameMatches(ZnodePath path, SearchTerms terms) =>
         (terms.Text.Contains('/', StringComparison.Ordinal) ? path.Value : path.Name).Contains(terms.Text, StringComparison.OrdinalIgnoreCase);
 

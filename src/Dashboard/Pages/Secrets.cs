@@ -3,13 +3,13 @@ using Coordination.Protocol;
 
 namespace Coordination.Dashboard;
 
-/// <summary>Keeps secrets out of lists, which are often on a shared screen. A viewer can still ask for a value.</summary>
-/// <remarks>No list of names finds every secret. A value is therefore hidden unless its form shows that it is not one.</remarks>
+/// <summary>Hides secret values in lists, which are often on a shared screen. A viewer can still choose to reveal a value.</summary>
+/// <remarks>Key names alone cannot identify every secret, so a value is hidden unless its format shows that it is harmless.</remarks>
 internal static partial class Secrets
 {
     private const RegexOptions Options = RegexOptions.IgnoreCase | RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture;
 
-    /// <summary>The longest value that is too short to be a secret. A PIN has at least four digits.</summary>
+    /// <summary>Values up to this length are considered too short to be secrets, because even a PIN has four digits.</summary>
     private const int MaxShortLength = 3;
 
     /// <summary>Matches values that cannot be secrets: a Boolean, a log level or a duration.</summary>

@@ -54,9 +54,8 @@ internal sealed record ViewRequest(string View, ZnodePath? Path, string Filter, 
     }
 }
 
-/// <param name="Text">The text to find.</param>
 /// <param name="InValues">Whether to search values as well as names.</param>
-/// <param name="Run">Distinguishes a repeated search from the earlier one.</param>
+/// <param name="Run">Distinguishes a repeated search from an earlier one for the same text.</param>
 internal sealed record SearchTerms(string Text, bool InValues, string Run);
 
 internal sealed record ListPage<T>(T[] Items, int Number, int Total)

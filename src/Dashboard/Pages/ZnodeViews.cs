@@ -114,7 +114,7 @@ internal sealed class ZnodeViews(ZnodeReader reader, BackgroundWork work)
         }
     }
 
-    /// <summary>The names of a znode's children, which the client sorts. A list that keeps changing is read for at most a tenth of the time.</summary>
+    /// <summary>Caches a znode's sorted child names. If they keep changing, rereading them takes at most a tenth of the time.</summary>
     private sealed class ChildList(ZnodeReader reader, ZnodePath path)
     {
         private readonly Lock _gate = new();

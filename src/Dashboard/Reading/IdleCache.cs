@@ -2,7 +2,7 @@ using System.Diagnostics;
 
 namespace Coordination.Dashboard;
 
-/// <summary>Shares items between viewers. An item's token is canceled, and the item removed, when it is no longer requested.</summary>
+/// <summary>Shares items between viewers. An item that is no longer requested is removed, and its token is canceled.</summary>
 internal sealed class IdleCache<T>(BackgroundWork work, int capacity)
     where T : class
 {
@@ -12,7 +12,10 @@ internal sealed class IdleCache<T>(BackgroundWork work, int capacity)
     /// <summary>Returns the item for a key. A full cache evicts the item that was least recently used.</summary>
     public T GetOrAdd(object key, Func<CancellationToken, T> create) => TryGetOrAdd(key, create, TimeSpan.Zero)!;
 
-    /// <summary>Returns null instead of evicting an item that was used recently, so that viewers do not keep canceling each other's scans.</summary>
+    /// <summary>
+    /// Like <see cref="GetOrAdd"/>, but returns null instead of evicting a recently used item, so that viewers do not keep canceling each
+    /// other's scans.
+    /// </summary>
     public T? TryGetOrAdd(object key, Func<CancellationToken, T> create, TimeSpan recently)
     {
         lock (_gate)
@@ -48,7 +51,7 @@ internal sealed class IdleCache<T>(BackgroundWork work, int capacity)
         }
     }
 
-    /// <summary>The timer cancels the token, so that the item's callbacks do not run under the lock.</summary>
+    /// <summary>Removes an item, and cancels its token from a timer so that cancellation callbacks do not run under the lock.</summary>
     private void Remove(object key)
     {
         if (_entries.Remove(key, out Entry? entry))

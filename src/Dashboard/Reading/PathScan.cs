@@ -5,10 +5,8 @@ using Coordination.Protocol;
 
 namespace Coordination.Dashboard;
 
-/// <summary>Collects the paths of the znodes that match. It keeps no values.</summary>
-/// <param name="reader">Reads the znodes.</param>
-/// <param name="root">The root of the subtree.</param>
-/// <param name="match">Selects the matches of one batch of znodes, which have no data yet.</param>
+/// <summary>Scans a subtree and collects the paths, but not the values, of the matching znodes.</summary>
+/// <param name="match">Selects the matches from a batch of znodes whose data has not been read.</param>
 /// <param name="limit">The number of matches at which the scan stops.</param>
 /// <param name="repeats">Whether the scan runs again to stay current.</param>
 internal sealed class PathScan(

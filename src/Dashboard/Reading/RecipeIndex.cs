@@ -5,10 +5,9 @@ using Coordination.Recipes.Inspection;
 
 namespace Coordination.Dashboard;
 
-/// <summary>Keeps the znodes that belong to recipes, and describes only the recipes whose znodes have changed.</summary>
+/// <summary>Stores the znodes that belong to recipes, and rebuilds a recipe's description only when its znodes change.</summary>
 /// <param name="select">Picks the recipes of interest from a report.</param>
-/// <param name="order">The order of the list.</param>
-/// <param name="maxBytes">The estimated memory at which the index takes no more znodes.</param>
+/// <param name="maxBytes">The estimated memory use at which the index stops adding znodes.</param>
 internal sealed class RecipeIndex<T>(Func<RecipeReport, IEnumerable<T>> select, Comparison<T> order, long maxBytes = 128 * 1024 * 1024)
 {
     private const string KazooWaitersSuffix = "-__lock__";
@@ -42,7 +41,7 @@ internal sealed class RecipeIndex<T>(Func<RecipeReport, IEnumerable<T>> select, 
         if (znode is null)
             return;
 
-        // A known recipe may exceed the limit for a while, because a queue with missing znodes would show the wrong holder.
+        // An already indexed recipe may exceed the memory limit by 25%, because a queue with missing znodes would show the wrong holder.
         if (group is null ? IsFull : _bytes > maxBytes + (maxBytes / 4))
         {
             IsTruncated = true;
@@ -75,7 +74,7 @@ internal sealed class RecipeIndex<T>(Func<RecipeReport, IEnumerable<T>> select, 
 
     private static long SizeOf(Znode znode) => BytesPerZnode + (2L * znode.Path.Value.Length) + (3L * znode.Data.Length);
 
-    /// <summary>A semaphore spans two parents, whose znodes must be recognized together.</summary>
+    /// <summary>Returns the key that groups one recipe's znodes. A semaphore's znodes have two parents but must share one key.</summary>
     private static string GroupOf(ZnodePath path) =>
         GroupUnder(path.IsRoot || path.Value.EndsWith(KazooWaitersSuffix, StringComparison.Ordinal) ? path : path.Parent);
 

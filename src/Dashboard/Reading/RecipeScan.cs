@@ -5,11 +5,8 @@ using Coordination.Recipes.Inspection;
 
 namespace Coordination.Dashboard;
 
-/// <summary>Fills a recipe index from a walk through the tree, and keeps it current by reading only the znodes that change.</summary>
-/// <param name="reader">Reads the znodes.</param>
-/// <param name="root">The root of the subtree.</param>
-/// <param name="index">The index to fill.</param>
-/// <param name="isCandidate">Whether a znode is worth reading. It has no data, and the default metadata if that is unknown.</param>
+/// <summary>Fills a recipe index by walking a subtree, and keeps it current by reading only the znodes that change.</summary>
+/// <param name="isCandidate">Decides whether to read a znode. Its argument has no data, and a default stat if the stat is unknown.</param>
 /// <param name="maxDataBytes">The size of the largest value to read.</param>
 internal sealed class RecipeScan<T>(ZnodeReader reader, ZnodePath root, RecipeIndex<T> index, Func<Znode, bool> isCandidate, int maxDataBytes)
     : Scan<T>
@@ -19,7 +16,7 @@ internal sealed class RecipeScan<T>(ZnodeReader reader, ZnodePath root, RecipeIn
     private static readonly TimeSpan UpdateInterval = TimeSpan.FromMilliseconds(200);
 
     /// <summary>
-    /// Changes to recipes that the walk has not reached. They are postponed, because a waiter without its queue would look like the holder.
+    /// Changed znodes in recipes that the walk has not reached yet. Indexing one early could make a waiter look like the holder.
     /// </summary>
     private readonly HashSet<ZnodePath> _postponed = [];
 
@@ -37,7 +34,7 @@ internal sealed class RecipeScan<T>(ZnodeReader reader, ZnodePath root, RecipeIn
             using IZnodeChangeTracker? tracker = await TrackAsync(cancellationToken);
             while (await PassAsync(tracker, cancellationToken))
             {
-                // Each pass ends when it is time for the next one.
+                // No delay is needed here, because PassAsync returns only when the next pass is due.
             }
 
             // The tracker has missed changes.
@@ -64,7 +61,7 @@ internal sealed class RecipeScan<T>(ZnodeReader reader, ZnodePath root, RecipeIn
     {
         long start = Stopwatch.GetTimestamp();
 
-        // The walk finds what exists. Reading the known znodes again finds what was deleted without an event.
+        // The walk finds only existing znodes, so reread the indexed ones to detect deletions that raised no event.
         await RefreshAsync([.. index.Znodes.Select(static znode => znode.Path)], cancellationToken);
         index.IsTruncated &= index.IsFull;
         var walk = new TreeWalk(reader, root, Limit);
@@ -83,7 +80,7 @@ internal sealed class RecipeScan<T>(ZnodeReader reader, ZnodePath root, RecipeIn
         (_visited, _skipped, _reachedLimit) = (walk.Visited, walk.Skipped, walk.IsTruncated);
         Publish(isComplete: true, unfinished: null);
 
-        // Servers send no events for ACL changes, or for znodes that the client may not read.
+        // Repeat the walk periodically, because servers send no events for ACL changes or for znodes that the client may not read.
         TimeSpan took = Stopwatch.GetElapsedTime(start);
         TimeSpan pause = tracker is null || index.Znodes.Any(static znode => ZnodeReader.IsDenied(znode) || znode.Data.Length < znode.Stat.DataLength)
             ? PauseAfter(took, TimeSpan.FromSeconds(2))

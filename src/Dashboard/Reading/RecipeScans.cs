@@ -24,7 +24,7 @@ internal sealed class RecipeScans(ZnodeReader reader, BackgroundWork work, Coord
     public Task<ScanState<LockDescription>?> QueuesAsync(CancellationToken cancellationToken) =>
         ConfirmedAsync(_queues.GetOrAdd(ZnodePath.Root, ScanQueues), cancellationToken);
 
-    /// <returns>The services and whether the search outside their path reached its limit, or null if there is no result yet.</returns>
+    /// <returns>The services, and whether the search outside the services path hit its limit. Null if there is no result yet.</returns>
     public async Task<(ScanState<ServiceDescription> Scan, bool SearchStopped)?> ServicesAsync(CancellationToken cancellationToken)
     {
         if (await Task.WhenAll(
@@ -34,7 +34,7 @@ internal sealed class RecipeScans(ZnodeReader reader, BackgroundWork work, Coord
             return null;
         }
 
-        // The search also visits the services path, so the counts overlap.
+        // Take the larger of the two counts instead of their sum, because the tree-wide search also visits the services path.
         ScanState<ServiceDescription> scan = search is null ? main with { IsComplete = false } : main with
         {
             Items = main.Items.Union(search.Items),
@@ -48,7 +48,10 @@ internal sealed class RecipeScans(ZnodeReader reader, BackgroundWork work, Coord
     private static RecipeIndex<ServiceDescription> NewServiceIndex() =>
         new(static report => report.Services, static (a, b) => a.Path.CompareTo(b.Path));
 
-    /// <summary>A hung server sends no events. This round trip then hangs too, so that viewers see that the view is stale.</summary>
+    /// <summary>
+    /// Returns a scan's state only after a round trip to the server. A hung server sends no events, so without the round trip an outdated
+    /// view would look current.
+    /// </summary>
     private async Task<ScanState<T>?> ConfirmedAsync<T>(Scan<T> scan, CancellationToken cancellationToken)
     {
         await reader.StatAsync(ZnodePath.Root, cancellationToken);
@@ -72,9 +75,7 @@ internal sealed class RecipeScans(ZnodeReader reader, BackgroundWork work, Coord
             Limit = options.ServiceSearchLimit,
         }.Start(work, idle);
 
-    /// <summary>
-    /// Whether a znode may be a service instance. Locks and elections are recognized without data, so their values need no read.
-    /// </summary>
+    /// <summary>Whether a znode outside the services path may be a service instance, judging only by its path and stat.</summary>
     private bool MayBeOtherInstance(Znode znode) => !znode.Path.IsAtOrBelow(ServicesPath)
         && (znode.Path.Value.Contains("/services/", StringComparison.Ordinal)
             || ((znode.Stat == default || znode.Stat.EphemeralOwner != 0) && !RecipeInspector.IsRelevant(znode)));

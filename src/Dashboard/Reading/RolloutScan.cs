@@ -25,7 +25,7 @@ internal sealed record RootStatus(ZnodePath Root, IReadOnlyList<ConfigurationIns
         }
     }
 
-    /// <summary>Counts all instances, and lists the first ones that need attention.</summary>
+    /// <summary>Counts the instances in each state, and lists a limited number of those that have not applied the configuration.</summary>
     public JsonObject ToJson() => new()
     {
         ["root"] = Root.Value,
@@ -49,8 +49,8 @@ internal sealed record RootStatus(ZnodePath Root, IReadOnlyList<ConfigurationIns
 }
 
 /// <summary>
-/// Tracks the rollout status of the roots at, above and under a path. A pass reads each root's subtree, so large ones are checked less
-/// often.
+/// Tracks the rollout status of the configuration roots at, above and under a path. Each pass reads every root's whole subtree, so passes
+/// are less frequent for large configurations.
 /// </summary>
 internal sealed class RolloutScan(ICoordinationClient client, ZnodePath path) : Scan<RootStatus>
 {

@@ -18,7 +18,7 @@ internal abstract class Scan<T>
     /// <summary>Whether viewers have seen a complete result that is still valid. A repeated pass then shows no progress.</summary>
     protected bool IsComplete => _state is { IsComplete: true };
 
-    /// <summary>Waits briefly, so that a small tree appears at once.</summary>
+    /// <summary>Returns the current state, after a brief wait so that a small tree's result is in the first response.</summary>
     /// <returns>Null if there is no result yet.</returns>
     public async Task<ScanState<T>?> GetAsync(CancellationToken cancellationToken)
     {
@@ -48,10 +48,10 @@ internal abstract class Scan<T>
         return this;
     }
 
-    /// <summary>Returns the pause that keeps repeated work to about a tenth of the time.</summary>
+    /// <summary>Returns how long to pause after a pass, so that scanning takes about a tenth of the total time.</summary>
     protected static TimeSpan PauseAfter(TimeSpan work, TimeSpan minimum) => TimeSpan.FromTicks(Math.Max(minimum.Ticks, work.Ticks * 10));
 
-    /// <summary>Does the work. It is called again after a failure.</summary>
+    /// <summary>Runs the scan. It is called again after a failure.</summary>
     protected abstract Task RunAsync(CancellationToken cancellationToken);
 
     protected void MarkIncomplete() => _state = _state is { } state ? state with { IsComplete = false } : null;

@@ -13,7 +13,7 @@ internal sealed record ReadResult(byte[]? Json, string? Error)
     public TimeSpan Age => Stopwatch.GetElapsedTime(_readAt);
 }
 
-/// <summary>One view for all of its viewers. A request never waits long: a slow read continues, and a later request gets its result.</summary>
+/// <summary>Shares one read of a view among its viewers. A slow read runs in the background, and a later request gets the result.</summary>
 internal sealed class SharedRead(
     BackgroundWork work, Func<CancellationToken, Task<JsonObject?>> read, TimeSpan reuseFor, CancellationToken idle)
 {

@@ -5,7 +5,7 @@ using Coordination.Protocol;
 namespace Coordination.Dashboard;
 
 /// <summary>
-/// One pass over the metadata of a subtree. Parents with few children come first, so that a huge list does not delay the rest.
+/// One pass over a subtree's metadata. Parents with few children are listed first, so a huge list does not delay the rest.
 /// </summary>
 internal sealed class TreeWalk(ZnodeReader reader, ZnodePath root, int limit = int.MaxValue)
 {

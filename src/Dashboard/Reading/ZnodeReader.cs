@@ -18,12 +18,12 @@ internal sealed class ZnodeReader(ICoordinationClient client, int maxReplySize)
     private const int LongNameBytes = 1024;
     private const long SuspicionMilliseconds = 5 * 60 * 1000;
 
-    /// <summary>Large parents whose listing broke the connection, and the time until which they are not listed again.</summary>
+    /// <summary>Parents whose large child list closed the connection when it was read, each with the earliest time to retry.</summary>
     private readonly ConcurrentDictionary<ZnodePath, long> _suspects = new();
 
     public ICoordinationClient Client => client;
 
-    /// <summary>Whether the server withheld even the metadata of a znode. Only built-in znodes really have all-zero metadata.</summary>
+    /// <summary>Whether access to the znode's stat was denied. The stat is then all zeros, as it is for some built-in znodes.</summary>
     public static bool IsDenied(Znode znode) => znode.Stat == default && znode.Path.Value is not ("/" or "/zookeeper/quota" or "/zookeeper/config");
 
     /// <summary>Reads the metadata of up to <see cref="BatchSize"/> znodes. Those that do not exist are left out.</summary>
@@ -42,7 +42,7 @@ internal sealed class ZnodeReader(ICoordinationClient client, int maxReplySize)
         }
     }
 
-    /// <summary>Adds the data to znodes. One that is larger than the limit or may not be read stays empty. A deleted one is left out.</summary>
+    /// <summary>Reads the znodes' data. Oversized and unreadable znodes are returned without data, and deleted ones are omitted.</summary>
     public async IAsyncEnumerable<Znode> WithDataAsync(
         IEnumerable<Znode> znodes, int maxBytes, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
@@ -65,7 +65,7 @@ internal sealed class ZnodeReader(ICoordinationClient client, int maxReplySize)
         }
     }
 
-    /// <summary>A reply over the client's limit closes the connection, which would suspend the application's locks.</summary>
+    /// <summary>Whether listing is safe. An oversized reply would close the connection and suspend the application's locks.</summary>
     public bool CanList(ZnodePath path, int children) =>
         children <= maxReplySize / TypicalNameBytes && !(_suspects.TryGetValue(path, out long until) && Environment.TickCount64 < until);
 

@@ -37,7 +37,7 @@ internal static class AdminHttp
             ConnectTimeout = options.ConnectTimeout,
             AllowAutoRedirect = false,
 
-            // The client connection ignores proxies too, and a proxy would see the password.
+            // Bypass HTTP proxies, as the client connection does. A proxy would also see the password.
             UseProxy = false,
             RequestHeaderEncodingSelector = static (_, _) => Encoding.UTF8,
         };

@@ -2,7 +2,7 @@ using Coordination.Client;
 
 namespace Coordination.Cli;
 
-/// <summary>Turns connection settings into the SDK's options, and reports mistakes in the tool's terms.</summary>
+/// <summary>Converts connection settings to the SDK's options. Error messages use the tool's option names instead of the SDK's.</summary>
 internal static class ClientSettings
 {
     /// <summary>Throws if a setting is invalid. It needs no secret and reads no file.</summary>

@@ -2,7 +2,7 @@ using Coordination.Client;
 
 namespace Coordination.Cli;
 
-/// <summary>The connection that the command line, the environment and the context describe. It reads nothing until it is used.</summary>
+/// <summary>The connection defined by the command line, the environment and the saved context. Settings are loaded on first use.</summary>
 internal sealed class Connection(ConnectionRequest request, Terminal terminal, Output output) : IAsyncDisposable
 {
     public const string DefaultServer = "127.0.0.1:2181";
@@ -27,7 +27,7 @@ internal sealed class Connection(ConnectionRequest request, Terminal terminal, O
         ConnectionContext environment = ConnectionOptions.FromEnvironment(terminal);
         if (request.Context is { } chosen)
         {
-            // Variables that describe another ensemble must not redirect an explicit context. They only supply missing secrets.
+            // With --context, take only missing passwords from the environment, whose other variables may point to another ensemble.
             var secrets = new ConnectionContext
             {
                 Password = environment.Password,
@@ -38,7 +38,7 @@ internal sealed class Connection(ConnectionRequest request, Terminal terminal, O
             return _settings = request.Flags.Over(await store.ReadAsync(chosen, cancellationToken)).Over(secrets);
         }
 
-        // The current context's credentials are not sent to a server that was named separately.
+        // Ignore the current context if a server was specified, so that the context's credentials are not sent to that server.
         ConnectionContext given = request.Flags.Over(environment);
         string? name = terminal.Variable("COORDINATION_CONTEXT")?.Trim() ?? (given.Server is null ? store.Current : null);
         return _settings = name is null ? given : given.Over(await store.ReadAsync(name, cancellationToken));
@@ -56,7 +56,7 @@ internal sealed class Connection(ConnectionRequest request, Terminal terminal, O
             CoordinationOptions options = await CreateOptionsAsync(cancellationToken);
             configure?.Invoke(options);
 
-            // The client allows each server the whole ConnectTimeout, so divide it: an unresponsive server must leave time for the others.
+            // ConnectTimeout applies to each server, so divide it among them. Otherwise one unresponsive server would use up all the time.
             int servers = options.ConnectionString.Split('/')[0].Split(',', StringSplitOptions.RemoveEmptyEntries).Length;
             _attempts = Math.Max(1, Math.Min(servers, (int)(options.ConnectTimeout / MinimumAttempt)));
             options.ConnectTimeout /= _attempts;
@@ -91,7 +91,7 @@ internal sealed class Connection(ConnectionRequest request, Terminal terminal, O
         }
     }
 
-    /// <summary>Diagnoses the TLS options for a command that used its own client and reached no server.</summary>
+    /// <summary>Looks for a mismatch in the TLS options, after a command that created its own client failed to reach any server.</summary>
     public async Task<string?> FindTlsMistakeAsync(CancellationToken cancellationToken)
     {
         if (_withSecrets is null or { Server: null, Admin: not null } || _client is not null)
@@ -119,7 +119,7 @@ internal sealed class Connection(ConnectionRequest request, Terminal terminal, O
     public async Task<HttpClient> CreateAdminClientAsync(CancellationToken cancellationToken) =>
         AdminHttp.CreateClient(await CreateOptionsAsync(cancellationToken));
 
-    /// <summary>Reads a file that contains one secret. The final line break is not part of it.</summary>
+    /// <summary>Reads a secret from a file, without the final line break.</summary>
     public static async Task<string> ReadSecretAsync(Terminal terminal, string file, CancellationToken cancellationToken) =>
         InputFile.Decode(await InputFile.ReadAsync(terminal, file, 64 * 1024, cancellationToken), file).Trim('\r', '\n') is [_, ..] secret
             ? secret
@@ -144,7 +144,7 @@ internal sealed class Connection(ConnectionRequest request, Terminal terminal, O
 
     public ValueTask DisposeAsync() => _client?.DisposeAsync() ?? ValueTask.CompletedTask;
 
-    /// <summary>Checks the TLS options once an attempt has failed. If no server matches them, it ends the wait.</summary>
+    /// <summary>After the first failed connection attempt, checks the TLS options, and stops connecting if they match no server.</summary>
     private async Task<string?> DiagnoseAsync(CoordinationClient client, CancellationTokenSource stop)
     {
         while (!HasFailedAttempt(client))

@@ -60,7 +60,7 @@ internal sealed record ConnectionContext
     /// <summary>Whether the path is the servers' own <c>/zookeeper</c> or under it.</summary>
     public bool IsSystemPath(ZnodePath path) => (ToServerPath(path) + "/").StartsWith("/zookeeper/", StringComparison.Ordinal);
 
-    /// <summary>Fills what is not set from <paramref name="other"/>. A password is not taken from settings for another user.</summary>
+    /// <summary>Fills unset properties from <paramref name="other"/>, except for a password that belongs to a different user.</summary>
     public ConnectionContext Over(ConnectionContext other)
     {
         ConnectionContext password = (Password ?? PasswordFile) is not null || (User ?? other.User) != (other.User ?? User) ? this : other;
@@ -86,7 +86,7 @@ internal sealed record ConnectionContext
         };
     }
 
-    /// <summary>Converts every file path.</summary>
+    /// <summary>Returns a copy with <paramref name="resolve"/> applied to every file path.</summary>
     public ConnectionContext WithFiles(Func<string, string> resolve)
     {
         return this with
@@ -101,6 +101,6 @@ internal sealed record ConnectionContext
         string? Resolve(string? file) => string.IsNullOrWhiteSpace(file) ? null : file == "-" ? file : resolve(file);
     }
 
-    /// <summary>Returns only the server, so that no secret reaches a message.</summary>
+    /// <summary>Returns only the connection string, so that passwords never appear in messages.</summary>
     public override string ToString() => Server ?? "";
 }

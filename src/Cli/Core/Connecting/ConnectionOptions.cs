@@ -7,7 +7,7 @@ namespace Coordination.Cli;
 /// <param name="Context">The value of <c>--context</c>.</param>
 internal sealed record ConnectionRequest(ConnectionContext Flags, string? Context);
 
-/// <summary>The global options that choose the connection. <c>--tls-ca</c> has the variable <c>COORDINATION_TLS_CA</c>, and so on.</summary>
+/// <summary>The global connection options. Each has a matching environment variable, such as <c>COORDINATION_TLS_CA</c>.</summary>
 internal sealed class ConnectionOptions
 {
     private readonly Option<bool> _tls = new("--tls")
@@ -37,7 +37,6 @@ internal sealed class ConnectionOptions
 
     public IEnumerable<Option> All => [.. _values[..7], _tls, .. _values[7..]];
 
-    /// <summary>Reads the settings of the environment variables.</summary>
     public static ConnectionContext FromEnvironment(Terminal terminal)
     {
         bool? tls = terminal.Variable("COORDINATION_TLS")?.Trim().ToUpperInvariant() switch
@@ -55,12 +54,11 @@ internal sealed class ConnectionOptions
         };
     }
 
-    /// <summary>Reads the settings of the command line.</summary>
     public ConnectionRequest Read(ParseResult parsed, Terminal terminal)
     {
         return new(Build(Value, terminal) with { Tls = parsed.GetResult(_tls) is { Implicit: false } ? true : null }, Value("--context"));
 
-        // An unset shell variable must not send a command to the default server.
+        // Reject an empty value, so that an unset shell variable does not silently select the default server.
         string? Value(string name) => parsed.GetValue(_values.First(option => option.Name == name))?.Trim() switch
         {
             "" => throw CliException.Usage($"{name} is empty."),

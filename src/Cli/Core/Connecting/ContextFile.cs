@@ -26,7 +26,6 @@ internal static class ContextFile
         }
     }
 
-    /// <summary>Returns the content of a context file.</summary>
     public static string Format(ConnectionContext context) =>
         JsonText.Format(JsonSerializer.SerializeToElement(context, ContextJson.Default.ConnectionContext), isIndented: true) + "\n";
 

@@ -1,9 +1,9 @@
 namespace Coordination.Cli;
 
-/// <summary>The user's named contexts: one file each, and a file that names the current one.</summary>
+/// <summary>Stores the user's named contexts, one per file. A separate file contains the name of the current context.</summary>
 internal sealed class ContextStore(Terminal terminal)
 {
-    /// <summary>The tool's directory for contexts and history, or null if the environment names no home.</summary>
+    /// <summary>The tool's directory for contexts and shell history, or null if no home directory is set.</summary>
     public string? Home =>
         terminal.Variable("COORDINATION_CONFIG_DIR") is { } own ? terminal.ResolveFile(own)
         : (terminal.Variable("XDG_CONFIG_HOME") ?? terminal.Variable("APPDATA")) is { } shared ? Path.Combine(shared, "coordination")

@@ -2,7 +2,7 @@ using System.Text;
 
 namespace Coordination.Cli;
 
-/// <summary>Writes files that may contain secrets. On Unix they have mode 0600 from the moment that they exist.</summary>
+/// <summary>Writes files that may contain secrets. On Unix, they are created with mode 0600.</summary>
 internal static class PrivateFile
 {
     /// <summary>Creates or replaces the file in one step, and creates its directory if necessary.</summary>

@@ -6,14 +6,14 @@ using System.Security.Cryptography.X509Certificates;
 namespace Coordination.Cli;
 
 /// <summary>
-/// Finds out whether the TLS options do not match a server, which the client sees only as a closed connection. It sends the four-letter
-/// command <c>ruok</c> with and without TLS. It sends no credentials and no certificate, so it need not trust the server.
+/// Detects a mismatch between the TLS options and a server, which the client sees only as a closed connection. The probe sends the
+/// four-letter command <c>ruok</c> with and without TLS. It sends no credentials or certificate, so it need not trust the server.
 /// </summary>
 internal static class TlsDiagnosis
 {
     private const int DefaultPort = 2181;
 
-    /// <summary>Returns the mistake for each server, or null for a server that is down or matches the options.</summary>
+    /// <summary>Returns a description of the mismatch for each server, or null for a server that is down or matches the options.</summary>
     public static Task<string?[]> RunAsync(ConnectionContext settings, CancellationToken cancellationToken) => Task.WhenAll(
         (settings.Server ?? Connection.DefaultServer).Split('/')[0]
             .Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)
@@ -55,7 +55,7 @@ internal static class TlsDiagnosis
                 await tls.AuthenticateAsClientAsync(OptionsFor(address.IdnHost, reply), cancellationToken);
             await stream.WriteAsync("ruok"u8.ToArray(), cancellationToken);
 
-            // A TLS server would treat the command as the start of a record and wait for the rest.
+            // Close the sending side. Otherwise a TLS server would treat "ruok" as the start of a TLS record and wait for the rest.
             if (!withTls)
                 client.Client.Shutdown(SocketShutdown.Send);
 
@@ -78,7 +78,7 @@ internal static class TlsDiagnosis
         CertificateChainPolicy = new() { DisableCertificateDownloads = true, RevocationMode = X509RevocationMode.NoCheck },
         RemoteCertificateValidationCallback = (_, certificate, _, _) => reply.SpeaksTls = certificate is not null,
 
-        // .NET calls this before the handshake, and again with the server's certificate if the server asks for one.
+        // .NET calls this before the handshake with a null remote certificate, and again if the server requests a client certificate.
         LocalCertificateSelectionCallback = (_, _, _, remote, _) =>
         {
             if (remote is not null)

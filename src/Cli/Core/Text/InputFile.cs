@@ -12,7 +12,7 @@ internal static class InputFile
     private const int SmallLimit = 16 * 1024 * 1024;
     private const int MaxJsonDepth = 64;
 
-    /// <summary>The memory needed per byte of a file: its bytes, text, parsed JSON and result are all in memory together.</summary>
+    /// <summary>The memory needed per byte of input, because the bytes, text, parsed JSON and result are all in memory at once.</summary>
     private const int MemoryPerByte = 12;
 
     private static readonly JsonDocumentOptions Lenient =
@@ -20,7 +20,6 @@ internal static class InputFile
 
     private static int MemoryLimit => (int)Math.Min(DefaultLimit, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / MemoryPerByte);
 
-    /// <summary>Returns the name of a file for the start of a message.</summary>
     public static string NameOf(string file) => file == "-" ? "Standard input" : file;
 
     /// <summary>Reads a file, or standard input for <c>-</c>, and refuses more than <paramref name="limit"/> bytes.</summary>
@@ -53,7 +52,7 @@ internal static class InputFile
     {
         using var stream = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete);
 
-        // A device reports a length of zero.
+        // A device file reports a length of zero even if it has data.
         long expected = stream.CanSeek && stream.Length > 0 ? Math.Min(stream.Length, SmallLimit) : SmallLimit;
         byte[] bytes = GC.AllocateUninitializedArray<byte>((int)expected + 1);
         int count = stream.ReadAtLeast(bytes, bytes.Length, throwOnEndOfStream: false);
@@ -127,7 +126,7 @@ internal static class InputFile
         using var content = new MemoryStream();
         byte[] buffer = new byte[64 * 1024];
 
-        // A read of standard input ignores the token.
+        // WaitAsync is needed because reads from standard input ignore the cancellation token.
         while (await stream.ReadAsync(buffer, cancellationToken).AsTask().WaitAsync(cancellationToken) is > 0 and var count)
         {
             if (content.Length + count > limit)

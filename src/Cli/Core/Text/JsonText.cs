@@ -112,7 +112,7 @@ internal static class JsonText
         }
     }
 
-    // The Native AOT build would write an empty object for any other type, so every build throws for it.
+    // Native AOT trims the properties of other assemblies' types and would write them as {}. Throw in every build to catch that.
     [DynamicDependency(DynamicallyAccessedMemberTypes.PublicProperties, typeof(ConfigurationKeyChange))]
     [UnconditionalSuppressMessage("Trimming", "IL2070", Justification = "The project file keeps all of this assembly's types.")]
     private static Member[] MembersOf(Type type) => type.Assembly != typeof(JsonText).Assembly && type != typeof(ConfigurationKeyChange)

@@ -6,7 +6,7 @@ namespace Coordination.Cli;
 
 /// <summary>
 /// Writes results to standard output and everything else to standard error. Every method except <see cref="Bytes"/> escapes control
-/// characters and ignores markup, so pass stored text as it is. All methods are thread-safe and write immediately.
+/// characters and ignores markup, so callers can pass znode data unescaped. All methods are thread-safe and write immediately.
 /// </summary>
 internal sealed class Output(Terminal terminal, bool isJson)
 {
@@ -40,7 +40,7 @@ internal sealed class Output(Terminal terminal, bool isJson)
     /// <summary>Writes JSON on one line, for a command that streams events.</summary>
     public void JsonLine(object? value) => Write(Serialize(value));
 
-    /// <summary>Writes a stored value alone: the exact bytes into a pipe or file, and safe text with a final line break on a terminal.</summary>
+    /// <summary>Writes a znode's value: the exact bytes to a pipe or file, or escaped text with a final line break to a terminal.</summary>
     public void Value(ReadOnlySpan<byte> value)
     {
         if (!terminal.IsOutputTerminal)
@@ -59,7 +59,7 @@ internal sealed class Output(Terminal terminal, bool isJson)
         }
     }
 
-    /// <summary>Writes a table. In a pipe, each row is one line of padded columns, however long.</summary>
+    /// <summary>Writes a table. If the output is redirected, the columns are padded and rows are never wrapped.</summary>
     public void Table(IReadOnlyList<string> headers, IEnumerable<IReadOnlyList<string?>> rows)
     {
         List<string[]> cells = [.. rows.Select(static row => row.Select(static cell => SafeText.Line(cell ?? "")).ToArray())];
@@ -80,7 +80,7 @@ internal sealed class Output(Terminal terminal, bool isJson)
             string.Join("  ", row.Select((cell, i) => cell + new string(' ', Math.Max(0, widths[i] - cell.GetCellWidth())))).TrimEnd()));
     }
 
-    /// <summary>Renders a Spectre widget. Put stored text into it only as <c>new Text(SafeText.Line(text))</c>.</summary>
+    /// <summary>Renders a Spectre.Console widget. Wrap any text from a znode in <c>new Text(SafeText.Line(text))</c>.</summary>
     public void Render(IRenderable widget)
     {
         using var text = new StringWriter();
@@ -113,7 +113,7 @@ internal sealed class Output(Terminal terminal, bool isJson)
         }
     }
 
-    /// <summary>Writes a remark that is not part of the result to standard error.</summary>
+    /// <summary>Writes an informational message to standard error.</summary>
     public void Note(string message) =>
         WriteError(isJson ? Serialize(new { Note = message }) : SafeText.Line(message) + Environment.NewLine);
 
@@ -139,7 +139,7 @@ internal sealed class Output(Terminal terminal, bool isJson)
 
     private static string Serialize(object? value, bool isIndented = false)
     {
-        // The encoder escapes control characters, but not those that reorder text.
+        // The JSON encoder escapes control characters, but not Unicode's bidirectional formatting characters.
         string json = JsonText.Format(value, isIndented);
         if (json.AsSpan().ContainsAnyInRange('\u2028', '\u2069'))
             json = string.Concat(json.Select(static c => c > '\xff' && SafeText.IsUnsafe(c) ? $@"\u{(int)c:x4}" : c.ToString()));
@@ -165,7 +165,7 @@ internal sealed class Output(Terminal terminal, bool isJson)
             if (text.Length == 0 && _statusWidth == 0)
                 return;
 
-            // A line that wraps could not be erased with a carriage return.
+            // Truncate to the terminal's width, because a wrapped line cannot be erased with a carriage return.
             string line = text[..Math.Min(text.Length, terminal.Width - 1)];
             terminal.Error.Write(Encoding.UTF8.GetBytes($"\r{line.PadRight(_statusWidth)}\r"));
             _statusWidth = line.GetCellWidth();

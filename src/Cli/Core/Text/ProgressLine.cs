@@ -12,7 +12,7 @@ internal sealed class ProgressLine : IDisposable
     private long _done;
     private bool _disposed;
 
-    /// <summary>Starts the line. Without <paramref name="draw"/>, it only counts.</summary>
+    /// <summary>Starts showing progress. If <paramref name="draw"/> is null, progress is counted but not shown.</summary>
     public ProgressLine(Action<string>? draw, string activity, bool inBytes)
     {
         (_draw, Activity, _inBytes) = (draw, activity, inBytes);

@@ -3,13 +3,13 @@ using System.Text.Unicode;
 
 namespace Coordination.Cli;
 
-/// <summary>Makes stored text harmless on a terminal by writing control characters as visible escapes, such as <c>\x1b</c>.</summary>
+/// <summary>Makes untrusted text safe to print by writing control characters as visible escapes, such as <c>\x1b</c>.</summary>
 internal static class SafeText
 {
     /// <summary>Returns the text on one line. Line breaks and tabs become <c>\n</c>, <c>\r</c> and <c>\t</c>.</summary>
     public static string Line(string text) => Escape(text, keepLayout: false);
 
-    /// <summary>Returns the text with its line breaks and tabs.</summary>
+    /// <summary>Escapes control characters, but keeps line breaks and tabs.</summary>
     public static string Block(string text) => Escape(text.Replace("\r\n", "\n", StringComparison.Ordinal), keepLayout: true);
 
     /// <summary>Returns a value as text, or null if it is not UTF-8 or contains a zero byte.</summary>

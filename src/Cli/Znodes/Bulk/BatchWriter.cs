@@ -10,7 +10,7 @@ internal enum WriteKind
     Delete,
 }
 
-/// <summary>One write for <see cref="BatchWriter"/>. A null version matches any version, and a null ACL is the client's default.</summary>
+/// <summary>One write for <see cref="BatchWriter"/>. A null version matches any version. A null ACL uses the client's default.</summary>
 internal sealed record BatchedWrite(
     WriteKind Kind, ZnodePath Path, ReadOnlyMemory<byte> Data = default, int? Version = null, CreateOptions? Options = null);
 
@@ -22,16 +22,16 @@ internal sealed class BatchWriter(ICoordinationClient client, ProgressLine? prog
     private const int MaxWrites = 500;
     private const int MaxBytes = 128 * 1024;
 
-    /// <summary>Decides whether a rejected write is skipped. Otherwise, it ends the work with a <see cref="CoordinationException"/>.</summary>
+    /// <summary>Returns true to skip a rejected write. Any other rejected write throws <see cref="CoordinationException"/>.</summary>
     public Func<BatchedWrite, ErrorCode, bool>? CanSkip { get; init; }
 
-    /// <summary>The number of writes that are known to be applied, also after a failure.</summary>
+    /// <summary>The number of writes that are known to have been applied. It remains valid after a failure.</summary>
     public int Applied { get; private set; }
 
-    /// <summary>Applies the writes. Put parents first to create, and children first to delete.</summary>
+    /// <summary>Applies the writes in order. List parents first when creating, and children first when deleting.</summary>
     public async Task WriteAsync(IReadOnlyList<BatchedWrite> writes, CancellationToken cancellationToken)
     {
-        // After a rejection the batches start small again, so that many rejections do not resend the same writes over and over.
+        // The batch size shrinks after a rejected write, so that repeated rejections do not keep resending large batches.
         int limit = MaxWrites;
         for (int start = 0; start < writes.Count;)
         {
@@ -86,7 +86,7 @@ internal sealed class BatchWriter(ICoordinationClient client, ProgressLine? prog
         _ => new(error, $"The server rejected the write to {write.Path} ({error}).", write.Path),
     };
 
-    // A request that was sent is not canceled, so that Applied stays exact.
+    // The commit is deliberately not cancelable, so that the Applied count stays exact.
     private ValueTask<TransactionOutcome> CommitAsync(IReadOnlyList<BatchedWrite> writes, int start, int count)
     {
         IZnodeTransaction transaction = client.BeginTransaction();
@@ -104,7 +104,7 @@ internal sealed class BatchWriter(ICoordinationClient client, ProgressLine? prog
         return transaction.CommitAsync(CancellationToken.None);
     }
 
-    // A plain request has room for a larger value than a transaction with one operation.
+    // Sends one write without a transaction, because a plain request can carry a slightly larger value.
     private async Task<bool> WriteOneAsync(BatchedWrite write)
     {
         try

@@ -7,11 +7,11 @@ using Coordination.Protocol;
 namespace Coordination.Cli.Znodes;
 
 /// <summary>
-/// Raises the sequence counters of parents above the numbers of copied children. A sequential create that meets an existing name fails
-/// without advancing the counter, so it would fail forever. The protocol cannot set a counter, but each created child advances it. So
-/// transactions create and delete a child repeatedly, which works on any server and leaves nothing behind.
+/// Raises each parent's sequence counter above the sequence numbers of its copied children. Otherwise a sequential create could collide
+/// with a copied name and, because a failed create does not advance the counter, keep failing. The protocol cannot set a counter, so this
+/// class advances it by repeatedly creating and deleting a child in transactions, which works on any server.
 /// </summary>
-/// <param name="maxSteps">The limit for all counters together. Each step takes about 100 bytes of log on every member.</param>
+/// <param name="maxSteps">The maximum total increase of all counters. Each step writes about 100 bytes of log on every member.</param>
 internal sealed class SequenceCounters(long maxSteps)
 {
     public const int Digits = 10;
@@ -30,18 +30,16 @@ internal sealed class SequenceCounters(long maxSteps)
     public static Option<bool> CreateSkipOption() =>
         ZnodeOptions.Flag(SkipName, "Do not raise sequence counters above the numbers of existing children.");
 
-    /// <summary>The number at the end of a name, or null if no counter could have produced it.</summary>
+    /// <summary>Returns the sequence number at the end of a znode name, or null if the name does not end with a valid one.</summary>
     public static int? NumberOf(ReadOnlySpan<char> name) =>
         name.Length >= Digits && int.TryParse(name[^Digits..], NumberStyles.None, CultureInfo.InvariantCulture, out int number)
         && number < int.MaxValue ? number : null;
 
-    /// <summary>Notes a sequential znode that exists after the writes.</summary>
+    /// <summary>Records a sequential znode that will exist after the writes.</summary>
     public void Add(ZnodePath child, int number) => _targets[child.Parent] = Math.Max(_targets.GetValueOrDefault(child.Parent), number + 1);
 
-    /// <summary>Finds the counters that will be too low. Call it before the first write.</summary>
-    /// <param name="client">Reads the current counters.</param>
+    /// <summary>Finds the counters that will still be too low after the writes. Call it before the first write.</summary>
     /// <param name="creates">The znodes that will be created, each of which advances its parent's counter.</param>
-    /// <param name="cancellationToken">Stops reading.</param>
     public async Task CompareAsync(ICoordinationClient client, IEnumerable<ZnodePath> creates, CancellationToken cancellationToken)
     {
         Dictionary<ZnodePath, int> created = new(creates.Where(static path => !path.IsRoot).CountBy(static path => path.Parent));
@@ -58,7 +56,7 @@ internal sealed class SequenceCounters(long maxSteps)
     /// <summary>The znodes under which <see cref="RaiseAsync"/> creates and deletes a child.</summary>
     public HashSet<ZnodePath> Parents() => [.. _behind.Select(static counter => counter.Parent)];
 
-    /// <summary>Reports the work, and skips the counters that are too expensive to raise or that the user declines.</summary>
+    /// <summary>Reports which counters will be raised, and warns about those that are skipped on request or for the step limit.</summary>
     public void Confirm(Invocation call, bool skips)
     {
         _behind.Sort(static (a, b) => a.Steps.CompareTo(b.Steps));
@@ -79,7 +77,7 @@ internal sealed class SequenceCounters(long maxSteps)
             ZnodeOptions.Some([.. counters.Select(static counter => counter.Parent.Value)]);
     }
 
-    /// <summary>Raises the counters. Call it after the writes, because the server deletes a container that is left without children.</summary>
+    /// <summary>Raises the counters. Call it after the writes, or the server could delete a container znode that becomes empty.</summary>
     public async Task RaiseAsync(Invocation call, ICoordinationClient client, CancellationToken cancellationToken)
     {
         ConnectionContext settings = await call.Connection.GetSettingsAsync(cancellationToken);
@@ -100,7 +98,10 @@ internal sealed class SequenceCounters(long maxSteps)
         }
     }
 
-    /// <summary>The cversion that clients see counts creations and deletions, and can overflow. The counter counts only creations.</summary>
+    /// <summary>
+    /// Returns a parent's sequence counter, which counts only creations. It is derived from cversion, which counts creations and deletions
+    /// and can overflow.
+    /// </summary>
     private static async Task<long?> CounterOfAsync(ICoordinationClient client, ZnodePath parent, CancellationToken cancellationToken) =>
         await client.ExistsAsync(parent, cancellationToken) is { } stat ? unchecked((uint)(stat.Cversion + stat.NumChildren)) / 2 : null;
 

@@ -4,7 +4,6 @@ using Coordination.Protocol;
 
 namespace Coordination.Cli.Znodes;
 
-/// <summary>What <see cref="SubtreeWalker"/> reads.</summary>
 internal sealed record WalkOptions
 {
     public bool ReadData { get; init; }
@@ -21,7 +20,7 @@ internal sealed record WalkOptions
     public Func<ZnodePath, bool>? Skip { get; init; }
 }
 
-/// <summary>A znode that a walk found. The root has depth 0. <see cref="Data"/> and <see cref="Acl"/> are empty unless requested.</summary>
+/// <summary>A znode found by a walk, whose root has depth 0. <see cref="Data"/> and <see cref="Acl"/> are empty unless requested.</summary>
 internal sealed record WalkedZnode(ZnodePath Path, int Depth, ZnodeStat Stat, ReadOnlyMemory<byte> Data, IReadOnlyList<Acl> Acl)
 {
     /// <summary>Whether the client may read the znode. If not, its stat, value and children are unknown.</summary>
@@ -85,7 +84,7 @@ internal static class SubtreeWalker
         return all;
     }
 
-    /// <summary>Runs a request for each item with many in flight, and returns the results in the order of the items.</summary>
+    /// <summary>Runs a request for each item, many at a time, and returns the results in the order of the items.</summary>
     public static async IAsyncEnumerable<TResult> PipelineAsync<TItem, TResult>(IEnumerable<TItem> items, Func<TItem, Task<TResult>> request)
     {
         Queue<Task<TResult>> inFlight = new();

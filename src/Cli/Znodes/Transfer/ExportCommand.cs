@@ -27,7 +27,7 @@ internal sealed class ExportCommand : CliCommand
         if (Directory.Exists(file))
             throw CliException.Usage($"{file} is a directory. Name the file to write.");
 
-        // The file is replaced by renaming another over it, which would destroy a device.
+        // The export renames a temporary file over the target, which would destroy a device file.
         if (Path.GetDirectoryName(file) is "/dev" or "/dev/fd")
             throw CliException.Usage($"{file} is not a regular file. Leave out --output to write to standard output.");
         if (File.Exists(file) && !call.Get(_overwrite))

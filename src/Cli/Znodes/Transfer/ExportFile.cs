@@ -4,10 +4,10 @@ using Coordination.Protocol;
 
 namespace Coordination.Cli.Znodes;
 
-/// <summary>A znode in an export. A null ACL is the open one.</summary>
+/// <summary>A znode in an export. A null ACL stands for the open ACL, which grants all permissions to everyone.</summary>
 internal sealed record ExportedZnode(ZnodePath Path, byte[] Data, IReadOnlyList<Acl>? Acl);
 
-/// <summary>The format of an export: JSON with one znode on each line, so that it can be compared and edited.</summary>
+/// <summary>The export format: JSON with one znode per line, so that exports are easy to diff and edit.</summary>
 internal sealed record ExportFile(ZnodePath Root, IReadOnlyList<ExportedZnode> Znodes)
 {
     private const int Version = 1;

@@ -7,11 +7,11 @@ namespace Coordination.Cli.Znodes;
 /// <summary>The difference between an export and the server, found before anything is written.</summary>
 internal sealed class ImportPlan
 {
-    // The bytes of a setData request besides its path and value, and what a create needs beyond that for a typical ACL.
+    // The size of a setData request without its path and value, and the extra bytes that a create request needs for a typical ACL.
     private const int SetOverhead = 20;
     private const int CreateAllowance = 1024;
 
-    /// <summary>The characters that the paths of unlisted parents may have, even for a small file.</summary>
+    /// <summary>The base limit for the total length of all parent paths. The full limit grows with the size of the export.</summary>
     private const int ParentAllowance = 4 * 1024 * 1024;
 
     private readonly HashSet<ZnodePath> _parents = [];
@@ -23,17 +23,17 @@ internal sealed class ImportPlan
     /// <summary>The znodes that do not exist, parents first.</summary>
     public List<ExportedZnode> Missing { get; } = [];
 
-    /// <summary>The znodes that have another value, with their current version.</summary>
+    /// <summary>The existing znodes whose value differs from the export, with their current version.</summary>
     public List<(ExportedZnode Znode, int Version)> Different { get; } = [];
 
     /// <summary>
-    /// The sequence counters to raise above the imported names. The limit is low, because a name may only look sequential.
+    /// The sequence counters to raise above the imported names. The step limit is low, because a name may merely look sequential.
     /// </summary>
     public SequenceCounters Counters { get; } = new(maxSteps: 1_000_000);
 
     public int Unchanged { get; private set; }
 
-    /// <summary>The new parents that are created with one more ACL entry, because their own ACL may not let the client add children.</summary>
+    /// <summary>The new parents that get a temporary extra ACL entry, because their exported ACL may forbid creating children.</summary>
     public IEnumerable<ExportedZnode> Widened => Missing.Where(NeedsWiderAcl);
 
     private bool HasIdentity => (_settings.User ?? _settings.TlsCert) is not null || _settings.Auth is not (null or "digest");
@@ -71,7 +71,7 @@ internal sealed class ImportPlan
         plan._raised = plan.Counters.Parents();
         return plan;
 
-        // A parent that the export does not list only has to exist. Its data may be unreadable.
+        // Check only that a parent exists if the export does not list it, because its data may be unreadable.
         async Task<(ZnodePath, Znode?)> ReadAsync(ZnodePath path)
         {
             try
@@ -94,7 +94,7 @@ internal sealed class ImportPlan
             Acl creator = new(NeededOn(znode) | Permissions.Admin, HasIdentity ? "auth" : "world", HasIdentity ? "" : "anyone");
             var options = new CreateOptions { Acl = NeedsWiderAcl(znode) ? [.. znode.Acl!, creator] : znode.Acl };
 
-            // The largest values fit into a setData request but not into a create request.
+            // A value near the size limit fits into a setData request but not a create request, so create the znode empty and then set it.
             bool isTight = SizeOf(znode) + CreateAllowance > _settings.RequestLimit && znode.Acl is null;
             writes.Add(new(WriteKind.Create, znode.Path, isTight ? default : znode.Data.AsMemory(), Options: options));
             if (isTight)
@@ -111,8 +111,8 @@ internal sealed class ImportPlan
         acl.Any(entry => entry.Scheme == "world" && entry.Permissions.HasFlag(permission));
 
     /// <summary>
-    /// An export has no counters, so only the name shows a sequence number. A timestamp or a long id has no leading zero, or has more digits.
-    /// A small number counts after any prefix, because a wrong guess costs little.
+    /// Guesses a sequence number from a znode's name, because exports contain no counters. A large number must be exactly ten digits with a
+    /// leading zero, which excludes timestamps and long IDs. A small number is always accepted, because a wrong guess costs little.
     /// </summary>
     private static int? SequenceNumberOf(string name) => SequenceCounters.NumberOf(name) switch
     {
@@ -123,12 +123,12 @@ internal sealed class ImportPlan
 
     private Permissions NeededOn(ExportedZnode parent) => _raised.Contains(parent.Path) ? Permissions.Create | Permissions.Delete : Permissions.Create;
 
-    // Without an identity the extra entry applies to everyone, so it is never added to a znode that is secret.
+    // For an unauthenticated client, the extra entry applies to everyone, so add it only if everyone may already read the znode.
     private bool NeedsWiderAcl(ExportedZnode znode) =>
         znode.Acl is { } acl && _parents.Contains(znode.Path) && !GrantsEveryone(acl, NeededOn(znode))
         && (HasIdentity || GrantsEveryone(acl, Permissions.Read));
 
-    // An export lists the parents of its znodes, so only an edited file can imply much more than it contains.
+    // Limits the total length of the parent paths. Only an edited export, which omits parents, can exceed the limit.
     private void FindParents(IReadOnlyList<ExportedZnode> znodes)
     {
         long allowance = ParentAllowance + (4 * znodes.Sum(static znode => (long)znode.Path.Value.Length));

@@ -50,7 +50,7 @@ internal abstract class QuotaCommand : CliCommand
                 [quota.Path.Value, .. ToCells(quota.Znodes, static count => $"{count:N0}"), .. ToCells(quota.Bytes, Formats.Bytes)]));
     }
 
-    /// <summary>Runs the command with a client that has no chroot, and with the full path.</summary>
+    /// <summary>Runs the command. The client has no chroot, and <paramref name="path"/> includes the connection's chroot.</summary>
     protected abstract Task RunAsync(Invocation call, CoordinationClient client, ZnodePath path, CancellationToken cancellationToken);
 
     private static JsonObject ToJson(QuotaLimit limit) => new() { ["used"] = limit.Used, ["limit"] = limit.Limit, ["hard"] = limit.IsHard };
@@ -67,7 +67,6 @@ internal sealed class QuotaListCommand() : QuotaCommand(
         Show(call, (await new QuotaStore(client).ReadAsync(cancellationToken)).Where(quota => quota.Overlaps(path)));
 }
 
-/// <summary>Removes a quota.</summary>
 internal sealed class QuotaRemoveCommand() : QuotaCommand(
     "rm", "Remove a quota. The znodes under it stay.", needsPath: true, "coordination quota rm /app")
 {

@@ -98,7 +98,7 @@ internal sealed class QuotaSetCommand : QuotaCommand
         }
         catch (AccessDeniedException)
         {
-            // The znode exists. Limiting it needs no permission to read it.
+            // The znode exists but cannot be read. Setting a quota on it does not require read permission.
         }
     }
 

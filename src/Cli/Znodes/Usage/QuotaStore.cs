@@ -7,12 +7,12 @@ namespace Coordination.Cli.Znodes;
 /// <summary>One limit of a quota, with the usage that counts toward it. A missing limit or an unknown usage is null.</summary>
 internal readonly record struct QuotaLimit(long? Used, long? Limit, bool IsHard)
 {
-    /// <summary>As in the servers, a hard limit replaces the soft one.</summary>
+    /// <summary>Uses the hard limit if one is set, and otherwise the soft limit, as the servers do.</summary>
     public static QuotaLimit Of(long? used, long soft, long? hard) =>
         new(used >= 0 ? used : null, hard >= 0 ? hard : soft >= 0 ? soft : null, hard >= 0);
 }
 
-/// <summary>The quota of the subtree at a path without a chroot.</summary>
+/// <summary>The quota of one subtree. Its path is the full server path, not relative to a chroot.</summary>
 internal sealed record StoredQuota(ZnodePath Path, QuotaText Limits, int Version, QuotaText? Usage)
 {
     public QuotaLimit Znodes => QuotaLimit.Of(Usage?.Count, Limits.Count, Limits.CountHardLimit);
@@ -21,7 +21,7 @@ internal sealed record StoredQuota(ZnodePath Path, QuotaText Limits, int Version
 
     public bool IsHard => Znodes.IsHard || Bytes.IsHard;
 
-    /// <summary>Whether the quota is on the path, above it or under it.</summary>
+    /// <summary>Whether this quota is set on the path itself, on an ancestor or on a descendant.</summary>
     public bool Overlaps(ZnodePath path) => path.IsAtOrBelow(Path) || Path.IsAtOrBelow(path);
 }
 
@@ -70,7 +70,7 @@ internal sealed class QuotaStore(ICoordinationClient client)
             if (existing is null)
                 change.Create(folder / LimitsName, limits.ToBytes(), options);
 
-            // The server counts the subtree only when this znode is created, so one that an earlier quota has left is outdated.
+            // The server measures the subtree only when the usage znode is created, so recreate any left over from an earlier quota.
             if (await client.ExistsAsync(folder / UsageName, cancellationToken) is not null)
                 change.Delete(folder / UsageName);
             change.Create(folder / UsageName, "count=0,bytes=0"u8.ToArray(), options);
@@ -79,7 +79,7 @@ internal sealed class QuotaStore(ICoordinationClient client)
         await CommitAsync(change, cancellationToken);
     }
 
-    /// <summary>Deletes a quota, and then the parents that it leaves empty.</summary>
+    /// <summary>Deletes a quota's znodes, and then any of their parents that have become empty.</summary>
     public async Task DeleteAsync(StoredQuota quota, CancellationToken cancellationToken)
     {
         ZnodePath folder = FolderOf(quota.Path);
@@ -113,7 +113,7 @@ internal sealed class QuotaStore(ICoordinationClient client)
 
     private async Task<IReadOnlyList<Acl>> ReadAclAsync(ZnodePath path, CancellationToken cancellationToken)
     {
-        // Without the admin permission, password hashes read as "x". A copy of that ACL would lock those users out.
+        // Without the ADMIN permission, password hashes are returned as "x". Copying such an ACL would lock those users out.
         IReadOnlyList<Acl> acl = (await client.GetAclAsync(path, cancellationToken)).Entries;
         return acl.Any(static entry => entry.Scheme == "digest" && entry.Id?.EndsWith(":x", StringComparison.Ordinal) == true)
             ? throw new CliException(ExitCodes.AccessDenied, $"The quota was not changed. A new quota needs the admin permission on {path}.")

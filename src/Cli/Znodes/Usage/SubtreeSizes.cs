@@ -11,7 +11,7 @@ internal readonly record struct SubtreeSize(ZnodePath Path, long Znodes, long By
 /// <param name="Unreadable">The znodes whose values and children are not counted.</param>
 internal sealed record SubtreeSizes(IReadOnlyList<SubtreeSize> Subtrees, IReadOnlyList<WalkedZnode> Unreadable)
 {
-    /// <summary>Counts up to <paramref name="limit"/> znodes, nearest the root first, without reading their values.</summary>
+    /// <summary>Counts up to <paramref name="limit"/> znodes breadth-first, without reading their values.</summary>
     public static async Task<SubtreeSizes> MeasureAsync(
         ICoordinationClient client, ZnodePath root, int depth, long limit, ProgressLine progress, CancellationToken cancellationToken)
     {
