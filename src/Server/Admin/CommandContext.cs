@@ -13,7 +13,10 @@ using Coordination.Server.Watches;
 
 namespace Coordination.Server.Admin;
 
-/// <summary>The live state that commands and the status snapshot read. Values from the replica are valid only on the event loop.</summary>
+/// <summary>
+/// The live server state that admin commands and <see cref="StatusCollector"/> read. Members that read from the replica may be used only on
+/// the event loop.
+/// </summary>
 internal sealed class CommandContext(
     Replica replica, StorageEngine storage, CoordinationServerOptions options, ServerMetrics metrics, MonotonicClock clock, TraceMask mask)
 {
@@ -35,7 +38,7 @@ internal sealed class CommandContext(
 
     public int WatchingConnections => Links.Count(static link => link.DataWatches.Count > 0);
 
-    /// <summary>The connections that have sent a handshake.</summary>
+    /// <summary>The client connections that have sent a connect request.</summary>
     public IReadOnlyCollection<ClientLink> Links => replica.Links;
 
     /// <summary>The zxid of the last applied transaction. As in Apache, a new leader reports the first zxid of its epoch.</summary>
@@ -58,7 +61,6 @@ internal sealed class CommandContext(
     /// <summary>The consensus peer, or null for a standalone server.</summary>
     public ZabPeer? Ensemble => replica.Ensemble;
 
-    /// <summary>Apache's name for the server's role.</summary>
     public string Mode => replica.Ensemble is null ? "standalone" : replica.Status.State switch
     {
         PeerState.Leading => "leader",
@@ -77,7 +79,7 @@ internal sealed class CommandContext(
     /// <summary>Limits the concurrent TLS handshakes with clients. Null without TLS.</summary>
     public HandshakeSlots? Handshakes { get; set; }
 
-    /// <summary>The certificates of each kind of port, or null where TLS is off.</summary>
+    /// <summary>The name of each kind of port, with its certificates. The certificates are null if that port does not use TLS.</summary>
     public IReadOnlyList<(string Port, TlsCertificates? Certificates)> Certificates { get; set; } = [];
 
     /// <summary>The warnings and errors that the server has logged, or null if they are not kept.</summary>

@@ -7,10 +7,8 @@ internal sealed record OfflineRequest
     /// <summary>A data directory (with or without <c>version-2</c>), or one log or snapshot file.</summary>
     public required string Path { get; init; }
 
-    /// <summary>The log directory, if it differs from the data directory.</summary>
     public string? LogDirectory { get; init; }
 
-    /// <summary>One JSON object per line instead of text.</summary>
     public bool AsJson { get; init; }
 
     public required TextWriter Output { get; init; }

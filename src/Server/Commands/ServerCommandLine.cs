@@ -29,7 +29,7 @@ internal static class ServerCommandLine
         return IsPlain(others) ? StandaloneProgram.RunAsync(others is [var file] ? file : null, definitions) : ParseAsync(others, definitions);
     }
 
-    /// <summary>Whether the arguments are empty or just a file name. Skipping the parser then saves 10% of the startup time.</summary>
+    /// <summary>Whether the arguments are empty or just a file name. If so, the parser is skipped, saving 10% of startup time.</summary>
     public static bool IsPlain(string[] arguments) => arguments switch
     {
         [] => true,
@@ -51,13 +51,11 @@ internal static class ServerCommandLine
             return ExitCode.Configuration;
         }
 
-        // The program handles signals itself and maps each exception to its own exit code.
+        // Turn off System.CommandLine's signal and exception handling. The server handles signals and chooses exit codes itself.
         InvocationConfiguration plainly = new() { EnableDefaultExceptionHandler = false, ProcessTerminationTimeout = null };
         return await parsed.InvokeAsync(plainly);
     }
 
-    /// <summary>Builds the commands and options for the parser.</summary>
-    /// <param name="definitions">The arguments of the form <c>-Dname=value</c>.</param>
     public static RootCommand Build(IReadOnlyList<string> definitions)
     {
         Argument<string?> file = ConfigurationFile();

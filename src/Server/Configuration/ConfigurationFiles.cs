@@ -27,17 +27,19 @@ internal sealed class ConfigurationFiles(DynamicConfigurationFiles files, long s
     }
 
     /// <summary>
-    /// Returns the member list that was proposed when the server stopped. Decisions need a quorum of that list too, until it is committed
-    /// or truncated. A proposed list is saved before its log entry, so if the entry is missing, the list was never acknowledged and is
-    /// ignored.
+    /// Returns a second member list whose quorum is required at startup, in addition to that of the committed list, or null. Usually it is
+    /// the list of a reconfiguration that was in progress when the server stopped, and it applies until that reconfiguration is committed
+    /// or truncated. A proposed list is saved to its file before it is logged. If the log entry is missing, this server never acknowledged
+    /// the list, so the file is ignored.
     /// </summary>
     public static QuorumConfiguration? ProposedOf(EnsembleOptions options, RecoveredState state)
     {
-        // Ignore a list that Apache servers committed but whose quorum this server cannot compute. It must not prevent startup.
+        // Read the list in /zookeeper/config if it is newer than the configured one. Apache servers can commit a list whose quorum this
+        // server cannot compute. Ignore such a list, so that it does not prevent startup.
         QuorumConfiguration? shown = NewerOf(options, state) is { } newer && IsCountable(newer) ? newer : null;
 
-        // This server was removed from the ensemble, and an operator has listed it again. Until a leader adds it back, its vote must not
-        // help outdated former members form a quorum.
+        // A reconfiguration removed this server, but an operator has put it back in its configuration. Require a quorum of the newer list
+        // until a leader adds the server back. Otherwise its vote could help former members with outdated data form a quorum.
         if (shown is not null && shown.Find(options.Own!.Id) is null)
             return shown;
 
@@ -52,9 +54,9 @@ internal sealed class ConfigurationFiles(DynamicConfigurationFiles files, long s
     }
 
     /// <summary>
-    /// Returns the committed member list. After a restart during a reconfiguration, that is the saved list being replaced, whose quorum
-    /// must also agree to the change. Otherwise an edited <c>zoo.cfg</c> could let a different quorum complete the change and split the
-    /// ensemble.
+    /// Returns the committed member list, which is normally the configured one. After a restart during a reconfiguration, it is instead the
+    /// saved list that the reconfiguration replaces, because a quorum of that list must agree to the change. Otherwise an edited
+    /// <c>zoo.cfg</c> could let a different quorum complete the change and split the ensemble.
     /// </summary>
     /// <param name="proposed">The result of <see cref="ProposedOf"/>.</param>
     public static QuorumConfiguration CommittedOf(EnsembleOptions options, QuorumConfiguration? proposed) =>

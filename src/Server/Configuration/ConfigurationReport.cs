@@ -20,14 +20,13 @@ internal sealed class ConfigurationReport(string prefix, List<string> warnings)
             _problems.Add(problem);
     }
 
-    /// <summary>Adds an error for a violated rule, or does nothing if the rule is null. Pass the text without a final period.</summary>
+    /// <summary>Adds an error with the text <paramref name="rule"/>, which must have no final period. Does nothing if it is null.</summary>
     public void Refuse(string? rule)
     {
         if (rule is not null)
             Add($"{prefix}Invalid server configuration: {rule}.");
     }
 
-    /// <summary>Reports <paramref name="rule"/> as violated unless <paramref name="holds"/> is true.</summary>
     public void Require(bool holds, string rule) => Refuse(holds ? null : rule);
 
     /// <summary>Runs a step and records the <see cref="ServerConfigurationException"/> that it throws, if any, as a problem.</summary>

@@ -1,6 +1,6 @@
 namespace Coordination.Server.Configuration;
 
-/// <summary>The connection limit that rejects a new connection.</summary>
+/// <summary>Identifies which limit, if any, a new connection would exceed.</summary>
 internal enum ConnectionLimit
 {
     None,

@@ -16,7 +16,7 @@ internal sealed class EnsembleFile(IDisk disk, string dataDirectory) : IConfigur
 
     public string NextPath => Path + ".next";
 
-    /// <summary>Whether the file of the committed list exists but is empty.</summary>
+    /// <summary>Whether an operator has emptied <c>ensemble.dynamic</c>, which discards the committed list.</summary>
     public bool IsEmptied => SmallFile.TryRead(disk, Path) is { } text && string.IsNullOrWhiteSpace(text);
 
     /// <summary>Reads the committed list, or returns null if there is none.</summary>

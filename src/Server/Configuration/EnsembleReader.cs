@@ -48,7 +48,10 @@ internal sealed class EnsembleReader(string file, CoordinationServerOptions opti
         ensemble.Replaced = proposed is null ? null : Read(() => files.ReadReplacedBy(proposed));
     }
 
-    /// <summary>Applies the member list in the data directory. A server that only the <c>zoo.cfg</c> lists joins without a vote.</summary>
+    /// <summary>
+    /// Configures this server from the member list in the data directory (<c>coordination.membersInDataDir</c>). If this server is in the
+    /// <c>zoo.cfg</c> but not in that list, it joins without a vote.
+    /// </summary>
     private void ReadStored(QuorumConfiguration listed, ImageEnvironment image)
     {
         EnsembleOptions ensemble = options.Ensemble;
@@ -82,8 +85,8 @@ internal sealed class EnsembleReader(string file, CoordinationServerOptions opti
     }
 
     /// <summary>
-    /// Rejects a member list that is older than the one committed while the server ran without a <c>zoo.cfg</c>. The former members could
-    /// otherwise elect a leader that lacks later writes.
+    /// Rejects the <c>zoo.cfg</c>'s member list if the data directory holds a newer, different one, left by a reconfiguration while the
+    /// server ran without a <c>zoo.cfg</c>. The members of the outdated list could otherwise elect a leader that lacks later writes.
     /// </summary>
     private void RequireNewest(QuorumConfiguration members)
     {
@@ -129,8 +132,11 @@ internal sealed class EnsembleReader(string file, CoordinationServerOptions opti
             : members;
     }
 
-    /// <summary>Adopts the client address in this server's <c>server.N</c> line, unless the file sets a different one.</summary>
-    /// <returns>A description of the conflict, in which case the options are unchanged, or null.</returns>
+    /// <summary>
+    /// Uses the client address in this server's <c>server.N</c> line, unless <c>clientPort</c> or <c>clientPortAddress</c> conflicts with
+    /// it.
+    /// </summary>
+    /// <returns>Null on success. Otherwise a description of the conflict, and the options are unchanged.</returns>
     private string? TakeClientAddress(QuorumMember own, bool isMember)
     {
         if (own.ClientAddress is not { } address)

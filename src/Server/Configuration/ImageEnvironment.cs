@@ -14,7 +14,7 @@ internal sealed class ImageEnvironment(IDictionary environment)
     private const string Servers = "ZOO_SERVERS";
     private const string Extra = "ZOO_CFG_EXTRA";
 
-    /// <summary>Maps each variable to its <c>zoo.cfg</c> key, and to the image's default if that differs from the usual one.</summary>
+    /// <summary>Each variable, its <c>zoo.cfg</c> key, and the image's default if that differs from this server's.</summary>
     private static readonly (string Variable, string Key, string? Default)[] Keys =
     [
         ("ZOO_DATA_DIR", "dataDir", null),
@@ -30,20 +30,22 @@ internal sealed class ImageEnvironment(IDictionary environment)
         ("ZOO_4LW_COMMANDS_WHITELIST", "4lw.commands.whitelist", null),
     ];
 
-    /// <summary>Security switches of Bitnami's image. Ignoring them would leave the server unprotected.</summary>
+    /// <summary>The security variables of Bitnami's image. Silently ignoring them would leave the server unprotected.</summary>
     private static readonly string[] Protections = ["ZOO_ENABLE_AUTH", "ZOO_ENABLE_QUORUM_AUTH", "ZOO_TLS_CLIENT_ENABLE", "ZOO_TLS_QUORUM_ENABLE"];
 
-    /// <summary>Whether any of the image's variables is set.</summary>
     public bool IsSet => (this[Id] ?? this[Servers] ?? this[Extra] ?? this["ZOO_CONF_DIR"]) is not null
         || Array.Exists(Keys, key => this[key.Variable] is not null);
 
-    /// <summary>An empty variable counts as unset, as in the image.</summary>
+    /// <summary>The value of a variable, or null if it is unset or empty. The image also treats an empty variable as unset.</summary>
     private string? this[string variable] => (environment[variable] as string)?.Trim() is { Length: > 0 } value ? value : null;
 
     /// <summary>Returns the <c>zoo.cfg</c> that is mounted where the image expects it, or null.</summary>
     public string? FindFile() => IsSet && Path.Combine(this["ZOO_CONF_DIR"] ?? "/conf", "zoo.cfg") is var file && File.Exists(file) ? file : null;
 
-    /// <summary>Rejects Bitnami's security variables, or only warns if a <c>zoo.cfg</c> may enable the same features.</summary>
+    /// <summary>
+    /// Reports an error for each of Bitnami's unsupported security variables that is turned on. If there is a <c>zoo.cfg</c>, only warns,
+    /// because that file may turn on the same protection.
+    /// </summary>
     public void CheckProtections(ConfigurationReport report, bool hasFile)
     {
         foreach (string variable in Protections.Where(variable => this[variable] is { } value && (value == "1" || Setting.IsYes(value))))
@@ -56,7 +58,6 @@ internal sealed class ImageEnvironment(IDictionary environment)
         }
     }
 
-    /// <summary>Applies the variables in place of a <c>zoo.cfg</c>.</summary>
     public void Apply(CoordinationServerOptions options, SettingsReader reader, ConfigurationReport report)
     {
         // The Docker image has the volumes /data and /datalog. Outside the image, the usual default directory applies.
@@ -82,7 +83,7 @@ internal sealed class ImageEnvironment(IDictionary environment)
     /// <exception cref="ServerConfigurationException"><c>ZOO_MY_ID</c> is not a number.</exception>
     public void Complete(CoordinationServerOptions options)
     {
-        // Use /datalog only with the image's data directory. A directory configured elsewhere may already contain its own logs.
+        // Use /datalog only with the image's data directory. Any other data directory may already contain its own transaction logs.
         if (options.DataDirectory == (this["ZOO_DATA_DIR"] ?? "/data") && Directory.Exists("/data") && Directory.Exists("/datalog"))
             options.DataLogDirectory ??= "/datalog";
 

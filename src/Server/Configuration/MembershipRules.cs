@@ -70,7 +70,6 @@ internal sealed class MembershipRules(EnsembleOptions options, string source, Ac
             throw Invalid($"an ensemble member requires {missing}, in ticks");
     }
 
-    /// <summary>Stores the effective member list and this server's entry in the options.</summary>
     public void SetMembership(QuorumConfiguration members, QuorumMember own)
     {
         if (options.PeerType is { } type && type != own.Role)
@@ -100,6 +99,5 @@ internal sealed class MembershipRules(EnsembleOptions options, string source, Ac
     public IPAddress? ResolveClientHost(string host, bool isMember) => ClientSettings.Resolve(host)
         ?? (isMember ? null : throw Invalid($"cannot resolve {host}, this server's client address in the member list"));
 
-    /// <summary>Creates an exception whose message starts with the location of the list.</summary>
     public ServerConfigurationException Invalid(string what) => new($"{source}: {what}");
 }

@@ -10,7 +10,10 @@ namespace Coordination.Server.Admin;
 /// <summary>The command <c>diag</c>, which reports the server's known faults and risks as tab-separated keys and values.</summary>
 internal static class DiagCommand
 {
-    /// <summary>How long a ready server keeps reporting a problem after logging it. Lasting problems recur within two minutes.</summary>
+    /// <summary>
+    /// How long a server that serves clients normally keeps listing a logged warning or error. A problem that persists is logged again
+    /// within two minutes, so it stays listed.
+    /// </summary>
     private const long RecentMilliseconds = 5 * 60_000;
 
     public static string Write(CommandContext server, ServerStatus status) => string.Concat(

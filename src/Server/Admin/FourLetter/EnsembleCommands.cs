@@ -6,7 +6,7 @@ namespace Coordination.Server.Admin;
 /// <summary>The commands <c>rqld</c> and <c>ydld</c>, and the lines that a member adds to <c>srvr</c>, <c>stat</c> and <c>conf</c>.</summary>
 internal static class EnsembleCommands
 {
-    /// <summary>Makes this follower request leadership. The reply does not wait for the outcome, which <c>srvr</c> shows.</summary>
+    /// <summary>Makes this follower request leadership. The reply does not wait for the outcome; run <c>srvr</c> to see it.</summary>
     public static string RequestLeadership(CommandContext context) => context.Ensemble is { } peer && peer.TryAskForLeadership()
         ? "Sent leadership request to leader.\n"
         : "Failed to send leadership request to leader.\n";
@@ -28,7 +28,7 @@ internal static class EnsembleCommands
         ? string.Create(CultureInfo.InvariantCulture, $"Proposal sizes last/min/max: {sizes.Last}/{sizes.Min}/{sizes.Max}\n")
         : "";
 
-    /// <summary>The lines after the server id in <c>conf</c>. As in Apache, the last one has no line break.</summary>
+    /// <summary>The lines that an ensemble member appends to <c>conf</c>. As in Apache, the last one has no line break.</summary>
     public static string ConfigurationLines(CommandContext context)
     {
         if (context.Ensemble is not { } peer)

@@ -12,7 +12,6 @@ internal static class EnviCommand
 
     public static string Write() => $"Environment:\n{string.Concat(Properties().Select(static pair => $"{pair.Name}={pair.Value}\n"))}";
 
-    /// <summary>The keys and values, in Apache's order.</summary>
     public static IEnumerable<(string Name, object? Value)> Properties() =>
     [
         ("zookeeper.version", ServerVersion.Full),
@@ -35,7 +34,6 @@ internal static class EnviCommand
         ("os.memory.total", $"{GC.GetTotalMemory(false) >> 20}MB"),
     ];
 
-    /// <summary>Java's name for the processor architecture.</summary>
     private static string Architecture => RuntimeInformation.OSArchitecture switch
     {
         System.Runtime.InteropServices.Architecture.X64 => "amd64",
@@ -43,7 +41,7 @@ internal static class EnviCommand
         var other => other.ToString().ToLowerInvariant(),
     };
 
-    /// <summary>Returns the working directory, or a placeholder if it has been deleted since the server started.</summary>
+    /// <summary>Returns the working directory, or a placeholder if the directory has been deleted since the server started.</summary>
     private static string CurrentDirectory()
     {
         try

@@ -39,7 +39,6 @@ internal sealed class FourLetterCommands(IReadOnlySet<string> allowed, CommandCo
     /// <inheritdoc/>
     public bool IsCommand(int word) => word == TelnetInterrupt || Known.ContainsKey(word);
 
-    /// <summary>Returns the allow list entries that are not known commands.</summary>
     public static IEnumerable<string> Unknown(IEnumerable<string> words) =>
         words.Where(static word => word != "*" && !(word.Length == 4 && Known.ContainsKey(Encode(word)) && Known[Encode(word)] == word))
             .Order(StringComparer.Ordinal);
@@ -88,7 +87,10 @@ internal sealed class FourLetterCommands(IReadOnlySet<string> allowed, CommandCo
 
     private static int Encode(string word) => (word[0] << 24) | (word[1] << 16) | (word[2] << 8) | word[3];
 
-    /// <summary>Checks the allow list. Monitoring setups often allow <c>*</c>, so it excludes commands that change the leader.</summary>
+    /// <summary>
+    /// Checks the allow list. <c>*</c> does not cover the commands that change the leader, because operators often set <c>*</c> just for
+    /// monitoring.
+    /// </summary>
     private bool IsAllowed(string name) => name is RequestLeadership or YieldLeadership
         ? allowed.Contains(name)
         : name == "srvr" || allowed.Contains(name) || allowed.Contains("*") || (name == "isro" && context.Options.Ensemble.ReadOnlyMode)
@@ -144,7 +146,8 @@ internal sealed class FourLetterCommands(IReadOnlySet<string> allowed, CommandCo
 
     private string ServerLines(ClientTraffic traffic)
     {
-        // srvr is the only command that is allowed by default, so it must include everything that 'coordination status' needs.
+        // Add a line that Apache lacks: how long new sessions are still rejected after a restore. 'coordination status' needs it, and srvr
+        // is the only command that is always allowed.
         string hold = context.HoldRemaining is { } rest
             ? string.Create(CultureInfo.InvariantCulture, $"Restore hold remaining ms: {(long)rest.TotalMilliseconds}\n")
             : "";

@@ -11,8 +11,8 @@ namespace Coordination.Server.Admin;
 internal static class SessionDumpCommand
 {
     /// <summary>
-    /// Writes the sessions, ephemeral znodes and connections in Apache's format. Sessions, connections and expiry times are copied now, but
-    /// the ephemeral paths are read during enumeration. Several connections can enumerate the same result.
+    /// Returns the reply in Apache's format, as a lazy sequence that several connections can share. Sessions, connections and expiry times
+    /// are copied by this call, but the ephemeral paths are read only as the sequence is enumerated.
     /// </summary>
     public static IEnumerable<string> Write(CommandContext context, ClientTraffic traffic)
     {
@@ -23,7 +23,8 @@ internal static class SessionDumpCommand
             [.. traffic.Clients],
             client => client.Link.Session?.Bucket?.Deadline ?? Ceiling(client.AcceptedAt + sessionless, sessionless));
 
-        // Copy all of a session's paths at once, because they can change between reply slices. The last copy is cached for reuse.
+        // The reply is sent in slices, and a session's ephemeral znodes can change between slices, so copy all of its paths at once. Keep
+        // the latest copy, which other connections that share this reply can reuse.
         (long Owner, List<string> Paths) last = (0, []);
         List<string> PathsOf(long owner) => last.Owner == owner ? last.Paths : (last = (owner, EphemeralsOf(context, owner))).Paths;
 

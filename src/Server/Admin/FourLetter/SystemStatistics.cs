@@ -2,7 +2,7 @@ using Coordination.Server.Storage;
 
 namespace Coordination.Server.Admin;
 
-/// <summary>Disk and process statistics for commands. They are collected outside the event loop, because that can be slow.</summary>
+/// <summary>Disk and process statistics for admin commands. Collecting them can be slow, so it is done outside the event loop.</summary>
 /// <param name="DataBytes">The size of the snapshot directory.</param>
 /// <param name="LogBytes">The size of the log directory.</param>
 /// <param name="OpenDescriptors">Open file descriptors, or -1 if the system does not report them.</param>
@@ -10,7 +10,7 @@ namespace Coordination.Server.Admin;
 /// <param name="Error">Why the collection failed. If it is set, the numbers are meaningless.</param>
 internal sealed record SystemStatistics(long DataBytes, long LogBytes, long OpenDescriptors, long MaxDescriptors, string? Error = null)
 {
-    /// <summary>The space on the snapshot or log file system, whichever is fuller. Null if the system does not report it.</summary>
+    /// <summary>The space on the snapshot or log file system, whichever has less free. Null if the system does not report it.</summary>
     public DiskSpace? Space { get; init; }
 
     public static SystemStatistics Gather(CommandContext context)

@@ -25,7 +25,7 @@ internal sealed record AdminCommand(string[] Names, Func<CommandCall, Fields>? R
     /// <summary>Whether the caller must pass the <see cref="AdminAuthorizer"/>.</summary>
     public bool IsProtected { get; init; }
 
-    /// <summary>Whether the command reads live state. If so, it runs and is enumerated on the event loop, and must not do I/O.</summary>
+    /// <summary>Whether the command and the enumeration of its result run on the event loop. If so, they must not do I/O.</summary>
     public bool RunsOnLoop { get; init; }
 
     public bool ReadsDisk { get; init; }
@@ -34,8 +34,8 @@ internal sealed record AdminCommand(string[] Names, Func<CommandCall, Fields>? R
 /// <summary>The input of a command.</summary>
 /// <param name="Server">The live state. Outside the event loop, read only its options and endpoints.</param>
 /// <param name="Status">The status snapshot taken for this request.</param>
-/// <param name="Disk">Null unless <see cref="AdminCommand.ReadsDisk"/> is set.</param>
-/// <param name="Traffic">Null unless <see cref="AdminCommand.RunsOnLoop"/> is set.</param>
+/// <param name="Disk">Disk statistics. Null unless <see cref="AdminCommand.ReadsDisk"/> is set.</param>
+/// <param name="Traffic">The client connections. Null unless <see cref="AdminCommand.RunsOnLoop"/> is set.</param>
 internal sealed record CommandCall(
     CommandContext Server, ServerStatus Status, SystemStatistics? Disk, IQueryCollection Query, ClientTraffic? Traffic = null);
 
@@ -112,7 +112,7 @@ internal static class AdminCommands
             : ServerSettings.Find(entry.Key) is { } setting ? $"{entry.Key}={setting.Show(options)}\n"
             : $"# line {entry.Line}: a key without effect\n"));
 
-    /// <summary>Every setting under the name of Apache's system property. <see cref="ServerSetting.Show"/> masks secrets.</summary>
+    /// <summary>Lists the environment, and each setting as <c>zookeeper.KEY</c>. <see cref="ServerSetting.Show"/> masks secrets.</summary>
     private static Fields SystemProperties(CommandCall call) => EnviCommand.Properties()
         .Concat(ServerSettings.Supported.Select(setting => (Name: $"zookeeper.{setting.Key}", Value: (object?)setting.Show(call.Server.Options))))
         .OrderBy(static property => property.Name, StringComparer.Ordinal);

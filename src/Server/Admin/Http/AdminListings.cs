@@ -7,8 +7,8 @@ using Fields = System.Collections.Generic.IEnumerable<(string Name, object? Valu
 namespace Coordination.Server.Admin;
 
 /// <summary>
-/// The AdminServer's lists of connections, sessions and watches. The event loop serves clients between the slices of a reply, so each list
-/// first copies its elements' references, and reads each element's details only when that element is written.
+/// The AdminServer's lists of connections, sessions and watches. A reply is written in slices, and these collections can change between
+/// slices. Each command therefore first copies references to the items, and reads an item's details only when it writes that item.
 /// </summary>
 internal static class AdminListings
 {

@@ -8,7 +8,7 @@ namespace Coordination.Server.Admin;
 /// <summary>Answers the requests on the AdminServer's port: Apache ZooKeeper's commands, and the health probes.</summary>
 internal sealed class AdminServer(CommandContext server, ReplicaLoop loop, StatusSource source, AdminAuthorizer authorizer, BackupCommands backups)
 {
-    /// <summary>How long a request waits for the event loop or a directory listing. Prometheus times out after 10 s by default.</summary>
+    /// <summary>How long a request waits for the event loop or the disk. It is below Prometheus's default scrape timeout of 10 s.</summary>
     public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
 
     private readonly string _prefix = $"/{server.Options.Admin.CommandPath.Trim('/')}".TrimEnd('/');
@@ -60,7 +60,7 @@ internal sealed class AdminServer(CommandContext server, ReplicaLoop loop, Statu
 
     private async Task RunAsync(HttpContext context, string name)
     {
-        // Apache returns status 200 for an unknown command and while not serving clients. Probes check the reply's error field.
+        // As in Apache, the status is 200 even for an unknown command or a server that is not serving. Callers check the "error" field.
         if (AdminCommands.Find(name) is not { } command)
         {
             await JsonReply.SendErrorAsync(context, 200, name, $"Unknown command: {name}");
@@ -76,7 +76,8 @@ internal sealed class AdminServer(CommandContext server, ReplicaLoop loop, Statu
 
         try
         {
-            // Every command first waits for the shared status snapshot, so that requests do not pile up on a stuck event loop.
+            // Wait for the status first. Concurrent requests share one status call, so if the event loop is stuck, they time out here
+            // instead of each queuing more work on it.
             ServerStatus status = await source.GetAsync(Timeout, context.RequestAborted);
             if (command.NeedsQuorum && !status.IsServing)
                 await JsonReply.SendErrorAsync(context, 200, command.Name, "This ZooKeeper instance is not currently serving requests");
@@ -94,7 +95,10 @@ internal sealed class AdminServer(CommandContext server, ReplicaLoop loop, Statu
         }
     }
 
-    /// <summary>Returns an authorization check for the event loop. Copies the credentials now, because the request may end first.</summary>
+    /// <summary>
+    /// Returns a delegate that authorizes the caller on the event loop. It uses a copy of the credentials, because the HTTP request may
+    /// have ended by the time the delegate runs.
+    /// </summary>
     private Func<ClientTraffic, Denial?> Authorization(HttpContext context, AdminCommand command)
     {
         Credentials credentials = Credentials.Of(context);
@@ -138,11 +142,14 @@ internal sealed class AdminServer(CommandContext server, ReplicaLoop loop, Statu
             await (await OnLoopAsync(context, _ => reply.WriteSlice())).SendSliceAsync(context);
     }
 
-    /// <summary>Posts a call from a pool thread, because the posting thread may run the event loop and miss its timeout.</summary>
+    /// <summary>
+    /// Runs a call on the event loop, with a timeout. A thread that posts to an idle event loop may have to run the loop itself, and could
+    /// then not time out, so a thread pool thread does the posting.
+    /// </summary>
     private Task<T> OnLoopAsync<T>(HttpContext context, Func<ClientTraffic, T> call) =>
         Task.Run(() => loop.CallAsync((_, traffic) => call(traffic))).WaitAsync(Timeout, server.Time, context.RequestAborted);
 
-    /// <summary>Concurrent requests share one directory listing, so a hanging disk blocks only one thread.</summary>
+    /// <summary>Collects disk statistics. Concurrent requests share one task, so a hanging disk blocks only one thread.</summary>
     private Task<SystemStatistics> ReadDiskAsync()
     {
         lock (_gate)

@@ -4,7 +4,10 @@ using Microsoft.AspNetCore.Http;
 
 namespace Coordination.Server.Admin;
 
-/// <summary>Ends the restore hold, the period in which new sessions are rejected. Replies once this server accepts sessions.</summary>
+/// <summary>
+/// The command that ends the restore hold: the period after a restore in which new sessions are rejected, because clients of the old
+/// ensemble may still rely on their locks. It replies once this server accepts sessions.
+/// </summary>
 internal sealed class EndHoldCommand(CommandContext server, ReplicaLoop loop)
 {
     public const string Name = "end_restore_hold";
@@ -13,7 +16,10 @@ internal sealed class EndHoldCommand(CommandContext server, ReplicaLoop loop)
 
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50);
 
-    /// <summary>The timeout. An observer's report takes up to two pings to reach the leader, and expiry rounds up to a tick.</summary>
+    /// <summary>
+    /// How long to wait for the hold to end. The hold is implemented as a session, and ending it shortens that session's timeout. From an
+    /// observer, the new timeout takes up to two pings to reach the leader, which then rounds the expiry up to a tick.
+    /// </summary>
     private TimeSpan Limit => (server.Options.TickTime * 4) + (AdminServer.Timeout * 2);
 
     public async Task RunAsync(HttpContext context)
@@ -41,7 +47,10 @@ internal sealed class EndHoldCommand(CommandContext server, ReplicaLoop loop)
         await JsonReply.SendAsync(context, 200, Name, ("ended", wasHeld));
     }
 
-    /// <summary>Posts a call from a pool thread, because the posting thread may run the event loop and miss its timeout.</summary>
+    /// <summary>
+    /// Runs a call on the event loop, with a timeout. A thread that posts to an idle event loop may have to run the loop itself, and could
+    /// then not time out, so a thread pool thread does the posting.
+    /// </summary>
     private Task<bool> OnLoopAsync(Func<Replica, bool> call, CancellationToken cancellationToken) =>
         Task.Run(() => loop.CallAsync((replica, _) => call(replica)), cancellationToken)
             .WaitAsync(AdminServer.Timeout, server.Time, cancellationToken);

@@ -19,7 +19,7 @@ internal sealed class HttpEndpoints
     private readonly HttpPort? _metricsPort;
     private readonly Action<string>? _metricsUnavailable;
 
-    /// <summary>Prepares the ports. Call it before the loop starts.</summary>
+    /// <summary>Creates the listeners without opening their ports. Call it before the event loop starts.</summary>
     /// <exception cref="ServerConfigurationException">The certificates for HTTPS cannot be used.</exception>
     public HttpEndpoints(CommandContext server, ReplicaLoop loop, StatusSource status, IBackupService backups, ServerLog log, TimeProvider time)
     {
@@ -40,7 +40,8 @@ internal sealed class HttpEndpoints
 
         if (prometheus.IsOn)
         {
-            // If only the port is set, a bind failure is just a warning, because Apache would not open the port without a provider.
+            // If metricsProvider.httpPort is set without metricsProvider.className, only warn when the port cannot be opened. Apache does
+            // not open the port for such a configuration, so it would start.
             _metricsUnavailable = prometheus.Enabled is null ? log.Configuration : null;
 
             // The idle timeout is longer than the usual scrape intervals, so that Prometheus keeps its connection.
@@ -83,7 +84,6 @@ internal sealed class HttpEndpoints
     /// <inheritdoc cref="AdminServer.BeginStop"/>
     public void BeginStop() => _admin?.BeginStop();
 
-    /// <summary>Closes the ports, and aborts the requests that are still in flight after the timeout.</summary>
     public async Task StopAsync(TimeSpan timeout)
     {
         using CancellationTokenSource limit = new(timeout, TimeProvider.System);

@@ -16,7 +16,7 @@ namespace Coordination.Server.Admin;
 /// </summary>
 internal sealed class HttpPort : IHttpApplication<HttpContext>, IDisposable
 {
-    /// <summary>Kept low, because HTTP shares the process's file descriptors with the clients and the transaction log.</summary>
+    /// <summary>The connection limit. It is low because ZooKeeper clients and the transaction log need the file descriptors.</summary>
     private const int MaxConnections = 64;
 
     private readonly KestrelServer _server;
@@ -47,7 +47,7 @@ internal sealed class HttpPort : IHttpApplication<HttpContext>, IDisposable
         _server = new KestrelServer(Options.Create(options), sockets, NullLoggerFactory.Instance);
     }
 
-    /// <summary>The address and port, which are final once the listener has started.</summary>
+    /// <summary>The address and port. If port 0 was requested, the actual port is known only after the listener has started.</summary>
     public IPEndPoint Endpoint => _listener!.IPEndPoint!;
 
     /// <param name="setting">The configuration key that the error message names if the port cannot be opened.</param>

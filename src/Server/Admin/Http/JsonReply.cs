@@ -72,7 +72,7 @@ internal sealed class JsonReply
         return this;
     }
 
-    /// <summary>Sends the slice and waits for a slow reader, so that slices do not accumulate in memory.</summary>
+    /// <summary>Sends the slice that <see cref="WriteSlice"/> encoded. Waits for a slow reader, so that slices do not pile up.</summary>
     public async Task SendSliceAsync(HttpContext context)
     {
         ReadOnlyMemory<byte> text = _layout.Indent(_compact.WrittenSpan);
@@ -82,7 +82,6 @@ internal sealed class JsonReply
         await context.Response.Body.WriteAsync(text, context.RequestAborted);
     }
 
-    /// <summary>Appends the fields <c>command</c> and <c>error</c>, unless the command has set them.</summary>
     private static IEnumerable<Field> WithOutcome(string command, IEnumerable<Field> fields)
     {
         List<Field> missing = [("command", command), ("error", null)];

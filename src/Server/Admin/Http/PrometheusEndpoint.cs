@@ -34,7 +34,7 @@ internal sealed class PrometheusEndpoint(StatusSource source, Task faulted)
         }
         catch (Exception e) when (AdminServer.IsUnavailable(e))
         {
-            // A failed scrape sets Prometheus's "up" metric to 0. Stale values would make a stuck server look healthy.
+            // Fail the scrape, which sets Prometheus's "up" metric to 0. Returning old values would make a stuck server look healthy.
             await HttpPort.SendTextAsync(context, 503, $"{AdminServer.Explain(e)}\n");
         }
     }

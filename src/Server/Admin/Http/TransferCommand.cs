@@ -7,7 +7,7 @@ namespace Coordination.Server.Admin;
 
 /// <summary>
 /// Transfers leadership and reports the outcome. Only a leader can name its successor, so a follower that receives the command first
-/// requests leadership for itself. The caller's credentials therefore never leave this server.
+/// becomes the leader itself and then transfers to the target. The command is not forwarded, so the caller's credentials stay here.
 /// </summary>
 internal sealed class TransferCommand(CommandContext server, ReplicaLoop loop)
 {
@@ -15,7 +15,7 @@ internal sealed class TransferCommand(CommandContext server, ReplicaLoop loop)
 
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(10);
 
-    /// <summary>The timeout: <c>syncLimit</c>, after which a leader abandons a transfer, plus time for the successor to start.</summary>
+    /// <summary>The timeout: a leader abandons a transfer after <c>syncLimit</c>, and a successor needs time to start.</summary>
     private TimeSpan Limit => (server.Options.TickTime * server.Options.Ensemble.SyncLimit) + AdminServer.Timeout;
 
     public async Task RunAsync(HttpContext context)
@@ -94,7 +94,10 @@ internal sealed class TransferCommand(CommandContext server, ReplicaLoop loop)
             : null,
         cancellationToken);
 
-    /// <summary>Posts a call from a pool thread, because the posting thread may run the event loop and miss its timeout.</summary>
+    /// <summary>
+    /// Runs a call on the event loop, with a timeout. A thread that posts to an idle event loop may have to run the loop itself, and could
+    /// then not time out, so a thread pool thread does the posting.
+    /// </summary>
     private Task<T> OnLoopAsync<T>(Func<T> call, CancellationToken cancellationToken) =>
         Task.Run(() => loop.CallAsync((_, _) => call()), cancellationToken).WaitAsync(AdminServer.Timeout, server.Time, cancellationToken);
 

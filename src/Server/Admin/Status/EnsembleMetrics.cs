@@ -54,7 +54,8 @@ internal static class EnsembleMetrics
             metrics.Gauge("max_proposal_size", leader.Proposals.Max);
         }
 
-        // Report only configured members, because a learner can claim any id. A leader also reports disconnected voters.
+        // Report per-learner metrics only for ids in the member list, because a learner can claim any id. A leader also reports voters that
+        // are not connected to it.
         foreach (QuorumMember member in peer.Membership.Committed.Members.Where(member => member.Id != peer.Options.Sid))
         {
             LearnerProgress? learner = peer.Learners.LastOrDefault(learner => learner.Link.Sid == member.Id);
@@ -73,7 +74,7 @@ internal static class EnsembleMetrics
         if (learner is not null)
             metrics.Gauge("learner_backlog_bytes", learner.WaitingBytes, key);
 
-        // Observers do not acknowledge, and the position of a follower is unknown until it has synchronized.
+        // Lag is known only for a synchronized follower. Observers do not acknowledge proposals.
         if (learner is not { IsObserver: false, Stage: >= LearnerStage.Synchronized })
             return;
 

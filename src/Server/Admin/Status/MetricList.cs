@@ -21,7 +21,6 @@ internal sealed class MetricList(long now)
     public void Counter(string name, long value, string? key = null) =>
         _metrics.Add(new NumberMetric(name, value, NumberKind.Counter) { Key = key });
 
-    /// <summary>Adds a summary without percentiles.</summary>
     public void Totals(string name, Summary totals, string? key = null) => _metrics.Add(new SummaryMetric(name, totals, [], []) { Key = key });
 
     /// <summary>Adds a summary of a value that is measured once, at startup. The value is null if that startup step was skipped.</summary>

@@ -32,7 +32,7 @@ internal sealed record ServerStatus
     /// <summary>Why the server cannot commit a write now, or null if it can.</summary>
     public required string? NotReadyReason { get; init; }
 
-    /// <summary>The metrics under Apache's names. A metric that the server does not measure is absent, never zero.</summary>
+    /// <summary>The metrics, named as in Apache. A metric that the server does not measure is omitted instead of reported as 0.</summary>
     public required ImmutableArray<Metric> Metrics { get; init; }
 
     /// <summary>The value of a server-wide numeric metric, or null if the server does not report it.</summary>
@@ -44,7 +44,7 @@ internal sealed record ServerStatus
 
 internal abstract record Metric(string Name)
 {
-    /// <summary>The member id or the namespace that the metric belongs to, or null if it describes the whole server.</summary>
+    /// <summary>The member id, port or top-level znode that the metric describes, or null if it describes the whole server.</summary>
     public string? Key { get; init; }
 }
 

@@ -5,8 +5,8 @@ using System.Diagnostics.Metrics;
 namespace Coordination.Server.Admin;
 
 /// <summary>
-/// The meter's observable instruments. All instruments of one collection are rendered from the same <see cref="ServerStatus"/>. If the
-/// event loop does not provide one, they report nothing instead of old values.
+/// Publishes the server's metrics as observable instruments of a <see cref="Meter"/>. All instruments that a listener polls together read
+/// the same <see cref="ServerStatus"/>. If the event loop does not provide a status, they report nothing instead of old values.
 /// </summary>
 internal sealed class StatusMeter(Meter meter, StatusSource source)
 {
@@ -87,7 +87,8 @@ internal sealed class StatusMeter(Meter meter, StatusSource source)
     {
         lock (_gate)
         {
-            // A meter listener does not signal the start of a collection, so detect it by an instrument being observed again.
+            // Fetch a new status for each round of polling. A listener does not announce a new round, so assume that one has begun when an
+            // instrument is polled a second time.
             if (_observed.Contains(name))
                 _observed.Clear();
             if (_observed.Count == 0 || Stopwatch.GetElapsedTime(_fetchedAt) > MaxAge)

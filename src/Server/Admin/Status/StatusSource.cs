@@ -11,11 +11,11 @@ internal sealed class StatusSource(ReplicaLoop loop, CommandContext server)
     private readonly Lock _gate = new();
     private Task<ServerStatus>? _waiting;
 
-    /// <summary>Returns a snapshot that is taken after the call. It never completes while the loop is stuck, so wait with a timeout.</summary>
+    /// <summary>Returns a fresh status. The task stays pending while the event loop is stuck, so wait with a timeout.</summary>
     /// <exception cref="InvalidOperationException">The server has stopped or failed.</exception>
     public Task<ServerStatus> GetAsync()
     {
-        // Post from another thread, because a thread that posts to an idle loop can end up running the loop, including an fsync.
+        // Post from the thread pool. A thread that posts to an idle event loop may have to run the loop itself, even through an fsync.
         lock (_gate)
         {
             return _waiting ??= Task.Run(() => loop.CallAsync((_, traffic) =>

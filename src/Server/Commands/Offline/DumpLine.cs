@@ -7,7 +7,7 @@ using Coordination.Protocol;
 
 namespace Coordination.Server.Commands;
 
-/// <summary>Writes lines of named values, as text or as JSON objects. Text truncates long data, and JSON omits nothing.</summary>
+/// <summary>Writes lines of named values, as text or as JSON objects. Long znode data is truncated in text, but not in JSON.</summary>
 internal sealed class DumpLine : IDisposable
 {
     private const int MaxTextOfData = 64;
@@ -24,7 +24,6 @@ internal sealed class DumpLine : IDisposable
         _json = asJson ? new Utf8JsonWriter(_buffer, Json) : null;
     }
 
-    /// <summary>Starts the line for one item. <paramref name="kind"/> is the item's type, such as snapshot or znode.</summary>
     public DumpLine Begin(string kind)
     {
         _text.Clear().Append(kind);
@@ -52,7 +51,6 @@ internal sealed class DumpLine : IDisposable
         return AppendValue(name, value.ToString(CultureInfo.InvariantCulture));
     }
 
-    /// <summary>Adds a number that is customarily hexadecimal: a zxid, a session id or a digest.</summary>
     public DumpLine AddHex(string name, long value)
     {
         string text = $"0x{value:x}";

@@ -20,17 +20,16 @@ internal sealed class OfflineTarget
         Snapshots = new SnapshotStore(Disk, options.SnapshotFiles, options.MaxEntryLength);
     }
 
-    /// <summary>The path, if the target is one log file.</summary>
+    /// <summary>The path of the log file if the target is a single log file, or else null.</summary>
     public string? Log { get; }
 
-    /// <summary>The file, if the target is one snapshot.</summary>
+    /// <summary>The snapshot file if the target is a single snapshot, or else null.</summary>
     public SnapshotFile? Snapshot { get; }
 
     public LogReader Logs { get; }
 
     public SnapshotStore Snapshots { get; }
 
-    /// <summary>The directory of the snapshot files.</summary>
     public string Directory => _options.SnapshotFiles;
 
     private static IDisk Disk { get; } = new ReadOnlyDisk(PhysicalDisk.Instance);
@@ -64,8 +63,8 @@ internal sealed class OfflineTarget
         return StorageRecovery.Examine(Disk, _options, Snapshots, []);
     }
 
-    /// <summary>Runs the server's startup recovery without changing any file and without permitting data loss.</summary>
-    /// <returns>The files used, the recovered state, and the reason if an ensemble member would discard the data.</returns>
+    /// <summary>Simulates startup recovery without changing any file. Ignores an operator's permission to lose data.</summary>
+    /// <returns>The files used, the recovered state, and why an ensemble member would discard this data (null if it would not).</returns>
     /// <exception cref="StorageException">A server could not start with this data.</exception>
     public (StorageRecovery Found, RecoveredState State, string? Unusable) DryRun()
     {

@@ -2,8 +2,8 @@ namespace Coordination.Server;
 
 /// <summary>
 /// Limits how fast sessions can be opened and resumed, using a token bucket. Optionally, the server also drops connections at random, with
-/// a probability that rises while the bucket is empty, so that clients that arrive late in each interval are not starved. A rejected
-/// connection is closed without a response.
+/// a probability that rises while the bucket is empty. Without random drops, clients that arrive just after a refill could take every
+/// token. A rejected connection is closed without a response.
 /// </summary>
 public sealed class ConnectionThrottleOptions
 {
@@ -27,12 +27,15 @@ public sealed class ConnectionThrottleOptions
     /// <value>0 to 1. Default: 0.02.</value>
     public double DropIncrease { get; set; } = 0.02;
 
-    /// <summary>How much the drop probability decreases while the bucket is full enough (<c>connectionDropDecrease</c>).</summary>
+    /// <summary>
+    /// How much the drop probability decreases while the bucket is as full as <see cref="DecreaseRatio"/> requires
+    /// (<c>connectionDropDecrease</c>).
+    /// </summary>
     /// <value>0 to 1. Default: 0.002.</value>
     public double DropDecrease { get; set; } = 0.002;
 
     /// <summary>
-    /// The drop probability decreases only while at most this fraction of the bucket is used (<c>connectionDecreaseRatio</c>).
+    /// The largest fraction of the tokens that can be in use for the drop probability to decrease (<c>connectionDecreaseRatio</c>).
     /// </summary>
     /// <value>0 to 1. Default: 0.</value>
     public double DecreaseRatio { get; set; }

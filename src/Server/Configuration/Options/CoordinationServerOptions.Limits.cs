@@ -28,17 +28,17 @@ public sealed partial class CoordinationServerOptions
     public int MaxOutstandingRequests { get; set; } = 1000;
 
     /// <summary>
-    /// The number of response bytes that a client can leave unread, in addition to one response of any size
-    /// (<c>coordination.maxUnreadBytes</c>). At a quarter of this value, the server stops reading the client's requests and
-    /// <see cref="MaxUnreadTime"/> applies. Above four times this value, which only watch events can reach, the client is disconnected
-    /// immediately.
+    /// The limit on response bytes that a client can leave unread, not counting one response of any size
+    /// (<c>coordination.maxUnreadBytes</c>). When a quarter of this amount is unread, the server stops reading the client's requests and
+    /// <see cref="MaxUnreadTime"/> applies. Watch events can still add to the unread bytes; above four times this amount, the client is
+    /// disconnected immediately.
     /// </summary>
     /// <value>1024 bytes or more. Default: 4 MiB.</value>
     public int MaxUnreadBytes { get; set; } = 4 << 20;
 
     /// <summary>
-    /// How long a slow client has to read a quarter of <see cref="MaxUnreadBytes"/>, once that much is waiting for it, before it is
-    /// disconnected (<c>coordination.maxUnreadTime</c>).
+    /// The time limit for a slow client (<c>coordination.maxUnreadTime</c>). Once a quarter of <see cref="MaxUnreadBytes"/> is waiting for
+    /// a client, the client must read that many bytes within this time, or it is disconnected.
     /// </summary>
     /// <value>1 ms to 24 days. Default: 30 s.</value>
     public TimeSpan MaxUnreadTime { get; set; } = TimeSpan.FromSeconds(30);
@@ -61,8 +61,8 @@ public sealed partial class CoordinationServerOptions
     public long? MaxEphemeralBytes { get; set; }
 
     /// <summary>
-    /// The maximum number of watches per session, counted by path and kind (<c>coordination.maxWatchesPerSession</c>). Further watches are
-    /// rejected.
+    /// The maximum number of watches per session (<c>coordination.maxWatchesPerSession</c>). Each kind of watch on a path counts
+    /// separately. Further watches are rejected.
     /// </summary>
     /// <value>A number of watches, or 0 for no limit. Default: 100000.</value>
     public int MaxWatchesPerSession { get; set; } = 100_000;
@@ -78,7 +78,7 @@ public sealed partial class CoordinationServerOptions
     /// <value>A number of requests, or 0 for no limit. Default: 0.</value>
     public int RequestThrottleLimit { get; set; }
 
-    /// <summary>The size above which a request counts as large (<c>largeRequestThreshold</c>).</summary>
+    /// <summary>The size above which a request counts toward <see cref="LargeRequestMaxBytes"/> (<c>largeRequestThreshold</c>).</summary>
     /// <value>A number of bytes, or -1 if no request counts as large. Default: -1.</value>
     public int LargeRequestThreshold { get; set; } = -1;
 
@@ -99,7 +99,6 @@ public sealed partial class CoordinationServerOptions
     /// </value>
     public long? MemoryLimit { get; set; }
 
-    /// <summary>The effective memory limit, divided between the tree and the buffers.</summary>
     internal MemoryBudget MemoryBudget =>
         new((MemoryLimit ?? GC.GetGCMemoryInfo().TotalAvailableMemoryBytes) is > 0 and var limit ? limit : long.MaxValue, MaxRequestSize);
 
@@ -107,6 +106,6 @@ public sealed partial class CoordinationServerOptions
     /// <value>The token bucket settings. Default: no throttle.</value>
     public ConnectionThrottleOptions ConnectionThrottle { get; } = new();
 
-    /// <summary>Whether <see cref="MaxRequestSize"/> was set in a way that Apache ZooKeeper ignores, such as in <c>zoo.cfg</c>.</summary>
+    /// <summary>Whether <c>jute.maxbuffer</c> was set somewhere that Apache ZooKeeper does not read it, such as <c>zoo.cfg</c>.</summary>
     internal bool ApacheIgnoresMaxRequestSize { get; set; }
 }

@@ -15,8 +15,8 @@ public sealed partial class CoordinationServerOptions
     private static readonly TimeSpan MaxSpinOfMember = TimeSpan.FromMicroseconds(30);
 
     /// <summary>
-    /// How long to spin before sleeping. Zero on one core, where spinning delays the thread being waited for. Capped on an ensemble member,
-    /// which mostly waits for other members' disks.
+    /// Returns how long a waiting thread spins before it sleeps. It is zero on one core, where spinning delays the thread being waited for.
+    /// It is capped on an ensemble member, which mostly waits for other members' disks, too long for spinning to help.
     /// </summary>
     internal TimeSpan SpinOf(bool isMember)
     {

@@ -19,7 +19,7 @@ public sealed partial class CoordinationServerOptions
     /// <value>Default: no superuser.</value>
     public ServerSecurityOptions Security { get; } = new();
 
-    /// <summary>Whether the server listens on <see cref="Port"/>, given the TLS settings.</summary>
+    /// <summary>Whether to open <see cref="Port"/>. <see cref="PlainPort"/> is ignored if the TLS settings need that port.</summary>
     internal bool ListensOnClientPort => PlainPort || Tls.OnClientPort || Tls.Port is null;
 
     /// <summary>The TLS settings for connections between members.</summary>

@@ -98,7 +98,7 @@ public sealed partial class CoordinationServerOptions
     /// <value>1 ms to 24 days. Default: 1 s.</value>
     public TimeSpan DiskReserveCheckInterval { get; set; } = TimeSpan.FromSeconds(1);
 
-    /// <summary><see cref="DataLogDirectory"/>, or null if it is only another path to <see cref="DataDirectory"/>.</summary>
+    /// <summary><see cref="DataLogDirectory"/>, or null if that is unset or is the same directory as <see cref="DataDirectory"/>.</summary>
     internal string? SeparateLogDirectory => DataLogDirectory is { } logs && !DirectoryIdentity.AreSame(
         Path.Combine(DataDirectory, DataFileName.FormatDirectory), Path.Combine(logs, DataFileName.FormatDirectory)) ? logs : null;
 }

@@ -22,7 +22,6 @@ public sealed partial class CoordinationServerOptions
         report.ThrowIfRefused();
     }
 
-    /// <summary>Reports values that are each in range but cannot work together.</summary>
     internal void CheckConsistency(ConfigurationReport report)
     {
         report.Require(EffectiveMinSessionTimeout >= TimeSpan.FromMilliseconds(1), "minSessionTimeout must be at least 1 ms");

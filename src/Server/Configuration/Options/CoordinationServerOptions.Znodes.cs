@@ -15,8 +15,11 @@ public sealed partial class CoordinationServerOptions
     /// <value>1 or more. Default: <see cref="int.MaxValue"/>, which means no limit.</value>
     public int ContainersPerMinute { get; set; } = int.MaxValue;
 
-    /// <summary>How long a container that has never had a child is kept (<c>znode.container.maxNeverUsedIntervalMs</c>).</summary>
-    /// <value>Up to 24 days, or zero to keep it unless the tree is above its memory limit. Default: zero.</value>
+    /// <summary>
+    /// How long a container that has never had a child is kept (<c>znode.container.maxNeverUsedIntervalMs</c>). While the tree is above its
+    /// memory limit, such a container is kept for at most <see cref="ContainerCheckInterval"/> if it has no data.
+    /// </summary>
+    /// <value>Up to 24 days, or zero for no limit. Default: zero.</value>
     public TimeSpan ContainerMaxNeverUsed { get; set; }
 
     /// <summary>Whether clients can create TTL znodes (<c>extendedTypesEnabled</c>). Existing TTL znodes expire regardless.</summary>

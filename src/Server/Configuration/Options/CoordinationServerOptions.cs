@@ -75,7 +75,10 @@ public sealed partial class CoordinationServerOptions
     /// <value>Default: no members, so the server is standalone.</value>
     public EnsembleOptions Ensemble { get; } = new();
 
-    /// <summary>The host name for <see cref="ListenAddress"/>, or null. A member waits until it resolves to this machine.</summary>
+    /// <summary>
+    /// The host name that <see cref="ListenAddress"/> was configured as, or null. An ensemble member waits until this name resolves to an
+    /// address of this machine.
+    /// </summary>
     internal string? ListenHost { get; set; }
 
     internal List<string> Warnings { get; } = [];

@@ -52,9 +52,9 @@ public sealed class EnsembleOptions
     public int SyncLimit { get; set; } = 5;
 
     /// <summary>
-    /// How long the leader's process can be silent before the other members elect a new leader (<c>coordination.heartbeatTimeout</c>). It
-    /// applies only if both members have the heartbeat on, and the longer of their timeouts is used. <see cref="SyncLimit"/> always applies
-    /// too, and is the only limit for Apache ZooKeeper servers.
+    /// How long the leader's process can be silent before the other members elect a new leader (<c>coordination.heartbeatTimeout</c>). A
+    /// member uses this timeout only if both it and the leader have the heartbeat on, and then takes the longer of their two values.
+    /// <see cref="SyncLimit"/> always applies too, and is the only limit for Apache ZooKeeper servers.
     /// </summary>
     /// <value>Up to 24 days, or 0 to turn the heartbeat off. Default: 1.5 s.</value>
     public TimeSpan HeartbeatTimeout { get; set; } = TimeSpan.FromMilliseconds(1500);
@@ -100,22 +100,22 @@ public sealed class EnsembleOptions
     public int ObserverMasterPort { get; set; }
 
     /// <summary>
-    /// The leader sends a lagging member its missing transactions, instead of a snapshot, if their total size is below this fraction of the
-    /// newest snapshot's size (<c>snapshotSizeFactor</c>).
+    /// The threshold for sending a lagging member its missing transactions instead of a snapshot (<c>snapshotSizeFactor</c>). The leader
+    /// sends the transactions if their total size is below this fraction of the newest snapshot's size.
     /// </summary>
     /// <value>-1 to 1. A negative value always sends a snapshot. Default: 0.33.</value>
     public double SnapshotSizeFactor { get; set; } = 0.33;
 
     /// <summary>
-    /// The maximum amount of otherwise obsolete log that is kept for lagging members (<c>coordination.logForLaggingInKb</c>). A member that
-    /// lags further is sent a snapshot.
+    /// The maximum size of old transaction logs that are kept only so that lagging members can catch up
+    /// (<c>coordination.logForLaggingInKb</c>). A member that lags further is sent a snapshot.
     /// </summary>
     /// <value>0 or more bytes. Default: 1 GiB.</value>
     public long MaxLogForLagging { get; set; } = 1L << 30;
 
     /// <summary>
-    /// The maximum number of sets of damaged or diverged files in the quarantine folder (<c>coordination.quarantineLimit</c>). When the
-    /// folder is full, a member that needs repair does not join the ensemble.
+    /// How many sets of files the quarantine folder can hold (<c>coordination.quarantineLimit</c>). A member moves damaged or diverged data
+    /// files there when it repairs itself. When the folder is full, a member that needs repair does not join the ensemble.
     /// </summary>
     /// <value>0 to 1000. Default: 3.</value>
     public int QuarantineLimit { get; set; } = 3;
@@ -161,21 +161,24 @@ public sealed class EnsembleOptions
     /// <summary>The <c>zoo.cfg</c> that contains or names the member list, or null if there is none.</summary>
     internal string? ConfigurationFile { get; set; }
 
-    /// <summary>Whether <c>zoo.cfg</c> supplies only the initial voters and the addresses (<c>coordination.membersInDataDir</c>).</summary>
+    /// <summary>
+    /// Whether the list of voters is stored in the data directory (<c>coordination.membersInDataDir</c>), so that only a reconfiguration
+    /// can change it. The <c>server.N</c> lines in <c>zoo.cfg</c> then provide just the initial list and the members' addresses.
+    /// </summary>
     internal bool MembersInDataDirectory { get; set; }
 
     /// <summary>
-    /// Whether members without data form a new ensemble if no voter has data (<c>coordination.bootstrapWhenAllEmpty</c>).
+    /// Whether a new, empty ensemble is created when all voters are running and none has data (<c>coordination.bootstrapWhenAllEmpty</c>).
     /// </summary>
     internal bool BootstrapsWhenAllEmpty { get; set; }
 
-    /// <summary>The <c>zoo.cfg</c> that determines the member list, or null if the data directory determines it.</summary>
+    /// <summary>The <c>zoo.cfg</c> that the member list comes from, or null if the data directory stores the list.</summary>
     internal string? ListFile => MembersInDataDirectory ? null : ConfigurationFile;
 
     /// <summary>Whether to discard the member list in the data directory at this startup.</summary>
     internal bool DiscardsStoredList { get; set; }
 
-    /// <summary>Whether <see cref="Members"/> override the member list that is stored in the tree.</summary>
+    /// <summary>Whether <see cref="Members"/> is used even if <c>/zookeeper/config</c> holds a newer member list.</summary>
     internal bool OverridesStoredList { get; set; }
 
     /// <summary>The member list at startup, or null for a standalone server.</summary>
@@ -187,10 +190,13 @@ public sealed class EnsembleOptions
     /// <summary>A member list that was proposed before this server stopped and is not known to be committed.</summary>
     internal QuorumConfiguration? Proposed { get; set; }
 
-    /// <summary>The list that <see cref="Proposed"/> replaces, if it can differ from <see cref="Members"/>.</summary>
+    /// <summary>
+    /// The saved member list that <see cref="Proposed"/> replaces, or null. It differs from <see cref="Members"/> if an operator has edited
+    /// the <c>zoo.cfg</c> since the proposal.
+    /// </summary>
     internal QuorumConfiguration? Replaced { get; set; }
 
-    /// <summary>Converts the options to a member list with the <c>zoo.cfg</c> parser, so that both sources follow one syntax.</summary>
+    /// <summary>Builds the member list with the <c>zoo.cfg</c> parser, so that options and files follow the same rules.</summary>
     /// <exception cref="QuorumConfigurationException">The list is invalid.</exception>
     internal QuorumConfiguration ToConfiguration() => QuorumConfiguration.Parse(
     [

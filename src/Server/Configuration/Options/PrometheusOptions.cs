@@ -9,7 +9,10 @@ namespace Coordination.Server;
 public sealed class PrometheusOptions
 {
     /// <summary>Whether the endpoint is open (<c>metricsProvider.className</c>).</summary>
-    /// <value>Null opens it only if <see cref="Port"/> is set, and only warns if that port is in use. Default: null.</value>
+    /// <value>
+    /// With null, the endpoint opens only if <see cref="Port"/> is set, and a port that is in use causes a warning instead of a startup
+    /// failure. Default: null.
+    /// </value>
     public bool? Enabled { get; set; }
 
     /// <summary>The address to listen on (<c>metricsProvider.httpHost</c>).</summary>

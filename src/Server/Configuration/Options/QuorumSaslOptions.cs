@@ -38,7 +38,6 @@ public sealed class QuorumSaslOptions
     /// <summary>The JAAS section with the users that this member accepts (<c>quorum.auth.server.saslLoginContext</c>).</summary>
     public string ServerSection { get; set; } = "QuorumServer";
 
-    /// <summary>Returns the reasons why these settings contradict each other.</summary>
     internal IEnumerable<string> Violations()
     {
         if (!Enabled && (RequireOutgoing || RequireIncoming))

@@ -66,10 +66,10 @@ public sealed class QuorumTlsOptions
     /// </summary>
     public bool BindCertificateToServerId { get; set; }
 
-    /// <summary>The settings that have the same meaning as on the client port.</summary>
+    /// <summary>Holds the settings that quorum TLS has in common with client TLS, such as the key store and the protocols.</summary>
     internal ServerTlsOptions Common { get; } = new() { ValidatesServers = true };
 
-    /// <summary>The <c>ssl.quorum.*</c> keys that were set, each with the reason why its value is invalid, or null.</summary>
+    /// <summary>The <c>ssl.quorum.*</c> keys that were set. Each maps to an error message, or to null if its value is valid.</summary>
     internal SortedDictionary<string, string?> GivenKeys { get; } = new(StringComparer.Ordinal);
 
     internal bool HasCertificate => Certificate is not null || KeyStore.Location is not null;
@@ -80,7 +80,6 @@ public sealed class QuorumTlsOptions
     /// <summary>Returns TLS options for the AdminServer, which uses the quorum certificates as in Apache ZooKeeper.</summary>
     internal ServerTlsOptions ForHttps(bool needClientAuth) => Common.ForListener(needClientAuth ? ClientCertificates.Need : ClientCertificates.None);
 
-    /// <summary>Returns the reasons why a member cannot use TLS with these settings.</summary>
     internal IEnumerable<string> Violations()
     {
         if (!HasCertificate)

@@ -126,7 +126,6 @@ public sealed class ServerSecurityOptions
         return users.Count == 0 ? null : new SaslUsers(users, RandomNumberGenerator.GetBytes(SeedLength));
     }
 
-    /// <returns>Why these settings are invalid, or null.</returns>
     internal string? Violation(bool hasX509)
     {
         if (SaslUsers.Any(static user => user.Key.Length == 0 || user.Key.Contains('@', StringComparison.Ordinal) || user.Value is null))

@@ -113,8 +113,8 @@ public sealed class ServerTlsOptions
     public TimeSpan DetectionTimeout { get; set; } = TimeSpan.FromSeconds(5);
 
     /// <summary>
-    /// The maximum number of concurrent handshakes. At the limit, a new handshake replaces the oldest one if that has run for a second, and
-    /// is rejected otherwise.
+    /// The maximum number of concurrent handshakes. At the limit, the oldest handshake is aborted to admit a new one if it has run for at
+    /// least a second. Otherwise the new one is rejected.
     /// </summary>
     public int MaxHandshakes { get; set; } = DefaultMaxHandshakes;
 
@@ -138,12 +138,12 @@ public sealed class ServerTlsOptions
 
     internal bool ChecksClientAddress => VerifyClientAddress && VerifyNames;
 
-    /// <summary>Whether outgoing connections also use these options, in which case the trust store is always required.</summary>
+    /// <summary>Whether outgoing connections also use these options. If so, trusted certificates are always required.</summary>
     internal bool ValidatesServers { get; set; }
 
     internal bool HasSupportedProtocols => Protocols is SslProtocols.Tls12 or SslProtocols.Tls13 or (SslProtocols.Tls12 | SslProtocols.Tls13);
 
-    /// <summary>Returns a copy for a listener that shares the certificates but has its own rule for client certificates.</summary>
+    /// <summary>Returns a copy of these options for another port, with the same certificates but its own client certificate mode.</summary>
     internal ServerTlsOptions ForListener(ClientCertificates clientCertificates)
     {
         var copy = (ServerTlsOptions)MemberwiseClone();
@@ -155,7 +155,6 @@ public sealed class ServerTlsOptions
     /// <summary>Sets the default of <see cref="Protocols"/>. An explicit value takes precedence, even if it was set earlier.</summary>
     internal void UseDefaultProtocols(SslProtocols protocols) => DefaultProtocols = protocols;
 
-    /// <summary>Returns the first reason why the client ports cannot use these settings, or null.</summary>
     internal string? Violation() => this switch
     {
         { IsOn: false } => null,

@@ -62,7 +62,6 @@ internal sealed class JaasConfiguration
         return options;
     }
 
-    /// <summary>Splits text into punctuation, quoted strings and bare words. It skips Java and shell comments.</summary>
     private sealed class Tokenizer(string text, string file)
     {
         private const string Punctuation = "{};=";

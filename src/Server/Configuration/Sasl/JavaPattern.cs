@@ -134,11 +134,12 @@ internal sealed partial class JavaPattern
         if (!Skip(")"))
             throw Unsupported();
 
-        // Lookaheads differ between the dialects: Java can keep their captures after backtracking.
+        // Reject groups inside a lookahead, because Java, unlike .NET, can keep their captures after backtracking.
         if (opening is "(?=" or "(?!")
             return content.Contains('(', StringComparison.Ordinal) ? throw Unsupported() : $"{opening}{content})";
 
-        // Repeated groups differ: Java and .NET stop differently after an empty match, and keep different captures of earlier repetitions.
+        // Reject a repeated group that can match the empty string or contains another group. Java and .NET stop repeating at different
+        // points after an empty match, and keep different captures from earlier repetitions.
         string? quantifier = Take(Quantifier())?.Value;
         if (quantifier is [not '?', ..] && (content.Contains('(', StringComparison.Ordinal) || Create(content).IsMatch("")))
             throw new FormatException("a repeated group must not contain another group or match the empty string");
@@ -197,7 +198,7 @@ internal sealed partial class JavaPattern
 
     private string Range(char only) => Range(only, only);
 
-    /// <summary>Translates a character range. Java's case-insensitive matching covers only ASCII letters.</summary>
+    /// <summary>Translates a character range. With <c>(?i)</c>, adds the other case only of ASCII letters, as Java does.</summary>
     private string Range(char first, char last)
     {
         StringBuilder range = new($"{Escape(first)}-{Escape(last)}");
