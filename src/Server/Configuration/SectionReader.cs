@@ -10,8 +10,9 @@ namespace Coordination.Server.Configuration;
 /// </summary>
 internal static class SectionReader
 {
-    /// <summary>Applies the section to the options.</summary>
-    /// <exception cref="ServerConfigurationException">Keys are unknown or values are invalid. The message has one line for each.</exception>
+    /// <exception cref="ServerConfigurationException">
+    /// Keys are unknown or values are invalid. The message has one line for each.
+    /// </exception>
     public static void Read(IConfiguration section, CoordinationServerOptions options)
     {
         ConfigurationReport report = new("", options.Warnings);

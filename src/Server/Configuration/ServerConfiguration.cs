@@ -35,9 +35,9 @@ internal sealed record ServerConfiguration(CoordinationServerOptions Options, IR
             report.Collect(() => image.Complete(options));
         if (file is null)
         {
-            // Without the Docker image's variables, the server is standalone and never shares sessions with Apache, so it can derive
-            // session passwords from a generated secret. With them, it uses a secret only if one already exists, because sessions depend on
-            // it.
+            // A server with neither a zoo.cfg nor the Docker image's ZOO_* variables is standalone and never shares sessions with Apache,
+            // so it can derive session passwords from a generated secret. A server that is configured by ZOO_* variables uses a generated
+            // secret only if the secret file already exists, because the passwords of existing sessions depend on it.
             if (options.Security.EnsembleSecretFile is null && (!usesImage || HasOwnSecret(options)))
                 options.Security.UseGeneratedSecret(options.DataDirectory);
         }

@@ -11,7 +11,7 @@ internal sealed partial class SettingsReader(CoordinationServerOptions options, 
     /// <summary>The location that messages give for a setting from the command line.</summary>
     public const string CommandLine = "command line";
 
-    /// <summary>The refused keys found so far. <see cref="Complete"/> checks them once all other settings are known.</summary>
+    /// <summary>The keys found so far that may prevent startup. <see cref="Complete"/> checks them once all settings are known.</summary>
     private readonly List<(UnsupportedSetting Setting, string Value, string Where, string? Key)> _refused = [];
 
     /// <summary>Applies one setting.</summary>
@@ -95,7 +95,10 @@ internal sealed partial class SettingsReader(CoordinationServerOptions options, 
         }
     }
 
-    /// <summary>Reports the refused keys. Call it after the last source, because some of them matter only with certain settings.</summary>
+    /// <summary>
+    /// Reports the keys that prevent startup. Call it after reading all sources, because some of those keys are errors only in combination
+    /// with other settings.
+    /// </summary>
     public void Complete()
     {
         foreach ((UnsupportedSetting setting, string value, string where, string? key) in _refused)
@@ -110,7 +113,9 @@ internal sealed partial class SettingsReader(CoordinationServerOptions options, 
     /// <summary>Splits a variable at white space, as a shell does. A value from a YAML manifest can contain line breaks.</summary>
     public static string[] SplitWords(string? text) => text?.Split([' ', '\t', '\n', '\r'], StringSplitOptions.RemoveEmptyEntries) ?? [];
 
-    /// <summary>Matches Kubernetes service variables, such as <c>ZOOKEEPER_SSL_SERVICE_HOST</c>. It matches no real setting.</summary>
+    /// <summary>
+    /// Matches the variables that Kubernetes sets for a Service, such as <c>ZOOKEEPER_SSL_SERVICE_HOST</c>, but no setting.
+    /// </summary>
     [GeneratedRegex(
         "_SERVICE_HOST$|_SERVICE_PORT(_|$)|_PORT_[0-9]+_(TCP|UDP|SCTP)(_|$)|^ZOOKEEPER_(SSL|ADMIN|OBSERVER|TEST)_PORT$",
         RegexOptions.ExplicitCapture,

@@ -5,12 +5,12 @@ using Coordination.Server.Storage;
 namespace Coordination.Server.Configuration;
 
 /// <summary>
-/// The member lists of a server with <c>coordination.membersInDataDir</c>. The data directory determines the voters, because only a
-/// reconfiguration changes them safely. The <c>zoo.cfg</c> determines the addresses, so that a server on a copied volume does not connect
-/// to the original ensemble.
+/// The member lists of a server that sets <c>coordination.membersInDataDir</c>. The voters come from the list in the data directory,
+/// because only a reconfiguration can change them safely. Their addresses come from <c>zoo.cfg</c>, so that a server started on a copy of
+/// the data directory does not connect to the original ensemble.
 /// </summary>
-/// <param name="Proposed">A list that is not known to be committed.</param>
-/// <param name="IsDiscarded">Whether an operator has emptied the stored list.</param>
+/// <param name="Proposed">The member list of a reconfiguration that is not known to be committed, or null.</param>
+/// <param name="IsDiscarded">Whether an operator has emptied the file that stores the committed list.</param>
 internal sealed record StoredMembers(QuorumConfiguration Committed, QuorumConfiguration? Proposed, bool IsDiscarded)
 {
     /// <summary>Combines the stored lists with the one in the <c>zoo.cfg</c>, and warns if they have different members.</summary>

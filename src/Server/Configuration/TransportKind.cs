@@ -15,7 +15,6 @@ internal enum TransportKind
     Streams,
 }
 
-/// <summary>Selects the transport when the configuration does not.</summary>
 internal static class TransportDefault
 {
     /// <summary>Set this environment variable to <c>streams</c> to run tests or benchmarks, with their child processes, without epoll.</summary>

@@ -4,8 +4,9 @@ namespace Coordination.Server.Consensus;
 
 /// <summary>Keeps writes within Apache ZooKeeper's default <c>jute.maxbuffer</c> while any member may be an Apache server.</summary>
 /// <remarks>
-/// Apache ignores that setting in <c>zoo.cfg</c>, and could never rejoin after a larger transaction. So a member is assumed to run Apache
-/// until it identifies itself as Coordination, and a member that is down is assumed to run what it ran last.
+/// An Apache server ignores <c>jute.maxbuffer</c> in <c>zoo.cfg</c>, and could never rejoin once the log held a transaction too large for
+/// it to read. So a member is assumed to run Apache until it identifies itself as Coordination. A member that is down is assumed to run the
+/// same software as before.
 /// </remarks>
 internal sealed class ApacheSizeLimit(PeerContext context, Membership membership)
 {

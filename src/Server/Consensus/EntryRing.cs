@@ -20,7 +20,6 @@ internal sealed class EntryRing(int maxBytes)
     // Bytes appended since the ring last exceeded its limit.
     private long _bytesSinceBurst;
 
-    /// <summary>The index of the first entry.</summary>
     public long Begin { get; private set; }
 
     /// <summary>The index after the last entry.</summary>
@@ -153,7 +152,10 @@ internal sealed class EntryRing(int maxBytes)
         MoveTo(new byte[(int)Math.Min(Array.MaxLength, Math.Max(_bytes.Length + step, Bytes + space))]);
     }
 
-    /// <summary>Shrinks the array some time after a burst of writes, so that repeated bursts do not copy it each time.</summary>
+    /// <summary>
+    /// Shrinks the array after a burst of writes has grown it. To avoid a copy for every burst, it waits until as many bytes as the array
+    /// holds have been appended without exceeding the size limit.
+    /// </summary>
     private void ShrinkAfterBurst(int length)
     {
         _bytesSinceBurst = Bytes + length > maxBytes ? 0 : _bytesSinceBurst + length;
@@ -187,6 +189,8 @@ internal sealed class EntryRing(int maxBytes)
         _slots = larger;
     }
 
-    /// <summary>Locates an entry. <c>Position</c> is the total length of all earlier entries, which gives the size of any range.</summary>
+    /// <summary>
+    /// The location of an entry. <c>Position</c> is the total length of earlier entries, so a subtraction gives a range's size.
+    /// </summary>
     private readonly record struct Slot(Zxid Zxid, int Offset, int Length, long Position);
 }

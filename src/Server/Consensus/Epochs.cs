@@ -27,7 +27,10 @@ internal sealed class Epochs
     /// <summary>The leader whose epoch this server accepted last.</summary>
     public long PromisedTo { get; set; }
 
-    /// <summary>Whether the leader must step down for a voter's higher accepted epoch. True once per voter and epoch.</summary>
+    /// <summary>
+    /// Whether this leader must step down because a voter has accepted a higher epoch. Returns true only the first time that a voter
+    /// reports that epoch.
+    /// </summary>
     public bool MustYieldTo(long voter, int accepted)
     {
         if (_yielded.GetValueOrDefault(voter) >= accepted)

@@ -14,7 +14,7 @@ internal static class ExtensionPackets
     /// <summary>Learner to leader: transfer leadership to the sender.</summary>
     public const QuorumPacketType AskForLeadership = (QuorumPacketType)0x101;
 
-    /// <summary>Learner to leader: the sender's disk has reached its reserve.</summary>
+    /// <summary>Learner to leader: the sender's disk is nearly full, and only the reserved space is left.</summary>
     public const QuorumPacketType DiskFull = (QuorumPacketType)0x102;
 
     /// <summary>Learner to leader: the sender's disk has free space again.</summary>
@@ -42,7 +42,7 @@ internal static class ExtensionPackets
     public const QuorumPacketType ProposedMembers = (QuorumPacketType)0x108;
 
     /// <summary>
-    /// Stores the forwarding server's last applied zxid, as of the request's arrival, in the unused zxid field of a REQUEST packet. An
+    /// Writes the zxid that the forwarding server had applied when a request arrived into the unused zxid field of the REQUEST packet. An
     /// observer master forwards the value unchanged.
     /// </summary>
     /// <param name="start">The packet's offset in <paramref name="output"/>.</param>
@@ -52,7 +52,6 @@ internal static class ExtensionPackets
         output.PatchInt32(start + (2 * sizeof(int)), (int)asOf.Counter);
     }
 
-    /// <summary>Writes <see cref="CommittedMembers"/> or <see cref="ProposedMembers"/>.</summary>
     public static void WriteMembers(ref JuteWriter writer, QuorumPacketType type, QuorumConfiguration members)
     {
         writer.WriteInt32((int)type);

@@ -3,8 +3,8 @@ using Coordination.Protocol;
 namespace Coordination.Server.Consensus;
 
 /// <summary>
-/// The tail of the log in memory, without gaps, and the zxids up to which it is persisted, committed and delivered. Only delivered entries
-/// are evicted.
+/// The newest log entries in memory, without gaps, and the zxids up to which the log is persisted, committed and delivered (handed over to
+/// be applied to the tree). Only delivered entries are evicted.
 /// </summary>
 /// <remarks>An entry keeps its index while older ones are evicted. Returned spans are valid until the next append.</remarks>
 internal sealed class History
@@ -59,17 +59,19 @@ internal sealed class History
     public Zxid Persisted { get; private set; }
 
     /// <summary>
-    /// The last entry that may be delivered. After a restart it is the end of the log, because recovery applies all of it.
+    /// The last entry that may be applied to the tree. After a restart it is the end of the log, because recovery applies the whole log, so
+    /// it can be ahead of <see cref="Agreed"/>.
     /// </summary>
     public Zxid Committed { get; private set; }
 
-    /// <summary>The last zxid known to be committed. It survives restarts, and this member follows no leader that lacks it.</summary>
+    /// <summary>
+    /// The last zxid that a quorum is known to have committed. It survives restarts. This member refuses a leader that lacks it.
+    /// </summary>
     public Zxid Agreed { get; private set; }
 
     /// <summary>The last entry applied to the tree. It never exceeds <see cref="Persisted"/>.</summary>
     public Zxid Delivered { get; private set; }
 
-    /// <summary>The index after the last entry.</summary>
     public long End => _entries.End;
 
     public long Bytes => _entries.Bytes;
@@ -102,7 +104,8 @@ internal sealed class History
         InvariantException.Require(zxid >= Committed && zxid <= Last, "The commit position moved backward or past the end of the history.");
         Committed = zxid;
 
-        // An Apache zxid with counter 0 marks the start of an epoch. It is not an entry, so a later leader need not have it.
+        // In Apache, a zxid with counter 0 only marks the start of an epoch. A later leader need not have it, so do not record it as
+        // Agreed.
         if (zxid > Agreed && zxid.Counter > 0)
             Agreed = zxid;
     }

@@ -21,12 +21,12 @@ internal interface IPeer
     /// <summary>When <see cref="Tick"/> next has work; <see cref="long.MaxValue"/> if no timer is running.</summary>
     long NextTickAt { get; }
 
-    /// <summary>Starts a loop iteration at a time in monotonic milliseconds.</summary>
+    /// <summary>Starts an iteration of the event loop. <paramref name="now"/> is the monotonic time in milliseconds.</summary>
     void BeginIteration(long now);
 
     void Tick();
 
-    /// <summary>Reports whether this server's disk has reached its reserve.</summary>
+    /// <summary>Reports whether this server's disk is nearly full, so that only the reserved space is left.</summary>
     void SetDiskFull(bool isFull);
 
     /// <summary>Proposes the entry that was just added to <see cref="ZabOutbox.Log"/>.</summary>

@@ -4,18 +4,18 @@ namespace Coordination.Server.Consensus;
 
 /// <summary>A member's role, and whether it may serve.</summary>
 /// <param name="Leader">
-/// The leader's id, or -1 during an election. With a <c>Master</c>, it is the leader at the time of the election.
+/// The leader's id, or -1 during an election. An observer that uses an observer master keeps the id that it learned in the election.
 /// </param>
 /// <param name="Epoch">The leader's epoch, or 0 until established.</param>
 /// <param name="IsEstablished">Whether the broadcast phase has begun, so that a leader can propose and a learner can forward.</param>
 /// <param name="ServesFrom">The zxid that the tree must reach before an established member serves clients.</param>
 /// <param name="LeaderIsCoordination">
-/// Whether the established leader and any observer master are Coordination servers. Then a quorum confirms each <c>sync</c>, and clients
-/// can stay connected during a failover.
+/// Whether the established leader and any observer master are Coordination servers. If so, the leader checks with a quorum before it
+/// answers a <c>sync</c> request, and clients can stay connected during a failover.
 /// </param>
 /// <param name="IsGraceful">
-/// Until established: whether the last leader left gracefully, with all its proposals committed. A forwarded request that is not in the
-/// history was then never proposed, and can be retried.
+/// Whether the previous leader stepped down with all its proposals committed. If so, a forwarded request that is not in the history was
+/// never proposed, and can be retried. Meaningful only until the new role is established.
 /// </param>
 /// <param name="IsSuspendedForDisk">Whether the member is paused until its disk has free space.</param>
 internal readonly record struct PeerStatus(
@@ -33,8 +33,8 @@ internal readonly record struct PeerStatus(
 internal interface IPeerEvents
 {
     /// <summary>
-    /// The role has changed or is established. Requests forwarded to the previous leader get no more replies, and the previous role's
-    /// proposals may or may not be delivered.
+    /// This member's role has changed or has become established. Requests forwarded to the previous leader get no more replies, and
+    /// proposals from before the change may or may not be committed.
     /// </summary>
     void StatusChanged(in PeerStatus status);
 
@@ -56,7 +56,9 @@ internal interface IPeerEvents
     /// <summary>Leader or observer master: a learner has disconnected.</summary>
     void LearnerLost(PeerLink learner);
 
-    /// <summary>Leader: a quorum has confirmed the oldest <c>sync</c> of a local client.</summary>
+    /// <summary>
+    /// Leader: a quorum has confirmed that this server still leads, for the oldest pending <c>sync</c> of its own clients.
+    /// </summary>
     void SyncConfirmed();
 
     /// <summary>Learner: the leader has answered the oldest forwarded <c>sync</c>, and has sent all earlier commits.</summary>

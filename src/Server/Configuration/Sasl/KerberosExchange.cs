@@ -16,7 +16,9 @@ internal sealed class KerberosExchange(Func<NegotiateAuthentication> accept, Ker
     private const int MaxToken = 64 << 10;
     private const byte NoSecurityLayer = 1;
 
-    /// <summary>Disposed when the exchange ends. If the client disconnects first, the context's handles are finalized.</summary>
+    /// <summary>
+    /// The security context, which is disposed when the exchange ends. If the client disconnects first, finalizers clean it up.
+    /// </summary>
     private NegotiateAuthentication? _context;
     private Stage _stage;
 
@@ -47,7 +49,7 @@ internal sealed class KerberosExchange(Func<NegotiateAuthentication> accept, Ker
         }
         catch (Exception e) when (e is not OutOfMemoryException)
         {
-            // Catch every exception, because the library's types are not public and one client must not stop the event loop.
+            // The Kerberos library's exception types are not public, so catch them all. One client must not stop the event loop.
             return Fail(e.GetType().Name);
         }
         finally

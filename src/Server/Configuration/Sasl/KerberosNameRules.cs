@@ -79,7 +79,7 @@ internal sealed partial class KerberosNameRules
                 return null;
             string name = Placeholder().Replace(format, found => parts[Number(found.Groups["index"])]);
 
-            // Java might match this name differently. Return an empty name to end the search, so that no later rule maps it by mistake.
+            // Java's regex engine might match this name differently. Return an empty name, so that no later rule maps it by mistake.
             if ((filter ?? from) is not null && !JavaPattern.IsPlain(name))
                 return "";
             return filter?.IsMatch(name) == false ? null : from?.Replace(name, to, replacements) ?? name;

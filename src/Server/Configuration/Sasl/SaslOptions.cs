@@ -6,7 +6,7 @@ internal sealed class SaslOptions
     /// <summary>The JAAS section for client connections (<c>sasl.serverconfig</c>).</summary>
     public string Section { get; set; } = "Server";
 
-    /// <summary>The identities that bypass all ACLs, by the suffix of their key (<c>superUser</c>, <c>superUser.N</c>).</summary>
+    /// <summary>The identities that bypass all ACLs. The key is <c>N</c> for <c>superUser.N</c>, and empty for <c>superUser</c>.</summary>
     public Dictionary<string, string?> SuperUsers { get; } = new(StringComparer.Ordinal);
 
     /// <summary>Replaces the password of the JAAS user <c>super</c> (<c>SASLAuthenticationProvider.superPassword</c>).</summary>

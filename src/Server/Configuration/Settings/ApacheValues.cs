@@ -1,8 +1,8 @@
 namespace Coordination.Server.Configuration;
 
 /// <summary>
-/// Reproduces how Apache ZooKeeper treats invalid values. Its <c>zoo.cfg</c> parser rejects them, but it reads most settings as Java system
-/// properties, where an invalid number means the default and an invalid switch means false.
+/// Reproduces how Apache ZooKeeper treats invalid values. Apache rejects an invalid value of a key that its <c>zoo.cfg</c> parser knows.
+/// But it reads most settings as Java system properties, where an invalid number means the default and an invalid Boolean means false.
 /// </summary>
 internal static class ApacheValues
 {
@@ -16,7 +16,7 @@ internal static class ApacheValues
     /// <summary>Whether a comment or quotes may be stripped from a value. Free text stays unchanged, as it can be a password.</summary>
     public static bool AllowsComment(ServerSetting setting, string value) => setting.Key switch
     {
-        // Apache treats `skipACL=yes # ...` and `forceSync=no # ...` as the safe defaults. Stripping the comment would make them unsafe.
+        // Apache reads `skipACL=yes # ...` as "no" and `forceSync=no # ...` as "yes". Stripping the comment would turn off ACLs or fsync.
         "skipACL" or "forceSync" => false,
         "4lw.commands.whitelist" or "enforce.auth.schemes" => true,
         _ => !setting.Accepts(value),

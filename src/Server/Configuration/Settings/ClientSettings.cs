@@ -96,7 +96,7 @@ internal static class ClientSettings
     public static IPAddress? Preferred(IPAddress[] addresses) =>
         addresses.MinBy(static address => address.AddressFamily != AddressFamily.InterNetwork);
 
-    /// <summary>Sets the client port and enables it. A file that sets only <c>secureClientPort</c> gets no plaintext port.</summary>
+    /// <summary>Sets the plaintext client port and turns it on, even if the file also sets <c>secureClientPort</c>.</summary>
     private static void SetPort(CoordinationServerOptions options, long port)
     {
         options.Port = (int)port;

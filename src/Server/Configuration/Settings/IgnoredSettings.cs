@@ -22,7 +22,7 @@ internal static class IgnoredSettings
     private const string Batches = "an fsync is never delayed to fill a batch; writes that arrive during one fsync form the next batch";
     private const string Throttler = "a request is read only when it can be processed, so it never goes stale in a queue";
 
-    // The harmless values of a switch that makes no visible difference whether on or off, and so never causes a warning.
+    // Marks both values of a Boolean setting as harmless, so that neither causes a warning.
     private const string Either = "true,yes,false,no";
 
     /// <summary>The ignored keys. The first entry whose pattern matches a key applies.</summary>

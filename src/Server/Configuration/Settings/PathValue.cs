@@ -5,8 +5,9 @@ using Coordination.Server.Storage;
 namespace Coordination.Server.Configuration;
 
 /// <summary>
-/// Resolves the path in a setting. Java keeps a trailing comment and quotes, drops single backslashes and reads UTF-8 as ISO 8859-1, so
-/// Apache ZooKeeper can store its data under an unintended name. If such a directory has data, this server must keep using it.
+/// Decides which path a setting refers to. Java's properties parser treats a trailing comment and quotes as part of the value, drops single
+/// backslashes and reads UTF-8 as ISO 8859-1. Apache ZooKeeper may therefore have stored its data in a directory whose name the operator
+/// did not intend. If that directory has data, this server must keep using it.
 /// </summary>
 internal static partial class PathValue
 {
@@ -121,7 +122,7 @@ internal static partial class PathValue
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            // The directory is unreadable and may hold data. The server reports the error later, when it opens the directory.
+            // Assume that an unreadable directory holds data. The server reports the error later, when it opens the directory.
             return true;
         }
     }

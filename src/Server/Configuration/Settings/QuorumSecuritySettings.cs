@@ -87,7 +87,9 @@ internal static class QuorumSecuritySettings
             (o, v) => o.QuorumTls.VerifyIncomingHostNames = v, "`no` skips that check for incoming connections."),
     ];
 
-    /// <summary>Defers an invalid value to <see cref="Check"/>, because it must prevent the start only if TLS is on.</summary>
+    /// <summary>
+    /// Wraps a setting so that an invalid value is only recorded. <see cref="Check"/> rejects the value later if TLS is on.
+    /// </summary>
     private static ServerSetting Deferred(ServerSetting setting) => setting with
     {
         Accepts = static _ => true,

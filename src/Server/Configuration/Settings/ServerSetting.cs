@@ -14,23 +14,20 @@ internal sealed record ServerSetting
     /// <summary>Other keys for the same setting. Apache gives some settings a second name as a system property.</summary>
     public IReadOnlyList<string> Aliases { get; init; } = [];
 
-    /// <summary>The unit of a number, or empty.</summary>
     public string Unit { get; init; } = "";
 
     /// <summary>The valid values in words, for error messages and the documentation.</summary>
     public required string Range { get; init; }
 
-    /// <summary>The minimum and maximum of an integer setting.</summary>
     public (long Min, long Max) Bounds { get; init; }
 
     public required string Description { get; init; }
 
-    /// <summary>A description of the default, if the formatted value would not explain it.</summary>
+    /// <summary>The text that the documentation shows as the default, or null to show the default value itself.</summary>
     public string? Default { get; init; }
 
     public required Func<string, bool> Accepts { get; init; }
 
-    /// <summary>Sets the option from an accepted value.</summary>
     public required Action<CoordinationServerOptions, string> Apply { get; init; }
 
     /// <summary>Formats the effective value as in <c>zoo.cfg</c>.</summary>

@@ -3,7 +3,6 @@ namespace Coordination.Server.Configuration;
 /// <summary>All known settings: supported, refused at startup, and ignored.</summary>
 internal static class ServerSettings
 {
-    /// <summary>The supported settings, grouped as in the documentation.</summary>
     public static IReadOnlyList<SettingGroup> Groups { get; } =
     [
         DataSettings.Directories,
@@ -44,10 +43,8 @@ internal static class ServerSettings
         return ByKey.Keys.FirstOrDefault(name => name.Equals(plain, StringComparison.OrdinalIgnoreCase)) ?? plain;
     }
 
-    /// <summary>Finds a key that prevents the start, or returns null.</summary>
     public static UnsupportedSetting? FindRefused(string key) => Find(RefusedSettings.Table, key);
 
-    /// <summary>Finds a key that has no effect, or returns null.</summary>
     public static UnsupportedSetting? FindIgnored(string key) => Find(IgnoredSettings.Table, key);
 
     /// <summary>Removes the prefix <c>zookeeper.</c>, which Apache uses for system properties.</summary>

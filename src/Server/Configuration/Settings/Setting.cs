@@ -22,7 +22,7 @@ internal static class Setting
             Show = options => get(options).ToString(CultureInfo.InvariantCulture),
         };
 
-    /// <summary>A time, written as a whole number of milliseconds.</summary>
+    /// <summary>Creates a <see cref="TimeSpan"/> setting that is written as a whole number of milliseconds.</summary>
     public static ServerSetting Milliseconds(
         string key,
         (long Min, long Max) range,
@@ -46,7 +46,6 @@ internal static class Setting
             Show = options => get(options).ToString("0.######", CultureInfo.InvariantCulture),
         };
 
-    /// <summary>A switch: yes, no, true or false.</summary>
     public static ServerSetting Switch(
         string key, Func<CoordinationServerOptions, bool> get, Action<CoordinationServerOptions, bool> set, string meaning) => new()
         {
@@ -69,7 +68,7 @@ internal static class Setting
             Show = options => get(options) ?? "",
         };
 
-    /// <summary>Any string. An empty string means null.</summary>
+    /// <summary>Creates a setting that accepts any string. An empty string sets the option to null.</summary>
     public static ServerSetting Optional(
         string key, Func<CoordinationServerOptions, string?> get, Action<CoordinationServerOptions, string?> set, string meaning) => new()
         {
@@ -81,7 +80,9 @@ internal static class Setting
             Show = options => get(options) ?? "",
         };
 
-    /// <summary>A string that is never displayed. Every value is accepted, so that no error message can quote one.</summary>
+    /// <summary>
+    /// Creates a setting whose value is never displayed. It accepts every value, so that no error message can quote the secret.
+    /// </summary>
     public static ServerSetting Secret(
         string key, Func<CoordinationServerOptions, string?> get, Action<CoordinationServerOptions, string?> set, string meaning) =>
         Optional(key, options => string.IsNullOrEmpty(get(options)) ? "" : "******", set, meaning);

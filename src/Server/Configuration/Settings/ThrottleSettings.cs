@@ -1,6 +1,6 @@
 namespace Coordination.Server.Configuration;
 
-/// <summary>The throttle settings, all off by default. Each has an alias, because Apache documents one name but reads another.</summary>
+/// <summary>The throttles, all off by default. Some settings have an alias, because Apache documents one name but reads another.</summary>
 internal static class ThrottleSettings
 {
     public static SettingGroup Throttles { get; } = new("Throttles",

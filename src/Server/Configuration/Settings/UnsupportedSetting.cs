@@ -3,8 +3,8 @@ namespace Coordination.Server.Configuration;
 /// <summary>An Apache ZooKeeper key that this server does not implement.</summary>
 /// <param name="Pattern">A key. A final <c>*</c> matches any text, and a final <c>.N</c> matches a dot and a number.</param>
 /// <param name="Harmless">
-/// Comma-separated values that match what this server does anyway. If the list lacks <c>true</c>, then <c>no</c> and <c>false</c> are
-/// harmless too.
+/// Comma-separated values that cause no warning or error, because they ask for what this server does anyway. The values <c>no</c> and
+/// <c>false</c> are also harmless, unless the list contains <c>true</c>.
 /// </param>
 internal sealed record UnsupportedSetting(string Pattern, string Reason, string Harmless = "")
 {
@@ -17,7 +17,6 @@ internal sealed record UnsupportedSetting(string Pattern, string Reason, string 
     /// <summary>Whether the pattern matches the name of an environment variable.</summary>
     public bool CoversVariable(string name) => Matches(ServerSetting.EnvironmentName(Pattern), name);
 
-    /// <summary>Whether a value needs neither a warning nor a refusal.</summary>
     public bool IsHarmless(string value)
     {
         string[] harmless = Harmless.Split(',');

@@ -4,13 +4,14 @@ using Coordination.Server.Consensus.Integrity;
 namespace Coordination.Server.Consensus.Election;
 
 /// <summary>
-/// Decides when members without data may elect a leader without data, which creates a new ensemble. A member that has data normally wins
-/// the election, but not if it is damaged, is an observer, is still leading, or responds late.
+/// Decides when members without data may elect a leader without data, which creates a new, empty ensemble. They must not do so while
+/// another member has data. The normal vote comparison does not ensure that, because the member with data may be damaged, be an observer,
+/// still be leading, or respond late.
 /// </summary>
 internal sealed class BootstrapGate(int timeout)
 {
-    // Whether each listed member showed history in its last notification. It is kept while the member is down, because an operator must
-    // restart a member to repair it.
+    // For each configured member, whether its last notification showed that it has data. The entry is kept while the member is down, so
+    // that an operator can restart a damaged member to repair it without the others creating a new ensemble meanwhile.
     private readonly SortedList<long, bool> _hasHistory = [];
     private long? _silenceEndsAt;
 
@@ -20,8 +21,8 @@ internal sealed class BootstrapGate(int timeout)
     /// <summary>Whether a notification shows that its sender, or the sender's candidate, has history.</summary>
     public static bool ShowsHistory(in ElectionNotification notification)
     {
-        // A candidate's epoch does not prove that it has data, because its first election may have failed. Other senders report only an
-        // epoch.
+        // A nonzero epoch in a LOOKING vote does not prove that the candidate has data: its first election may have failed. For any other
+        // notification, or one with an untrusted zxid, the epoch may be the only sign of data, so it counts.
         bool isCandidacy = notification.State == PeerState.Looking && notification.Zxid != Vote.Untrusted;
         return notification.Zxid > Zxid.Zero || (!isCandidacy && notification.PeerEpoch > 0)
             || IdentityView.Parse(notification.Extension).TreeAt > Zxid.Zero;

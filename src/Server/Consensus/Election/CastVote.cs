@@ -9,7 +9,8 @@ internal readonly record struct CastVote(Vote Vote, PeerState State, int Version
 {
     /// <summary>
     /// Whether two votes count toward the same quorum. Servers may have joined the same leader in different rounds and with different zxids
-    /// (ZOOKEEPER-1805), so after an election only the leader and the epoch are compared. Notification version 0 has no comparable epoch.
+    /// (ZOOKEEPER-1805), so after an election only the leader and the epoch are compared. If exactly one of the votes has notification
+    /// version 0, their epochs are not comparable, and only the leader is compared.
     /// </summary>
     public bool Supports(in CastVote other)
     {

@@ -16,7 +16,7 @@ internal sealed record ElectionOptions
     /// <summary>Whether a server with no epoch yet ignores <see cref="MaxEpochJump"/>, so that it can join a restored ensemble.</summary>
     public bool AdoptsAnyFirstVersion { get; init; }
 
-    /// <summary>How long an election can last before the rules of <see cref="SearchProgress"/> apply, or 0 to turn them off.</summary>
+    /// <summary>How long an election can last before it counts as stuck (see <see cref="SearchProgress"/>), or 0 for no limit.</summary>
     public int Timeout { get; init; }
 
     /// <summary>The heartbeat timeout that this server announces in its notifications, or 0 for none.</summary>
@@ -28,7 +28,10 @@ internal sealed record ElectionOptions
     /// <summary>The first interval for resending votes, which then doubles (<c>fastleader.minNotificationInterval</c>).</summary>
     public int MinInterval { get; init; } = 200;
 
-    /// <summary>How long a round can last during a reconfiguration, in which odd and even rounds have different candidates.</summary>
+    /// <summary>
+    /// How long a round can last while a reconfiguration is pending. Rounds must advance, because a newly added voter is a candidate only
+    /// in even rounds.
+    /// </summary>
     public int ReconfigRoundTimeout { get; init; } = 5_000;
 
     /// <summary>The longest interval for resending votes (<c>fastleader.maxNotificationInterval</c>).</summary>
@@ -60,9 +63,9 @@ internal sealed record Candidacy(Electorate Electorate, bool IsObserver, Zxid La
 
     /// <summary>This server's initial vote in a round. An observer's vote is empty.</summary>
     /// <remarks>
-    /// A server that a pending reconfiguration adds as a voter is a candidate only in even rounds, and only if its log has that
-    /// reconfiguration. It may have to lead because all old voters are behind it. In odd rounds it reports its history but names no
-    /// candidate, so that voters that have not seen the reconfiguration can elect a leader.
+    /// A voter that a pending reconfiguration adds may have to lead, because its log may be ahead of all the old voters' logs. It is a
+    /// candidate in even rounds, if its log contains that reconfiguration. In odd rounds it reports its last zxid but names no candidate,
+    /// so that voters that have not seen the reconfiguration can elect a leader.
     /// </remarks>
     public Vote VoteOf(long myId, long round) => IsObserver
         ? new Vote(Vote.NoCandidate, new Zxid(Vote.NoCandidate), Vote.NoCandidate, 0)

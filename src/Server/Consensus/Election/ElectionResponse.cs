@@ -6,8 +6,9 @@ namespace Coordination.Server.Consensus.Election;
 internal static class ElectionResponse
 {
     /// <summary>
-    /// Whether to reply to a notification. Only LOOKING senders get a reply: a non-voter always, and a voter if there is already a leader
-    /// or its round is outdated. A non-voting server never corrects a round, because both sides would then reply to each other forever.
+    /// Whether to reply to a notification. Only a LOOKING sender gets a reply. A non-voter always gets one. A voter gets one if this server
+    /// already has a leader, or if the voter is in an older round. A server that cannot vote does not reply to an older round, because the
+    /// two servers would then reply to each other forever.
     /// </summary>
     public static bool IsRequired(LeaderElection mine, long sender, in ElectionNotification notification)
     {
@@ -18,7 +19,6 @@ internal static class ElectionResponse
         return mine.HasVote && mine.Outcome is null && notification.Round < mine.Round;
     }
 
-    /// <summary>Builds this server's notification for a receiver.</summary>
     public static ElectionNotification To(LeaderElection mine, long receiver) => new(
         mine.State,
         mine.Current.Leader,

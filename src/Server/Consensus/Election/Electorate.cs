@@ -28,25 +28,25 @@ internal sealed class Electorate
     /// <summary>The committed configuration in the text format of election notifications.</summary>
     public string Text { get; }
 
-    /// <summary>The voters of all configurations in force, in ascending order.</summary>
+    /// <summary>The voters of the committed configuration and of any proposed one, in ascending order.</summary>
     public IReadOnlyList<long> Voters { get; }
 
     /// <summary>Whether a reconfiguration is in flight.</summary>
     public bool IsChanging => _proposed is not null;
 
-    /// <summary>Creates an empty tally over every configuration in force.</summary>
+    /// <summary>Creates an empty vote count that needs a quorum of both the committed configuration and any proposed one.</summary>
     public QuorumTally NewTally() => new(_committed, _proposed);
 
     /// <summary>
-    /// Creates an empty tally over the committed configuration only, which is enough for joining an existing leader. That leader needs its
-    /// own quorums to commit anything, and may have discarded the proposed configuration.
+    /// Creates an empty vote count that needs a quorum of the committed configuration only. That is enough for joining an existing leader:
+    /// the leader checks its own quorums before it commits anything, and it may have discarded the proposed configuration.
     /// </summary>
     public QuorumTally NewCommittedTally() => new(_committed);
 
-    /// <summary>Whether a server votes in any configuration in force.</summary>
+    /// <summary>Whether a server votes in the committed configuration or the proposed one.</summary>
     public bool IsVoter(long server) => _committed.IsVoter(server) || (_proposed is not null && _proposed.IsVoter(server));
 
-    /// <summary>Whether another configuration has the same voters as the committed one. The addresses can differ between members.</summary>
+    /// <summary>Whether another configuration has the same voter ids as the committed one. Addresses are not compared.</summary>
     public bool HasSameVoters(QuorumConfiguration other) => Quorum.Of(other).Voters.SequenceEqual(_committed.Voters);
 
     /// <summary>Whether a server is a voter in the proposed configuration, and its log already contains that reconfiguration.</summary>

@@ -17,7 +17,7 @@ internal sealed class LeaderElection(ElectionOptions options, Electorate elector
     private readonly SearchProgress _search = new(options.MyId, options.Timeout);
     private readonly BootstrapGate _bootstrap = new(options.Timeout);
 
-    // The vote of a server that reports itself as leading, while this server has seen no quorum for it.
+    // The vote of a server that claims to be LEADING, although this server has not seen a quorum of votes for it.
     private Vote? _unconfirmed;
 
     // When this server last replied to each other server with its current vote.
@@ -37,16 +37,17 @@ internal sealed class LeaderElection(ElectionOptions options, Electorate elector
     /// <summary>The notifications to send, which the caller removes. Only the last one for each receiver is needed.</summary>
     public List<OutgoingNotification> Outbox { get; } = [];
 
-    /// <summary>The state that this server reports.</summary>
     public PeerState State { get; private set; }
 
     /// <summary>
-    /// This server's vote during an election, and the winning vote afterward. Only <see cref="Establish"/> then changes it, by setting its
-    /// epoch (ZOOKEEPER-1732).
+    /// This server's vote during an election, and the winning vote afterward. After the election, the only change is that
+    /// <see cref="Establish"/> sets the vote's epoch to the leader's new epoch (ZOOKEEPER-1732).
     /// </summary>
     public Vote Current { get; private set; }
 
-    /// <summary>The election round (Apache's logical clock). It never decreases while the process runs, so no round ends twice.</summary>
+    /// <summary>
+    /// The election round (Apache's logical clock). It never decreases while the process runs, so no round is decided twice.
+    /// </summary>
     public long Round { get; private set; }
 
     /// <summary>The result, or null while the election runs.</summary>
@@ -58,7 +59,7 @@ internal sealed class LeaderElection(ElectionOptions options, Electorate elector
     /// <summary>The voters that did not respond, set when this server cannot reach a quorum. The caller reports and clears it.</summary>
     public long[]? Missing { get; set; }
 
-    /// <summary>The member whose history prevents this voter, which has no data, from creating a new ensemble; otherwise null.</summary>
+    /// <summary>The id of a member that has data and so blocks this voter's vote for a candidate without data; otherwise null.</summary>
     public long? Awaited => IsRunning && HasVote ? _bootstrap.FindObstacle(Current) : null;
 
     /// <summary>When <see cref="Tick"/> is next due, or <see cref="long.MaxValue"/>.</summary>
@@ -115,7 +116,7 @@ internal sealed class LeaderElection(ElectionOptions options, Electorate elector
         if (!IsRunning || !Electorate.IsVoter(sender))
             return;
 
-        // Record the sender first: that may make this server a candidate again, in time to compete with the sender's vote.
+        // Note the sender before counting its vote. If this server now reaches a quorum, it becomes a candidate again in time to compete.
         NoteSender(sender, now);
         if (!IsRunning)
             return;
@@ -145,7 +146,7 @@ internal sealed class LeaderElection(ElectionOptions options, Electorate elector
     public void Announce(long server) => Outbox.Add(new OutgoingNotification(server, ElectionResponse.To(this, server)));
 
     /// <summary>
-    /// Records that this server won but failed to establish itself. It is not a candidate at the start of the next election.
+    /// Records that this server won but did not become an established leader. It starts the next election as a non-candidate.
     /// </summary>
     public void FailToLead() => _search.FailToLead();
 
@@ -261,9 +262,9 @@ internal sealed class LeaderElection(ElectionOptions options, Electorate elector
     }
 
     /// <summary>
-    /// Follows a server that reports itself as LEADING, if the election is stuck. A server that can reach the leader but not the followers
-    /// never sees a quorum of votes. This is safe because the leader still needs ACKEPOCH from a quorum whose histories are not ahead of
-    /// its own.
+    /// If the election is stuck, follows a server that claims to be LEADING, even without a quorum of votes for it. Otherwise a server that
+    /// can reach the leader but not the followers could never join. This is safe because a leader still needs ACKEPOCH from a quorum whose
+    /// histories are not ahead of the leader's.
     /// </summary>
     private void FollowUnconfirmed()
     {
@@ -314,7 +315,7 @@ internal sealed class LeaderElection(ElectionOptions options, Electorate elector
         }
         else if (HasVote && !vote.EqualsIgnoringRound(Current) && MayRespond(sender, now))
         {
-            // The sender has missed the better vote. Apache waits for the next resend, which can take a minute.
+            // The sender has missed this server's better vote, so resend it now. Apache waits for its resend timer, for up to a minute.
             Announce(sender);
         }
 
@@ -323,9 +324,9 @@ internal sealed class LeaderElection(ElectionOptions options, Electorate elector
     }
 
     /// <summary>
-    /// Handles a voter that names no candidate. A new voter that lacks its reconfiguration accepts only votes from its own round, so this
-    /// server advances to that round. A former leader that has withdrawn its candidacy may have missed this round's votes, so this server
-    /// resends its vote.
+    /// Handles a vote that names no candidate. If the vote is from a later round, this server advances to that round, because the sender
+    /// may be a newly added voter that lacks its reconfiguration and accepts only votes from its own round. If the vote is from this round,
+    /// this server resends its own vote, because the sender may be a former leader that has missed it.
     /// </summary>
     private void CatchUp(long sender, in ElectionNotification notification, long now)
     {
@@ -346,7 +347,8 @@ internal sealed class LeaderElection(ElectionOptions options, Electorate elector
     }
 
     /// <summary>
-    /// Rate-limits replies. Two servers with different configurations may never agree, and would reply to each other forever.
+    /// Whether this server may reply to a sender now. Replies are rate-limited, because two servers with different configurations may never
+    /// agree, and would reply to each other forever.
     /// </summary>
     private bool MayRespond(long sender, long now)
     {
@@ -361,7 +363,7 @@ internal sealed class LeaderElection(ElectionOptions options, Electorate elector
     {
         if (vote.Vote.Round == Round)
         {
-            // Version 0 makes votes of one round match by leader id alone, because the leader's epoch may be changing.
+            // Store the vote as version 0, so that CastVote.Supports compares only the leader id. The leader's epoch may be changing.
             _round.Put(sender, vote with { Version = 0 });
             if (TryJoin(_round, vote))
                 return;
@@ -373,9 +375,9 @@ internal sealed class LeaderElection(ElectionOptions options, Electorate elector
     }
 
     /// <summary>
-    /// Joins an existing leader if a quorum names it and it reports itself as LEADING. If the quorum names this server, the votes may
-    /// predate a restart. So they must be from this server's current round, and, because a restarted server can reach the same round again,
-    /// this server must also have a vote, which it does not after losing its disk.
+    /// Joins an existing leader if a quorum names it and it reports itself as LEADING. If the quorum names this server as the leader, the
+    /// votes may date from before this server restarted. They then count only if they are from the current round and <see cref="HasVote"/>
+    /// is true. The second check excludes a server that has lost its disk and reached the same round number again.
     /// </summary>
     private bool TryJoin(VoteTable votes, in CastVote vote)
     {
@@ -390,8 +392,9 @@ internal sealed class LeaderElection(ElectionOptions options, Electorate elector
     }
 
     /// <summary>
-    /// Whether to switch to a better vote. A candidate that lacks committed entries is refused. That happens only with an Apache server
-    /// that saved an epoch without its history (ZOOKEEPER-4643), or a leader that was elected by a member that had lost its disk.
+    /// Whether to switch from the present vote to a received one. A better vote is still refused if its candidate lacks committed entries.
+    /// Such a candidate is either an Apache server that saved an epoch without that epoch's history (ZOOKEEPER-4643), or a former leader
+    /// that was elected with the vote of a member that had lost its disk.
     /// </summary>
     private bool ShouldAdopt(in Vote vote, in Vote present, long now)
     {
@@ -435,8 +438,8 @@ internal sealed class LeaderElection(ElectionOptions options, Electorate elector
     }
 
     /// <summary>
-    /// Ends the election if the vote has a quorum. It first waits for a better vote, because ending too early costs another election. If
-    /// every reachable voter agrees, no better vote can arrive, and skipping the wait halves the failover time.
+    /// Ends the election if the current vote has a quorum. It normally waits for a better vote first, because ending too early costs
+    /// another election. It skips that wait if every reachable voter agrees: no better vote can arrive, and this halves the failover time.
     /// </summary>
     private void EndIfQuorumAgrees(long now)
     {
@@ -479,7 +482,10 @@ internal sealed class LeaderElection(ElectionOptions options, Electorate elector
         return Read(notification.Configuration) is { } newer && newer.Version > Electorate.Committed.Version && IsPlausible(newer) ? newer : null;
     }
 
-    /// <summary>Any host can send a configuration, and a version near the maximum epoch would block all later configurations.</summary>
+    /// <summary>
+    /// Whether the epoch in a received configuration's version is close enough to the epochs that this server knows. Any host can send a
+    /// configuration, and adopting one with a huge version would make all later configurations look outdated.
+    /// </summary>
     private bool IsPlausible(QuorumConfiguration newer)
     {
         long known = Math.Max(new Zxid(Electorate.Committed.Version).Epoch, _candidacy?.CurrentEpoch ?? 0);
@@ -497,7 +503,7 @@ internal sealed class LeaderElection(ElectionOptions options, Electorate elector
         return true;
     }
 
-    /// <summary>Returns null if the configuration is invalid or allows no quorum. The notification's vote still counts.</summary>
+    /// <summary>Parses a configuration from a notification. Returns null if it is invalid or can never form a quorum.</summary>
     public static QuorumConfiguration? Read(string text)
     {
         try

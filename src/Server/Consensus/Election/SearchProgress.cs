@@ -1,8 +1,9 @@
 namespace Coordination.Server.Consensus.Election;
 
 /// <summary>
-/// Decides when this server withdraws its candidacy so that another member can win: after it has won but failed to establish itself, and
-/// while it cannot reach a quorum. It then still votes, but only for a candidate whose history is at least as new as its own.
+/// Decides when this server withdraws its candidacy so that another member can win. It withdraws after it has won an election but failed to
+/// become an established leader, and while it cannot reach a quorum. A withdrawn server still votes, but only for a candidate whose history
+/// is at least as new as its own.
 /// </summary>
 /// <param name="timeout">See <see cref="ElectionOptions.Timeout"/>.</param>
 internal sealed class SearchProgress(long myId, int timeout)

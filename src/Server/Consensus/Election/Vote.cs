@@ -4,8 +4,8 @@ namespace Coordination.Server.Consensus.Election;
 
 /// <summary>A vote for a candidate.</summary>
 /// <param name="Leader">The candidate's id, or <see cref="NoCandidate"/>.</param>
-/// <param name="Zxid">The end of the candidate's history.</param>
-/// <param name="PeerEpoch">The candidate's current epoch, and later the epoch that it leads.</param>
+/// <param name="Zxid">The candidate's last zxid.</param>
+/// <param name="PeerEpoch">The candidate's current epoch. Once the candidate is an established leader, the epoch that it leads.</param>
 internal readonly record struct Vote(long Leader, Zxid Zxid, long PeerEpoch, long Round)
 {
     /// <summary>The candidate id in a vote that names no candidate, such as an observer's vote.</summary>

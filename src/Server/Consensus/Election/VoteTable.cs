@@ -7,7 +7,6 @@ internal sealed class VoteTable
 {
     private readonly SortedList<long, CastVote> _votes = [];
 
-    /// <summary>The votes in the order of the senders' ids.</summary>
     public IEnumerable<KeyValuePair<long, CastVote>> Votes => _votes;
 
     public void Put(long sender, in CastVote vote) => _votes[sender] = vote;
@@ -18,10 +17,9 @@ internal sealed class VoteTable
 
     public bool IsSupportedBy(long sender, in CastVote tested) => _votes.TryGetValue(sender, out CastVote vote) && vote.Supports(tested);
 
-    /// <summary>Whether a quorum of every configuration in force supports a vote.</summary>
+    /// <summary>Whether a vote has a quorum in the committed configuration and in any proposed one.</summary>
     public bool HasQuorum(in CastVote tested, Electorate electorate) => HasQuorum(tested, electorate.NewTally());
 
-    /// <summary>Adds a vote's supporters to a tally, and returns whether they form a quorum.</summary>
     public bool HasQuorum(in CastVote tested, QuorumTally supporters)
     {
         foreach ((long sender, CastVote vote) in _votes)

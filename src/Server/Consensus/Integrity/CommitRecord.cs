@@ -3,12 +3,12 @@ using Coordination.Protocol;
 namespace Coordination.Server.Consensus.Integrity;
 
 /// <summary>
-/// The on-disk record of what a member knows to be committed. An outdated record is safe, because everything except <see cref="Traits"/>
-/// stays true as the history grows.
+/// The on-disk record of what a member knows to be committed. The record may lag behind the log, because a committed transaction stays
+/// committed. Only <see cref="Traits"/> can become wrong over time.
 /// </summary>
 /// <param name="Committed">A committed transaction in this member's log, or zero.</param>
-/// <param name="Id">The committed identity of the ensemble, or <see cref="Guid.Empty"/>.</param>
-/// <param name="ChosenAt">The transaction that assigned the identity.</param>
+/// <param name="Id">The GUID that identifies the ensemble, or <see cref="Guid.Empty"/> until one is committed.</param>
+/// <param name="ChosenAt">The transaction that assigned <paramref name="Id"/>.</param>
 internal readonly record struct CommitRecord(Zxid Committed, Guid Id, Zxid ChosenAt, EpochGaps Gaps)
 {
     public static CommitRecord None => new(Zxid.Zero, Guid.Empty, Zxid.Zero, EpochGaps.None);
@@ -17,8 +17,9 @@ internal readonly record struct CommitRecord(Zxid Committed, Guid Id, Zxid Chose
     public HistoryTraits Traits { get; init; }
 
     /// <summary>
-    /// The last transaction whose digest matched the tree at run time, or zero. If that digest does not match at startup, the files have
-    /// changed, whereas a later mismatch may come from a faulty leader. Apache ZooKeeper and releases up to 0.1.1 do not record this zxid.
+    /// The last transaction whose digest matched the tree while the server ran, or zero. If replaying the log at startup gives a mismatch
+    /// at or before this zxid, the files have changed since. A mismatch at a later zxid may instead come from a faulty leader. Apache
+    /// ZooKeeper and releases up to 0.1.1 do not record this zxid.
     /// </summary>
     public Zxid MatchedAt { get; init; }
 }

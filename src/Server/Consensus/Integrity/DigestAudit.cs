@@ -5,9 +5,9 @@ using Coordination.Server.Consensus.Leading;
 namespace Coordination.Server.Consensus.Integrity;
 
 /// <summary>
-/// Compares the tree digests of all members at one zxid. The leader runs it when a member joins or reports a mismatch. If a quorum agrees
-/// on a digest, every member with a different digest must resynchronize; otherwise none does. A tree that was copied from another member's
-/// snapshot does not count toward that quorum.
+/// Compares the tree digests of all members at one zxid. The leader starts a comparison when a member joins or reports a mismatch. If a
+/// quorum agrees on a digest, every member with a different digest must resynchronize. Without such a quorum, no member does. A tree that
+/// was copied from another member's snapshot does not count toward the quorum, because it would repeat any damage of its source.
 /// </summary>
 internal sealed class DigestAudit(
     PeerContext context, History history, Membership membership, HistoryGuard guard, LeaderElection election, DigestProbe digests,
@@ -51,13 +51,12 @@ internal sealed class DigestAudit(
         if (_isRunning && Evaluate() is { } verdict)
             return verdict;
 
-        // Start at most one comparison per tick for mismatches, because a persistent mismatch is reported again after each one.
+        // A mismatch starts at most one comparison per tick, because a mismatch that persists is reported again after every comparison.
         if (_hasNewcomer || (!_isRunning && (_hasMismatch || digests.HasMismatch) && context.Now - _startedAt >= context.Options.Tick))
             Start();
         return null;
     }
 
-    /// <summary>The reason that a member logs when it resynchronizes.</summary>
     public static string Explain(Zxid at) => $"its tree at {at} differs from the tree on which a quorum agrees";
 
     private void Start()

@@ -19,7 +19,6 @@ internal sealed class DigestProbe(ZabOutbox outbox, HistoryGuard guard)
     /// <summary>Whether a digest mismatch has occurred since the last call to <see cref="Ask"/>.</summary>
     public bool HasMismatch { get; private set; }
 
-    /// <summary>Records the tree's digest after it has applied a zxid.</summary>
     public void Applied(Zxid zxid, ulong digest)
     {
         _tree = (zxid, digest);

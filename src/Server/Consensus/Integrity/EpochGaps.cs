@@ -3,8 +3,9 @@ using Coordination.Protocol;
 namespace Coordination.Server.Consensus.Integrity;
 
 /// <summary>
-/// An immutable list of the epoch changes in the committed history. A gap is the zxid range between one epoch's last transaction and the
-/// start of the next epoch. A member can use a leader's gaps to detect missing transactions even after that leader has purged its logs.
+/// An immutable list of the epoch changes in the committed history. Each change is stored as a gap: the range of zxids between one epoch's
+/// last transaction and the start of the next epoch. If a member has a zxid inside one of the leader's gaps, the leader lacks that
+/// transaction. This check works even after the leader has purged its logs.
 /// </summary>
 internal sealed class EpochGaps
 {
@@ -20,7 +21,6 @@ internal sealed class EpochGaps
 
     public static EpochGaps None { get; } = new([]);
 
-    /// <summary>Reads the result of <see cref="Write"/>.</summary>
     /// <exception cref="JuteFormatException">The bytes end early.</exception>
     public static EpochGaps Read(ref JuteReader reader)
     {
@@ -41,9 +41,9 @@ internal sealed class EpochGaps
         }
     }
 
-    /// <summary>Adds the start of an epoch.</summary>
+    /// <summary>Returns a copy that also records the start of an epoch.</summary>
     /// <param name="after">The last transaction before the epoch.</param>
-    /// <param name="time">The time in the epoch's first transaction. It distinguishes two epochs with the same number.</param>
+    /// <param name="time">The timestamp of the epoch's first transaction. It distinguishes two epochs with the same number.</param>
     public EpochGaps With(Zxid after, int epoch, long time = 0) => new(_gaps.Prepend(new Gap(after, epoch, unchecked((int)time))));
 
     /// <summary>Adds the gaps that another member has recorded for the same history.</summary>
@@ -65,12 +65,12 @@ internal sealed class EpochGaps
     }
 
     /// <summary>
-    /// Returns the last common transaction of two histories that end or begin an epoch differently; otherwise null. Members that lost their
-    /// data can reuse an epoch number, so equal zxids can refer to different transactions.
+    /// If two histories disagree on how an epoch ends or begins, returns their last common transaction; otherwise null. Comparing zxids is
+    /// not enough: members that lost their data can reuse an epoch number, so equal zxids can refer to different transactions.
     /// </summary>
     public Zxid? FindFork(EpochGaps other) => FindSkipOfAny(other) ?? other.FindSkipOfAny(this) ?? FindOtherStart(other);
 
-    /// <summary>Whether the history is known to contain a zxid, because a later gap shows where that epoch ends.</summary>
+    /// <summary>Whether the history is known to contain a zxid, because the zxid's epoch is recorded as ending at or after it.</summary>
     public bool Contains(Zxid zxid) => Array.Exists(_gaps, gap => gap.After.Epoch == zxid.Epoch && gap.After >= zxid);
 
     // Skip zxids with counter 0, which mark the start of an epoch and are not transactions.

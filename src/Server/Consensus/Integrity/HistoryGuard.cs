@@ -12,8 +12,8 @@ internal sealed class HistoryGuard(PeerContext context, History history, CommitR
         saved.Id == Guid.Empty ? default : new IdentityView(IsKnown: true, saved.Id, saved.ChosenAt, saved.Committed, IsCommitted: true);
 
     /// <summary>
-    /// Whether the history has every entry that this member has acknowledged. After a disk loss it does not, and the member could help to
-    /// elect a leader that lacks those entries. So the member cannot vote until it has installed a leader's snapshot.
+    /// Whether the history has every entry that this member has acknowledged. False after a disk loss. The member then cannot vote until it
+    /// has installed a leader's snapshot, because it could help to elect a leader that lacks those entries.
     /// </summary>
     public bool IsTrusted { get; set; } = start.IsTrusted;
 
@@ -23,12 +23,13 @@ internal sealed class HistoryGuard(PeerContext context, History history, CommitR
     /// <summary>The epoch in which a DIFF or TRUNC failed, so that the next attempt asks for a snapshot; otherwise 0.</summary>
     public int SnapshotWantedIn { get; set; }
 
-    /// <summary>The ensemble identity in this member's tree.</summary>
     public IdentityView Identity => _identity with { IsCommitted = _identity.Id != Guid.Empty && _identity.ChosenAt <= history.Agreed };
 
     public EpochGaps Gaps { get; private set; } = saved.Gaps;
 
-    /// <summary>Whether the local files go to the quarantine folder when a snapshot replaces them.</summary>
+    /// <summary>
+    /// Whether the local files may be damaged or diverged. If so, they move to the quarantine folder when a snapshot replaces them.
+    /// </summary>
     public bool IsSuspect { get; private set; } = start.IsSuspect;
 
     /// <summary>Whether an operator has accepted the loss of the local history, and the member has not served since.</summary>
@@ -43,7 +44,6 @@ internal sealed class HistoryGuard(PeerContext context, History history, CommitR
     /// <inheritdoc cref="CommitRecord.MatchedAt"/>
     public Zxid MatchedAt { get; set; } = saved.MatchedAt;
 
-    /// <summary>Whether the quarantine folder has reached its limit.</summary>
     public bool IsQuarantineFull => _quarantineSlots <= 0;
 
     /// <summary>The record to save for the next start.</summary>
@@ -67,7 +67,8 @@ internal sealed class HistoryGuard(PeerContext context, History history, CommitR
     public void Set(HistoryTraits trait, bool isSet) => _traits = isSet ? _traits | trait : _traits & ~trait;
 
     /// <summary>
-    /// Records the ensemble identity found in the tree. A damaged member has an empty tree, and keeps the identity on record.
+    /// Records the ensemble identity found in the tree. A member with damaged files has an empty tree, so it keeps the identity from its
+    /// commit record instead.
     /// </summary>
     public void See(in IdentityView tree)
     {

@@ -3,8 +3,11 @@ using Coordination.Protocol;
 
 namespace Coordination.Server.Consensus.Integrity;
 
-/// <summary>The ensemble identity that one tree contains. The default value is unknown and conflicts with no other identity.</summary>
-/// <param name="IsKnown">False if the identity is unknown, for example because a client has overwritten it.</param>
+/// <summary>
+/// The ensemble identity in one member's tree: a GUID that tells one ensemble's data from another's. The default value means an unknown
+/// identity, which conflicts with no other.
+/// </summary>
+/// <param name="IsKnown">False if the identity is unknown, for example because a client has overwritten its znode.</param>
 /// <param name="Id">The identity, or <see cref="Guid.Empty"/> if the tree has none yet.</param>
 /// <param name="ChosenAt">The transaction that chose the identity.</param>
 /// <param name="TreeAt">The last transaction in the tree.</param>
@@ -13,7 +16,6 @@ internal readonly record struct IdentityView(bool IsKnown, Guid Id, Zxid ChosenA
 {
     private const string Prefix = "ensemble";
 
-    /// <summary>The ensemble's name for log messages.</summary>
     public string Name => Id == Guid.Empty ? "an ensemble without an identity" : $"ensemble {Id:N}";
 
     /// <summary>Reads the result of <see cref="Format"/>. Any other text is read as an unknown identity.</summary>
@@ -32,7 +34,8 @@ internal readonly record struct IdentityView(bool IsKnown, Guid Id, Zxid ChosenA
     /// <summary>Whether the two trees cannot come from the same history.</summary>
     public bool Contradicts(in IdentityView other) => Excludes(other) || other.Excludes(this);
 
-    // The other tree may have a different or no identity only if it has not yet reached the transaction that assigned this one.
+    // Whether this tree's committed identity rules out the other tree. A different or missing identity is allowed only if it is uncommitted
+    // and the other tree has not yet reached the transaction that assigned this tree's identity.
     private bool Excludes(in IdentityView other) =>
         IsCommitted && other.IsKnown && other.Id != Id && (other.IsCommitted || other.TreeAt >= ChosenAt);
 

@@ -9,7 +9,8 @@ internal static class IntegrityPackets
     public const QuorumPacketType History = (QuorumPacketType)0x110;
 
     /// <summary>
-    /// Learner to leader: the learner refuses the leader's history, to keep its committed transactions up to the packet's zxid.
+    /// Learner to leader: the learner refuses this leader, because following it would lose committed transactions. The packet's zxid is the
+    /// last transaction that the learner must keep.
     /// </summary>
     public const QuorumPacketType RefusesHistory = (QuorumPacketType)0x111;
 
@@ -45,7 +46,6 @@ internal static class IntegrityPackets
 /// <param name="Last">The last zxid in the leader's history.</param>
 internal sealed record LeaderHistory(int Epoch, Zxid Last, IdentityView Identity, EpochGaps Gaps)
 {
-    /// <summary>Reads the data of a packet.</summary>
     /// <exception cref="JuteFormatException">The data is malformed.</exception>
     public static LeaderHistory Read(ReadOnlySpan<byte> data)
     {

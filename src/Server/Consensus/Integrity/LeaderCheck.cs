@@ -18,14 +18,14 @@ internal sealed class LeaderCheck(
 
     private Zxid Agreed => log.History.Agreed;
 
-    /// <summary>Checks the leader's summary of its history.</summary>
     public string? CheckHistory(LeaderHistory history)
     {
         Gaps = history.Gaps;
         if (guard.IsForeign(leader, history.Identity))
             return RefuseToJoin(Foreign);
 
-        // The operator accepts data loss, and this leader has a quorum. Force a snapshot: after a fork, equal zxids can differ in content.
+        // The operator has accepted data loss, and this leader has a quorum, so follow it. Marking the local history as untrusted forces a
+        // snapshot. A DIFF would be unsafe, because diverged histories can have different transactions with the same zxid.
         if (guard.MayDiscard && history.Epoch > 0)
         {
             guard.IsTrusted = false;
@@ -35,7 +35,8 @@ internal sealed class LeaderCheck(
         if ((Gaps.FindFork(guard.Gaps) ?? Gaps.FindSkip(Agreed)) is { } end)
             return Lacks(end);
 
-        // There is no need to refuse a prospective leader that is behind, because it will not get a quorum.
+        // Epoch 0 means that the leader is not established yet. If it is behind, it will not get a quorum, so there is no need to refuse
+        // it.
         if (history.Epoch == 0)
             return null;
         if (history.Epoch >= log.Epochs.Current)
@@ -45,7 +46,7 @@ internal sealed class LeaderCheck(
             return history.Last < Agreed ? Lacks(history.Last) : null;
         }
 
-        // Do not ignore later votes for this leader: it may simply have been deposed a moment ago.
+        // The leader's epoch is outdated. Refuse it, but still accept later votes for it: it may simply have been deposed a moment ago.
         return ReportRejection(
             $"it leads epoch {history.Epoch} and lacks the later epoch {log.Epochs.Current}, with transactions up to {log.History.Last}");
     }
@@ -56,13 +57,13 @@ internal sealed class LeaderCheck(
     /// <summary>Checks the zxid of the leader's SNAP packet, because the snapshot will replace all local files.</summary>
     public string? CheckSnapshot(Zxid zxid)
     {
-        // Only a standalone server writes in epoch 0. The leader has that data only if its ensemble was grown from that server.
+        // This member's data ends in epoch 0, so it comes from a standalone server. Refuse the snapshot unless the leader's history is
+        // known to include that data, which is the case only if the ensemble was grown from that server.
         if (Agreed > Zxid.Zero && Agreed.Epoch == 0 && zxid.Epoch > 0 && !Gaps.Contains(Agreed))
             return Refuse($"its history does not show that it continues this member's standalone data, which ends at {Agreed}");
         return MayHoldOnlyCopy ? RequireQuarantine() : null;
     }
 
-    /// <summary>Checks the ensemble identity in the loaded snapshot.</summary>
     public string? CheckTree(in IdentityView tree)
     {
         if (!guard.IsForeign(leader, tree))
@@ -74,13 +75,13 @@ internal sealed class LeaderCheck(
 
     /// <summary>Checks that the history received from the leader includes every transaction known to be committed.</summary>
     /// <param name="end">The last committed transaction that was received.</param>
-    /// <param name="openCut">The requested truncation point, if the leader has not resent the committed transactions after it.</param>
+    /// <param name="openCut">The zxid of a TRUNC that would remove committed transactions that the leader has not resent, or null.</param>
     public string? CheckEnd(Zxid end, Zxid? openCut) => openCut is { } cut ? Lacks(cut) : end < Agreed ? Lacks(end) : null;
 
     /// <summary>Prepares for the snapshot to replace the local files.</summary>
     public void BeforeInstallation()
     {
-        // Set the trait first. Otherwise, after a crash, the copied tree could count as an independent vote in a digest comparison.
+        // Mark the tree as a copy before installing it. Otherwise, after a crash, it could count toward a quorum in a digest comparison.
         guard.Set(HistoryTraits.Copy, isSet: true);
         if (MayHoldOnlyCopy)
             guard.Suspect($"the leader lacks transaction {log.History.Last}, and nothing records whether it was committed");
@@ -112,7 +113,8 @@ internal sealed class LeaderCheck(
         return ReportRejection(why);
     }
 
-    // RefusedLeader lets accept-data-loss discard the history. Set it only here, because only this report warns the operator of that.
+    // Logs the refusal and sets RefusedLeader, which allows accept-data-loss to discard this member's history. Set that flag only here,
+    // because only this log message warns the operator of that effect.
     private string ReportRejection(string why)
     {
         context.Report(PeerTraceKind.LeaderRefused, leader, why);

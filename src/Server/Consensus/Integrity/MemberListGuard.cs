@@ -4,9 +4,9 @@ using Coordination.Server.Consensus.Election;
 namespace Coordination.Server.Consensus.Integrity;
 
 /// <summary>
-/// Guards against voter lists that change between starts (<see cref="ZabOptions.StoresMembers"/>). Once the first leader has given the list
-/// a version, only a reconfiguration can change it. Until then, neither of two different lists is newer, so members with different lists
-/// ignore each other.
+/// Keeps members whose configuration files list different voters from electing a leader together. It applies only with
+/// <see cref="ZabOptions.StoresMembers"/>. The first leader gives the voter list a version, after which only a reconfiguration can change
+/// it. Before that, there is no way to tell which of two lists is newer, so members with different lists ignore each other.
 /// </summary>
 /// <param name="mayBootstrap">See <see cref="ZabStart.MayBootstrap"/>.</param>
 internal sealed class MemberListGuard(
@@ -50,8 +50,9 @@ internal sealed class MemberListGuard(
     }
 
     /// <summary>
-    /// Handles a server that belongs to another ensemble. If it is in this member's voter list and has a leader, a new ensemble was created
-    /// at these addresses while this member was down. Only one ensemble may serve, so this member stops trusting its own history.
+    /// Handles a server that belongs to another ensemble. If that server is in this member's voter list and has a leader, a new ensemble
+    /// was created at the same addresses while this member was down. Only one ensemble may serve, so this member stops trusting its
+    /// history.
     /// </summary>
     public void HandleForeign(long sid, bool hasLeader)
     {

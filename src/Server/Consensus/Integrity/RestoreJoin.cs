@@ -3,12 +3,13 @@ using Coordination.Protocol;
 namespace Coordination.Server.Consensus.Integrity;
 
 /// <summary>
-/// Restricts voting for a member whose data was copied from a restored member. The copy may have replaced a disk with acknowledged writes,
-/// so this member starts without a vote and cannot be a candidate until it has synchronized with a leader.
+/// Restricts voting after a restore from backup. One member is restored, and its data is copied to the others. This class runs on those
+/// others. A copy may have replaced a disk with acknowledged writes, so such a member starts without a vote and cannot be a candidate until
+/// it has synchronized with a leader.
 /// </summary>
 /// <remarks>
-/// The restored member therefore leads first, and is the first to leave the restore's epoch. As long as it is a candidate in that epoch, no
-/// write has been acknowledged, so the copy is complete and this member may vote.
+/// The restored member is therefore the first leader, and the first to move past the restore's epoch. While it is still a candidate in that
+/// epoch, no write has been acknowledged since the restore, so the copy is complete and this member may vote.
 /// </remarks>
 /// <param name="epoch">The epoch of the restore, or null if this member's data is not such a copy.</param>
 internal sealed class RestoreJoin(

@@ -3,7 +3,7 @@ using Coordination.Server.Consensus.Election;
 
 namespace Coordination.Server.Consensus.Integrity;
 
-/// <summary>Filters out votes from members of another ensemble, and votes for such members or for members that lack commits.</summary>
+/// <summary>Filters out votes from or for members of another ensemble, and votes for candidates that lack committed transactions.</summary>
 internal sealed class VoteFilter(
     PeerContext context, History history, Membership membership, HistoryGuard guard, LeaderElection election, MemberListGuard lists,
     RestoreJoin join)
@@ -11,7 +11,7 @@ internal sealed class VoteFilter(
     private const int ResponseInterval = 1000;
     private const int MaxUnanswered = 64;
 
-    // In milliseconds. A new member normally finds a leader, or a candidate that has data, much sooner.
+    // How many milliseconds a member without data waits before it warns that it cannot elect a leader. It normally finds one much sooner.
     private const int BootstrapDelayBeforeWarning = 1000;
 
     // Servers of another ensemble that list this member as a voter, and must be notified that this ensemble now uses the address.
@@ -35,8 +35,8 @@ internal sealed class VoteFilter(
         if (context.Options.ProtocolVersion < LearnerInfo.ExtendedVersion)
             return notification;
 
-        // An untrusted member reports no zxid, so only its epoch shows that it has history. A former standalone server must report 1, not
-        // 0.
+        // A member with untrusted history reports no zxid, so other members can tell that it has data only from a nonzero epoch. A former
+        // standalone server has data in epoch 0, so report epoch 1 for it.
         bool hidesHistory = notification.Zxid == Vote.Untrusted && notification.PeerEpoch == 0
             && (guard.IsSuspect || history.Agreed > Zxid.Zero);
         return notification with { Extension = guard.Identity.Format(), PeerEpoch = hidesHistory ? 1 : notification.PeerEpoch };
@@ -58,7 +58,8 @@ internal sealed class VoteFilter(
         if (isLooking && notification.Leader == sid && membership.IsVoter(sid))
             _epochs[sid] = notification.Zxid == Vote.Untrusted ? 0 : notification.PeerEpoch;
 
-        // A member without data can repeat a vote for an unfit candidate. Once there is a leader, that member still needs a reply.
+        // Check the candidate too, because a member without data may pass on a vote for a foreign or incomplete history. Once this server
+        // has a leader, admit the notification anyway, so that the sender gets a reply.
         return !isLooking || election.State != PeerState.Looking || !IsUnfit(notification.Leader, notification.Zxid);
     }
 
@@ -115,13 +116,14 @@ internal sealed class VoteFilter(
         bool isLooking = notification.State == PeerState.Looking;
         if (membership.LastSeen.Find(sid) is null && !membership.IsVoter(sid))
         {
-            // A sender that lists this member as a voter does not respond to the reply, so no endless exchange can start.
+            // Queue a reply to a server outside the member list. If that server already has a leader, reply only if it lists this member as
+            // a voter: it then does not answer the reply, so the two cannot reply to each other forever.
             if (context.Options.StoresMembers && _unanswered.Count < MaxUnanswered && (isLooking || ListsThisVoter(notification)))
                 _unanswered.Add(sid);
             return;
         }
 
-        // If the other ensemble has a leader and this member has none, this member must not serve its data.
+        // The other ensemble has a leader and this member has none, so this member must not serve its own data, even read-only.
         if (!isLooking && !context.Status.IsEstablished)
             guard.Set(HistoryTraits.KeptOut, isSet: true);
         election.SetReachable(sid, isReachable: false, context.Now);

@@ -47,7 +47,6 @@ internal sealed class Broadcaster(PeerContext context, History history, LearnerS
         }
     }
 
-    /// <summary>Logs and broadcasts a transaction that changes nothing.</summary>
     public void ProposeEmptyEntry()
     {
         using var entry = new FrameBuffer(64);
@@ -76,8 +75,8 @@ internal sealed class Broadcaster(PeerContext context, History history, LearnerS
     }
 
     /// <summary>
-    /// Flushes the link of the follower that forwarded the request first. That follower needs both its own fsync and the commit before it
-    /// can reply to its client, whereas any follower can complete the quorum.
+    /// Makes the link of the follower that forwarded the request the first to be flushed. That follower needs both its own fsync and the
+    /// commit before it can reply to its client, whereas any follower can complete the quorum.
     /// </summary>
     private void SendToRequesterFirst()
     {

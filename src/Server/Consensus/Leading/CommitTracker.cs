@@ -32,7 +32,6 @@ internal sealed class CommitTracker(long me, History history, Epochs epochs, Mem
     public bool IsDurable(Zxid zxid) => _acknowledged.HasReached(membership.CommittedQuorum, zxid.Value)
         && (zxid != ReconfigurationZxid || _acknowledged.HasReached(membership.ProposedQuorum!, zxid.Value));
 
-    /// <summary>Counts the leader's own fsync as an acknowledgement.</summary>
     public void AcknowledgeOwn(Zxid persisted)
     {
         InvariantException.Require(persisted <= history.Persisted, "The leader counted an entry before its own fsync.");

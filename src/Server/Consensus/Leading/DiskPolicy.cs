@@ -5,8 +5,8 @@ namespace Coordination.Server.Consensus.Leading;
 /// <summary>Decides how a leader handles members with nearly full disks, and times the writes to the leader's own disk.</summary>
 /// <remarks>
 /// If the members with free space form a quorum, one of them leads and the full members pause. Otherwise all members reject writes, and
-/// keep their disk reserve for session changes. If the quorum lacks only disconnected members that may have free space, writes can use a
-/// limited part of the reserve for about as long as a restart takes.
+/// keep their reserved disk space for opening and closing sessions. There is one exception: if disconnected members could complete a quorum
+/// with free space, writes may use a limited part of the reserved space for about as long as a restart takes.
 /// </remarks>
 internal sealed class DiskPolicy(
     PeerContext context, History history, Membership membership, FullDisks disks, LeaderPhase phase, LearnerSet learners,
@@ -39,7 +39,7 @@ internal sealed class DiskPolicy(
 
     /// <summary>Applies the policy after a member's disk state or connection may have changed.</summary>
     /// <param name="hasSuccessor">
-    /// Whether a follower with free space can take over directly. An election could keep choosing this server.
+    /// Whether a follower with free space can take over without an election. An election is no substitute: this server could win it again.
     /// </param>
     /// <returns>Whether the leader should transfer leadership.</returns>
     public bool Apply(bool hasSuccessor)

@@ -2,7 +2,6 @@ using Coordination.Protocol;
 
 namespace Coordination.Server.Consensus.Leading;
 
-/// <summary>The result of counting an ACKEPOCH.</summary>
 internal enum PromiseVerdict
 {
     Counted,

@@ -128,7 +128,8 @@ internal sealed class EpochDiscovery(
         int accepted = learner.AcceptedEpoch;
         long sid = learner.Link.Sid;
 
-        // A quorum has accepted the learner's higher epoch. So the learner is from another ensemble, or this leader is about to be deposed.
+        // The learner's current epoch is higher too, so a quorum has accepted that epoch. Either the learner is from another ensemble, or
+        // this leader is about to be deposed.
         if (phase.IsEstablished && votes.EpochOf(sid) is var current && current > Epoch)
         {
             Reject(learner, $"it has data of epoch {current}, but this leader has a quorum in epoch {Epoch}");

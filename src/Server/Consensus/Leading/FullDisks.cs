@@ -14,12 +14,11 @@ internal sealed class FullDisks
     /// <summary>The bytes proposed while the members with free disk space did not form a quorum.</summary>
     public long Used { get; set; }
 
-    /// <summary>Whether a member last reported that its disk is full.</summary>
     public bool Contains(long sid) => _members.Contains(sid);
 
     /// <summary>
-    /// Records a member's disk state. A full disk reports free space only after it has regained more than writes may take from the reserve,
-    /// so that report resets <see cref="Used"/>.
+    /// Records whether a member's disk is full. A change from full to not full resets <see cref="Used"/>. That is safe because a member
+    /// reports this change only after it has regained more space than writes may take from the reserve.
     /// </summary>
     public void Observe(long sid, bool isFull)
     {

@@ -1,6 +1,9 @@
 namespace Coordination.Server.Consensus.Leading;
 
-/// <summary>A <see cref="MatchIndex"/> over every configuration in force.</summary>
+/// <summary>
+/// Keeps one value per voter, such as its last acknowledged zxid, and finds the highest value that a quorum has reached. During a
+/// reconfiguration, that takes a quorum of both the committed and the proposed configuration.
+/// </summary>
 internal sealed class JointMatchIndex
 {
     private readonly SortedDictionary<long, long> _matches = [];
@@ -16,7 +19,6 @@ internal sealed class JointMatchIndex
     /// <summary>The highest value that a quorum of each configuration has reached.</summary>
     public long Reached => _proposed is null ? _committed.Reached : Math.Min(_committed.Reached, _proposed.Reached);
 
-    /// <summary>The highest value that a quorum of the committed configuration has reached.</summary>
     public long ReachedByCommitted => _committed.Reached;
 
     /// <summary>Whether a quorum has reached a value. It counts the voters directly, to cross-check <see cref="Reached"/>.</summary>

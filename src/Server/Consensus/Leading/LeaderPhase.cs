@@ -38,7 +38,9 @@ internal sealed class LeaderPhase(PeerContext context, Membership membership, Le
     /// <summary>Whether the server has stopped leading. Leader methods that are still running must then change no more state.</summary>
     public bool HasEnded { get; set; }
 
-    /// <summary>Whether a pending reconfiguration replaces this leader, so that later proposals would have no known outcome.</summary>
+    /// <summary>
+    /// Whether a pending reconfiguration replaces this leader. It then stops proposing, as it would not learn the outcome.
+    /// </summary>
     public bool IsLeaving { get; set; }
 
     /// <summary>Whether proposals are paused so that a successor can catch up.</summary>
@@ -49,8 +51,9 @@ internal sealed class LeaderPhase(PeerContext context, Membership membership, Le
     public long Deadline => IsEstablished ? long.MaxValue : Since + Timeout;
 
     /// <summary>
-    /// The current stage's timeout. It is short where another leader could do better: accepting connections, and saving an epoch if the
-    /// other voters form a quorum. The remaining stages wait for followers, which can take as long as a snapshot transfer.
+    /// The current stage's timeout. It is short in stages where a delay suggests a fault of this server that another leader would not have:
+    /// while waiting for followers to connect, and while saving an epoch if the other voters could form a quorum. The remaining stages use
+    /// <c>initLimit</c>, because they wait for followers, which can take as long as a snapshot transfer.
     /// </summary>
     private long Timeout => Stage switch
     {

@@ -5,8 +5,8 @@ namespace Coordination.Server.Consensus.Leading;
 /// <summary>Prepares the transfer of leadership to a follower, with every proposal committed.</summary>
 /// <remarks>
 /// A connected follower may be dead or have a stalled disk. So the leader first proposes an empty entry as a probe, and only a follower
-/// that acknowledges it can be the successor. Proposals then pause until the successor has all of them, for at most a tick or twice the
-/// time that the probe took.
+/// that acknowledges it can be the successor. The leader then pauses proposals until the successor has acknowledged all earlier ones. The
+/// pause lasts at most one tick or twice the probe's round trip, whichever is longer.
 /// </remarks>
 internal sealed class LeaderTransfer(
     PeerContext context, History history, Membership membership, LeaderPhase phase, LearnerSet learners, LearnerMaster master,
@@ -16,10 +16,8 @@ internal sealed class LeaderTransfer(
 
     public bool IsPending => _request is not null;
 
-    /// <summary>The time at which the pending transfer times out.</summary>
     public long Deadline { get; private set; } = long.MaxValue;
 
-    /// <summary>Why the last transfer failed, or null.</summary>
     public string? Failure { get; private set; }
 
     /// <summary>Whether any follower is an Apache server, which does not support leadership transfer.</summary>
@@ -90,7 +88,9 @@ internal sealed class LeaderTransfer(
         (_request, Failure, Deadline, phase.IsPaused) = (null, reason, long.MaxValue, false);
     }
 
-    /// <summary>Finds the eligible follower that has acknowledged a zxid and has sent a packet most recently.</summary>
+    /// <summary>
+    /// Among the eligible followers that have acknowledged a zxid, returns the one that sent a packet most recently, or null.
+    /// </summary>
     private long? FindSuccessor(in Request request, Zxid acknowledged)
     {
         if (request.Successor == MySid)

@@ -35,7 +35,7 @@ internal sealed class LearnerMaster(PeerContext context, History history, Member
     /// <summary>Chooses DIFF, TRUNC or SNAP for a learner that has sent ACKEPOCH, and starts sending it.</summary>
     /// <param name="target">The last entry to send before NEWLEADER.</param>
     /// <param name="files">The result of searching the log files, if they were searched.</param>
-    /// <returns>False if an empty entry must be proposed first.</returns>
+    /// <returns>False if the leader must first propose an empty entry (see <see cref="SyncPlan.NeedsEmptyEntry"/>).</returns>
     public bool TryPlan(LearnerProgress learner, Zxid target, LocatedHistory? files = null)
     {
         if (context.Options.ForceSnapshot)
@@ -74,8 +74,9 @@ internal sealed class LearnerMaster(PeerContext context, History history, Member
     }
 
     /// <summary>
-    /// Sends entries from the log files until the learner's remaining entries are all in memory. Then it sends those up to <c>target</c>,
-    /// sends NEWLEADER and adds the learner to the broadcast, all in one step, so that no entry can be skipped (ZOOKEEPER-2418).
+    /// Continues a learner's synchronization. If the learner needs entries that are no longer in memory, this starts a transfer from the
+    /// log files. Otherwise it sends the entries up to <c>target</c>, sends NEWLEADER and adds the learner to the broadcast, all in one
+    /// step, so that no entry can be skipped (ZOOKEEPER-2418).
     /// </summary>
     public void Continue(LearnerProgress learner, Zxid target)
     {
@@ -88,9 +89,9 @@ internal sealed class LearnerMaster(PeerContext context, History history, Member
         Send(learner, ref writer);
         if (learner.SentTo < history.Base)
         {
-            // The first transfer ends at Base. If new writes have advanced Base meanwhile, another transfer up to Base could fall behind
-            // again. So later transfers go up to Delivered, which leaves the whole in-memory history for writes that arrive during the
-            // transfer.
+            // The first transfer from the log files ends at Base, where the in-memory history begins. If new writes have advanced Base
+            // meanwhile, chasing Base could go on forever. So later transfers go up to Delivered, which is near the end of the in-memory
+            // history and takes much longer to be evicted.
             Zxid upTo = learner.Stage == LearnerStage.Transferring ? history.Delivered : history.Base;
             Transfer(learner, TransferKind.SendHistory, learner.SentTo, upTo);
             return;
@@ -179,7 +180,8 @@ internal sealed class LearnerMaster(PeerContext context, History history, Member
         }
         else
         {
-            // Parse the header now. If parsing failed after the request was dequeued, a different link would be blamed for the error.
+            // Validate the header now. A queued request is parsed while another link's packet is handled, and that link would get the
+            // blame.
             _ = packet.ReadData<ForwardedRequestHeader>();
             if (!learner.TryHold(packet.Data, packet.AuthInfo))
                 context.Events.Requested(learner.Link, packet);
@@ -201,7 +203,7 @@ internal sealed class LearnerMaster(PeerContext context, History history, Member
         }
     }
 
-    /// <summary>Notifies an active Coordination learner whether to reject writes, and whether to pause for its full disk.</summary>
+    /// <summary>Tells an active Coordination learner whether to reject writes, and whether to pause because its disk is full.</summary>
     public void SendDiskPolicy(LearnerProgress learner, bool refusesWrites, bool pausesFullDisks)
     {
         if (learner is not { IsOwn: true, Stage: LearnerStage.Active })
@@ -220,7 +222,7 @@ internal sealed class LearnerMaster(PeerContext context, History history, Member
         if (learner.Link.Output.Length > context.Options.MaxBacklogBytes)
             return $"its send backlog of {learner.Link.Output.Length} bytes exceeds the limit";
 
-        // A learner sends nothing during a transfer, or while it waits for UPTODATE.
+        // A learner sends nothing during a transfer or while it waits for UPTODATE, so the short timeout applies only once it is active.
         long limit = learner.Stage == LearnerStage.Active ? context.Options.SilenceMilliseconds : context.Options.InitMilliseconds;
         long silence = context.Now - Math.Max(learner.LastReceivedAt, learner.ActiveSince);
         if (learner.Stage != LearnerStage.Transferring && silence > limit)
