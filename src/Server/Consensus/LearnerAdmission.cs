@@ -17,8 +17,8 @@ internal sealed class LearnerAdmission(PeerContext context, Membership membershi
     private readonly List<PeerLink> _waiting = [];
 
     /// <summary>
-    /// When the oldest waiting connection times out. The timeout is longer than the election's final wait. Otherwise, with short ticks,
-    /// every election would disconnect a fast follower just before this server starts to lead.
+    /// When the oldest waiting connection times out. The timeout exceeds the time that an election waits for a better vote. Otherwise, with
+    /// a short tick, a follower that finishes the election first would be disconnected just before this server starts to lead.
     /// </summary>
     public long NextTickAt =>
         _waiting.Count == 0 ? long.MaxValue : _waiting[0].Learner!.LastReceivedAt + election.FinalWait + context.Options.Tick;
@@ -98,16 +98,16 @@ internal sealed class LearnerAdmission(PeerContext context, Membership membershi
     }
 
     /// <summary>
-    /// Whether to hold a link because this server may soon serve it. Observers connect as soon as there is a leader. A follower may also be
-    /// the successor in a leadership transfer that other members were notified of first.
+    /// Whether to keep a connection waiting because this server may soon be able to serve it. An observer can connect before its master is
+    /// ready. A learner can connect to a server that still follows, if the learner was told first that this server is the next leader.
     /// </summary>
     private bool MayServeSoon(PeerLink link, Role role) => link.IsForObservers
         ? context.Options.HasObserverMasters && !membership.IsObserver(context.Options) && role is LookingRole or FollowingRole
         : role is LookingRole || (link.Learner!.IsOwn && role is FollowingRole { IsServing: true });
 
     /// <summary>
-    /// Whether the learner has seen a reconfiguration committed that this follower still considers pending. The commit may name this server
-    /// as the leader, and rejecting the learner would make it elect a different leader.
+    /// Whether the learner reports as committed a reconfiguration whose commit this follower has not received yet. That commit may name
+    /// this server as the next leader, and a rejected learner would elect a different one.
     /// </summary>
     private bool IsAheadOfCommit(PeerLink link, in LearnerInfo info, Role role) =>
         info.IsOwn && !link.IsForObservers && role is FollowingRole { IsServing: true }

@@ -12,7 +12,6 @@ internal sealed class LogBatch
 
     public FrameBuffer Bytes { get; } = new(4096);
 
-    /// <summary>The position of each entry in <see cref="Bytes"/>.</summary>
     public List<LogEntrySpan> Entries { get; } = [];
 
     /// <summary>The bytes of an entry, valid until the batch changes.</summary>
@@ -26,7 +25,6 @@ internal sealed class LogBatch
         Entries.Add(new LogEntrySpan(zxid, offset, entry.Length));
     }
 
-    /// <summary>Adds an entry that precedes all others.</summary>
     public void Prepend(Zxid zxid, ReadOnlySpan<byte> entry)
     {
         Add(zxid, entry);
@@ -44,5 +42,4 @@ internal sealed class LogBatch
     }
 }
 
-/// <summary>The position of one entry in a <see cref="LogBatch"/>.</summary>
 internal readonly record struct LogEntrySpan(Zxid Zxid, int Offset, int Length);

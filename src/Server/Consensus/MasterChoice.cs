@@ -3,10 +3,9 @@ using Coordination.Protocol;
 namespace Coordination.Server.Consensus;
 
 /// <summary>
-/// Chooses an observer's master. Observers start at different followers to spread the load, move to the next follower after a failure, and
-/// connect to the leader when all have failed.
+/// Chooses the server from which an observer receives commits: a follower (an observer master) or the leader. Observers start at different
+/// followers to spread the load, try the next follower after a failure, and connect to the leader when all have failed.
 /// </summary>
-/// <param name="own">The observer's id.</param>
 internal sealed class MasterChoice(long own)
 {
     private int _failures;
@@ -26,7 +25,10 @@ internal sealed class MasterChoice(long own)
     /// <summary>Records that the master has synchronized this observer.</summary>
     public void Succeed() => _failures = 0;
 
-    /// <summary>Moves to the next master after losing a working one. That is not a failure: usually the leader was lost.</summary>
+    /// <summary>
+    /// Moves on to the next follower after a working connection has ended. No failure is counted, because the usual cause is that the
+    /// follower lost its leader.
+    /// </summary>
     public void RotateMaster() => _rotation++;
 
     /// <summary>Records that the master was unreachable or did not synchronize this observer.</summary>

@@ -19,16 +19,16 @@ internal sealed class Membership(QuorumConfiguration committed)
 
     public QuorumConfiguration LastSeen => Proposed ?? Committed;
 
-    /// <summary>Creates an empty tally over every configuration in force.</summary>
+    /// <summary>Creates an empty vote count that needs a quorum of the committed configuration, and of any proposed one.</summary>
     public QuorumTally NewTally() => new(CommittedQuorum, ProposedQuorum);
 
-    /// <summary>Whether a server votes in any configuration in force.</summary>
+    /// <summary>Whether a server votes in the committed or the proposed configuration.</summary>
     public bool IsVoter(long sid) => CommittedQuorum.IsVoter(sid) || (ProposedQuorum is not null && ProposedQuorum.IsVoter(sid));
 
     /// <summary>Whether the local server is an observer, by its own setting or by the committed member list.</summary>
     public bool IsObserver(ZabOptions options) => options.IsObserver || Committed.Find(options.Sid) is { IsParticipant: false };
 
-    /// <summary>Whether the voters that meet a condition form a quorum of every configuration in force.</summary>
+    /// <summary>Whether the voters that meet a condition form a quorum of the committed configuration, and of any proposed one.</summary>
     public bool IsQuorum(Predicate<long> condition)
     {
         QuorumTally tally = NewTally();

@@ -21,7 +21,7 @@ internal sealed class MembershipChanges(PeerContext context, Membership membersh
         MembersChanged();
     }
 
-    /// <summary>Discards the proposed configuration, because a leader that has a quorum does not have it in its history.</summary>
+    /// <summary>Discards the proposed configuration. Call this when the history of a leader with a quorum lacks that proposal.</summary>
     public void Withdraw()
     {
         if (membership.Proposed is not { } proposed)
@@ -33,7 +33,6 @@ internal sealed class MembershipChanges(PeerContext context, Membership membersh
         MembersChanged();
     }
 
-    /// <summary>Records and saves a committed configuration.</summary>
     public void Activate(QuorumConfiguration configuration)
     {
         if (!membership.Activate(configuration))

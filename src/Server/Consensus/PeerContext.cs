@@ -18,7 +18,7 @@ internal sealed class PeerContext(ZabOptions options, ZabOutbox outbox, IPeerEve
 
     public PeerStatistics Statistics { get; } = new();
 
-    /// <summary>The time of this loop iteration, in monotonic milliseconds.</summary>
+    /// <summary>The time of the current event loop iteration, in monotonic milliseconds.</summary>
     public long Now { get; set; }
 
     public PeerStatus Status { get; set; } = new(PeerState.Looking, -1, 0, false, default);

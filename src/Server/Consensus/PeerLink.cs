@@ -4,7 +4,6 @@ using Coordination.Server.Consensus.Roles;
 
 namespace Coordination.Server.Consensus;
 
-/// <summary>Why consensus closes a link.</summary>
 internal enum LinkCloseReason
 {
     None,
@@ -23,8 +22,8 @@ internal enum LinkCloseReason
 }
 
 /// <summary>
-/// A connection between a learner and its leader, as consensus sees it. Only the event loop uses it, and the host moves
-/// <see cref="Output"/> to the socket between iterations.
+/// A connection between a learner and its leader, as the consensus state machine sees it. Only the event loop uses it. Between loop
+/// iterations, the host (the code that does the I/O for consensus) moves <see cref="Output"/> to the socket.
 /// </summary>
 internal sealed class PeerLink(long id, bool isIncoming, bool isForObservers = false)
 {
@@ -49,13 +48,12 @@ internal sealed class PeerLink(long id, bool isIncoming, bool isForObservers = f
     /// <summary>Set by consensus to close the link after <see cref="Output"/> is sent. Later input is ignored.</summary>
     public LinkCloseReason Close { get; set; }
 
-    /// <summary>Whether the link is in <see cref="ZabOutbox.Dirty"/>.</summary>
     public bool IsDirty { get; set; }
 
     /// <summary>The host's connection object, which is opaque to consensus.</summary>
     public object? Owner { get; init; }
 
-    /// <summary>The replica's state for this link, which is opaque to consensus.</summary>
+    /// <summary>The state that the request-processing layer keeps for this link. Consensus does not read it.</summary>
     public object? Relay { get; set; }
 
     /// <summary>When the connection was accepted, in monotonic milliseconds.</summary>
@@ -67,7 +65,6 @@ internal sealed class PeerLink(long id, bool isIncoming, bool isForObservers = f
     /// <summary>On a learner's link to its leader: the entries that it has received during synchronization and not logged yet.</summary>
     internal PendingEntries? Pending { get; set; }
 
-    /// <summary>Whether the link is closed or closing.</summary>
     internal bool IsClosed => Close != LinkCloseReason.None;
 
     public override string ToString() => IsIncoming ? $"link {Id} from {Sid}" : $"link {Id} to {Sid}";

@@ -24,7 +24,7 @@ internal sealed class PeerLog
 
     public Epochs Epochs { get; }
 
-    /// <summary>Whether no log write, epoch save, truncation or installation is in flight.</summary>
+    /// <summary>Whether no log write, epoch save, log truncation or snapshot installation is in flight.</summary>
     public bool IsDiskIdle => _pendingRewrites == 0 && !Epochs.IsSaving && History.Persisted == History.Last;
 
     public void Append(Zxid zxid, ReadOnlySpan<byte> entry)
@@ -38,7 +38,7 @@ internal sealed class PeerLog
     /// <summary>Queues a disk command that replaces the tree and the log with the received snapshot plus later entries.</summary>
     public void RequestInstallation(Zxid last, LogBatch entries) => RequestRewrite(DiskCommandKind.InstallSnapshot, last, entries);
 
-    /// <summary>Records that a truncation or an installation has ended.</summary>
+    /// <summary>Records that a log truncation or a snapshot installation has ended.</summary>
     public void CompleteRewrite()
     {
         InvariantException.Require(_pendingRewrites > 0, "The disk confirmed a truncation or installation that was not requested.");

@@ -34,7 +34,7 @@ internal sealed class PeerStatistics
     /// <summary>Milliseconds from becoming a learner until UPTODATE.</summary>
     public Distribution SyncTime { get; } = new();
 
-    /// <summary>How often this member has synchronized another one, across reconnects and roles.</summary>
+    /// <summary>How many times this member has sent a given server a DIFF or TRUNC, and how many times a snapshot.</summary>
     public (long Diffs, long Snapshots) SyncsOf(long sid) => _syncs.GetValueOrDefault(sid);
 
     /// <summary>Counts a synchronization. A learner can claim any id, so only configured members are counted individually.</summary>

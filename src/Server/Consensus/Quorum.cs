@@ -73,7 +73,6 @@ internal sealed class Quorum
         return index < 0 ? default : VoterSet.Of(index);
     }
 
-    /// <summary>Whether a set of voters is a quorum.</summary>
     public bool IsHeldBy(VoterSet voters)
     {
         int held = 0;

@@ -1,8 +1,8 @@
 namespace Coordination.Server.Consensus;
 
 /// <summary>
-/// Counts the voters for one decision. During a reconfiguration, the decision needs both the committed and the proposed quorum. This is a
-/// mutable struct, so a copy counts separately.
+/// Counts the voters that agree to one decision. During a reconfiguration, the decision needs a quorum of both the committed and the
+/// proposed configuration. This is a mutable struct: adding a voter to a copy does not change the original.
 /// </summary>
 internal struct QuorumTally(Quorum committed, Quorum? proposed = null)
 {
@@ -26,6 +26,5 @@ internal struct QuorumTally(Quorum committed, Quorum? proposed = null)
     public readonly bool Contains(long id) =>
         IsVoter(id) && _committed.Contains(committed.Only(id)) && (proposed is null || _proposed.Contains(proposed.Only(id)));
 
-    /// <summary>Whether a server votes in either configuration.</summary>
     public readonly bool IsVoter(long id) => committed.IsVoter(id) || proposed is not null && proposed.IsVoter(id);
 }

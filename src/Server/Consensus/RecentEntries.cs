@@ -3,8 +3,8 @@ using Coordination.Protocol;
 namespace Coordination.Server.Consensus;
 
 /// <summary>
-/// Keeps the newest entries while a log is read from its start. It fills two batches in turn, so no entry is moved and at least about half
-/// of the size limit is kept.
+/// Keeps the newest entries in memory while a log is read from its start. When the newer of two batches is full, the older one is cleared
+/// and reused. No entry is ever moved, and the kept entries fill at least about half of the size limit.
 /// </summary>
 internal sealed class RecentEntries
 {

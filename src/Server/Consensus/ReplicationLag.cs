@@ -3,8 +3,9 @@ using Coordination.Server.Consensus.Leading;
 namespace Coordination.Server.Consensus;
 
 /// <summary>
-/// Limits the memory that a slow member's backlog uses, both on the leader and on that member. Only committed entries count as lag. If the
-/// quorum needs a slow follower, commits wait for it, so its lag stops growing and the limit on in-flight writes slows the clients.
+/// Limits the memory that a slow member's backlog uses, both on the leader and on that member. Lag is the size of the committed entries in
+/// the backlog. A slow follower that the quorum needs does not have to be disconnected: commits wait for it, so its lag stops growing, and
+/// the limit on in-flight writes slows the clients.
 /// </summary>
 internal static class ReplicationLag
 {
@@ -43,7 +44,7 @@ internal static class ReplicationLag
         if (history.Bytes + pending <= LimitOf(context.Options) || log.IsDiskIdle)
             return false;
 
-        // A learner that is still synchronizing logs only committed entries.
+        // A learner that is still synchronizing logs only committed entries, so there are no uncommitted bytes to subtract.
         long uncommitted = context.Status.IsEstablished ? history.BytesAfter(history.Committed) : 0;
         return pending + history.BytesAfter(history.Persisted) - uncommitted > LimitOf(context.Options);
     }

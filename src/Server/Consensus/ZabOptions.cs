@@ -24,14 +24,15 @@ internal sealed record ZabOptions
     public int HeartbeatTimeout { get; init; }
 
     /// <summary>
-    /// How long a candidate can go without notifications from a quorum, or an election winner can spend in one stage, before it lets
-    /// another member win. 0 turns off both limits, and the delay after failed attempts to follow a leader.
+    /// How long a candidate may go without notifications from a quorum before it lets another member win. An election winner has the same
+    /// time for each stage of discovery and synchronization. 0 turns off both limits, and also the delay after failed attempts to follow a
+    /// leader.
     /// </summary>
     public int ElectionTimeout { get; init; }
 
     /// <summary>
-    /// Whether a synchronized peer can be silent or slow for any time, as long as its connection is open. A server with a manual clock
-    /// sets this, so that a busy machine cannot cause an election.
+    /// Whether the timeouts for synchronized peers are off, so that a peer is lost only when its connection closes. A server with a manual
+    /// clock sets this, so that a busy machine cannot cause an election.
     /// </summary>
     public bool WaitsForSilentPeers { get; init; }
 
@@ -47,7 +48,7 @@ internal sealed record ZabOptions
     /// <summary>The protocol version that this server announces. Tests set Apache's version to be treated as an Apache server.</summary>
     public int ProtocolVersion { get; init; } = Coordination.Protocol.LearnerInfo.OwnVersion;
 
-    /// <summary>Whether observers learn from followers (<c>observerMasterPort</c>).</summary>
+    /// <summary>Whether observers receive commits from followers instead of the leader (<c>observerMasterPort</c>).</summary>
     public bool HasObserverMasters { get; init; }
 
     /// <summary>The maximum number of observers per observer master.</summary>
@@ -56,10 +57,13 @@ internal sealed record ZabOptions
     /// <summary>Whether the member list is replicated. Otherwise the local list applies, with version 0.</summary>
     public bool ReconfigEnabled { get; init; }
 
-    /// <summary>Whether the settings supply only the first member list (<c>coordination.membersInDataDir</c>).</summary>
+    /// <summary>
+    /// Whether the member list is kept in the data directory, so that the configured list applies only until one has been stored
+    /// (<c>coordination.membersInDataDir</c>).
+    /// </summary>
     public bool StoresMembers { get; init; }
 
-    /// <summary>How much delivered history stays in memory for synchronizing learners.</summary>
+    /// <summary>How many bytes of already applied log entries stay in memory for synchronizing learners.</summary>
     public int MaxHistoryBytes { get; init; } = DefaultHistoryBytes;
 
     /// <summary>The send backlog at which a link is closed.</summary>
@@ -71,12 +75,15 @@ internal sealed record ZabOptions
     /// </summary>
     public long MaxObserversBytes { get; init; } = 256 << 20;
 
-    /// <summary>The size of a learner's queued requests at which the learner is disconnected.</summary>
+    /// <summary>
+    /// The limit on a learner's requests that are held back until its <c>sync</c> is answered. Above it, the learner is disconnected.
+    /// </summary>
     public int MaxHeldBytes { get; init; } = 64 << 20;
 
     /// <summary>
-    /// How many bytes of the disk reserve writes can use while the members with free space do not form a quorum, in case one of them is
-    /// only restarting. The allowance is renewed when a full disk has free space again.
+    /// How many bytes the leader may still write after the connected members with free disk space stop forming a quorum, in case a missing
+    /// member is only restarting. These writes use up the reserved space on nearly full disks. The allowance is renewed when such a disk
+    /// has free space again.
     /// </summary>
     public int MaxBytesOfReserve { get; init; } = 16 << 20;
 
@@ -86,7 +93,10 @@ internal sealed record ZabOptions
     /// <summary>A peer is rejected if its epoch exceeds this server's accepted epoch by more than this.</summary>
     public int MaxEpochJump { get; init; } = 1 << 20;
 
-    /// <summary>Whether <c>jute.maxbuffer</c> was raised in a way that Apache ignores. See <see cref="ApacheSizeLimit"/>.</summary>
+    /// <summary>
+    /// Whether writes may have to stay within Apache's default size limit (see <see cref="ApacheSizeLimit"/>). True if
+    /// <c>jute.maxbuffer</c> was raised somewhere that Apache does not read, such as <c>zoo.cfg</c>.
+    /// </summary>
     public bool LimitsSizeForApache { get; init; }
 
     /// <summary>Whether every learner gets a snapshot (Apache's <c>forceSnapshotSync</c>, for tests).</summary>
@@ -99,6 +109,6 @@ internal sealed record ZabOptions
     /// <summary>How long to wait for a response from a synchronized peer, or for a write to the leader's own disk.</summary>
     public long SilenceMilliseconds => WaitsForSilentPeers ? Unlimited : SyncMilliseconds;
 
-    /// <summary>The shortest time that a successor gets to catch up while proposals are paused.</summary>
+    /// <summary>The minimum time that the next leader gets to catch up during a leadership transfer, while proposals are paused.</summary>
     public long CatchUpMilliseconds => WaitsForSilentPeers ? Unlimited : Tick;
 }

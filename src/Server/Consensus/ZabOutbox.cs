@@ -3,8 +3,8 @@ using Coordination.Protocol;
 namespace Coordination.Server.Consensus;
 
 /// <summary>
-/// The commands that consensus produces in one loop iteration. The host must run all of them, in this order: <see cref="Log"/> and
-/// <see cref="Disk"/> as one sequence, the sends and closes of <see cref="Dirty"/> links, <see cref="Transfers"/>, and
+/// The I/O commands that consensus produces in one event loop iteration. The server must run all of them, in this order: <see cref="Log"/>
+/// and <see cref="Disk"/> as one sequence, the sends and closes of <see cref="Dirty"/> links, <see cref="Transfers"/>, and
 /// <see cref="Network"/>. Each command kind documents the method that reports its completion, if there is one.
 /// </summary>
 internal sealed class ZabOutbox
@@ -14,7 +14,6 @@ internal sealed class ZabOutbox
     /// <summary>Disk commands. Each runs at a given position among the entries of <see cref="Log"/>.</summary>
     public List<DiskCommand> Disk { get; } = [];
 
-    /// <summary>Long-running transfers of history and snapshots.</summary>
     public List<TransferCommand> Transfers { get; } = [];
 
     /// <summary>Links that have new output or are to be closed, each listed once.</summary>
@@ -34,7 +33,6 @@ internal sealed class ZabOutbox
         Dirty.Add(link);
     }
 
-    /// <summary>Tells a learner whether a session is valid.</summary>
     public void RespondToRevalidation(PeerLink link, RevalidateResponse response)
     {
         if (link.IsClosed)
@@ -87,8 +85,8 @@ internal enum DiskCommandKind
     ForgetProposed,
 
     /// <summary>
-    /// Mark the snapshots and logs as unusable. The member has no vote after a restart, and the next installation moves them to the
-    /// quarantine folder.
+    /// Mark the snapshots and logs as unusable. The member then cannot vote, even after a restart. Installing the next snapshot from a
+    /// leader moves the marked files to the quarantine folder.
     /// </summary>
     Suspect,
 }
@@ -118,8 +116,8 @@ internal readonly record struct DiskCommand(
 internal enum TransferKind
 {
     /// <summary>
-    /// Find the last entry at or before a zxid in the log files. They must be complete from there to <see cref="TransferCommand.UpTo"/>, and
-    /// cheaper to send than a snapshot. Completed by <see cref="ZabPeer.HistoryLocated"/>.
+    /// Search the log files for the last entry at or before a zxid. The search fails if the files lack any entry from there to
+    /// <see cref="TransferCommand.UpTo"/>, or if a snapshot is cheaper to send. Completed by <see cref="ZabPeer.HistoryLocated"/>.
     /// </summary>
     LocateHistory,
 

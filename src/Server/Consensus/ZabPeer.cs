@@ -8,9 +8,10 @@ using Coordination.Server.Consensus.Roles;
 namespace Coordination.Server.Consensus;
 
 /// <summary>
-/// One ensemble member, as a deterministic state machine that implements Apache ZooKeeper's ZAB protocol. In each loop iteration the host
-/// calls <see cref="BeginIteration"/>, the input methods, <see cref="CompleteIteration"/> and <see cref="TryDeliver"/>, and then runs the
-/// commands in <see cref="Outbox"/>. The current <see cref="Role"/> handles most inputs. Only roles reference this class.
+/// One ensemble member, as a deterministic state machine that implements Apache ZooKeeper's ZAB protocol and does no I/O. In each event
+/// loop iteration the server calls <see cref="BeginIteration"/>, the input methods, <see cref="CompleteIteration"/> and
+/// <see cref="TryDeliver"/>, and then runs the commands in <see cref="Outbox"/>. The current <see cref="Role"/> handles most inputs. The
+/// roles' helper classes do not reference this class.
 /// </summary>
 internal sealed class ZabPeer : IPeer
 {
@@ -76,7 +77,6 @@ internal sealed class ZabPeer : IPeer
     /// <summary>Whether this server still leads, but too few followers are connected to commit anything.</summary>
     public bool LeadsWithoutQuorum => _role is LeadingRole leading && !leading.HasQuorum;
 
-    /// <summary>The statistics of an established leader, or null.</summary>
     public LeaderStatistics? LeaderStatistics => (_role as LeadingRole)?.Statistics;
 
     public ApacheSizeLimit SizeLimit { get; }
@@ -93,7 +93,7 @@ internal sealed class ZabPeer : IPeer
 
     public bool IsTransferringLeadership => _role is LeadingRole { IsTransferringLeadership: true };
 
-    /// <summary>Why this leader's last transfer failed, or null.</summary>
+    /// <summary>Why this leader's last leadership transfer failed, or null.</summary>
     public string? TransferFailure => (_role as LeadingRole)?.TransferFailure;
 
     public Zxid LastProposed => _role is LeadingRole leading ? leading.LastProposed : History.Last;
@@ -103,7 +103,7 @@ internal sealed class ZabPeer : IPeer
     /// <summary>When <see cref="Tick"/> is next due, in monotonic milliseconds.</summary>
     public long NextTickAt => _role.NextTickAt;
 
-    /// <summary>Whether this server's disk has reached its reserve.</summary>
+    /// <summary>Whether this server's free disk space is below the reserve (<c>coordination.diskReserveInKb</c>).</summary>
     public bool IsDiskFull => FullDisks.Contains(Options.Sid);
 
     /// <summary>Whether clients' writes are rejected, because too many members' disks are nearly full.</summary>
@@ -139,7 +139,6 @@ internal sealed class ZabPeer : IPeer
 
     public bool TryDeliver(out Zxid zxid, out ReadOnlySpan<byte> entry) => History.TryDeliver(out zxid, out entry);
 
-    /// <summary>Closes the link of a peer that has broken the protocol.</summary>
     internal void Violation(PeerLink link, string detail)
     {
         Context.Close(link, LinkCloseReason.Violation, detail);
@@ -197,7 +196,7 @@ internal sealed class ZabPeer : IPeer
     /// </summary>
     public void ResumeAfterPause() => (_role as LeadingRole)?.ResumeAfterPause();
 
-    /// <summary>Reports whether the disk has reached its reserve.</summary>
+    /// <summary>Reports whether this server's free disk space is below the reserve (<c>coordination.diskReserveInKb</c>).</summary>
     public void SetDiskFull(bool isFull)
     {
         FullDisks.Observe(Options.Sid, isFull);
@@ -314,8 +313,9 @@ internal sealed class ZabPeer : IPeer
     }
 
     /// <summary>
-    /// Reports that bytes have arrived, which may be only part of a packet or a snapshot. They may have been sent long ago, so they only
-    /// restart the inactivity timers. For a learner that is not serving yet, only complete packets count, because its packets are small.
+    /// Reports that bytes have arrived, which may be only part of a packet or a snapshot. This only restarts the inactivity timers, because
+    /// the bytes may have been sent long ago. Bytes from a learner that is not serving yet are ignored: its packets are small, so it must
+    /// send a complete packet in time.
     /// </summary>
     public void BytesArrived(PeerLink link)
     {
@@ -370,11 +370,13 @@ internal sealed class ZabPeer : IPeer
 
     /// <summary>
     /// Leader: queues a <c>sync</c> from a learner, or from a local client if the link is null. Requests are answered in order, once a
-    /// quorum has confirmed the leader and all earlier proposals are committed.
+    /// quorum has replied to a later ping and all earlier proposals are committed.
     /// </summary>
     public void ConfirmSync(PeerLink? link) => RequireLeading().ConfirmSync(link);
 
-    /// <summary>Leader: disconnects a learner whose request does not fit into the queue of held requests.</summary>
+    /// <summary>
+    /// Leader: disconnects a learner whose request does not fit into the queue that holds requests during a leadership transfer.
+    /// </summary>
     public void DisconnectLearner(PeerLink learner, string why)
     {
         if (learner.IsClosed)
@@ -423,7 +425,6 @@ internal sealed class ZabPeer : IPeer
         return true;
     }
 
-    /// <summary>Returns the following role, which forwards the requests of this member's observers.</summary>
     public FollowingRole RequireMaster() =>
         _role as FollowingRole ?? throw new InvariantException($"The operation requires a follower, but this server is {_role.State}.");
 
@@ -439,7 +440,6 @@ internal sealed class ZabPeer : IPeer
         BecomeLooking("this member must resynchronize");
     }
 
-    /// <summary>Leaves the current role and starts an election.</summary>
     internal void BecomeLooking(string reason)
     {
         Context.Note(PeerTraceKind.RoleChanged, -1, reason);
@@ -448,7 +448,6 @@ internal sealed class ZabPeer : IPeer
         Become(new LookingRole(this), -1);
     }
 
-    /// <summary>Pauses until the disk has free space.</summary>
     internal void BecomeSuspended(string reason)
     {
         Context.Note(PeerTraceKind.RoleChanged, -1, reason);
@@ -469,7 +468,8 @@ internal sealed class ZabPeer : IPeer
     {
         if (!_lists.Admits(sid, notification) || !Votes.Admits(sid, notification))
         {
-            // Record the sender even so. That can make this server a candidate again, and the sender may then vote for it.
+            // The vote is ignored, but it shows that the sender is reachable. A server that stopped being a candidate because it could not
+            // reach a quorum can then become one again, and the sender may vote for it.
             Election.NoteSender(sid, Now);
             AdvanceElection();
             return;
@@ -551,8 +551,9 @@ internal sealed class ZabPeer : IPeer
         Attempts.Begin(leader, Now);
         Statistics.ElectionTime.Add(Now - _roleSince);
 
-        // Announce the new role, because the host resends each link's last notification: as a heartbeat while the event loop is busy, and
-        // to a voter that returns without its disk. That voter must not conclude from an old notification that this member has no data.
+        // Notify the voters of the new role, because the transport resends the last notification on each link: as a heartbeat while the
+        // event loop is busy, and to a voter that restarts with an empty disk. An outdated notification could make that voter conclude that
+        // this member has no data either.
         foreach (long voter in Election.Electorate.Voters)
         {
             if (voter != Options.Sid && !IsObserver && (Options.StoresMembers || Heartbeats.WantsAnnouncements(voter)))

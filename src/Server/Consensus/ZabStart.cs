@@ -15,19 +15,19 @@ internal sealed record ZabStart(
     Zxid Last, int AcceptedEpoch, int CurrentEpoch, QuorumConfiguration Configuration, QuorumConfiguration? Proposed = null,
     RecentEntries? Recent = null, bool IsTrusted = true)
 {
-    /// <summary>The saved commit record, or null if there is none.</summary>
+    /// <summary>The on-disk record of what this member knows to be committed, or null if there is none.</summary>
     public CommitRecord? Record { get; init; }
 
     /// <inheritdoc cref="HistoryGuard.Rejected"/>
     public CommitRecord? Rejected { get; init; }
 
-    /// <summary>Whether this member, which has no data, may vote once it knows that no other voter has data either.</summary>
+    /// <summary>Whether this member has no data and may help to start a new ensemble, once it knows that no other voter has data.</summary>
     public bool MayBootstrap { get; init; }
 
     /// <summary>Whether unusable files wait on disk to be moved to the quarantine folder.</summary>
     public bool IsSuspect { get; init; }
 
-    /// <summary>Whether an operator has accepted the loss of the history, whose files are or will be quarantined.</summary>
+    /// <summary>Whether an operator has allowed this member to discard its history, whose files then go to the quarantine folder.</summary>
     public bool MayDiscard { get; init; }
 
     /// <summary>Whether the data is a copy of another member's restored state. See <see cref="RestoreJoin"/>.</summary>

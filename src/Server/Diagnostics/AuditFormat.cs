@@ -12,7 +12,9 @@ namespace Coordination.Server.Diagnostics;
 /// </summary>
 internal static class AuditFormat
 {
-    /// <summary>Caps the user field. A multi repeats the field for every write, so a long one could flood the log.</summary>
+    /// <summary>
+    /// The maximum length of the user field. Every write in a multi repeats the field, so a long one could flood the log.
+    /// </summary>
     public const int MaxUserLength = 2048;
 
     private const string DigestScheme = "digest";

@@ -6,15 +6,18 @@ using Microsoft.Extensions.Logging;
 namespace Coordination.Server.Diagnostics;
 
 /// <summary>
-/// Writes the standalone program's log to standard output, one line per message, in the format of .NET's console logger. That logger needs
-/// a service container, which would add 10% to the CPU time of startup. A dedicated thread writes the lines, so a stalled reader cannot
-/// block the server. If too many lines are waiting, further ones are dropped and counted.
+/// Writes the standalone program's log to standard output, one line per message, in the format of .NET's console logger. The console logger
+/// itself is not used, because it needs a service container, which would add 10% to the CPU time of startup. A dedicated thread writes the
+/// lines, so a stalled reader cannot block the server. If too many lines are waiting, new ones are dropped and counted.
 /// </summary>
 internal sealed class LineLoggers : ILoggerFactory
 {
     private const int MaxWaiting = 10_000;
 
-    /// <summary>Limits queued audit entries by size, because one transaction can exceed <see cref="MaxWaiting"/> entries.</summary>
+    /// <summary>
+    /// The queue size, in characters, at which audit entries are dropped. The line limit <see cref="MaxWaiting"/> does not apply to them,
+    /// because one transaction can produce more entries than that.
+    /// </summary>
     private const int MaxWaitingAuditChars = 32 << 20;
 
     private static readonly TimeSpan FlushTimeout = TimeSpan.FromSeconds(2);

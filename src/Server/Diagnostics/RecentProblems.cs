@@ -31,7 +31,7 @@ internal sealed class RecentProblems(ILogger inner, MonotonicClock clock) : ILog
             return [.. Enumerable.Reverse(_problems).OrderByDescending(static problem => problem.Level)];
     }
 
-    /// <summary>Clears all problems when the member begins to serve, because the causes that kept it from serving have ended.</summary>
+    /// <summary>Forgets the recorded problems once the member serves clients, because whatever kept it from serving is resolved.</summary>
     public void OnStatusChanged(PeerStatus status, bool isServing)
     {
         if (!status.IsEstablished || !isServing)

@@ -6,12 +6,12 @@ using Coordination.Server.Statistics;
 namespace Coordination.Server.Diagnostics;
 
 /// <summary>
-/// Measures the age of transactions at each stage of replication, in milliseconds since the leader created them. It samples the oldest new
-/// transaction once per loop iteration, so it adds no cost per request.
+/// Measures the age of transactions at each stage of replication, in milliseconds since the leader created them. In each event loop
+/// iteration it samples only the oldest transaction that has just reached a stage, so it adds no cost per request.
 /// </summary>
 internal sealed class ReplicationLatency
 {
-    // A log entry starts with the session id, the client's xid and the zxid.
+    // The offset of the timestamp in a log entry. It follows the session id, the client's xid and the zxid.
     private const int TimeOffset = sizeof(long) + sizeof(int) + sizeof(long);
 
     private PeerStatus _status;
@@ -27,7 +27,6 @@ internal sealed class ReplicationLatency
     /// <summary>The time until this follower or observer received the commit.</summary>
     public Distribution Commit { get; } = new();
 
-    /// <summary>Called at the end of each loop iteration of a member.</summary>
     public void Sample(ZabPeer peer, long wallMilliseconds)
     {
         History history = peer.History;

@@ -7,7 +7,10 @@ namespace Coordination.Server.Diagnostics;
 /// <content>Log messages about the other servers of an ensemble: events 700 to 799.</content>
 internal sealed partial class ServerLog
 {
-    /// <summary>Rate-limits slow-learner messages, because any host can connect as an observer. It is enough for one per member.</summary>
+    /// <summary>
+    /// How many slow-learner warnings are logged per throttle interval. That is enough for one per member, but stops a flood from arbitrary
+    /// hosts that connect as observers.
+    /// </summary>
     private const int SlowLearnersPerInterval = 10;
 
     [LoggerMessage(700, LogLevel.Information, "{Kind} (server {Sid}): {Detail}")]
@@ -117,8 +120,6 @@ internal sealed partial class ServerLog
         }
     }
 
-    /// <param name="protocol">The protocol that the peer uses.</param>
-    /// <param name="key">The setting that enables that protocol.</param>
     public void PeerProtocolMismatch(string peer, string protocol, string key)
     {
         if (_throttle.ShouldLog(nameof(PeerProtocolMismatch)))

@@ -15,7 +15,10 @@ internal sealed partial class ServerLog(ILogger logger, MonotonicClock clock)
     /// <summary>The number of slow-fsync warnings logged per interval. Further ones are only counted.</summary>
     private const int SlowSyncsPerInterval = 3;
 
-    /// <summary>Several are allowed, because the replica already suppresses repeated warnings about the same parent or quota.</summary>
+    /// <summary>
+    /// How many warnings of one kind about the tree, such as an exceeded quota, are logged per throttle interval. Several are allowed,
+    /// because repeated warnings about the same parent znode or quota are already suppressed at their source.
+    /// </summary>
     private const int TreeWarningsPerInterval = 10;
 
     private readonly LogThrottle _throttle = new(
@@ -222,10 +225,10 @@ internal sealed partial class ServerLog(ILogger logger, MonotonicClock clock)
 
     public void Configuration(string text) => LogConfiguration(logger, text);
 
-    /// <summary>The categories that are traced at the Debug level.</summary>
+    /// <summary>The trace mask, which selects the categories of events that are logged at the Debug level.</summary>
     public TraceMask Mask { get; } = new();
 
-    /// <summary>Logs what the replica reported in one loop iteration.</summary>
+    /// <summary>Logs the session, quota and other events that request processing reported in one event loop iteration.</summary>
     public void Trace(List<TraceEvent> events)
     {
         foreach (TraceEvent trace in events)

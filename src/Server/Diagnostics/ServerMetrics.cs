@@ -3,7 +3,7 @@ using Coordination.Server.Statistics;
 
 namespace Coordination.Server.Diagnostics;
 
-/// <summary>Records events that occur outside the replica, in the meter's counters and histograms and for the status snapshot.</summary>
+/// <summary>Records connection, traffic and disk metrics, both in a .NET <see cref="Meter"/> and for the server's status reports.</summary>
 internal sealed class ServerMetrics : IDisposable
 {
     public const string MeterName = "Coordination.Server";
@@ -64,10 +64,10 @@ internal sealed class ServerMetrics : IDisposable
 
     public Meter Meter { get; }
 
-    /// <summary>The counts since the start or the last reset.</summary>
+    /// <summary>The counts of connection events since startup or the last <see cref="Reset"/>.</summary>
     public ConnectionEvents Events => _events;
 
-    /// <summary>The bytes that clients have not read, as of the last loop iteration.</summary>
+    /// <summary>The number of response bytes that clients have not read yet, as of the last event loop iteration.</summary>
     public long UnreadBytes { get; set; }
 
     /// <summary>The <see cref="System.Diagnostics.Stopwatch"/> timestamp at which the running fsync began, or 0 if none is running.</summary>
@@ -134,7 +134,7 @@ internal sealed class ServerMetrics : IDisposable
             read(_disk.SyncTimes, _disk.BatchSizes, _disk.SnapshotTimes);
     }
 
-    /// <summary>Resets the values in the status snapshot (<c>srst</c>). The meter's counters and histograms keep counting.</summary>
+    /// <summary>Resets the statistics in the status reports (<c>srst</c>). The meter's counters and histograms keep counting.</summary>
     public void Reset()
     {
         _events = default;

@@ -6,10 +6,10 @@ namespace Coordination.Server.Consensus.Leading;
 /// <summary>A learner's stages as its leader sees them, in order.</summary>
 internal enum LearnerStage
 {
-    /// <summary>The learner has not been admitted to a role.</summary>
+    /// <summary>The learner has connected, but no leader or observer master has admitted it yet.</summary>
     Connected,
 
-    /// <summary>The leader has not chosen and saved its epoch.</summary>
+    /// <summary>The learner waits for the leader to choose and save the new epoch.</summary>
     AwaitingEpoch,
 
     /// <summary>LEADERINFO is sent, and ACKEPOCH is expected.</summary>
@@ -18,7 +18,9 @@ internal enum LearnerStage
     /// <summary>The learner has sent ACKEPOCH and waits for synchronization to start.</summary>
     AwaitingPlan,
 
-    /// <summary>The host is searching the log files or sending history or a snapshot. Nothing else may be written to the link.</summary>
+    /// <summary>
+    /// The server is searching its log files, or streaming log entries or a snapshot to the learner. Consensus must not write to the link.
+    /// </summary>
     Transferring,
 
     /// <summary>NEWLEADER is sent, and the learner receives the broadcast.</summary>
@@ -37,7 +39,8 @@ internal sealed class LearnerProgress(PeerLink link, long now)
     private readonly Queue<long> _rounds = new();
     private readonly Queue<byte[]> _held = new();
 
-    // The sessions whose revalidations must be answered in order, and (_early) the responses that are waiting for earlier ones.
+    // _revalidations holds the session ids of revalidation requests that must be answered in order, oldest first. _early holds the
+    // responses that are ready, but must wait until the earlier requests are answered.
     private readonly Queue<long> _revalidations = new();
     private readonly Dictionary<long, Queue<RevalidateResponse>> _early = [];
 
@@ -48,16 +51,18 @@ internal sealed class LearnerProgress(PeerLink link, long now)
     /// <summary>When the learner's last packet arrived. For an active learner, part of a packet counts too.</summary>
     public long LastReceivedAt { get; set; } = now;
 
-    /// <summary>When UPTODATE was sent. Silence before that does not count, because the learner was waiting for a quorum.</summary>
+    /// <summary>
+    /// When UPTODATE was sent. The heartbeat timeout starts no earlier, because until then the learner was waiting for a quorum.
+    /// </summary>
     public long ActiveSince { get; set; }
 
     /// <summary>Whether the learner connected as an observer, which receives only committed entries and acknowledges none.</summary>
     public bool IsObserver { get; init; }
 
-    /// <summary>Whether the learner is a Coordination server.</summary>
+    /// <summary>Whether the learner runs this product (Coordination) rather than Apache ZooKeeper.</summary>
     public bool IsOwn { get; init; }
 
-    /// <summary>Whether both sides use <see cref="LearnerInfo.ExtendedVersion"/>.</summary>
+    /// <summary>Whether both sides support the packet types that were added in <see cref="LearnerInfo.ExtendedVersion"/>.</summary>
     public bool IsExtended { get; init; }
 
     /// <summary>The accepted epoch that the learner reported on connecting.</summary>
@@ -80,13 +85,13 @@ internal sealed class LearnerProgress(PeerLink link, long now)
     /// <summary>The number of the learner's unanswered <c>sync</c> requests.</summary>
     public int WaitingSyncs { get; set; }
 
-    /// <summary>The size of the requests that are queued after a <c>sync</c>.</summary>
+    /// <summary>The total size of the requests that are held back until the learner's <c>sync</c> request is answered.</summary>
     public long HeldBytes { get; private set; }
 
     /// <summary>The size of the learner's unsent output and queued requests.</summary>
     public long WaitingBytes => Link.Output.Length + (long)Link.Unsent + HeldBytes;
 
-    /// <summary>Whether the learner has reported that its disk has reached the reserve.</summary>
+    /// <summary>Whether the learner has reported that its disk is nearly full.</summary>
     public bool HasFullDisk { get; set; }
 
     /// <summary>Whether the learner was last instructed to reject writes.</summary>
@@ -124,7 +129,6 @@ internal sealed class LearnerProgress(PeerLink link, long now)
         return true;
     }
 
-    /// <summary>Takes the oldest queued packet.</summary>
     public bool TryTakeHeld([NotNullWhen(true)] out byte[]? request)
     {
         if (!_held.TryDequeue(out request))
@@ -163,8 +167,8 @@ internal sealed class LearnerProgress(PeerLink link, long now)
 
     public void Pinged(long round) => _rounds.Enqueue(round);
 
-    /// <summary>Records a ping reply.</summary>
-    /// <returns>The round of the oldest unanswered ping, or null if there is none.</returns>
+    /// <summary>Matches a ping reply to the oldest unanswered ping.</summary>
+    /// <returns>The round number of that ping, or null if no ping is unanswered.</returns>
     public long? Answered() => _rounds.TryDequeue(out long round) ? round : null;
 
     private void Hold(FrameBuffer bytes, ref JuteWriter writer)

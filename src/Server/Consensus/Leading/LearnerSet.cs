@@ -62,14 +62,12 @@ internal sealed class LearnerSet(PeerContext context, Membership membership)
         Remove(learner.Link);
     }
 
-    /// <summary>Disconnects the learner with this id, because the same server has connected again.</summary>
     public void DropPrevious(long sid)
     {
         if (Find(sid) is { } previous)
             Drop(previous, LinkCloseReason.Refused, "the same server opened a new connection");
     }
 
-    /// <summary>Disconnects all learners at the end of the role.</summary>
     public void Close()
     {
         foreach (LearnerProgress learner in _learners)
@@ -77,7 +75,9 @@ internal sealed class LearnerSet(PeerContext context, Membership membership)
         _learners.Clear();
     }
 
-    /// <summary>Whether the followers that meet a condition form a quorum of every configuration in force.</summary>
+    /// <summary>
+    /// Whether the followers that meet a condition form a quorum of the committed configuration, and of any proposed one.
+    /// </summary>
     public bool FormQuorum(Predicate<LearnerProgress> condition, bool withLeader = true) =>
         FormQuorum(membership.NewTally(), condition, withLeader);
 

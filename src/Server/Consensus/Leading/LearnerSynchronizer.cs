@@ -14,8 +14,8 @@ internal sealed class LearnerSynchronizer(
     public bool HasQuorum => phase.Stage == LeadingStage.Synchronizing && _newLeaderAcks.IsDecided;
 
     /// <summary>
-    /// The last entry to send before NEWLEADER. A prospective leader sends its whole history, which is committed once the leader is
-    /// established. An established leader sends only committed entries.
+    /// The last entry to send before NEWLEADER. Until a quorum has acknowledged NEWLEADER, the leader sends its whole history, which that
+    /// quorum then commits. Afterward it sends only committed entries.
     /// </summary>
     private Zxid Target => phase.IsEstablished ? history.Committed : history.Last;
 
@@ -59,7 +59,6 @@ internal sealed class LearnerSynchronizer(
         master.Continue(learner, Target);
     }
 
-    /// <summary>Handles the acknowledgement of NEWLEADER.</summary>
     public void Acknowledge(LearnerProgress learner)
     {
         learner.Stage = LearnerStage.Synchronized;
@@ -77,12 +76,13 @@ internal sealed class LearnerSynchronizer(
     }
 
     /// <summary>
-    /// Proposes an empty entry, so that the leader's history ends after the learner's. An established leader retries the synchronization
-    /// when that entry is committed.
+    /// Proposes a no-op entry, so that the leader's history ends after the learner's (see <see cref="SyncPlan.NeedsEmptyEntry"/>). An
+    /// established leader tries to synchronize the learner again when that entry is committed.
     /// </summary>
     private void PlanAfterEmptyEntry(LearnerProgress learner)
     {
-        // A correct learner is never ahead of the leader in the leader's own epoch, and one empty entry would not be enough to pass it.
+        // The learner has entries of this leader's epoch that the leader never proposed. That is a protocol violation, and one empty entry
+        // would not be enough to make the leader's history the longer one.
         if (learner.Last > master.LastProposed)
         {
             learners.Drop(learner, LinkCloseReason.Violation,

@@ -10,8 +10,9 @@ internal sealed class ObserverBacklog(PeerContext context, Membership membership
         !HasVote(learner) && NonVotingBacklog(learners) > context.Options.MaxObserversBytes / 2;
 
     /// <summary>
-    /// Returns the non-voting learner with the largest backlog, if their total exceeds the limit. The total matters because any host can
-    /// open many such connections. A moderate excess is tolerated for a tick, because one batch of commits can cause it.
+    /// Returns the non-voting learner with the largest backlog, if the total backlog of such learners exceeds the limit. The limit is on
+    /// the total because any host can open many non-voting connections. Up to four times the limit is tolerated for one tick, because a
+    /// single batch of commits can cause such a spike.
     /// </summary>
     public LearnerProgress? FindExcessive(LearnerSet learners)
     {

@@ -2,17 +2,18 @@ using Coordination.Protocol;
 
 namespace Coordination.Server.Consensus.Leading;
 
-/// <summary>Sends the leader's pings in numbered rounds, and answers a <c>sync</c> once a quorum has replied to a later round.</summary>
+/// <summary>
+/// Sends the leader's pings in numbered rounds. A <c>sync</c> request is answered only after a quorum has replied to a round that was sent
+/// after the request arrived, which proves that this server was still the leader.
+/// </summary>
 internal sealed class PingRounds(PeerContext context, History history, Membership membership, LearnerSet learners, LearnerMaster master)
 {
     private readonly JointMatchIndex _answered = new(membership);
     private readonly QuorumSyncs _syncs = new();
     private long _sentAt;
 
-    /// <summary>The number of the latest round.</summary>
     public long Round { get; private set; }
 
-    /// <summary>When the next periodic round is due.</summary>
     public long NextTickAt { get; private set; } = long.MaxValue;
 
     public int PendingSyncs => _syncs.Count;
@@ -70,7 +71,7 @@ internal sealed class PingRounds(PeerContext context, History history, Membershi
             context.Events.Touched(learner.Link, touches);
     }
 
-    /// <summary>Starts a ping round for new <c>sync</c> requests, and answers the requests that a quorum has confirmed.</summary>
+    /// <summary>Starts a ping round for new <c>sync</c> requests, and answers the requests whose round a quorum has replied to.</summary>
     public void ServeSyncs()
     {
         if (_syncs.NeedsRound)

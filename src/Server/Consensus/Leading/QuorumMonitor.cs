@@ -60,13 +60,17 @@ internal sealed class QuorumMonitor(
             && election.Electorate.MayLead(vote.Leader) && vote.IsBetterThan(election.Current);
     }
 
-    /// <summary>Whether a voter may still follow. Only a prospective leader rules out unreachable voters; later, pings decide.</summary>
+    /// <summary>
+    /// Whether a voter may still follow this leader. An unreachable voter is ruled out only until the leader is established. After that,
+    /// the ping timeouts detect such voters.
+    /// </summary>
     private bool MayFollow(long voter) =>
         !_defected.Contains(voter) && (phase.IsEstablished || learners.Find(voter) is not null || election.MayBeReached(voter));
 
     /// <summary>
-    /// Whether a voter has been LOOKING for a tick longer than the election's final wait. Until then it may still be counting votes. After
-    /// that it must have restarted its rounds, and cannot join this leader until a quorum already follows.
+    /// Whether a voter has been LOOKING for too long to be finishing the election that chose this leader: one tick longer than
+    /// <see cref="LeaderElection.FinalWait"/>. Such a voter must have restarted its election round numbers, and cannot join this leader
+    /// until a quorum already follows the leader.
     /// </summary>
     private bool IsLookingTooLong(long sid)
     {

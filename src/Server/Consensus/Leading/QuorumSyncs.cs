@@ -3,8 +3,8 @@ using Coordination.Protocol;
 namespace Coordination.Server.Consensus.Leading;
 
 /// <summary>
-/// The queue of <c>sync</c> requests. Each waits until a quorum has answered a ping sent after it arrived, and until all earlier proposals
-/// are committed. Both conditions become true in queue order.
+/// The leader's queue of <c>sync</c> requests. A request waits until a quorum has answered a ping that was sent after the request arrived,
+/// and until all earlier proposals are committed. A request never becomes ready before an older one.
 /// </summary>
 internal sealed class QuorumSyncs
 {
@@ -27,17 +27,16 @@ internal sealed class QuorumSyncs
         NeedsRound = true;
     }
 
-    /// <summary>Starts a ping round and returns its number.</summary>
     public long BeginRound()
     {
         NeedsRound = false;
         return ++_round;
     }
 
-    /// <summary>Takes the oldest request if it is confirmed.</summary>
+    /// <summary>Dequeues the oldest request if a quorum has answered its ping round and all earlier proposals are committed.</summary>
     /// <param name="answered">The latest round that a quorum has answered.</param>
     /// <param name="committed">The last commit that was sent to the learners.</param>
-    /// <param name="learner">The request's learner, or null for a client of the leader.</param>
+    /// <param name="learner">The learner that forwarded the request, or null for a client of the leader.</param>
     public bool TryTake(long answered, Zxid committed, out LearnerProgress? learner)
     {
         learner = null;

@@ -2,7 +2,6 @@ using Coordination.Protocol;
 
 namespace Coordination.Server.Consensus.Leading;
 
-/// <summary>How a learner is synchronized.</summary>
 internal enum SyncMethod
 {
     /// <summary>DIFF: the entries after the learner's last one.</summary>
@@ -33,8 +32,8 @@ internal readonly record struct LocatedHistory(Zxid? Start);
 /// <summary>The plan for synchronizing one learner.</summary>
 /// <param name="From">The zxid after which entries are sent. With TRUNC it is also the truncation point.</param>
 /// <param name="NeedsEmptyEntry">
-/// Whether an empty entry must be proposed first. An Apache learner's old files would restore discarded transactions at a restart, unless
-/// the new history ends after them (ZOOKEEPER-4837).
+/// Whether the leader must first propose a no-op entry, so that its history ends after the learner's. Otherwise an Apache learner would
+/// reload its discarded transactions from its old files at the next restart (ZOOKEEPER-4837).
 /// </param>
 internal readonly record struct SyncPlan(SyncMethod Method, Zxid From = default, bool NeedsEmptyEntry = false)
 {
@@ -48,7 +47,7 @@ internal readonly record struct SyncPlan(SyncMethod Method, Zxid From = default,
         if (learner == bounds.Target)
             return new(SyncMethod.Diff, learner);
 
-        // A learner reports 0 if it is empty or asks for a snapshot, and -1 if its history is untrusted.
+        // A learner reports zxid 0 if it has no data or wants a snapshot, and -1 if it may have lost entries that it acknowledged.
         if (learner <= Zxid.Zero)
             return new(SyncMethod.Snapshot);
         if (learner < bounds.Base)

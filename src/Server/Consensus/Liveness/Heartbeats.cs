@@ -16,10 +16,12 @@ internal sealed class Heartbeats(int timeout)
 
     public bool IsEnabled => timeout > 0;
 
-    /// <summary>The time between two heartbeats, in milliseconds.</summary>
     public static int IntervalOf(int timeout) => Math.Max(1, timeout / PerTimeout);
 
-    /// <summary>Records a voter's notification. The latest one counts, because the voter may have restarted with another release.</summary>
+    /// <summary>
+    /// Records the heartbeat timeout in a voter's notification. It replaces the earlier value, because the voter may have restarted with
+    /// another release.
+    /// </summary>
     public void Observe(long sid, in ElectionNotification notification, long now)
     {
         if (IsEnabled)

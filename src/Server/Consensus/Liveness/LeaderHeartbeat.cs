@@ -12,12 +12,12 @@ namespace Coordination.Server.Consensus.Liveness;
 internal sealed class LeaderHeartbeat(
     PeerContext context, Membership membership, LeaderElection election, Heartbeats heartbeats, LearnerMaster master, LearnerSet learners)
 {
-    // The grace period is counted in checks instead of time, so that a pause of this server cannot exhaust it.
+    // How many consecutive checks must find no quorum before the leader steps down. Checks are counted instead of elapsed time, so that one
+    // long pause of this process cannot make the leader step down.
     private const int ChecksWithoutQuorum = Heartbeats.PerTimeout / 2;
 
     private int _failedChecks;
 
-    /// <summary>When the next heartbeat is due.</summary>
     public long NextTickAt { get; private set; } = heartbeats.IsEnabled ? context.Now : long.MaxValue;
 
     /// <summary>Sends the heartbeats and returns true, if they are due.</summary>
@@ -53,7 +53,7 @@ internal sealed class LeaderHeartbeat(
         return true;
     }
 
-    /// <summary>Runs one check. Returns true if the responsive voters were not a quorum in several consecutive checks.</summary>
+    /// <summary>Checks whether the responsive voters form a quorum. Returns true once several consecutive checks have failed.</summary>
     public bool HasLostQuorum()
     {
         QuorumTally tally = membership.NewTally();
@@ -77,7 +77,7 @@ internal sealed class LeaderHeartbeat(
         if (learners.Find(voter) is not { } learner)
             return true;
 
-        // A follower whose event loop is busy cannot answer pings, and repeats its notification instead.
+        // A follower whose event loop is busy cannot answer pings and resends its election notification instead, so count that too.
         long receivedAt = Math.Max(Math.Max(learner.LastReceivedAt, learner.ActiveSince), heartbeats.LastReceivedAt(voter));
         return learner.Stage == LearnerStage.Active && context.Now - receivedAt >= timeout;
     }

@@ -3,10 +3,10 @@ using Coordination.Protocol;
 namespace Coordination.Server.Consensus.Liveness;
 
 /// <summary>
-/// Lets a learner detect that the leader's heartbeats have stopped. The second half of the timeout is counted in separate checks instead of
-/// time, so a pause of this server uses up only one check, and the server reads its sockets before the next.
+/// Lets a learner detect that the leader's heartbeats have stopped. After half the timeout has passed in silence, several more checks, one
+/// heartbeat interval apart, must also find no heartbeat. A long pause of this process uses up only one check, so the learner reads any
+/// queued heartbeats before it gives up on the leader.
 /// </summary>
-/// <param name="timeout">The heartbeat timeout in milliseconds, or 0 if the leader sends no heartbeats.</param>
 internal sealed class LeaderWatch(long leader, int timeout)
 {
     private const int Checks = Heartbeats.PerTimeout / 2;
@@ -14,7 +14,6 @@ internal sealed class LeaderWatch(long leader, int timeout)
     private int _checksLeft;
     private long? _answeredAt;
 
-    /// <summary>The heartbeat timeout, in milliseconds.</summary>
     public int Timeout => timeout;
 
     /// <summary>When <see cref="HasExpired"/> is to be called next.</summary>
@@ -27,10 +26,12 @@ internal sealed class LeaderWatch(long leader, int timeout)
             (NextTickAt, _checksLeft) = (now + timeout - (Checks * Heartbeats.IntervalOf(timeout)), Checks);
     }
 
-    /// <summary>Records that this server has answered a ping.</summary>
     public void NoteResponse(long now) => _answeredAt = now;
 
-    /// <summary>Whether no ping reply was sent for two heartbeat intervals. If so, the caller must send a notification.</summary>
+    /// <summary>
+    /// Returns true, and restarts the wait, if this server has answered no ping for two heartbeat intervals. The caller must then send the
+    /// leader an election notification, to show that this server is alive.
+    /// </summary>
     public bool TakeOverdueResponse(long now)
     {
         _answeredAt ??= now;

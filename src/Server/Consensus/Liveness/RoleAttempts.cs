@@ -4,7 +4,10 @@ namespace Coordination.Server.Consensus.Liveness;
 /// <param name="options">The settings. Nothing is tracked if <see cref="ZabOptions.ElectionTimeout"/> is 0.</param>
 internal sealed class RoleAttempts(ZabOptions options)
 {
-    /// <summary>The longest delay before an election, in milliseconds. It can slow a failover that needs this server's vote.</summary>
+    /// <summary>
+    /// The longest delay, in milliseconds, between failed attempts to follow a leader and the next election. It is short, because a
+    /// failover may need this server's vote.
+    /// </summary>
     public const int LongestPause = 1000;
 
     private const int ShortestPause = 50;
@@ -24,8 +27,8 @@ internal sealed class RoleAttempts(ZabOptions options)
     public int Failures { get; private set; }
 
     /// <summary>
-    /// How many milliseconds a prospective leader can spend in one stage. The limit grows with the duration of failed attempts, up to
-    /// <c>initLimit</c>, so that an ensemble in which every disk is slow still gets a leader.
+    /// How many milliseconds an election winner may spend in each stage of discovery and synchronization. The limit grows with the duration
+    /// of failed attempts, up to <c>initLimit</c>, so that an ensemble in which every disk is slow still gets a leader.
     /// </summary>
     public long StepLimit => options.ElectionTimeout == 0
         ? options.InitMilliseconds
@@ -49,7 +52,7 @@ internal sealed class RoleAttempts(ZabOptions options)
     }
 
     /// <summary>
-    /// Records that this member has refused a leader. From the second refusal on, the next election waits 1 to 16 seconds.
+    /// Records that this member refused a leader's history. From the second refusal on, the next election waits 1 to 16 s.
     /// </summary>
     public void RefuseLeader(long now)
     {

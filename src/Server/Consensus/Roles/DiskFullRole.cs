@@ -3,12 +3,13 @@ using Coordination.Protocol;
 namespace Coordination.Server.Consensus.Roles;
 
 /// <summary>
-/// Suspends a member whose disk is nearly full while the others form a quorum. Their commits would fill the disk, and a failed log write
-/// stops the server. The member resumes when it has free space, its leader is lost, or another voter cannot rejoin that leader.
+/// The role of a member that has stopped replicating because its disk is nearly full and the others form a quorum without it. More commits
+/// would fill the disk, and a failed log write stops the server. The member resumes when it has free space, its leader is lost, or another
+/// voter cannot rejoin that leader.
 /// </summary>
 /// <remarks>
-/// Its notifications still report FOLLOWING, so that a follower that has only lost its link sees a quorum for the leader and rejoins.
-/// Otherwise, in an ensemble of three, the two LOOKING members would depose the leader.
+/// This member's election notifications still report FOLLOWING, so that a follower that has only lost its link sees a quorum for the leader
+/// and rejoins. Otherwise, in an ensemble of three, the two LOOKING members would depose the leader.
 /// </remarks>
 internal sealed class DiskFullRole(ZabPeer peer) : Role(peer)
 {
@@ -56,7 +57,9 @@ internal sealed class DiskFullRole(ZabPeer peer) : Role(peer)
 
     private long Leader => Peer.Election.Current.Leader;
 
-    /// <summary>Whether a LOOKING voter is the leader or has failed to rejoin the leader, so that it needs this member's vote.</summary>
+    /// <summary>
+    /// Whether a LOOKING voter needs this member's vote. It does if it was the leader, or has not managed to rejoin the leader.
+    /// </summary>
     private bool IsNeededBy(long sid, long round)
     {
         if (sid == Leader)

@@ -68,7 +68,7 @@ internal sealed class FollowingRole(ZabPeer peer, long leader) : LearnerRole(pee
         return true;
     }
 
-    /// <summary>The observer master, or null if observers connect only to the leader.</summary>
+    /// <summary>The component that serves observers on this follower, or null if observers connect only to the leader.</summary>
     public ObserverMaster? Observers { get; } =
         peer.Options.HasObserverMasters ? new ObserverMaster(peer.Context, peer.History, peer.Membership) : null;
 
@@ -142,7 +142,6 @@ internal sealed class FollowingRole(ZabPeer peer, long leader) : LearnerRole(pee
         Observers!.Forwarded(type, observer);
     }
 
-    /// <summary>Forwards an observer's session revalidation.</summary>
     public void PassOn(PeerLink observer, RevalidateRequest request)
     {
         base.AskRevalidation(request);

@@ -9,7 +9,7 @@ internal enum SyncFailure
     /// <summary>The leader broke the protocol.</summary>
     Violation,
 
-    /// <summary>The learner reconnects and asks for a snapshot.</summary>
+    /// <summary>The learner cannot use the DIFF or TRUNC, so it reconnects and asks for a snapshot.</summary>
     NeedsSnapshot,
 
     /// <summary>Taking the leader's history would lose committed transactions.</summary>
@@ -29,7 +29,7 @@ internal sealed class HistoryReceiver(
     private Zxid _snapshotAt;
     private long _receivedBytes;
 
-    // A requested truncation point that would remove committed entries. Truncation waits until the leader has resent those entries.
+    // The zxid of a TRUNC that would remove committed entries. The log is not truncated until the leader has resent those entries.
     private Zxid? _deferredTruncation;
     private bool _isTruncating;
     private bool _hasSnapshot;
@@ -101,7 +101,7 @@ internal sealed class HistoryReceiver(
         if (!isFromObserverMaster && check.CheckEnd(end, _deferredTruncation) is { } rejection)
             return (SyncFailure.Refused, rejection);
 
-        // This is not a refusal: an observer master may just be lagging, and the observer can try another master.
+        // An observer master may just be lagging. So do not report SyncFailure.Refused: the observer can simply try another master.
         if (isFromObserverMaster && (_deferredTruncation is not null || end < History.Agreed))
             return (SyncFailure.Violation, $"its history ends at {end}, although transactions up to {History.Agreed} were committed");
 
@@ -120,8 +120,10 @@ internal sealed class HistoryReceiver(
         LogCommitted();
     }
 
-    /// <summary>Completes the history once all of it has arrived, and requests the installation of a received snapshot.</summary>
-    /// <returns>True only for the call that completes it.</returns>
+    /// <summary>
+    /// Checks whether the leader's whole history has arrived, and if so requests the installation of any received snapshot.
+    /// </summary>
+    /// <returns>True the first time that the history is found complete, and false otherwise.</returns>
     public bool TryComplete()
     {
         if (_isComplete || !_hasNewLeader || _isTruncating || (IsSnapshot && !_hasSnapshot))
@@ -141,8 +143,9 @@ internal sealed class HistoryReceiver(
     }
 
     /// <summary>
-    /// Logs and commits the entries that the leader has committed since NEWLEADER, because the backlog before UPTODATE may not fit in
-    /// memory. A commit in the leader's own epoch proves that the leader is established. Call this only after that epoch is saved.
+    /// Logs and commits the entries that the leader has committed since NEWLEADER. Holding them until UPTODATE could exhaust memory.
+    /// Committing early is safe, because a commit in the leader's own epoch proves that a quorum follows the leader. Call this only after
+    /// that epoch is saved.
     /// </summary>
     public void TakeLaterCommits()
     {
@@ -237,7 +240,8 @@ internal sealed class HistoryReceiver(
 
         LogCommitted();
 
-        // The entries of a DIFF or TRUNC stay in memory until the leader is established. After a SNAP, they are applied to the snapshot.
+        // The entries of a DIFF or TRUNC stay in memory until the leader is established, so their size is limited. Entries that follow a
+        // SNAP need no limit, because they are applied to the snapshot.
         if (IsSnapshot || _receivedBytes <= options.MaxBacklogBytes)
             return null;
         RequestSnapshot();

@@ -37,8 +37,9 @@ internal sealed class LeaderConfigurations(
     }
 
     /// <summary>
-    /// Discards a proposed configuration if the leader's history skips its zxid. This cannot wait for UPTODATE: once the log extends past
-    /// that zxid, this server would treat the configuration as part of its history if it became the leader.
+    /// Discards the proposed configuration if its zxid falls into a gap in the leader's history, which means that the leader never had the
+    /// proposal. This cannot wait for UPTODATE: once the local log extends past that zxid, this server would assume that the proposal is in
+    /// its log if it became the leader.
     /// </summary>
     public void ForgetChangeBetween(long known, Zxid later)
     {
@@ -77,8 +78,9 @@ internal sealed class LeaderConfigurations(
     }
 
     /// <summary>
-    /// At UPTODATE, activates the configuration from NEWLEADER if it is committed. Activating an uncommitted one would let elections spread
-    /// it without the old quorum's agreement. Also discards a proposed configuration that the leader does not have.
+    /// At UPTODATE, activates the configuration that NEWLEADER carried, if it is committed. An uncommitted one must not be activated,
+    /// because election notifications would spread it to other servers before the old configuration's quorum has agreed. Also discards a
+    /// proposed configuration that the leader does not have.
     /// </summary>
     public void ActivateAnnounced()
     {
@@ -100,7 +102,6 @@ internal sealed class LeaderConfigurations(
     private bool IsAgreed(QuorumConfiguration configuration) =>
         new Zxid(configuration.Version).Counter == 0 || configuration.Version <= history.Committed.Value;
 
-    /// <summary>Records the configuration that an entry proposes, if any.</summary>
     public void LookForConfiguration(ReadOnlySpan<byte> entry)
     {
         if (!context.Options.ReconfigEnabled || context.Events.FindConfiguration(entry) is not { } configuration)
@@ -111,8 +112,8 @@ internal sealed class LeaderConfigurations(
     }
 
     /// <summary>
-    /// Records a configuration from the leader. Only one reconfiguration is in flight at a time, so the previous configuration must be
-    /// committed. It is activated first, because the new configuration needs its quorum.
+    /// Records a configuration from the leader as proposed. Only one reconfiguration runs at a time, so the leader's previous configuration
+    /// must be committed. That one is activated first, because committing the new one needs a quorum of both.
     /// </summary>
     private void See(QuorumConfiguration configuration)
     {

@@ -221,11 +221,11 @@ internal sealed class LeadingRole : Role
         InvariantException.Require(Peer.Epochs.Current == _master.Epoch, "Synchronization began before the leader had saved its epoch.");
         _phase.Enter(LeadingStage.Synchronizing);
 
-        // An earlier leader announced this reconfiguration, but its entry is not in this history and can no longer be committed.
+        // Discard a reconfiguration that an earlier leader proposed but that is not in this server's log. It can never be committed.
         if (Peer.Membership.Proposed is { } unknown && new Zxid(unknown.Version) is { Counter: > 0 } version && version > _initialLast)
             Peer.Changes.Withdraw();
 
-        // With reconfiguration enabled, the first leader versions the initial configuration, so that later ones can be ordered after it.
+        // With reconfiguration enabled, the first leader gives the initial configuration a version, which later versions will exceed.
         if (Peer.Options.ReconfigEnabled && Peer.Membership.LastSeen.Version == 0)
             Peer.Changes.See(Peer.Membership.Committed.WithVersion(Zxid.Create(_master.Epoch, 0).Value), Peer.Outbox.Log.Entries.Count);
         UpdateQuorums();
@@ -254,7 +254,7 @@ internal sealed class LeadingRole : Role
         Peer.SetStatus(new PeerStatus(PeerState.Leading, MySid, _master.Epoch, true, _initialLast));
         _synchronizer.Resume();
 
-        // A follower has just acknowledged NEWLEADER, so no probe is needed, and this epoch can end without any proposal.
+        // Skip the empty entry that tests whether a successor responds, because a follower has just acknowledged NEWLEADER.
         TransferIfRemoved(skipsProbe: true);
     }
 
@@ -384,7 +384,7 @@ internal sealed class LeadingRole : Role
         YieldIfDiskStalls();
     }
 
-    /// <summary>Pings after a pause of this server, so that learners can reply before any timeout is checked.</summary>
+    /// <summary>Pings the learners after this process was paused, so that they can reply before any timeout is checked.</summary>
     public void ResumeAfterPause()
     {
         _pings.SendRoundIfOverdue();
@@ -403,7 +403,8 @@ internal sealed class LeadingRole : Role
     }
 
     /// <summary>
-    /// Commits the entries that a quorum has fsynced. It loops after a reconfiguration, because the new quorum may have fsynced more.
+    /// Commits the entries that a quorum has fsynced. After committing a reconfiguration it checks again, because later entries then need
+    /// only a quorum of the new configuration.
     /// </summary>
     private void CommitAcknowledged()
     {

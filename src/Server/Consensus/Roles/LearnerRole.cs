@@ -59,7 +59,7 @@ internal abstract class LearnerRole : Role
         if (Link is null)
             return;
 
-        // Until the snapshot's installation is requested, only this role can discard it. It takes as much memory as a second tree.
+        // Free a received snapshot whose installation was not requested yet. No other code would, and it is as large as a whole tree.
         if (_receiver.IsSnapshot && Stage == LearningStage.Synchronizing)
             Peer.Outbox.Transfers.Add(new TransferCommand(TransferKind.DiscardSnapshot, Link));
         Context.Close(Link, LinkCloseReason.RoleChanged);
@@ -111,13 +111,17 @@ internal abstract class LearnerRole : Role
         Lose(isSilent ? $"no heartbeat for {_watch.Timeout} ms" : $"timed out waiting for a packet in stage {Stage}");
     }
 
-    /// <summary>Leaves an elected leader that has started another election. It may not have accepted the connection yet.</summary>
+    /// <summary>
+    /// Handles an election notification. If it shows that the chosen leader is in another election, this server abandons that leader now,
+    /// because the leader may not have accepted the connection yet and so might not close it.
+    /// </summary>
     public void Observe(long sid, in ElectionNotification notification)
     {
         if (sid != _leader)
             return;
 
-        // Other servers' votes can end the election before the winner has announced its heartbeat timeout.
+        // The leader's heartbeat timeout may be known only now: other servers' votes can end the election before the winner's own
+        // notification, which carries the timeout, arrives.
         if (_master is null && _watch.Timeout != Peer.Heartbeats.TimeoutFor(_leader))
             _watch = new LeaderWatch(_leader, Peer.Heartbeats.TimeoutFor(_leader));
         if (!_watch.Observe(notification, Peer.Election.Current.Round, Peer.Now) && Stage <= LearningStage.AwaitingEpoch)
@@ -179,7 +183,6 @@ internal abstract class LearnerRole : Role
         }
     }
 
-    /// <summary>Handles a packet of the broadcast phase.</summary>
     protected abstract void ReceiveServing(in QuorumPacketView packet);
 
     protected void Send(ref JuteWriter writer)
@@ -197,7 +200,6 @@ internal abstract class LearnerRole : Role
 
     protected void ReportViolation(string detail) => Peer.Violation(Link!, detail);
 
-    /// <summary>Leaves the leader and starts an election.</summary>
     protected void Lose(string reason)
     {
         if (State == PeerState.Observing && Stage == LearningStage.Serving)
@@ -210,8 +212,9 @@ internal abstract class LearnerRole : Role
     }
 
     /// <summary>
-    /// Switches to the leader that a reconfiguration names. An observer that is connected to an observer master ignores that name, because
-    /// its own idea of the leader may be outdated. The master closes the link if the leader changes.
+    /// Reconnects after a reconfiguration, if it names another leader or changes this server's role. An observer that is connected to an
+    /// observer master ignores the named leader, because the observer may not know who currently leads. The observer master closes the link
+    /// if the leader changes.
     /// </summary>
     protected void Follow(long designated, string reason)
     {
@@ -234,7 +237,7 @@ internal abstract class LearnerRole : Role
             return;
         }
 
-        // A server that has never accepted an epoch has nothing to compare with, and may join an ensemble of any age.
+        // A server that has never accepted an epoch skips this check, because it must be able to join an ensemble at any epoch.
         if (Peer.Epochs.Accepted > 0 && !IsPlausible(_leader, epoch))
         {
             Lose("its epoch is implausibly high");
@@ -262,8 +265,8 @@ internal abstract class LearnerRole : Role
         if (Peer.IsDiskFull)
             ReportDisk();
 
-        // After a failed DIFF or TRUNC, report an empty log to get a snapshot. Do so even if the same leader has started a new epoch,
-        // because it may have no quorum without this server. Report the real last zxid to any other leader.
+        // After a failed DIFF or TRUNC, report an empty log, so that the leader sends a snapshot. Do so even if the same leader has since
+        // started a new epoch, because that leader may have no quorum without this server. Report the real last zxid to any other leader.
         bool wantsSnapshot = Peer.Guard.SnapshotWantedIn != 0 && Peer.Epochs.PromisedTo == _leader;
         if (!wantsSnapshot)
             Peer.Guard.SnapshotWantedIn = 0;
@@ -331,8 +334,8 @@ internal abstract class LearnerRole : Role
     }
 
     /// <summary>
-    /// Saves the current epoch after the history. NEWLEADER is acknowledged only when both are on disk, and nothing is acknowledged before
-    /// it (ZOOKEEPER-3911, 4643, 4646, 4785).
+    /// Once the leader's whole history has arrived, saves the current epoch, which reaches the disk after that history. NEWLEADER is
+    /// acknowledged only when both are on disk, and no proposal is acknowledged before NEWLEADER (ZOOKEEPER-3911, 4643, 4646, 4785).
     /// </summary>
     private void SaveEpochWhenComplete()
     {
@@ -360,7 +363,6 @@ internal abstract class LearnerRole : Role
         Follow(_receiver.DesignatedLeader ?? _leader, "the configuration changed during synchronization");
     }
 
-    /// <summary>Leaves the leader if a step of synchronization has failed.</summary>
     private bool LeaveIfFailed((SyncFailure Kind, string Reason)? failure)
     {
         if (failure is not { } found)
@@ -375,7 +377,6 @@ internal abstract class LearnerRole : Role
         return true;
     }
 
-    /// <summary>Leaves the leader if <see cref="LeaderCheck"/> has returned a reason to refuse it.</summary>
     private bool LeaveIfRefused(string? reason, bool notifiesLeader = false)
     {
         if (reason is null)
@@ -416,7 +417,8 @@ internal abstract class LearnerRole : Role
     }
 
     /// <summary>
-    /// Whether clients' writes are rejected. A Coordination leader decides for all members. Under an Apache leader, the local disk decides.
+    /// Whether client writes are rejected for lack of disk space. A Coordination leader decides this for all members. Under an Apache
+    /// leader, this server rejects writes while its own disk is nearly full.
     /// </summary>
     public bool RefusesWrites => _leaderIsCoordination ? _refusesWrites : Peer.IsDiskFull;
 
@@ -440,8 +442,9 @@ internal abstract class LearnerRole : Role
     }
 
     /// <summary>
-    /// The leader's pings can be queued behind a large proposal. The follower then shows that it is alive with an election notification. It
-    /// must not send a ping reply, because the leader would match that reply to a queued ping and wrongly confirm a <c>sync</c>.
+    /// Restarts the timeouts when any bytes arrive from the leader. While a large proposal is arriving, the leader's pings are queued after
+    /// it, so a follower sends an election notification to show that it is alive. An unrequested ping reply would be unsafe: the leader
+    /// would take it for the reply to a queued ping, and answer a <c>sync</c> request too early.
     /// </summary>
     public override void BytesArrived(PeerLink link)
     {
@@ -454,7 +457,6 @@ internal abstract class LearnerRole : Role
             Peer.Election.Announce(_leader);
     }
 
-    /// <summary>Handles the packets that both followers and observers receive.</summary>
     protected void ReceiveCommon(in QuorumPacketView packet)
     {
         switch (packet.Type)
@@ -517,7 +519,7 @@ internal abstract class LearnerRole : Role
     /// <summary>Suspends this member, because its disk is full and the leader has a quorum without it.</summary>
     private void SuspendLearner()
     {
-        // The disk has free space again. The leader either learns that soon, or closes the link, and then this server reconnects.
+        // The disk has free space again, so do not suspend. The leader will learn that, or close the link so that this server reconnects.
         if (!Peer.IsDiskFull)
             return;
 

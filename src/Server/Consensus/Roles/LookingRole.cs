@@ -13,7 +13,6 @@ internal sealed class LookingRole(ZabPeer peer, ElectionOutcome? appointed = nul
     private readonly SortedDictionary<long, ElectionNotification> _early = [];
     private bool _isElecting;
 
-    // When the pause before the election ends.
     private long _beginsAt = long.MaxValue;
 
     public override PeerState State => PeerState.Looking;

@@ -30,7 +30,6 @@ internal sealed class ObserverMaster(PeerContext context, History history, Membe
 
     public IReadOnlyList<LearnerProgress> Observers => _observers.All;
 
-    /// <summary>Admits an observer. The follower must be serving.</summary>
     public void Arrived(PeerLink link)
     {
         LearnerProgress observer = link.Learner!;
@@ -137,10 +136,10 @@ internal sealed class ObserverMaster(PeerContext context, History history, Membe
     }
 
     /// <summary>
-    /// Sends the new commits to the observers. Call it before relaying any other packet of the leader, and in every loop iteration, before
-    /// the entries can be evicted.
+    /// Sends the new commits to the observers. Call this before relaying any other packet from the leader. Also call it in every event loop
+    /// iteration, because committed entries may afterward be evicted from the in-memory history.
     /// </summary>
-    /// <param name="activation">The next leader, if the last entry changes the configuration.</param>
+    /// <param name="activation">Names the next leader, if the last committed entry is a reconfiguration.</param>
     public void Inform(ActivationHeader? activation = null)
     {
         Zxid committed = history.Committed;
@@ -161,7 +160,8 @@ internal sealed class ObserverMaster(PeerContext context, History history, Membe
     }
 
     /// <summary>
-    /// Pings the observers halfway between two of the leader's pings, so that their session activity is fresh for the next one.
+    /// Schedules a ping to the observers halfway between two of the leader's pings. Their replies list their active sessions, which this
+    /// follower then includes in its next ping reply to the leader.
     /// </summary>
     private void PingSoon()
     {
@@ -170,8 +170,9 @@ internal sealed class ObserverMaster(PeerContext context, History history, Membe
     }
 
     /// <summary>
-    /// Starts synchronizing an observer. If the observer is ahead in the current epoch, it has committed entries from another master, and
-    /// waits until this server catches up. Its extra entries from earlier epochs were never committed, and are discarded.
+    /// Starts synchronizing an observer. An observer that is ahead of this server in the current epoch got those committed entries from
+    /// another master, so it waits until this server catches up. If the observer's extra entries are from an earlier epoch, they were never
+    /// committed and are discarded.
     /// </summary>
     private void Plan(LearnerProgress observer, LocatedHistory? files = null)
     {
@@ -183,7 +184,7 @@ internal sealed class ObserverMaster(PeerContext context, History history, Membe
             return;
         }
 
-        // Many observers arrive at once when another follower fails.
+        // Wait if the total backlog is already large. Many observers can arrive at once when another follower fails.
         if (_master.Backlog.MustDeferSynchronization(observer, _observers))
             return;
 
@@ -192,7 +193,8 @@ internal sealed class ObserverMaster(PeerContext context, History history, Membe
         if (observer.Last > committed && observer.Last == Zxid.Create(_master.Epoch, 0))
             observer.Last = committed;
 
-        // A follower cannot propose an empty entry, so a plan that needs one waits for the next commit.
+        // If the observer's history ends after this server's, TryPlan can ask for an empty entry to be proposed first. A follower cannot
+        // propose, so the observer then waits for the next commit instead.
         if (observer.Last <= committed || observer.Last.Epoch < _master.Epoch)
             _master.TryPlan(observer, committed, files);
     }

@@ -24,8 +24,8 @@ internal sealed class PendingEntries
     public int Bytes => _entries.Bytes.Length;
 
     /// <summary>
-    /// Whether the committed entries become part of a received snapshot. While this holds, the host may <see cref="Detach"/> them and apply
-    /// them to that snapshot's tree, so that they do not accumulate.
+    /// Whether the entries follow a received snapshot. If so, the server may <see cref="Detach"/> the committed entries and apply them to
+    /// that snapshot's tree, so that they do not accumulate in memory.
     /// </summary>
     public bool ExtendsSnapshot { get; set; }
 
@@ -74,7 +74,10 @@ internal sealed class PendingEntries
     /// <summary>Skips the committed entries, which are already in the log.</summary>
     public void SkipCommitted() => _taken = _committed;
 
-    /// <summary>Frees the taken entries. To keep the cost linear, the rest is copied only if it is the smaller part.</summary>
+    /// <summary>
+    /// Frees the entries that <see cref="TryTake"/> has returned. That requires copying the remaining entries, so to keep the total cost
+    /// linear it happens only when they fill less than half of the buffer.
+    /// </summary>
     public void Shrink()
     {
         if (_taken == _entries.Entries.Count)

@@ -4,8 +4,8 @@ using Coordination.Server.Consensus.Integrity;
 namespace Coordination.Server.Consensus.Roles;
 
 /// <summary>
-/// A member's current role. Only <see cref="ZabPeer"/> switches roles, and its methods document the inputs that it passes on. After a role
-/// has requested a switch, it must change no more state.
+/// The base class of a member's roles, such as leader or follower. <see cref="ZabPeer"/> forwards its inputs to the current role and
+/// documents them. Only that class switches roles. A role that has asked for a switch must not change any state afterward.
 /// </summary>
 internal abstract class Role(ZabPeer peer)
 {
@@ -20,7 +20,6 @@ internal abstract class Role(ZabPeer peer)
 
     public abstract void Enter();
 
-    /// <summary>Closes the role's links.</summary>
     public abstract void Leave();
 
     /// <summary>Handles a packet on an open link.</summary>
@@ -31,7 +30,6 @@ internal abstract class Role(ZabPeer peer)
 
     public abstract void Tick();
 
-    /// <summary>Admits a learner that has identified itself.</summary>
     public virtual void Arrived(PeerLink link)
     {
     }
@@ -81,7 +79,8 @@ internal abstract class Role(ZabPeer peer)
     }
 
     /// <summary>
-    /// Whether a peer's epoch is plausible. The maximum epoch is 2^31 - 1, so accepting any value could exhaust the epochs.
+    /// Whether a peer's epoch is at most <see cref="ZabOptions.MaxEpochJump"/> above this server's. Epochs end at 2^31 - 1, so accepting
+    /// one huge value could leave no epochs for future leaders.
     /// </summary>
     protected bool IsPlausible(long sid, int epoch)
     {
