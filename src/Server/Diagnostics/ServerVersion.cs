@@ -8,7 +8,10 @@ internal static class ServerVersion
 {
     public const string Release = "3.9.4-coordination";
 
-    /// <summary>Tools expect a build date. It is a constant so that builds are reproducible; change it with the version.</summary>
+    /// <summary>
+    /// The build date in the version text, where tools expect one. It is a constant so that builds are reproducible. Update it when the
+    /// version changes.
+    /// </summary>
     private const string Date = "2026-12-26 00:00 UTC";
 
     /// <summary>The text that <c>srvr</c>, <c>stat</c>, <c>mntr</c> and <c>envi</c> show.</summary>

@@ -4,7 +4,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Coordination.Server.Diagnostics;
 
-/// <summary>Logs one line for each session that ends without expiring: events 800 and 801. An expiry is event 301.</summary>
+/// <summary>Logs each session that ends for a reason other than expiry. Expired sessions are logged elsewhere, with event id 301.</summary>
 internal sealed partial class SessionLog(ILogger logger)
 {
     public void Write(List<ClosedSession> sessions)

@@ -1,8 +1,9 @@
 namespace Coordination.Server.Diagnostics;
 
 /// <summary>
-/// Selects the events that are logged at Debug level, with the bits of Apache's <c>ZooTrace</c>. The commands <c>gtmk</c> and <c>stmk</c>
-/// read and set it. Only the session and warning bits have an effect, because requests and packets are never traced.
+/// A bit mask that selects the events to log at Debug level. It uses the same bits as Apache's <c>ZooTrace</c>, and the four-letter
+/// commands <c>gtmk</c> and <c>stmk</c> get and set it. Only the session and warning bits have an effect, because this server never traces
+/// requests or packets.
 /// </summary>
 internal sealed class TraceMask
 {

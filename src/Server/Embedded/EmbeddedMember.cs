@@ -134,7 +134,7 @@ public sealed class EmbeddedMember
         if (_host is null)
             return;
 
-        // A paused member has to resume before it can stop.
+        // Request the kill, then end any pause: a paused event loop cannot stop until it resumes.
         Task killed = _host.KillAsync();
         Interlocked.Exchange(ref _pause, null)?.End();
         await killed.ConfigureAwait(false);
@@ -213,7 +213,7 @@ public sealed class EmbeddedMember
     {
         CoordinationServerOptions options = _options.ToServerOptions(Id, DataDirectory, _secretFile, Port);
 
-        // Use this ensemble's ports, not those that an earlier ensemble saved in these directories.
+        // On the first start, discard any member list saved in the data directory. It has the ports of an earlier ensemble.
         options.Ensemble.DiscardsStoredList = !_hasStarted;
         options.Ensemble.Servers.Clear();
         foreach (QuorumMember member in members.Members)

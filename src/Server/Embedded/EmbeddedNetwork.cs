@@ -2,8 +2,8 @@ namespace Coordination.Server.Embedded;
 
 /// <summary>Decides which members of an <see cref="EmbeddedEnsemble"/> can reach each other.</summary>
 /// <remarks>
-/// With a manual clock, members do not time each other out, because a jump of the clock would make healthy members look silent too.
-/// Instead, this class disconnects a paused member when <c>syncLimit</c> has passed on that clock.
+/// When a test controls the clock, the members' own timeouts for silent peers are off, because a jump of the clock would trigger them for
+/// healthy members too. Instead, this class disconnects a member that has been paused for <c>syncLimit</c> ticks on that clock.
 /// </remarks>
 internal sealed class EmbeddedNetwork(IReadOnlyList<EmbeddedMember> members, EmbeddedEnsembleOptions options)
 {
@@ -13,8 +13,7 @@ internal sealed class EmbeddedNetwork(IReadOnlyList<EmbeddedMember> members, Emb
     private readonly Dictionary<long, Pause> _pauses = [];
     private Dictionary<long, int>? _groups;
 
-    /// <summary>Replaces the partition.</summary>
-    /// <param name="groups">The group of each member. A member without a group is isolated.</param>
+    /// <param name="groups">The new partition: the group number of each member. A member without a group is isolated.</param>
     public void Partition(Dictionary<long, int> groups)
     {
         lock (_gate)
@@ -24,7 +23,10 @@ internal sealed class EmbeddedNetwork(IReadOnlyList<EmbeddedMember> members, Emb
         }
     }
 
-    /// <summary>Starts the timeout of a member that has paused, and reconnects a member that is no longer paused.</summary>
+    /// <summary>
+    /// If a test controls the clock, starts a timer that disconnects a member that has just paused. When the pause ends, cancels the timer
+    /// and lets the member reconnect.
+    /// </summary>
     public void StateChanged(EmbeddedMember member)
     {
         if (_time is null)

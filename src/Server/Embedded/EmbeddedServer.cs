@@ -74,7 +74,7 @@ public sealed class EmbeddedServer : IAsyncDisposable
         ReservedPort? reservation = null;
         try
         {
-            // Without a reservation, the system could give the port to another program while this server is stopped.
+            // Reserve a free port, or the system could give it to another program between a stop and a restart of this server.
             CoordinationServerOptions server = options.ToServerOptions(directory, options.Port);
             if (NativeLinux.IsEnabled && server.Port == 0 && IPAddress.Loopback.Equals(server.ListenAddress))
                 server.Port = (reservation = new ReservedPort()).Port;

@@ -9,8 +9,9 @@ using Microsoft.Extensions.Options;
 namespace Coordination.Server.Embedded;
 
 /// <summary>
-/// Runs a host's embedded server and gives the host's clients its address. Before the server stops, this class closes those clients'
-/// sessions, regardless of registration order, because the sessions would otherwise stay on disk.
+/// Runs an embedded server in a .NET generic host, and supplies its address to the clients registered in that host. This class closes those
+/// clients before it stops the server, regardless of registration order. Otherwise their sessions would stay open in the server's saved
+/// data.
 /// </summary>
 internal sealed class HostedEmbeddedServer(
     IOptions<EmbeddedServerOptions> options, ILoggerFactory loggers, IHostApplicationLifetime lifetime, IMeterFactory? meters = null)
@@ -69,7 +70,7 @@ internal sealed class HostedEmbeddedServer(
         await _server.DisposeAsync().ConfigureAwait(false);
     }
 
-    /// <summary>Starts stopping in the background, for a container that is disposed synchronously.</summary>
+    /// <summary>Starts <see cref="DisposeAsync"/> without waiting, for a service provider that is disposed synchronously.</summary>
     public void Dispose() => _ = Task.Run(async () => await DisposeAsync());
 
     // Starts on the thread pool, because the caller may block its synchronization context while it waits for the server.
@@ -97,7 +98,7 @@ internal sealed class HostedEmbeddedServer(
         lifetime.StopApplication();
     }
 
-    // The hosted services have stopped by this shutdown phase, so they have already released their locks.
+    // Runs after the application's hosted services have stopped, so they no longer need the clients to release distributed locks.
     private async Task CloseClientsAsync(CancellationToken cancellationToken)
     {
         Task closed = Task.WhenAll(_clients.Select(static client => CloseAsync(client.Key)));

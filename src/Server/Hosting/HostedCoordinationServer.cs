@@ -6,8 +6,8 @@ using Microsoft.Extensions.Options;
 namespace Coordination.Server.Hosting;
 
 /// <summary>
-/// Runs a server for the lifetime of its host. It starts before all hosted services and stops after them. If the server fails, it asks
-/// the host to stop.
+/// Runs a server in a .NET generic host. The server starts before all other hosted services and stops after them. If the server fails, this
+/// class stops the application.
 /// </summary>
 internal sealed class HostedCoordinationServer(
     IOptions<CoordinationServerOptions> options, ILoggerFactory loggers, IHostApplicationLifetime lifetime, IMeterFactory? meters = null)
@@ -36,7 +36,7 @@ internal sealed class HostedCoordinationServer(
 
     public ValueTask DisposeAsync() => _server?.DisposeAsync() ?? ValueTask.CompletedTask;
 
-    /// <summary>Starts stopping in the background, for a container that is disposed synchronously.</summary>
+    /// <summary>Starts <see cref="DisposeAsync"/> without waiting, for a service provider that is disposed synchronously.</summary>
     public void Dispose() => _ = Task.Run(async () => await DisposeAsync());
 
     private async Task StopHostWhenFaultedAsync(ServerHost server)

@@ -24,9 +24,7 @@ internal sealed class Member : IAsyncDisposable
     /// <summary>How long a stopping member waits for the other members, for example to take over leadership.</summary>
     public static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(2);
 
-    /// <summary>
-    /// The minimum election timeout in milliseconds. A longer heartbeat raises it: see <see cref="ZabOptions.ElectionTimeout"/>.
-    /// </summary>
+    /// <summary>The lower bound of <see cref="ZabOptions.ElectionTimeout"/>, in milliseconds.</summary>
     private const int MinElectionTimeout = 2000;
 
     private readonly EnsembleOptions _options;
@@ -54,14 +52,14 @@ internal sealed class Member : IAsyncDisposable
         _tick = options.TickTime;
         _time = environment.Time;
 
-        // A forwarded request carries all of its client's auth identities, whose total size can exceed the transaction size limit.
+        // A request forwarded to the leader includes its client's auth identities, which can be larger than the transaction size limit.
         _maxData = Math.Max(options.MaxTransactionSize, Identities.MaxBytes);
         _log = log;
         Members = members;
         Store = store;
         Settings = SettingsOf(options, reserve);
 
-        // A manual clock can jump or stop, so it cannot be used for network timeouts or delays.
+        // A clock that a test controls can jump or stop, so turn off the network timeouts and delays that would depend on it.
         if (environment.UsesManualTime)
             Settings = Settings with { HeartbeatTimeout = 0, ElectionTimeout = 0, WaitsForSilentPeers = true };
         else
@@ -140,8 +138,8 @@ internal sealed class Member : IAsyncDisposable
         return new EnsembleMembership(Settings, Store.StartOf(found, Members, _proposed));
     }
 
-    /// <summary>Creates the event loop's dependencies.</summary>
-    /// <param name="poll">The polling thread, or null to use the stream transport.</param>
+    /// <summary>Creates the additional dependencies that the event loop needs on an ensemble member.</summary>
+    /// <param name="poll">The epoll thread, or null to use <see cref="StreamTransport"/> for connections to other members.</param>
     public MemberDependencies CreateDependencies(PollingThread? poll) => new()
     {
         Log = Store,
@@ -167,7 +165,7 @@ internal sealed class Member : IAsyncDisposable
         MaxData = _maxData,
     };
 
-    /// <summary>Opens the ports for other members. Call it before the loop starts and sends its first vote.</summary>
+    /// <summary>Opens the ports for other members. Call it before the event loop starts and sends its first vote.</summary>
     /// <exception cref="IOException">A port cannot be bound.</exception>
     public async Task StartAsync(ReplicaLoop loop, CancellationToken cancellationToken)
     {
@@ -195,7 +193,7 @@ internal sealed class Member : IAsyncDisposable
         }
     }
 
-    /// <summary>Closes the ports and all connections to other members. A loop that was started must still be running.</summary>
+    /// <summary>Closes the ports and all connections to other members. Call it before disposing the event loop.</summary>
     public async ValueTask DisposeAsync()
     {
         _gate.OnChange(null);
@@ -211,7 +209,7 @@ internal sealed class Member : IAsyncDisposable
         Store.StopRecording();
     }
 
-    /// <summary>Tells the operator which member list applies when the stored data has a newer list than the configuration.</summary>
+    /// <summary>Builds a warning that says which member list applies when the stored list is newer than the configured one.</summary>
     private string Explain(QuorumConfiguration newer)
     {
         string found = string.Create(
@@ -242,7 +240,7 @@ internal sealed class Member : IAsyncDisposable
         _loop!.CutBlocked();
     }
 
-    /// <summary>Measures the reserve of free disk space. Other members are assumed to have a reserve of the same size.</summary>
+    /// <summary>Creates the free disk space monitor and runs its first check. Other members are assumed to reserve as much.</summary>
     private static DiskReserve ReserveOf(CoordinationServerOptions options, IDisk disk, StorageOptions storage)
     {
         DiskReserve reserve = new(disk, storage, options.DiskReserve);

@@ -19,8 +19,8 @@ internal sealed class MemberPorts(EnsembleOptions options, LearnerTransport lear
     private QuorumAddress _current = options.Own!.Addresses[0];
 
     /// <summary>
-    /// Opens the configured ports. If the host name does not resolve to a local address yet, they are opened later in the background, so
-    /// that the client port can answer probes meanwhile. Kubernetes publishes a pod's name only after its readiness probe has succeeded.
+    /// Opens the configured ports. If the host name does not resolve to a local address yet, returns at once and opens the ports later in
+    /// the background. Waiting could deadlock: Kubernetes publishes a pod's name only after the client port has answered a readiness probe.
     /// </summary>
     /// <param name="failed">Receives an error that occurs in the background.</param>
     /// <exception cref="IOException">A port cannot be bound.</exception>
@@ -87,7 +87,8 @@ internal sealed class MemberPorts(EnsembleOptions options, LearnerTransport lear
     });
 
     /// <summary>
-    /// Binds the ports. If <paramref name="refused"/> is set, it receives bind errors, and the other ports are still bound.
+    /// Binds the ports. If <paramref name="refused"/> is set, a failure to bind the quorum port or the observer master port is passed to
+    /// that callback instead of thrown, and the remaining ports are still bound.
     /// </summary>
     private async Task BindAsync(QuorumMember own, IPAddress[] local, Action<Exception>? refused, CancellationToken cancellationToken)
     {

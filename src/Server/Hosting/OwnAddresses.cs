@@ -6,8 +6,8 @@ using Microsoft.Extensions.Logging;
 namespace Coordination.Server.Hosting;
 
 /// <summary>
-/// Finds the addresses of this machine that a member's own host name resolves to. In a container, the name often resolves late, or
-/// still to the address of the previous container.
+/// Resolves a member's own host name and keeps the addresses that belong to this machine. In a new container, the name often does not
+/// resolve at first, or still resolves to the address of the previous container.
 /// </summary>
 internal sealed class OwnAddresses(ServerEnvironment environment)
 {
@@ -19,7 +19,6 @@ internal sealed class OwnAddresses(ServerEnvironment environment)
 
     private readonly ILogger _logger = environment.Loggers.CreateLogger("Coordination.Server");
 
-    /// <summary>Resolves a host once.</summary>
     /// <returns>The local addresses, and the reason to report if there are none.</returns>
     public async Task<(IPAddress[] Local, string Reason)> FindAsync(string host, CancellationToken cancellationToken)
     {
@@ -61,7 +60,7 @@ internal sealed class OwnAddresses(ServerEnvironment environment)
     private static string Describe(IPAddress[] addresses) =>
         string.Join(", ", addresses.Select(static ip => $"{ip}").Order(StringComparer.Ordinal));
 
-    /// <summary>Uses a trial bind, which also detects local addresses that no interface lists, such as 127.0.0.2.</summary>
+    /// <summary>Whether an address is local. A trial bind also detects addresses that no interface lists, such as 127.0.0.2.</summary>
     private static bool IsLocal(IPAddress address)
     {
         try
@@ -72,7 +71,7 @@ internal sealed class OwnAddresses(ServerEnvironment environment)
         }
         catch (SocketException e)
         {
-            // Treat the address as local after any other error, which binding the real port will report.
+            // Only these two errors show that the address is not local. Any other error is reported when the real port is bound.
             return e.SocketErrorCode is not (SocketError.AddressNotAvailable or SocketError.AddressFamilyNotSupported);
         }
     }

@@ -22,7 +22,7 @@ internal sealed record ServerEnvironment
     /// </summary>
     public TimeProvider Time { get; init; } = TimeProvider.System;
 
-    /// <summary>Whether <see cref="Time"/> is advanced manually.</summary>
+    /// <summary>Whether <see cref="Time"/> is a fake clock that a test advances.</summary>
     public bool UsesManualTime { get; init; }
 
     /// <summary>Returns a random number from 0 up to but excluding 1. Tests replace it to be repeatable.</summary>
@@ -31,7 +31,7 @@ internal sealed record ServerEnvironment
     /// <summary>Whether the options are already validated. Validating them again would add about 5% to the startup time.</summary>
     public bool OptionsAreValid { get; init; }
 
-    /// <summary>The links to other members that a test has blocked.</summary>
+    /// <summary>Simulates network partitions: a test uses it to block this server's connections to other members.</summary>
     public LinkGate Gate { get; init; } = new();
 
     /// <summary>Called on the event loop when the member's role changes, or when it starts or stops serving clients.</summary>

@@ -4,7 +4,7 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace Coordination.Server.Hosting;
 
-/// <summary>Reports whether a hosted server serves clients. A member serves while it leads, follows or observes.</summary>
+/// <summary>Reports whether a hosted server is serving clients. An ensemble member serves only as leader, follower or observer.</summary>
 /// <param name="timeout">How long to wait for the event loop, or null for two seconds.</param>
 internal sealed class ServerHealthCheck(HostedCoordinationServer hosted, TimeSpan? timeout = null) : IHealthCheck
 {

@@ -89,7 +89,7 @@ internal sealed class ServerHost : IAsyncDisposable
         }
         catch
         {
-            // Once the loop exists, it owns the polling thread.
+            // Once the event loop exists, it owns the polling thread and disposes it.
             if (_loop is not null)
                 _loop.Dispose();
             else
@@ -110,7 +110,6 @@ internal sealed class ServerHost : IAsyncDisposable
     /// <summary>Completes with the cause when the server has failed and no longer acknowledges writes.</summary>
     public Task<Exception> Faulted => _loop.Faulted;
 
-    /// <summary>The number of client connections that have closed since the start.</summary>
     public long EndedConnections => _listeners.EndedConnections;
 
     public IBackupService Backups { get; }
@@ -151,10 +150,9 @@ internal sealed class ServerHost : IAsyncDisposable
         }
     }
 
-    /// <summary>Runs a function on the event loop, where it can use the replica.</summary>
+    /// <summary>Runs a function on the event loop, the only place where it is safe to access the <see cref="Replica"/>.</summary>
     public Task<T> CallAsync<T>(Func<Replica, ClientTraffic, T> call) => _loop.CallAsync(call);
 
-    /// <summary>Reads server state on the event loop.</summary>
     /// <exception cref="InvalidOperationException">The server has stopped or failed.</exception>
     public Task<T> QueryAsync<T>(Func<CommandContext, T> ask) => _loop.CallAsync((_, _) => ask(Context));
 
@@ -218,8 +216,8 @@ internal sealed class ServerHost : IAsyncDisposable
     }
 
     /// <summary>
-    /// Stops the event loop with a timeout. A member without a quorum cannot complete its requests, and with a manual clock no client ever
-    /// times out.
+    /// Stops the event loop gracefully. The wait is limited in two cases where it might never end: an ensemble member without a quorum
+    /// cannot complete its requests, and a clock that a test controls never times out a stalled client.
     /// </summary>
     private async Task StopLoopAsync(CancellationToken cancellationToken)
     {

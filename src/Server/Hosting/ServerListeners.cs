@@ -15,13 +15,14 @@ internal sealed class ServerListeners : IAsyncDisposable
     private readonly DescriptorReserve _reserve = new();
 
     /// <summary>
-    /// Extra connection slots for four-letter commands at the descriptor limit. Null if <c>maxCnxns</c> is the effective limit, which, as
-    /// in Apache, applies to those commands too.
+    /// Extra connection slots that let four-letter commands through when clients have used up the available file descriptors. Null if
+    /// <c>maxCnxns</c> is reached first, because that limit applies to four-letter commands too, as in Apache.
     /// </summary>
     private readonly HandshakeSlots? _probes;
 
     /// <summary>
-    /// Serves the client port. If <see cref="_polled"/> serves that port, this serves only over-limit four-letter commands.
+    /// The stream transport for the client port. When the epoll transport (<see cref="_polled"/>) serves that port instead, this one
+    /// handles only the four-letter commands that arrive while the connection limit is reached.
     /// </summary>
     private readonly StreamTransport _client;
     private readonly PollingTransport? _polled;
@@ -70,7 +71,7 @@ internal sealed class ServerListeners : IAsyncDisposable
     /// <returns>The bound addresses. Each is null if the server does not have that port.</returns>
     public async Task<(IPEndPoint? Client, IPEndPoint? Secure)> StartAsync(CancellationToken cancellationToken)
     {
-        // A member's client address can be its own host name, which may resolve late.
+        // A member may listen for clients on its own host name. In a new container, that name may not resolve yet, so wait for it.
         IPAddress address = _options is { ListenHost: { } host, Ensemble.Members: not null }
             ? ClientSettings.Preferred(await _addresses.WaitAsync(host, cancellationToken))!
             : _options.ListenAddress;

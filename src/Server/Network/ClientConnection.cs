@@ -43,7 +43,10 @@ internal abstract class ClientConnection(IPEndPoint remoteAddress)
     /// <summary>The number of bytes that the socket has accepted.</summary>
     public long SentBytes { get; protected set; }
 
-    /// <summary>A counter that changes when bytes arrive, even while reading is paused. It shows that a throttled peer is alive.</summary>
+    /// <summary>
+    /// A counter that changes whenever bytes arrive at the socket, even unread ones. It shows that a peer is alive while the server has
+    /// paused reading from that peer.
+    /// </summary>
     public virtual long Arrivals { get; protected set; }
 
     /// <summary>Whether the peer has closed its side or the connection has failed. <see cref="Received"/> may still hold bytes.</summary>
@@ -52,7 +55,7 @@ internal abstract class ClientConnection(IPEndPoint remoteAddress)
     /// <summary>The bytes that were received but not yet consumed. The span is valid until the next read.</summary>
     public ReadOnlySpan<byte> Received => _received.AsSpan(_start, _end - _start);
 
-    /// <summary>A soft limit: once <see cref="Received"/> is this long, <see cref="Read"/> adds only a few more bytes.</summary>
+    /// <summary>A soft limit on the length of <see cref="Received"/>. Beyond it, each read adds at most 16 KiB.</summary>
     public int ReadTarget { get; set; } = int.MaxValue;
 
     /// <summary>The bytes that <see cref="KeepUnsent"/> stored and that are not sent yet.</summary>
@@ -88,7 +91,10 @@ internal abstract class ClientConnection(IPEndPoint remoteAddress)
     /// <returns>False if the transport does not support this.</returns>
     public virtual bool TrySetLowWaterMark(int bytes) => false;
 
-    /// <summary>Makes the next <see cref="Read"/> check the socket for bytes below the low-water mark.</summary>
+    /// <summary>
+    /// Makes the next <see cref="Read"/> query the socket even without a read notification. No notification is raised for fewer bytes than
+    /// were set with <see cref="TrySetLowWaterMark"/>.
+    /// </summary>
     public virtual void ExpectBytes()
     {
     }
@@ -96,7 +102,6 @@ internal abstract class ClientConnection(IPEndPoint remoteAddress)
     /// <summary>Releases the unused part of the receive buffer. Call it when reading pauses for a while.</summary>
     public virtual void TrimReceived() => Trim(ref _received, ref _start, ref _end);
 
-    /// <summary>Removes bytes from the start of <see cref="Received"/>.</summary>
     public void Take(int count) => _start += count;
 
     /// <summary>Takes the next length-prefixed frame from <see cref="Received"/>.</summary>
@@ -164,7 +169,7 @@ internal abstract class ClientConnection(IPEndPoint remoteAddress)
         SentBytes += count;
     }
 
-    /// <summary>Shrinks the send buffer, because a peer may never read the last bytes of a large reply.</summary>
+    /// <summary>Shrinks the send buffer, so that a peer that stops reading does not tie up a large buffer.</summary>
     protected void TrimUnsent() => Trim(ref _unsent, ref _unsentStart, ref _unsentEnd);
 
     /// <summary>Discards the send buffer and clears <see cref="IsSending"/>.</summary>

@@ -13,7 +13,7 @@ internal static partial class DescriptorLimit
 
     private const int OpenFiles = 7;
 
-    /// <summary>Descriptors set aside: 64 for <see cref="DescriptorReserve"/>, and 128 for data files and the runtime.</summary>
+    /// <summary>The fewest descriptors kept from clients: 64 for <see cref="DescriptorReserve"/>, 128 for files and .NET.</summary>
     private const int MinReserve = 192;
     private const int LargestReserve = 1024;
 
@@ -26,7 +26,7 @@ internal static partial class DescriptorLimit
     /// <returns>The limit, or 0 if there is none.</returns>
     public static int Within(int configured, bool servesHttp = false)
     {
-        // On 32-bit Linux, the size of rlim_t depends on the C library.
+        // Skip 32-bit Linux, where the layout of getrlimit's struct depends on the C library.
         if (!OperatingSystem.IsLinux() || !Environment.Is64BitProcess || getrlimit(OpenFiles, out Limits limits) != 0)
             return configured;
 
@@ -41,7 +41,7 @@ internal static partial class DescriptorLimit
         return configured == 0 ? possible : Math.Min(configured, possible);
     }
 
-    /// <summary>The number of connections that leaves enough descriptors for files, probes and the rest of the process.</summary>
+    /// <summary>Returns a connection limit that leaves enough descriptors for files, four-letter commands and other uses.</summary>
     public static int Possible(int descriptors, bool servesHttp = false)
     {
         int reserve = Math.Clamp(descriptors / 16, MinReserve, LargestReserve) + (servesHttp ? HttpReserve : 0);

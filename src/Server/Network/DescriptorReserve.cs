@@ -12,7 +12,7 @@ internal sealed class DescriptorReserve : IDisposable
     private readonly List<SafeFileHandle> _held = [];
     private int _size = OperatingSystem.IsLinux() ? 64 : 0;
 
-    /// <summary>Opens all spare descriptors, or none if the process cannot open that many.</summary>
+    /// <summary>Opens all spare descriptors. If the process cannot open that many, keeps none and returns false.</summary>
     public bool TryHold()
     {
         lock (_gate)

@@ -22,7 +22,7 @@ internal interface IConnectionEvents
     /// <summary>The process is out of file descriptors, and accepting is paused.</summary>
     void OutOfDescriptors();
 
-    /// <summary>An accept failed for another reason. Accepting continues.</summary>
+    /// <summary>An accept failed for a reason other than a lack of file descriptors. Accepting continues.</summary>
     void AcceptFailed(string reason);
 
     /// <summary>The transport has failed, and the server must stop.</summary>

@@ -19,7 +19,7 @@ internal sealed record Listener(Socket Socket, ConnectionCounter Counter, Action
     /// <summary>Spare descriptors to release when an accept fails because the process has run out of them.</summary>
     public DescriptorReserve? Reserve { get; init; }
 
-    /// <summary>Takes ownership of a socket that exceeds the total connection limit. If null, the socket is reset.</summary>
+    /// <summary>A callback that takes over each socket accepted beyond the total connection limit. If null, they are reset.</summary>
     public Action<Socket, IPEndPoint>? Overflow { get; init; }
 
     /// <summary>Creates a listening socket. Accepted sockets inherit its options.</summary>

@@ -15,7 +15,7 @@ internal sealed class ReservedPort : IDisposable
     {
         try
         {
-            // Lets a listener bind the port too. On Windows, this option would instead take the port from another listener.
+            // On Linux, ReuseAddress lets the server's listener bind the reserved port. On Windows, it would steal a port that is in use.
             if (NativeLinux.IsEnabled)
                 _socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.ReuseAddress, true);
             _socket.Bind(new IPEndPoint(IPAddress.Loopback, port));
@@ -32,8 +32,9 @@ internal sealed class ReservedPort : IDisposable
     public int Port { get; }
 
     /// <summary>
-    /// Call this before a listener binds the port. It releases the reservation except on Linux, because Windows and macOS do not let a
-    /// listener share the port, and macOS lets connections to a reserved port time out instead of refusing them.
+    /// Lets a listener bind the port. On Linux, the listener can share the port, so the reservation stays. Windows and macOS do not allow
+    /// that, so the reservation is released. On macOS, a reservation would also make connections to a stopped server time out instead of
+    /// being refused.
     /// </summary>
     public void AllowListener()
     {

@@ -6,13 +6,13 @@ using System.Net.Sockets;
 namespace Coordination.Server.Embedded;
 
 /// <summary>
-/// A connection through a link. It forwards whole frames in both directions, so that a single reply can be dropped. Four-letter commands
-/// and TLS records are not frames, and pass unchanged.
+/// Proxies one client connection of an <see cref="EmbeddedLink"/>. It forwards whole length-prefixed frames in both directions, so that a
+/// single reply can be dropped. Four-letter commands and TLS records have no such prefix, and are forwarded unchanged.
 /// </summary>
 [SuppressMessage("Design", "CA1001:Types that own disposable fields should be disposable", Justification = "It holds nothing but memory, and may be cut after its end.")]
 internal sealed class LinkConnection(Socket client, LinkFaults faults)
 {
-    /// <summary>The maximum frame length. The first four bytes of a four-letter command or a TLS record parse as a larger length.</summary>
+    /// <summary>The maximum frame length. A larger length prefix means the bytes are a four-letter command or TLS.</summary>
     private const int MaxFrame = 64 << 20;
 
     private readonly CancellationTokenSource _cut = new();
@@ -77,7 +77,7 @@ internal sealed class LinkConnection(Socket client, LinkFaults faults)
                     Array.Resize(ref buffer, 2 * filled);
             }
 
-            // A blocked link also delays the end of the stream.
+            // The sender has closed. Forward the remaining bytes and then the close. SendAsync delays both while the link is blocked.
             await SendAsync(to, buffer.AsMemory(0, filled));
             to.Shutdown(SocketShutdown.Send);
         }
@@ -125,7 +125,7 @@ internal sealed class LinkConnection(Socket client, LinkFaults faults)
             bytes = bytes[await to.SendAsync(bytes, _cut.Token)..];
     }
 
-    /// <summary>Cuts the connection after one of its sockets has failed, but waits until the link is unblocked.</summary>
+    /// <summary>Resets both sockets after one has failed. On a blocked link, it first waits until the link is unblocked.</summary>
     private async Task CutWhenOpenAsync()
     {
         try

@@ -1,6 +1,6 @@
 namespace Coordination.Server.Embedded;
 
-/// <summary>The faults injected into a link, shared by all its connections. Thread-safe.</summary>
+/// <summary>The faults injected into an <see cref="EmbeddedLink"/>, shared by all its connections. Thread-safe.</summary>
 internal sealed class LinkFaults
 {
     private readonly Lock _gate = new();
@@ -8,13 +8,12 @@ internal sealed class LinkFaults
     private TaskCompletionSource? _reply;
     private bool _isTaken;
 
-    /// <summary>The task of <see cref="LoseNextReply"/>, or null if no reply is to be dropped.</summary>
+    /// <summary>The task that <see cref="LoseNextReply"/> returned, or null if no reply is waiting to be dropped.</summary>
     public Task? PendingLoss => Volatile.Read(ref _reply)?.Task;
 
     /// <summary>Delays all traffic until the link is unblocked.</summary>
     public void Block() => Interlocked.CompareExchange(ref _blocked, new(TaskCreationOptions.RunContinuationsAsynchronously), null);
 
-    /// <summary>Releases the delayed traffic.</summary>
     public void Restore() => Interlocked.Exchange(ref _blocked, null)?.TrySetResult();
 
     /// <summary>Waits while the link is blocked.</summary>
@@ -32,8 +31,11 @@ internal sealed class LinkFaults
             return (_reply ??= new(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
     }
 
-    /// <summary>Claims the pending fault for one reply. If this returns true, drop the reply and call <see cref="ReplyIsLost"/>.</summary>
-    /// <param name="fault">The <see cref="PendingLoss"/> when the write was sent.</param>
+    /// <summary>
+    /// Decides whether the caller drops its reply. Only one caller gets true for each requested loss, and that caller must drop the reply
+    /// and then call <see cref="ReplyIsLost"/>.
+    /// </summary>
+    /// <param name="fault">The value of <see cref="PendingLoss"/> at the time the client sent the write.</param>
     public bool TryTakeReply(Task fault)
     {
         lock (_gate)

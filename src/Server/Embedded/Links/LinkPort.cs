@@ -4,7 +4,10 @@ using Coordination.Server.Network;
 
 namespace Coordination.Server.Embedded;
 
-/// <summary>A port of a link that forwards to one server. It keeps its port number while it refuses connections.</summary>
+/// <summary>
+/// A listening port of an <see cref="EmbeddedLink"/>, which forwards connections to one server. The port number stays the same when the
+/// link refuses connections and later accepts them again.
+/// </summary>
 internal sealed class LinkPort : IDisposable
 {
     private readonly ReservedPort _port = new();
@@ -53,8 +56,6 @@ internal sealed class LinkPort : IDisposable
         }
     }
 
-    /// <summary>Resets all connections.</summary>
-    /// <returns>A task that completes when they are closed.</returns>
     public Task CutAsync()
     {
         LinkConnection[] connections;

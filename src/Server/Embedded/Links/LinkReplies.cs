@@ -4,18 +4,17 @@ using Coordination.Protocol;
 namespace Coordination.Server.Embedded;
 
 /// <summary>
-/// Finds the reply to drop among the frames of one connection. Requests and replies arrive on different threads, but a request is recorded
-/// before it is forwarded, so it is always known by the time its reply arrives.
+/// Finds the reply that <see cref="EmbeddedLink.LoseNextReplyAsync"/> drops on one connection. Requests and replies arrive on different
+/// threads, but a request is recorded before it is forwarded, so it is always known by the time its reply arrives.
 /// </summary>
 internal sealed class LinkReplies(LinkFaults faults)
 {
-    // The writes in flight, by xid. All are tracked, because only the replies show which write is the first to succeed.
+    // The writes in flight, by xid. The reply to drop is that of the first successful write, which can be any of them.
     private readonly ConcurrentDictionary<int, (OpCode Type, Task Fault)> _writes = new();
     private bool _hasHandshake;
     private bool _isLost;
 
-    /// <summary>Inspects a frame from the client.</summary>
-    /// <returns>Always true: requests are forwarded.</returns>
+    /// <returns>Always true, because every request is forwarded.</returns>
     public bool OnRequest(ReadOnlySpan<byte> frame)
     {
         // The first frame is the session handshake, which has no request header.
@@ -67,7 +66,10 @@ internal sealed class LinkReplies(LinkFaults faults)
         _ => false,
     };
 
-    /// <summary>Whether a multi contains a write. A multi with only checks is the heartbeat of a client that holds a lock.</summary>
+    /// <summary>
+    /// Whether a multi contains a write. Clients that hold a lock send check-only multis as heartbeats, and the replies to those must not
+    /// be dropped.
+    /// </summary>
     private static bool ContainsWrite(ref JuteReader reader)
     {
         try

@@ -5,14 +5,14 @@ using Coordination.Protocol;
 namespace Coordination.Server.Network.Ensemble;
 
 /// <summary>
-/// The election addresses of the members. Immutable. Names are resolved for every attempt, so that a member that has moved is found
-/// (ZOOKEEPER-4220).
+/// The election addresses of the members. Immutable. Host names are resolved again for every connection attempt, so that a member is still
+/// found after its IP address changes (ZOOKEEPER-4220).
 /// </summary>
 internal sealed class ElectionAddressBook(QuorumConfiguration? committed = null, QuorumConfiguration? lastSeen = null)
 {
     private const int MaxAddresses = 16;
 
-    /// <summary>The ids of the servers that are in either configuration.</summary>
+    /// <summary>The ids of the servers in the committed configuration or in the last proposed one.</summary>
     public IEnumerable<long> Members => MembersOf(committed).Union(MembersOf(lastSeen));
 
     /// <summary>Returns the addresses to try: those that the server advertised, then the committed ones, then the proposed ones.</summary>
@@ -23,7 +23,6 @@ internal sealed class ElectionAddressBook(QuorumConfiguration? committed = null,
     public HostPort? Own(long myId) => AddressesIn(committed, myId).Concat(AddressesIn(lastSeen, myId))
         .Where(static address => !address.IsWildcard && address.Port > 0).Select(static address => (HostPort?)address).FirstOrDefault();
 
-    /// <summary>Resolves a host name. Returns no addresses if that fails.</summary>
     public static async Task<IPAddress[]> ResolveAsync(string host, CancellationToken cancellationToken)
     {
         if (IPAddress.TryParse(host, out IPAddress? address))

@@ -18,7 +18,6 @@ internal sealed class ElectionConnection(long number, PeerStream stream) : IDisp
 
     public PeerStream Stream => stream;
 
-    /// <summary>Encodes a notification with its length prefix.</summary>
     public static byte[] Encode(in ElectionNotification notification)
     {
         ArrayBufferWriter<byte> body = new();
@@ -32,7 +31,7 @@ internal sealed class ElectionConnection(long number, PeerStream stream) : IDisp
         return message.WrittenSpan.ToArray();
     }
 
-    /// <summary>Sends the greeting in one write, because Apache expects it in one read.</summary>
+    /// <summary>Sends the greeting (this server's id and address) in one write, because Apache expects to receive it in one read.</summary>
     public ValueTask GreetAsync(in ElectionGreeting greeting, CancellationToken cancellationToken)
     {
         ArrayBufferWriter<byte> bytes = new();
@@ -81,7 +80,6 @@ internal sealed class ElectionConnection(long number, PeerStream stream) : IDisp
     /// <summary>Completes the current or the next <see cref="WaitForMessageAsync"/>.</summary>
     public void Signal() => _signal.Writer.TryWrite(true);
 
-    /// <summary>Waits until there is a message to send.</summary>
     public ValueTask<bool> WaitForMessageAsync(CancellationToken cancellationToken) => _signal.Reader.ReadAsync(cancellationToken);
 
     /// <summary>Closes the connection, which fails any pending read or write.</summary>

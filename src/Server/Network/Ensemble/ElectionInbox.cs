@@ -19,8 +19,7 @@ internal sealed class ElectionInbox
     private readonly Queue<ElectionArrival> _notifications = [];
     private readonly SortedList<long, bool> _reachable = [];
 
-    /// <summary>Adds a notification.</summary>
-    /// <returns>Whether the inbox was empty.</returns>
+    /// <returns>Whether the inbox was empty before the call.</returns>
     public bool Put(long server, in ElectionNotification notification)
     {
         lock (_lock)
@@ -33,8 +32,7 @@ internal sealed class ElectionInbox
         }
     }
 
-    /// <summary>Records whether a peer is reachable.</summary>
-    /// <returns>Whether the inbox was empty.</returns>
+    /// <returns>Whether the inbox was empty before the call.</returns>
     public bool Put(long server, bool isReachable)
     {
         lock (_lock)

@@ -27,7 +27,6 @@ internal enum ElectionLinkActionKind
     Reachable,
 }
 
-/// <summary>An action for the election transport.</summary>
 /// <param name="Server">The peer's id.</param>
 /// <param name="Number">The connection's number, or for <see cref="ElectionLinkActionKind.Reconnect"/> the delay in milliseconds.</param>
 /// <param name="Addresses">Addresses to try before the configured ones.</param>

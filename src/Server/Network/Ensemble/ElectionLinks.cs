@@ -3,14 +3,19 @@ using Coordination.Protocol;
 namespace Coordination.Server.Network.Ensemble;
 
 /// <summary>
-/// Decides which election connections to keep. Two servers share one connection, opened by the one with the larger id. The server with the
-/// smaller id connects only to ask the other to connect back (a callback). Only the newest unsent message is kept for each peer, and the
-/// last message is resent on a new connection. This class does no I/O: it identifies connections by number and lists its decisions in
+/// Decides which election connections to keep. This class does no I/O: it identifies connections by number and lists its decisions in
 /// <see cref="Actions"/>. Not thread-safe.
 /// </summary>
+/// <remarks>
+/// Two servers share one connection, opened by the one with the larger id. The server with the smaller id connects only to ask the other to
+/// connect back. Only the newest unsent message is kept for each peer, and the last message is resent on a new connection.
+/// </remarks>
 internal sealed class ElectionLinks(long myId)
 {
-    /// <summary>The maximum number of peers outside the member list. Joining servers need some, but they must not exhaust memory.</summary>
+    /// <summary>
+    /// The maximum number of peers that are not in the member list. Such peers are allowed because a joining server is one, and limited so
+    /// that they cannot exhaust memory.
+    /// </summary>
     public const int MaxUnknownPeers = 64;
 
     private const int ShortestPause = 20;
@@ -23,7 +28,7 @@ internal sealed class ElectionLinks(long myId)
     /// <summary>The pending actions, in order. The transport clears the list.</summary>
     public List<ElectionLinkAction> Actions { get; } = [];
 
-    /// <summary>Sets the ids that are exempt from <see cref="MaxUnknownPeers"/> and are reconnected when lost.</summary>
+    /// <summary>Sets the member ids. Members are reconnected automatically and exempt from <see cref="MaxUnknownPeers"/>.</summary>
     public void SetMembers(IEnumerable<long> members)
     {
         _members.Clear();
@@ -74,7 +79,8 @@ internal sealed class ElectionLinks(long myId)
             return;
         }
 
-        // The peer asks for a callback only when it has no connection, so any existing one is stale.
+        // A peer with a smaller id connects only to ask this server to connect back. It asks only when it has no connection, so any
+        // connection that this server still has to that peer is stale.
         Release(server, link);
         Do(ElectionLinkActionKind.Close, server, connection);
         link.Hint = [.. greeting.Addresses.Where(static address => !address.IsWildcard && address.Port > 0)];
@@ -107,7 +113,7 @@ internal sealed class ElectionLinks(long myId)
         link.IsOpening = false;
         if (link.Hint is { Count: > 0 })
         {
-            // The peer advertised a new address during the attempt.
+            // The peer advertised an address while the failed attempt was running, so try that address now.
             Open(server, link);
             return;
         }
@@ -116,7 +122,8 @@ internal sealed class ElectionLinks(long myId)
         {
             SetReachable(server, link, false);
 
-            // Retry the connection. Both sides delay their notifications by up to a minute, so they would notice a healed partition late.
+            // Schedule a retry. Otherwise only the next notification would open a connection, and notifications can be a minute apart, so
+            // the servers would be slow to notice that a partition has healed.
             bool hasMessage = (link.Waiting ?? link.Last) is not null;
             if (hasMessage && link.PendingReconnects == 0 && _members.Contains(server))
                 ScheduleReconnect(LongestPause, server, link);
@@ -137,8 +144,8 @@ internal sealed class ElectionLinks(long myId)
             return;
         }
 
-        // Reconnect to find out whether the peer is down. Wait first if the peer has a larger id: it may be replacing the connection, and
-        // an immediate callback request would make it close the replacement. The delay grows with repeated losses.
+        // Reconnect to find out whether the peer is down. A peer with a larger id may already be opening a replacement connection, and
+        // would close the replacement if this server asked it to connect back now, so wait first. The delay grows with repeated losses.
         int pause = server < myId && link.Losses == 0 ? 0 : Math.Min(ShortestPause << Math.Min(link.Losses, 16), LongestPause);
         link.Losses++;
         if (pause == 0)
@@ -154,7 +161,7 @@ internal sealed class ElectionLinks(long myId)
             (link.Losses, link.WantsHeartbeats) = (0, wantsHeartbeats);
     }
 
-    /// <summary>Repeats the last message to each connected server that takes part in heartbeats.</summary>
+    /// <summary>Resends the last message as a heartbeat to each connected server that has announced it uses heartbeats.</summary>
     public void SendHeartbeats()
     {
         foreach ((long server, Link link) in _links)
@@ -167,7 +174,7 @@ internal sealed class ElectionLinks(long myId)
         }
     }
 
-    /// <summary>Reconnects after a delay, unless a connection has been established meanwhile.</summary>
+    /// <summary>Reconnects to a server that is still disconnected. The transport calls this when a reconnect delay has elapsed.</summary>
     public void Reconnect(long server)
     {
         if (!_links.TryGetValue(server, out Link? link))
@@ -189,7 +196,7 @@ internal sealed class ElectionLinks(long myId)
         return link;
     }
 
-    /// <summary>Frees the slot of a disconnected peer that is not a member.</summary>
+    /// <summary>Removes a disconnected non-member, so that it no longer counts toward <see cref="MaxUnknownPeers"/>.</summary>
     private void Forget(long server, Link link)
     {
         if (!_members.Contains(server) && link is { Connection: null, IsOpening: false })

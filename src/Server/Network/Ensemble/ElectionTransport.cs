@@ -15,7 +15,7 @@ internal sealed class ElectionTransport(ElectionTransportOptions options, IElect
 {
     private const int MaxHandshakes = 128;
 
-    /// <summary>Connection numbers start at 1.</summary>
+    /// <summary>A number that matches no connection, because connection numbers start at 1.</summary>
     private const long NoConnection = 0;
 
     // IPPROTO_TCP and TCP_USER_TIMEOUT.
@@ -65,7 +65,7 @@ internal sealed class ElectionTransport(ElectionTransportOptions options, IElect
     public void Send(long server, in ElectionNotification notification) =>
         Apply(static (links, message) => links.Send(message.server, message.bytes), (server, bytes: ElectionConnection.Encode(notification)));
 
-    /// <summary>Repeats the last notification to each connected server that takes part in heartbeats. Does not block.</summary>
+    /// <summary>Resends the last notification as a heartbeat to each connected server that uses heartbeats. Does not block.</summary>
     public void SendHeartbeats()
     {
         if (!options.Gate.IsPaused)
@@ -82,7 +82,6 @@ internal sealed class ElectionTransport(ElectionTransportOptions options, IElect
         }
     }
 
-    /// <summary>Takes the next notification or change in reachability.</summary>
     public bool TryTake(out ElectionArrival arrival) => _inbox.TryTake(out arrival);
 
     /// <inheritdoc/>
@@ -206,8 +205,8 @@ internal sealed class ElectionTransport(ElectionTransportOptions options, IElect
 
     private void Opened(long server, ElectionConnection connection)
     {
-        // A connection that only requests a callback is closed next. Close it gracefully: unread TLS records would cause a reset, and the
-        // peer could lose the greeting.
+        // A connection to a server with a larger id only asks that server to connect back, and is then closed. With TLS, close it
+        // gracefully here: unread TLS records would cause a TCP reset, and the peer could lose the greeting.
         bool lingers = server > options.MyId && connection.Stream.IsEncrypted;
         Apply(static (links, it) => links.Opened(it.server, it.number), (server, number: lingers ? NoConnection : connection.Number));
         if (lingers)
@@ -262,7 +261,7 @@ internal sealed class ElectionTransport(ElectionTransportOptions options, IElect
         socket.Dispose();
     }
 
-    /// <summary>Advertises the configured address, or the connection's local address if the configured one is a wildcard.</summary>
+    /// <summary>Builds a greeting with this server's configured address or, if that is a wildcard, the socket's address.</summary>
     private ElectionGreeting Greeting(IPEndPoint local)
     {
         IPAddress ip = local.Address.IsIPv4MappedToIPv6 ? local.Address.MapToIPv4() : local.Address;

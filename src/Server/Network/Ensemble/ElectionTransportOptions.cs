@@ -13,7 +13,6 @@ internal sealed record ElectionTransportOptions
     /// <summary>The number of attempts to bind the port, or 0 for no limit (<c>electionPortBindRetry</c>).</summary>
     public int BindAttempts { get; init; } = 3;
 
-    /// <summary>The delay between attempts to bind the port.</summary>
     public TimeSpan BindPause { get; init; } = TimeSpan.FromSeconds(1);
 
     /// <summary>Whether TCP keep-alive is on (<c>tcpKeepAlive</c>).</summary>

@@ -8,7 +8,6 @@ internal interface IElectionEvents
     /// <summary>The inbox of notifications and reachability changes is no longer empty.</summary>
     void Arrived();
 
-    /// <summary>Connecting to a server failed.</summary>
     void OpenFailed(long server, string reason);
 
     /// <summary>A connection was closed because of invalid data or a failed handshake.</summary>

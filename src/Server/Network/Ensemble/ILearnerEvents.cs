@@ -7,11 +7,11 @@ internal interface ILearnerEvents : IConnectionEvents
     void ObserverAccepted(ClientConnection connection);
 
     /// <summary>The connection to the leader is established. No packet was exchanged yet.</summary>
-    /// <param name="attempt">The result of <see cref="LearnerTransport.Connect"/>.</param>
+    /// <param name="attempt">The attempt number that <see cref="LearnerTransport.Connect"/> returned.</param>
     void LeaderReached(long attempt, ClientConnection connection);
 
     /// <summary>All tries to connect to the leader have failed.</summary>
-    /// <param name="attempt">The result of <see cref="LearnerTransport.Connect"/>.</param>
+    /// <param name="attempt">The attempt number that <see cref="LearnerTransport.Connect"/> returned.</param>
     /// <param name="reason">The last failure.</param>
     void LeaderUnreachable(long attempt, string reason);
 }

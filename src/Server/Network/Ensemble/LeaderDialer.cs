@@ -131,7 +131,8 @@ internal sealed class LeaderDialer
     }
 
     /// <summary>
-    /// Connects without asynchronous calls, which would permanently register the socket with the runtime's own event loop.
+    /// Connects without .NET's asynchronous socket methods. They would permanently register the socket with the runtime's epoll thread,
+    /// although the server may poll the socket on its own thread.
     /// </summary>
     private Socket? TryConnect(IPEndPoint remote)
     {
@@ -164,7 +165,8 @@ internal sealed class LeaderDialer
     {
         long start = _options.Time.GetTimestamp();
 
-        // Poll for both conditions: a failed connect is only an error on Windows, but on Unix the socket is also writable.
+        // Poll for both writability and errors: Windows signals a failed connect only as an error, whereas Unix also signals it as
+        // writable.
         while (!socket.Poll(PollMicroseconds, SelectMode.SelectWrite) && !socket.Poll(0, SelectMode.SelectError))
         {
             if (_isCanceled || !HasTime || _options.Time.GetElapsedTime(start) >= _timePerAddress)

@@ -7,8 +7,8 @@ using Coordination.Server.Threading;
 namespace Coordination.Server.Network.Ensemble;
 
 /// <summary>
-/// The quorum port, the observer master port and the connection to the leader. Uses epoll for plain text if there is a polling thread,
-/// and streams otherwise. Safe to call from any thread.
+/// Handles the connections between a leader and its learners: listens on the quorum port and the observer master port, and connects to the
+/// leader. Uses epoll if there is a polling thread and neither TLS nor SASL is on, and streams otherwise. Safe to call from any thread.
 /// </summary>
 internal sealed class LearnerTransport : IAsyncDisposable
 {

@@ -3,8 +3,8 @@ namespace Coordination.Server.Network.Ensemble;
 internal sealed record LearnerTransportOptions
 {
     /// <summary>
-    /// How many times a learner tries each address of the leader. Apache followers try only five times, but they start 200 ms later. Two
-    /// more tries make up for that, because an Apache leader also opens its port 200 ms later.
+    /// How many times a learner tries each address of the leader. An Apache leader opens its port 200 ms later than this server starts to
+    /// connect, so this server needs two more tries than the five of an Apache follower, which also starts 200 ms later.
     /// </summary>
     public int Tries { get; init; } = 7;
 

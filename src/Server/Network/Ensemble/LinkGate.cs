@@ -10,7 +10,7 @@ internal sealed class LinkGate
     private volatile Action? _changed;
     private volatile bool _isPaused;
 
-    /// <summary>Whether the member simulates a suspended process, in which case no thread may send heartbeats.</summary>
+    /// <summary>Whether a test has paused this member to simulate a suspended process. If so, it must send no heartbeats.</summary>
     public bool IsPaused
     {
         get => _isPaused;

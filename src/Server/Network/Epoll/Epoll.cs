@@ -38,7 +38,7 @@ internal sealed partial class Epoll : IDisposable
 
     public Epoll() => Watch(_wake, In, _wake);
 
-    /// <summary>The key of the event that <see cref="Wake"/> causes.</summary>
+    /// <summary>The key that identifies the event caused by <see cref="Wake"/> among the results of <see cref="Wait"/>.</summary>
     public int WakeKey => _wake;
 
     /// <summary>Watches a descriptor until it is closed. Each event carries <paramref name="key"/>.</summary>
@@ -82,7 +82,7 @@ internal sealed partial class Epoll : IDisposable
     /// <summary>Ends the current or next <see cref="Wait"/>. Safe to call from any thread, also after disposal.</summary>
     public unsafe void Wake()
     {
-        // After disposal, the descriptor number may belong to another file or socket.
+        // Check under the lock that the eventfd is still open. Once it is closed, its number may be reused for another file or socket.
         lock (_gate)
         {
             if (_isClosed)
@@ -93,7 +93,6 @@ internal sealed partial class Epoll : IDisposable
         }
     }
 
-    /// <summary>Resets the eventfd that <see cref="Wake"/> signaled.</summary>
     public unsafe void ClearWake()
     {
         long count;

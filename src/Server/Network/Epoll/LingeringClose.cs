@@ -39,7 +39,7 @@ internal sealed class LingeringClose(PollingThread thread, int timeout = 1000)
         });
     }
 
-    /// <summary>Handles an epoll event for a descriptor that has no connection.</summary>
+    /// <summary>Handles an epoll event for a closing socket: discards its input, and closes it if the peer has finished.</summary>
     public void Ready(int descriptor)
     {
         if (_sockets.ContainsKey(descriptor) && !Drain(descriptor))

@@ -17,8 +17,8 @@ internal sealed class PolledConnection(
 
     /// <summary>
     /// Whether the socket is known to be empty: the last read did not fill its buffer, and epoll has reported nothing since. Skipping reads
-    /// in that state halves the receive calls. It starts as false, so that a handshake that has already arrived is read at once and shares
-    /// the current loop iteration's fsync.
+    /// in that state halves the receive calls. The initial value is false, so that a new client's connect request is read at once if it has
+    /// already arrived. Its session is then saved by the same fsync as the other writes of the current event loop iteration.
     /// </summary>
     private bool _isDrained;
 

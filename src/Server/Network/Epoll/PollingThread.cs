@@ -14,13 +14,16 @@ internal sealed class PollingThread(MonotonicClock clock, TimeSpan spin = defaul
     /// <summary>Milliseconds to sleep after a repeated failure, so that a permanent fault does not keep a core busy.</summary>
     private const int PauseAfterFailure = 100;
 
-    /// <summary>Marks the epoll keys of connections between members. No descriptor number is this large.</summary>
+    /// <summary>
+    /// A flag bit in an epoll key that marks a connection to another member. The rest of the key is the descriptor, which is never large
+    /// enough to set this bit.
+    /// </summary>
     public const int MemberKey = 1 << 30;
 
-    /// <summary>The maximum number of loop iterations between two polls.</summary>
+    /// <summary>The maximum number of event loop iterations before the sockets are polled again.</summary>
     private const int MaxIterationsPerPoll = 8;
 
-    /// <summary>The time after which no further loop iteration starts until the sockets have been polled again.</summary>
+    /// <summary>The time after which no further event loop iteration starts until the sockets have been polled again.</summary>
     private const int MaxMillisecondsPerPoll = 2;
 
     private readonly Epoll _epoll = new();
@@ -43,16 +46,21 @@ internal sealed class PollingThread(MonotonicClock clock, TimeSpan spin = defaul
     /// <summary>The epoll instance. Use it only on this thread.</summary>
     public Epoll Epoll => _epoll;
 
-    /// <summary>Whether the thread was started. Until then, commands only queue up.</summary>
+    /// <summary>Whether the thread was started. Until then, commands passed to <see cref="Run(Action)"/> are only queued.</summary>
     public bool IsStarted => _iterate is not null;
 
-    /// <summary>Whether the log thread is writing. The polling thread does not spin then, because an fsync outlasts a spin.</summary>
+    /// <summary>
+    /// Whether some transaction log writes are not durable yet. The polling thread does not busy-wait for events then, because the fsync
+    /// takes longer than the busy-wait would last.
+    /// </summary>
     public bool IsLogBusy { get; set; }
 
     /// <summary>Registers a transport. Call it before the transport watches a descriptor.</summary>
     /// <param name="ready">Receives the epoll event mask and the descriptor.</param>
-    /// <param name="failed">Receives exceptions on this thread. The thread continues, because the process may belong to an application.</param>
-    /// <param name="isForMembers">Whether the transport's keys contain <see cref="MemberKey"/>.</param>
+    /// <param name="failed">
+    /// Receives the exceptions thrown on this thread. They are caught so that they do not crash an application that hosts the server.
+    /// </param>
+    /// <param name="isForMembers">Whether the transport connects members, and so sets <see cref="MemberKey"/> in its epoll keys.</param>
     public void Attach(Action<uint, int> ready, Action<Exception> failed, bool isForMembers = false)
     {
         if (isForMembers)
@@ -210,7 +218,8 @@ internal sealed class PollingThread(MonotonicClock clock, TimeSpan spin = defaul
     {
         for (int i = 0; _mustRun && i < MaxIterationsPerPoll && (i == 0 || clock.Milliseconds - start < MaxMillisecondsPerPoll); i++)
         {
-            // Clear the flag first. Once the iteration has released the mailbox, another thread may post and set the flag again.
+            // Clear the flag before the iteration, not after it. Another thread may post an input and set the flag just before the
+            // iteration returns, and that wake-up must not be lost.
             _mustRun = false;
             if (_iterate!())
                 _mustRun = true;

@@ -107,7 +107,7 @@ internal sealed class PollingTransport : ITransport
             _lingering.Ready(descriptor);
     }
 
-    /// <summary>Accepts a batch of connections, so that their handshakes share one fsync. Epoll fires again if more are waiting.</summary>
+    /// <summary>Accepts a batch of connections, so that one fsync saves all their sessions. Epoll fires again for the rest.</summary>
     private void Accept(int listening, Listener listener)
     {
         for (int i = 0; i < MaxAcceptsPerEvent && !_isStopped; i++)
@@ -158,8 +158,8 @@ internal sealed class PollingTransport : ITransport
     }
 
     /// <summary>
-    /// Stops watching the listener for a while, because epoll would report it as ready continuously. New connections wait in the accept
-    /// queue.
+    /// Stops accepting for a while after the process has run out of descriptors. The listener is removed from epoll, which would otherwise
+    /// report it as ready continuously. New connections wait in the accept queue.
     /// </summary>
     private void PauseAccepting(int listening, DescriptorReserve? reserve)
     {

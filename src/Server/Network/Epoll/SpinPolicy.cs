@@ -1,8 +1,9 @@
 namespace Coordination.Server.Network;
 
 /// <summary>
-/// Decides whether to spin before sleeping. A wake-up costs more than answering one request, but a spin that finds nothing wastes CPU.
-/// Spinning is on while a score is positive: each short wait raises the score, and each failed spin lowers it by a larger amount.
+/// Decides whether the polling thread busy-waits (spins) for the next event before it sleeps. Waking a sleeping thread costs more than
+/// answering one request, but a spin that finds no event wastes CPU. Spinning is on while a score is positive: an event that arrives
+/// quickly raises the score, and a spin without an event lowers it by a larger amount.
 /// </summary>
 /// <param name="duration">How long to spin, in any time unit. Zero disables spinning.</param>
 internal sealed class SpinPolicy(long duration)

@@ -109,7 +109,7 @@ internal static unsafe partial class TcpSocket
         _ = close(descriptor);
     }
 
-    /// <summary>Sets the number of bytes below which epoll does not report the socket as readable. A read still returns them.</summary>
+    /// <summary>Sets how many bytes must be waiting before epoll reports the socket as readable. Reads are not affected.</summary>
     public static void SetLowWaterMark(int descriptor, int bytes) => _ = setsockopt(descriptor, SocketLevel, LowWaterOption, &bytes, sizeof(int));
 
     /// <summary>Disposes a socket object and keeps its connection open under a new descriptor.</summary>

@@ -21,7 +21,6 @@ internal sealed class MemberNames(params QuorumConfiguration?[] configurations)
         .Distinct()
         .ToLookup(static pair => pair.Id, static pair => pair.Host);
 
-    /// <summary>Returns a member's hosts, or none if the id is unknown.</summary>
     public IEnumerable<string> HostsOf(long server) => _hosts[server];
 
     public static bool NamesAddress(X509Certificate2 certificate, IPAddress address) =>
@@ -36,7 +35,7 @@ internal sealed class MemberNames(params QuorumConfiguration?[] configurations)
     {
         try
         {
-            // As in Apache ZooKeeper, the common name counts only in a certificate without alternative names.
+            // As in Apache ZooKeeper, the host is matched against the common name only if the certificate has no subject alternative names.
             return certificate.MatchesHostname(host, allowWildcards, allowCommonName: certificate.Extensions[SubjectAlternativeName] is null);
         }
         catch (Exception e) when (e is ArgumentException or CryptographicException)

@@ -20,7 +20,7 @@ internal sealed class PeerSecurity : IPeerSecurity
     /// <summary>The offset of the server id in a learner's first packet, after the type, the zxid and the data length.</summary>
     private const int LearnerIdOffset = 16;
 
-    /// <summary>How long to wait for optional SASL after the greeting of an election connection.</summary>
+    /// <summary>When SASL is optional, how long to wait after an election connection's greeting for the peer to start SASL.</summary>
     private static readonly TimeSpan OptionalSaslWait = TimeSpan.FromSeconds(2);
 
     private readonly PeerTls? _tls;
@@ -34,14 +34,14 @@ internal sealed class PeerSecurity : IPeerSecurity
     /// <inheritdoc/>
     public bool IsActive => _tls is not null || _sasl is not null;
 
-    /// <summary>The certificates, or null without TLS.</summary>
     public TlsCertificates? Certificates => _tls?.Certificates;
 
     /// <summary>Loads the certificates and credentials that the options name.</summary>
     /// <exception cref="ServerConfigurationException">They are missing or cannot be used.</exception>
     public static PeerSecurity Create(CoordinationServerOptions options, ServerLog log, TimeProvider time)
     {
-        // Validate again, because the first validation may have run before a stored member list made this server a member.
+        // Validate the security options again. The first validation may have treated this server as standalone, because the member list
+        // stored on disk had not been read yet.
         ConfigurationReport report = new("", []);
         QuorumSecuritySettings.Check(options, report, isMember: true);
         report.ThrowIfRefused();
@@ -139,7 +139,6 @@ internal sealed class PeerSecurity : IPeerSecurity
             : new PeerStream(network, remote);
     }
 
-    /// <summary>Runs SASL on an outgoing connection, if configured.</summary>
     public Task LogInAsync(PeerStream stream, CancellationToken cancellationToken) =>
         _sasl?.LogInAsync(stream, cancellationToken) ?? Task.CompletedTask;
 
@@ -170,7 +169,7 @@ internal sealed class PeerSecurity : IPeerSecurity
         }
         catch (OperationCanceledException)
         {
-            // The peer stayed silent, which is allowed. This also covers a handshake timeout that is shorter than the wait.
+            // The peer stayed silent, which is allowed. The same applies if the caller's handshake timeout ended the wait early.
             return false;
         }
     }

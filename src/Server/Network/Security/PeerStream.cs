@@ -23,7 +23,6 @@ internal sealed class PeerStream(Stream inner, IPEndPoint remote) : Stream
     /// <summary>The peer's validated certificate, or null if it presented none.</summary>
     public X509Certificate2? Certificate { get; init; }
 
-    /// <summary>The bytes that have been received but not consumed.</summary>
     public ReadOnlySpan<byte> Buffered => _buffer.AsSpan(_start, _end - _start);
 
     public override bool CanRead => true;

@@ -36,7 +36,6 @@ internal sealed class PeerTls(QuorumTlsOptions options, TlsCertificates certific
                 : $"{Describe(certificate)} contains neither a host from the member list nor the peer's address. {NameAdvice}";
     }
 
-    /// <summary>Runs the handshake of a connection to <paramref name="server"/>.</summary>
     public Task<PeerStream> ConnectAsync(Stream network, IPEndPoint remote, long server, CancellationToken cancellationToken)
     {
         TlsMaterial material = certificates.Current;
@@ -52,7 +51,10 @@ internal sealed class PeerTls(QuorumTlsOptions options, TlsCertificates certific
                     : $"{Describe(certificate)} contains neither the host of {Describe(server)} nor the peer's address. {NameAdvice}");
     }
 
-    /// <summary>Returns why a certificate is invalid for a server id, or null. Wildcards are ignored, as they match any member.</summary>
+    /// <summary>
+    /// Checks that a certificate contains the host of the given server, if the options require that. Returns the reason for rejection, or
+    /// null. Wildcard names are not accepted, because one wildcard could match every member.
+    /// </summary>
     public string? CheckServerId(X509Certificate2 certificate, long server) =>
         !options.BindCertificateToServerId || _names.NamesMember(certificate, server, allowWildcards: false)
             ? null
@@ -89,7 +91,10 @@ internal sealed class PeerTls(QuorumTlsOptions options, TlsCertificates certific
     {
         public string? Rejection { get; private set; }
 
-        /// <summary>Ignores .NET's name mismatch error, because the certificate's names are checked against the member list.</summary>
+        /// <summary>
+        /// Validates the peer's certificate. .NET's name mismatch error is ignored, because the names are checked against the member list
+        /// instead.
+        /// </summary>
         public bool Validate(object sender, X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors)
         {
             if (certificate is not X509Certificate2 peer || chain is null)

@@ -12,7 +12,10 @@ namespace Coordination.Server.Network;
 /// </summary>
 internal sealed class StreamConnection : ClientConnection
 {
-    /// <summary>Caps each write, because a stream reports progress only between writes, and slow-reader detection needs it.</summary>
+    /// <summary>
+    /// The maximum size of one write. A stream reports progress only when a write completes, so a very large write would make a peer that
+    /// is still reading look stalled.
+    /// </summary>
     private const int MaxWrite = 256 << 10;
 
     private const int Failed = -1;

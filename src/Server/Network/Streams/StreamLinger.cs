@@ -4,7 +4,10 @@ using Coordination.Server.Threading;
 
 namespace Coordination.Server.Network;
 
-/// <summary>The graceful close of the <see cref="StreamTransport"/>. <see cref="LingeringClose"/> explains why it is needed.</summary>
+/// <summary>
+/// Closes a <see cref="StreamTransport"/> connection gracefully. Closing a socket with unread input resets the connection, and the peer
+/// could lose the last bytes sent to it, so the input is discarded first.
+/// </summary>
 internal static class StreamLinger
 {
     /// <summary>The number of discarded bytes after which the socket is closed without waiting for the peer.</summary>

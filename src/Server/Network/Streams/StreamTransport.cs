@@ -16,7 +16,7 @@ internal readonly record struct SecuredStream(Stream Stream, string? Certificate
 /// The portable transport: .NET sockets with an optional handshake, such as TLS. Handshakes run on the thread pool, and the event loop
 /// receives a connection only after its handshake has succeeded.
 /// </summary>
-/// <param name="time">The clock for the timeout of a probe.</param>
+/// <param name="time">The clock for the timeout in <see cref="ServeProbe"/>.</param>
 internal sealed class StreamTransport(IConnectionEvents events, TimeProvider time) : ITransport
 {
     private static readonly TimeSpan PauseAfterFailure = TimeSpan.FromMilliseconds(100);
@@ -79,8 +79,8 @@ internal sealed class StreamTransport(IConnectionEvents events, TimeProvider tim
         await ServeAsync(new StreamConnection(socket, secured, dialed.Remote, events), opened);
     });
 
-    /// <summary>Takes ownership of a socket that exceeds the connection limit, and serves it only if it sends a four-letter command.</summary>
-    /// <param name="slots">Bounds the number of such sockets. A new one evicts the oldest, so silent peers cannot block a probe.</param>
+    /// <summary>Takes over a socket that exceeds the connection limit, and serves it only if it sends a four-letter command.</summary>
+    /// <param name="slots">Limits such sockets. A new one evicts the oldest, so silent peers cannot lock out a health check.</param>
     public void ServeProbe(Socket socket, IPEndPoint remote, HandshakeSlots slots)
     {
         IDisposable? slot = slots.TryTake(() => socket.Close(0));
@@ -95,8 +95,8 @@ internal sealed class StreamTransport(IConnectionEvents events, TimeProvider tim
                 using TimeLimit limit = new(ProbeTimeout, time, _scope.Stopping);
                 StreamConnection connection = new(socket, secured, remote, events);
 
-                // A four-letter command starts with a letter. As a frame length, that would exceed every size limit, so this connection
-                // cannot open a session.
+                // A four-letter command starts with a letter. A frame length that starts with a letter exceeds every size limit, so a
+                // connection that passes this check cannot be used to open a session.
                 isProbe = await connection.PeekAsync(limit.Token) is >= 'a' and <= 'z';
                 if (isProbe)
                     await ServeAsync(connection, Announce);
@@ -141,7 +141,7 @@ internal sealed class StreamTransport(IConnectionEvents events, TimeProvider tim
     private static bool IsConnectionError(Exception e) =>
         e is IOException or SocketException or OperationCanceledException or InvalidOperationException or AuthenticationException;
 
-    /// <summary>Passes a probe to the event loop and raises Readable, because its command is already in the receive buffer.</summary>
+    /// <summary>Passes a connection to the event loop, and raises Readable because its four-letter command is already buffered.</summary>
     private void Announce(ClientConnection probe)
     {
         events.Accepted(probe);

@@ -39,7 +39,7 @@ internal static class CertificateFiles
         }
     }
 
-    /// <summary>Hashes a certificate store with its password and key files, because a renewal can replace each separately.</summary>
+    /// <summary>Hashes a certificate store and its password and key files, to detect when a renewal replaces any of them.</summary>
     public static byte[] Fingerprint(CertificateStoreFile file)
     {
         if (file.Location is null)
@@ -89,7 +89,7 @@ internal static class CertificateFiles
         return all;
     }
 
-    /// <summary>Reimports a certificate on Windows, where TLS cannot use an ephemeral private key.</summary>
+    /// <summary>Reimports a certificate on Windows, where TLS cannot use a private key that exists only in memory.</summary>
     public static X509Certificate2 Usable(X509Certificate2 certificate)
     {
         if (!OperatingSystem.IsWindows())

@@ -26,7 +26,6 @@ internal sealed class ClientTlsHandshake(
             : new SecuredStream(new NetworkStream(socket, ownsSocket: true));
     }
 
-    /// <summary>Runs the handshake.</summary>
     /// <exception cref="IOException">The handshake failed.</exception>
     public async Task<SecuredStream> AcceptAsync(Socket socket, IPEndPoint remote, CancellationToken stopping)
     {
@@ -52,7 +51,10 @@ internal sealed class ClientTlsHandshake(
         return await socket.ReceiveAsync(first, SocketFlags.Peek, cancellationToken) == 0 ? -1 : first[0];
     }
 
-    /// <summary>Matches only the IP address, because the client may control the answer to a reverse DNS lookup.</summary>
+    /// <summary>
+    /// Whether the client's certificate, if any, contains the client's IP address. Host names are not matched, because the client may
+    /// control the answer to a reverse DNS lookup.
+    /// </summary>
     private static bool ContainsAddress(X509Certificate2? certificate, IPEndPoint remote) =>
         certificate is null || certificate.MatchesHostname(remote.Address.ToString(), allowWildcards: false, allowCommonName: false);
 
@@ -61,7 +63,7 @@ internal sealed class ClientTlsHandshake(
         using TimeLimit limit = new(options.HandshakeTimeout, time, stopping);
         try
         {
-            // A client takes a slot only after its first byte, so silent sockets cannot use up the slots.
+            // Wait for the client's first byte before taking a handshake slot, so that silent sockets cannot use up the slots.
             if (await PeekAsync(socket, limit.Token) < 0)
                 return false;
 
@@ -79,7 +81,7 @@ internal sealed class ClientTlsHandshake(
         }
         catch (Exception e) when (e is not (SocketException or ObjectDisposedException or OperationCanceledException))
         {
-            // This includes exceptions from the application's ConfigureHandshake and its callbacks.
+            // Also catches exceptions thrown by the application's ConfigureHandshake option and by the TLS callbacks that it installs.
             return Fail(remote, e.InnerException is null or Win32Exception ? e.Message : $"{e.Message} {e.InnerException.Message}");
         }
     }
