@@ -45,7 +45,9 @@ internal static class AccessControl
     }
 
     /// <summary>Converts an ACL to its stored form: removes duplicates and replaces <c>auth</c> with the caller's identities.</summary>
-    /// <param name="space">The space left in the log entry. <c>auth</c> can expand a short request into a long ACL.</param>
+    /// <param name="space">
+    /// The space left in the log entry. It is checked because <c>auth</c> can make the ACL longer than the request.
+    /// </param>
     /// <returns>The ACL, or null if the requested ACL is invalid or does not fit in the log entry.</returns>
     public static Acl[]? Normalize(IReadOnlyList<Acl>? requested, Identities identities, EntryBudget space)
     {
@@ -115,7 +117,10 @@ internal static class AccessControl
         return fits && identities.Add(new Identity(Digest, id));
     }
 
-    /// <summary>Whether an ACL entry matches one of the identities. For an ip entry, checks all ip entries of the ACL at once.</summary>
+    /// <summary>
+    /// Whether an ACL entry matches one of the identities. For an ip entry, returns instead whether any ip entry of the ACL grants a wanted
+    /// permission to the client's address.
+    /// </summary>
     private static bool Names(Acl[] list, Acl entry, Permissions wanted, Identities identities)
     {
         if (entry.Scheme == IpScheme)
@@ -171,7 +176,7 @@ internal static class AccessControl
         return realm < 0 || (!id.AsSpan(realm + 1).ContainsAny('/', '@') && id.AsSpan(0, realm).Count('/') <= 1);
     }
 
-    /// <summary>Whether the id has two parts under Java's <c>split(":")</c>, which drops trailing empty parts.</summary>
+    /// <summary>Whether the id has the form <c>user:hash</c>. As in Apache, trailing colons are ignored.</summary>
     private static bool IsDigestId(string? id)
     {
         if (id is null)

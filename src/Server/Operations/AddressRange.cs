@@ -27,7 +27,6 @@ internal static class AddressRange
         return string.Join(':', groups);
     }
 
-    /// <summary>Whether the text is a valid address or prefix.</summary>
     public static bool IsValid(string? range) => TryParse(range, stackalloc byte[LongestAddress], out _, out _);
 
     /// <summary>Parses an address in the format of <see cref="TextOf"/>. Returns an empty array if it is invalid.</summary>

@@ -20,7 +20,7 @@ internal sealed class CreateOperation(OpCode code) : WriteOperation(code)
         return Prepare(Code, new(Code, ttl.Path, ttl.Data, ttl.Acl, ttl.Mode, TimeToLive: ttl.TimeToLive), pending, caller);
     }
 
-    /// <summary>Validates a create, alone or in a multi. Checks run in Apache's order, so clients see the same error.</summary>
+    /// <summary>Validates a create, alone or in a multi. Checks run in Apache's order, so both servers return the same error.</summary>
     public static TransactionRecord Prepare(OpCode type, in MultiOperation request, PendingChanges pending, ICaller caller)
     {
         CreateMode mode = request.Mode;

@@ -17,7 +17,6 @@ internal sealed class DeleteOperation(OpCode code)
         return Prepare(delete.Path, delete.Version, pending, caller);
     }
 
-    /// <summary>Validates a delete, alone or in a multi.</summary>
     public static TransactionRecord Prepare(string path, int version, PendingChanges pending, ICaller caller)
     {
         if (!IsDeletable(path))
@@ -44,8 +43,8 @@ internal sealed class DeleteOperation(OpCode code)
     }
 
     /// <summary>
-    /// Whether an empty container or TTL znode is due for deletion. The check is repeated when the deletion is proposed, because by then
-    /// the path may hold a persistent znode or a new container that has not had a child yet.
+    /// Whether a childless container or TTL znode should be deleted now. The periodic scan calls this to select a znode. It is called again
+    /// when the deletion is proposed, because a client may have replaced the znode with a persistent one or a new container in between.
     /// </summary>
     /// <param name="now">The wall clock, in milliseconds.</param>
     /// <param name="maxNeverUsed">How long a container that never had a child is kept, in milliseconds; 0 for no limit.</param>
@@ -57,7 +56,7 @@ internal sealed class DeleteOperation(OpCode code)
         return stat.EphemeralOwner == ZnodeOwner.Container && (stat.Cversion > 0 || (maxNeverUsed > 0 && age > maxNeverUsed));
     }
 
-    /// <summary>Validates the server's deletion of a container or TTL znode, which may have changed since the scan selected it.</summary>
+    /// <summary>Validates the server's own deletion of a container or TTL znode, which a client may have changed in the meantime.</summary>
     public static TransactionRecord PrepareReaping(string path, PendingChanges pending, long maxNeverUsed)
     {
         if (!IsDeletable(path))

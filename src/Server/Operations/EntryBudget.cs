@@ -5,12 +5,12 @@ using Coordination.Server.Consensus;
 namespace Coordination.Server.Operations;
 
 /// <summary>
-/// Tracks the space left in the log entry of the request being validated. An oversized entry would disconnect every follower, and its
-/// leader would then have the longest history, be elected again and resend it. Limiting the request size is not enough, because <c>auth</c>
-/// in an ACL expands to the caller's identities, and each reconfig can add members.
+/// Tracks the space left in the log entry of the request being validated. Followers disconnect when they receive an oversized entry. The
+/// leader that logged it would then have the longest history, win the next election and send the entry again. Limiting the request size is
+/// not enough, because <c>auth</c> in an ACL expands to the caller's identities, and each reconfig can add members.
 /// </summary>
 /// <param name="longest">The largest entry that all members and log readers accept, in bytes.</param>
-/// <param name="apache">The lower limit that applies while an ensemble may have an Apache member.</param>
+/// <param name="apache">A smaller limit that applies while the ensemble may include an Apache server.</param>
 internal sealed class EntryBudget(long longest, ApacheSizeLimit? apache = null)
 {
     /// <summary>The minimum encoded size of one operation in a multi, which is that of an error: its type, length and error code.</summary>
@@ -31,7 +31,6 @@ internal sealed class EntryBudget(long longest, ApacheSizeLimit? apache = null)
     private long _left = longest - Around;
     private long _lists;
 
-    /// <summary>Resets the available space for the next request.</summary>
     public void Clear()
     {
         _left = Math.Min(longest, apache?.MaxEntryBytes ?? longest) - Around;
@@ -44,8 +43,8 @@ internal sealed class EntryBudget(long longest, ApacheSizeLimit? apache = null)
     /// </summary>
     public void TakeParts(int count) => _left -= (long)Part * count;
 
-    /// <summary>Reserves space for a change, excluding its ACL.</summary>
-    /// <returns>Ok if the change fits, InvalidAcl if it would fit without the ACLs, and otherwise BadArguments.</returns>
+    /// <summary>Reserves space for one operation's path, data and fixed fields. <see cref="TakeEntry"/> reserves its ACL.</summary>
+    /// <returns>Ok if the operation fits, InvalidAcl if it would fit without the request's ACLs, and otherwise BadArguments.</returns>
     public ErrorCode TakeChange(string path, byte[]? data = null)
     {
         if (Take(Fields + SizeOf(path) + (data?.Length ?? 0)))

@@ -27,7 +27,7 @@ internal sealed class GetDataOperation() : ReadOperation(OpCode.GetData)
         return ErrorCode.Ok;
     }
 
-    /// <summary>Finds a znode that the caller may read. Takes the UTF-8 path from the request, to avoid a string for every read.</summary>
+    /// <summary>Finds a znode that the caller may read. Takes the path as UTF-8 bytes, so that a read does not allocate a string.</summary>
     public static ErrorCode Find(ReadOnlySpan<byte> path, CommittedState state, ICaller caller, out Znode znode)
     {
         Span<char> text = path.Length <= ShortPath ? stackalloc char[ShortPath] : new char[path.Length];

@@ -10,7 +10,7 @@ namespace Coordination.Server.Operations;
 /// <param name="limit">The limit for <see cref="DataTree.MemoryBytes"/>.</param>
 internal sealed class GrowthGuard(DataTree tree, long limit)
 {
-    /// <summary>The error of a rejected write. Read-only mode and the disk reserve use the same code.</summary>
+    /// <summary>The error for a write that exceeds the memory limit. Read-only mode and a nearly full disk use the same code.</summary>
     public const ErrorCode RejectionCode = ErrorCode.NotReadOnly;
 
     private readonly Queue<(Zxid Zxid, long Bytes)> _proposed = new();
@@ -24,7 +24,7 @@ internal sealed class GrowthGuard(DataTree tree, long limit)
     /// <summary>The memory that small ephemeral znodes and containers may use above the limit.</summary>
     public GrowthReserve Reserve { get; init; } = new(0);
 
-    /// <summary>The net growth of the request that is being validated.</summary>
+    /// <summary>The number of bytes that the request being validated adds to the tree; negative if it frees memory.</summary>
     public long RequestBytes { get; private set; }
 
     /// <summary>Starts the validation of the request that will get this zxid.</summary>
@@ -52,9 +52,7 @@ internal sealed class GrowthGuard(DataTree tree, long limit)
     /// <summary>Adds a data change to the request's growth. Returns false if it does not fit.</summary>
     public bool TrySetData(int oldLength, int newLength) => TryChange(newLength - oldLength);
 
-    /// <summary>
-    /// Adds a new ACL to the request's growth, if it fits. The old ACL is not subtracted, because other znodes may share it.
-    /// </summary>
+    /// <summary>Adds a new ACL to the request's growth, if it fits. The old ACL is not subtracted, as other znodes may share it.</summary>
     public bool TrySetAcl(Acl[] acl) => TryChange(tree.Acls.GrowthBy(acl));
 
     /// <summary>Subtracts a deleted znode from the request's growth.</summary>
@@ -67,14 +65,13 @@ internal sealed class GrowthGuard(DataTree tree, long limit)
     /// <summary>Starts a multi. Only its net growth is checked, so every operation is accepted until <see cref="TryKeepMulti"/>.</summary>
     public void BeginMulti() => _inMulti = true;
 
-    /// <summary>Ends a valid multi. Returns false if its growth exceeds the limit, and the caller must then roll it back.</summary>
+    /// <summary>Ends a valid multi. Returns false if the tree would exceed its limit. The caller must then roll back the multi.</summary>
     public bool TryKeepMulti()
     {
         _inMulti = false;
         return Accepts(RequestBytes);
     }
 
-    /// <summary>Discards the growth of a failed multi.</summary>
     public void RollBackMulti()
     {
         (_inMulti, RequestBytes) = (false, 0);

@@ -1,10 +1,13 @@
 namespace Coordination.Server.Operations;
 
 /// <summary>
-/// Lets small ephemeral znodes and containers exceed the tree's limit, so that locks, elections and registrations work in a full tree. Each
-/// session may use only a share of this reserve. Otherwise, the application that filled the tree would fill the reserve too.
+/// Lets small ephemeral znodes and containers exceed the tree's memory limit, so that locks, elections and service registrations work in a
+/// full tree. Each session may use only 1/16 of this reserve, or the application that filled the tree would fill the reserve too.
 /// </summary>
-/// <remarks>Only the leader tracks the shares, so an election resets them. The total is checked against the tree's size.</remarks>
+/// <remarks>
+/// Only the leader tracks how much each session uses, so an election resets those amounts. The limit on the whole reserve still holds after
+/// an election, because it is checked against the tree's actual size.
+/// </remarks>
 /// <param name="size">How far the tree may exceed its limit, in bytes.</param>
 internal sealed class GrowthReserve(long size)
 {
@@ -16,14 +19,15 @@ internal sealed class GrowthReserve(long size)
     private readonly Dictionary<string, (long Session, long Bytes)> _znodes = new(StringComparer.Ordinal);
     private readonly Dictionary<long, long> _used = [];
 
-    // The current request's creates and deletes (0 bytes), in order. They are charged only after the request, because a multi can fail.
+    // The current request's creates and deletes, in order; a delete has Bytes = 0. They change the sessions' usage of the reserve only when
+    // the next request begins, because a multi can still fail and be rolled back.
     private readonly List<(string Path, long Bytes)> _changes = [];
     private long _session;
     private long _requested;
     private bool _isDisqualified;
     private bool _isGranted;
 
-    /// <summary>Starts a request, and applies the previous request's changes to the sessions' shares.</summary>
+    /// <summary>Starts a request, after updating each session's reserve usage with the previous request's creates and deletes.</summary>
     public void Begin()
     {
         foreach ((string path, long bytes) in _changes)
@@ -37,7 +41,6 @@ internal sealed class GrowthReserve(long size)
         RollBack();
     }
 
-    /// <summary>Discards the current request's changes.</summary>
     public void RollBack()
     {
         _changes.Clear();
@@ -60,7 +63,7 @@ internal sealed class GrowthReserve(long size)
     /// <summary>Bars the request from the reserve, because it adds something other than a small ephemeral znode or container.</summary>
     public void Disqualify() => _isDisqualified = true;
 
-    /// <summary>Notes that the request deletes a znode.</summary>
+    /// <summary>Notes that the request deletes a znode, so that any reserve bytes the znode used are returned to its session.</summary>
     public void Release(string path)
     {
         if (_znodes.Count > 0 || _requested > 0)

@@ -18,8 +18,8 @@ internal interface ICaller
     ErrorCode OwnershipError { get; }
 
     /// <summary>
-    /// The maximum size of a reply body in bytes, given the connection's unsent output. A single buffer holds all of that output, and
-    /// overflowing it would stop the server.
+    /// The maximum size of a reply body in bytes: the connection's output limit minus its unsent output. The limit exists because one
+    /// buffer holds all of a connection's unsent output, and overflowing that buffer would stop the server.
     /// </summary>
     long MaxReplyBytes { get; }
 }

@@ -2,7 +2,7 @@ using Coordination.Protocol;
 
 namespace Coordination.Server.Operations;
 
-/// <summary>The ensemble state that a leader needs to validate a reconfiguration. Used only within a loop iteration.</summary>
+/// <summary>The ensemble state that a leader needs to validate a reconfiguration. Use it only during an event loop iteration.</summary>
 internal interface ILedEnsemble
 {
     QuorumConfiguration Committed { get; }

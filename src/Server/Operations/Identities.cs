@@ -15,7 +15,7 @@ internal sealed class Identities
     /// <summary>The maximum size of the identities when forwarded to a leader: three bytes per character, plus framing.</summary>
     public const int MaxBytes = 4 * MaxCharacters;
 
-    /// <summary>With more identities than this, lookups use a hash set, because every read checks a possibly long ACL.</summary>
+    /// <summary>Above this number of identities, lookups use a hash set, because each read may look up every entry of a long ACL.</summary>
     private const int FewEnoughToCompare = 8;
 
     private Identity[] _list;
@@ -57,7 +57,7 @@ internal sealed class Identities
     /// <summary>Whether the connection bypasses all ACLs.</summary>
     public bool BypassesAcls { get; private set; }
 
-    /// <summary>Whether the connection may send requests other than authentication.</summary>
+    /// <summary>Whether the connection meets <see cref="AccessRules.RequiredSchemes"/>. Until it does, it may only authenticate.</summary>
     public bool IsAdmitted { get; private set; }
 
     /// <summary>The identities, in the order in which they were added.</summary>
@@ -73,7 +73,6 @@ internal sealed class Identities
         return new Identities(rules, list);
     }
 
-    /// <summary>Converts the identities for forwarding to a leader.</summary>
     public AuthId[] ToAuthIds() => Array.ConvertAll(_list, static identity => new AuthId(identity.Scheme, identity.Id));
 
     public bool HasScheme(string scheme)

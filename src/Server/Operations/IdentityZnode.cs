@@ -8,9 +8,9 @@ using Coordination.Server.Tree;
 namespace Coordination.Server.Operations;
 
 /// <summary>
-/// Stores the ensemble's identity in the data of <c>/zookeeper</c>. The data is a valid identity only if it was the znode's first write or
-/// contains the zxid that wrote it, so data that a tool copied from another ensemble is ignored. Release 0.1.1 recognizes only a first
-/// write.
+/// Stores the ensemble identity, a GUID that tells this ensemble's data from another's, in <c>/zookeeper</c>. The stored GUID is valid only
+/// if it was the znode's first write, or if it is followed by the zxid that wrote it. A value that a tool copied over it from another
+/// ensemble meets neither rule and is ignored. Release 0.1.1 knows only the first rule.
 /// </summary>
 internal static class IdentityZnode
 {
@@ -21,7 +21,7 @@ internal static class IdentityZnode
     /// <summary>Formats an identity for the first write to the znode.</summary>
     public static byte[] FirstValue(Guid id) => [.. Prefix, .. Encoding.ASCII.GetBytes(id.ToString("N"))];
 
-    /// <summary>Formats an identity for a later write to the znode, which must have the given zxid.</summary>
+    /// <summary>Formats an identity for any write but the znode's first. The value is valid only if that write gets this zxid.</summary>
     public static byte[] LaterValue(Guid id, Zxid zxid) =>
         [.. FirstValue(id), .. Encoding.ASCII.GetBytes(string.Create(CultureInfo.InvariantCulture, $" zxid={zxid.Value:x}"))];
 

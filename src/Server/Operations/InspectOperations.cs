@@ -67,7 +67,7 @@ internal sealed class WhoAmIOperation() : ReadOperation(OpCode.WhoAmI)
     }
 }
 
-/// <summary>Responds after all earlier requests of the session. A standalone server has nothing else to wait for.</summary>
+/// <summary>Handles <c>sync</c> on a standalone server, where it only has to wait for the session's earlier requests.</summary>
 internal sealed class SyncOperation() : ReadOperation(OpCode.Sync)
 {
     /// <inheritdoc/>

@@ -103,7 +103,10 @@ internal sealed class MultiWriteOperation() : WriteOperation(OpCode.Multi)
         _ => CreateOperation.Prepare(EffectiveType(operation), operation, pending, caller),
     };
 
-    /// <summary>Returns the opcode of a create in a multi, where the mode overrides the opcode. An unused TTL is dropped.</summary>
+    /// <summary>
+    /// Returns the opcode to use for a create in a multi. A TTL or container mode overrides the opcode that the client sent, and a
+    /// createTTL with any other mode becomes a plain create.
+    /// </summary>
     private static OpCode EffectiveType(in MultiOperation create) => create.Mode switch
     {
         CreateMode.PersistentWithTtl or CreateMode.PersistentSequentialWithTtl => OpCode.CreateTtl,
@@ -158,7 +161,7 @@ internal sealed class CheckOperation() : WriteOperation(OpCode.Check, SupportLev
 /// <summary>Runs several reads against the same state. Each succeeds or fails independently, and none sets a watch.</summary>
 internal sealed class MultiReadOperation() : ReadOperation(OpCode.MultiRead)
 {
-    /// <summary>The size limit for one reply, in bytes. A small request can read a large znode thousands of times.</summary>
+    /// <summary>The size limit for one reply, in bytes. Without it, a small request could read a large znode thousands of times.</summary>
     public const int MaxReply = 64 << 20;
 
     /// <inheritdoc/>

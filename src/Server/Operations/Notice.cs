@@ -10,5 +10,5 @@ internal enum NoticeKind
     SequenceExhausted,
 }
 
-/// <summary>A warning for the operator, raised during validation. It is passed as data because the core has no logger.</summary>
+/// <summary>A warning for the operator, raised during validation. It is returned as data because validation code has no logger.</summary>
 internal readonly record struct Notice(NoticeKind Kind, string Text);

@@ -32,7 +32,10 @@ internal sealed class CommittedState(DataTree tree, SessionTable sessions, Quota
     /// <summary>The watches, or null during log replay, when no client is connected.</summary>
     public WatchTable? Watches { get; } = watches;
 
-    /// <summary>The last ensemble identity that a client overwrote, which Apache ZooKeeper and releases up to 0.1.1 allow.</summary>
+    /// <summary>
+    /// The ensemble identity (see <see cref="IdentityZnode"/>) that <c>/zookeeper</c> held before a client last overwrote it. Apache
+    /// ZooKeeper and this server's releases up to 0.1.1 allow such a write.
+    /// </summary>
     public IdentityView FormerIdentity { get; set; }
 
     /// <summary>The result of each operation in the most recently applied multi.</summary>
@@ -44,7 +47,6 @@ internal sealed class CommittedState(DataTree tree, SessionTable sessions, Quota
 /// <param name="Stat">The stat right after the change.</param>
 internal readonly record struct OperationResult(ErrorCode Error, string? Path = null, ZnodeStat Stat = default);
 
-/// <summary>One operation of the protocol.</summary>
 internal abstract class Operation(OpCode code, SupportLevel supportLevel = SupportLevel.Served)
 {
     /// <summary>The opcode, which is also the type of the operation's transactions.</summary>

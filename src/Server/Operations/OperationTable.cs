@@ -48,7 +48,6 @@ internal static class OperationTable
         return (uint)index < (uint)ByCode.Length ? ByCode[index] : null;
     }
 
-    /// <summary>The operation that applies transactions of a type.</summary>
     public static WriteOperation ForTransaction(OpCode type) =>
         Find(type) as WriteOperation ?? throw new InvalidOperationException($"Transactions of type {type} are not supported.");
 

@@ -4,8 +4,8 @@ using System.Text.Unicode;
 namespace Coordination.Server.Operations;
 
 /// <summary>
-/// Decodes the UTF-8 paths in requests, replacing invalid bytes with U+FFFD. Invalid paths bypass <see cref="Encoding"/>, whose decoder
-/// allocates an array for every invalid byte. A malicious path can contain a million of them.
+/// Decodes the UTF-8 paths in requests, replacing invalid bytes with U+FFFD. Invalid paths are not decoded with <see cref="Encoding"/>,
+/// because it allocates an array for every invalid byte, and a malicious path can contain a million invalid bytes.
 /// </summary>
 internal static class PathText
 {

@@ -4,8 +4,9 @@ using Coordination.Server.Tree;
 namespace Coordination.Server.Operations;
 
 /// <summary>
-/// The tree as it will be once all proposals are committed. Requests are validated against it, so a write need not wait for the previous
-/// one. It follows the same rules as <see cref="DataTree"/>. A znode's record is removed when its last proposal is applied.
+/// The tree as it will be once all proposals are committed. Requests are validated against this view, so a write need not wait for the
+/// previous one to commit. Changes have the same effects here as in <see cref="DataTree"/>. Each changed znode has a
+/// <see cref="PendingZnode"/> record, which is removed when the last proposal that changes the znode is applied.
 /// </summary>
 internal sealed class PendingChanges
 {
@@ -20,7 +21,7 @@ internal sealed class PendingChanges
     private bool _inMulti;
 
     // The total size of each session's ephemeral paths, which its closeSession transaction will list. The size is limited because Apache
-    // cannot read back a transaction that is longer than a frame, and would fail at every start.
+    // cannot read a transaction above its packet size limit from the log, and would then fail at every start.
     private readonly Dictionary<long, long> _ephemeralBytes = [];
     private readonly List<(long Owner, long Size)> _undoBytes = [];
 
@@ -44,7 +45,6 @@ internal sealed class PendingChanges
     /// <summary>The space left in the log entry of the request being validated.</summary>
     public required EntryBudget Budget { get; init; }
 
-    /// <summary>Checks a write against the quotas.</summary>
     public QuotaGuard Quotas { get; }
 
     /// <summary>Checks a write against the tree's memory limit.</summary>
@@ -65,7 +65,6 @@ internal sealed class PendingChanges
     /// <summary>The tree digest after all pending changes.</summary>
     public ulong Digest { get; private set; }
 
-    /// <summary>The number of znodes with pending changes.</summary>
     public int Count => _records.Count;
 
     /// <summary>Starts the validation of a request with this zxid and timestamp.</summary>
@@ -77,7 +76,6 @@ internal sealed class PendingChanges
         Growth.Begin(zxid);
     }
 
-    /// <summary>Returns the state of a path, including pending changes.</summary>
     public ZnodeView Find(ReadOnlySpan<char> path)
     {
         if (path is "/")
@@ -110,7 +108,6 @@ internal sealed class PendingChanges
         }
     }
 
-    /// <summary>Records a pending delete of an existing znode.</summary>
     public void Delete(string path)
     {
         PendingZnode parent = Change(Find(path.AsSpan(0, path.LastIndexOf('/'))));
@@ -128,7 +125,6 @@ internal sealed class PendingChanges
             AddEphemeralBytes(znode.Stat.EphemeralOwner, -EntryBudget.SizeOf(path));
     }
 
-    /// <summary>Records a pending data change of an existing znode.</summary>
     public void SetData(in ZnodeView view, byte[]? data, int version)
     {
         PendingZnode znode = Change(view);
@@ -137,7 +133,6 @@ internal sealed class PendingChanges
         Refresh(znode);
     }
 
-    /// <summary>Records a pending ACL change of an existing znode.</summary>
     public void SetAcl(in ZnodeView view, Acl[] acl, int version)
     {
         PendingZnode znode = Change(view);
@@ -178,7 +173,7 @@ internal sealed class PendingChanges
         return record;
     }
 
-    /// <summary>Call before changing a record. It stores the current zxid and, in a multi, saves the state for rollback.</summary>
+    /// <summary>Call before changing a record. Marks it with the current zxid and, in a multi, saves its state for rollback.</summary>
     private void Claim(PendingZnode record, long ephemeralOwner)
     {
         bool isNew = _records.TryAdd(record.Path, record);
@@ -288,7 +283,10 @@ internal sealed class PendingChanges
         list.AddLast(znode);
     }
 
-    /// <summary>Drops a session's oldest pending ephemeral create. Proposals are applied in order, so that one was just applied.</summary>
+    /// <summary>
+    /// Removes a session's oldest entry from <c>_ephemerals</c>. Call this when one of the session's ephemeral creates is applied:
+    /// proposals are applied in order, so that create is always the oldest entry.
+    /// </summary>
     private void ForgetOldestEphemeral(long owner)
     {
         if (!_ephemerals.TryGetValue(owner, out LinkedList<PendingZnode>? list))
@@ -327,7 +325,7 @@ internal sealed class PendingChanges
             _undoBytes.Add((owner, size));
     }
 
-    /// <summary>Notes that a proposal changed a record. The owner is set if the proposal created an ephemeral znode.</summary>
+    /// <summary>One proposal's change to a record. <c>EphemeralOwner</c> is set only if the change created an ephemeral znode.</summary>
     private readonly record struct Touch(Zxid Zxid, PendingZnode Record, long EphemeralOwner);
 
     private readonly record struct Undo(PendingZnode Record, PendingZnode? Before);

@@ -19,7 +19,6 @@ internal sealed class PendingZnode(string path)
     /// <summary>The zxid of the last proposal that changed the record. Once it is applied, the tree matches the record.</summary>
     public Zxid LastChange;
 
-    /// <summary>Copies every field except the path.</summary>
     public void CopyFrom(PendingZnode other)
     {
         Exists = other.Exists;
@@ -38,7 +37,7 @@ internal readonly struct ZnodeView(DataTree tree, Znode? committed, PendingZnode
     /// <summary>Whether the znode exists after all pending changes.</summary>
     public bool Exists => pending?.Exists ?? committed is not null;
 
-    /// <summary>The path in the tree's form, which is empty for the root.</summary>
+    /// <summary>The full path; empty for the root.</summary>
     public string Path => pending?.Path ?? committed!.Value.Path;
 
     public PersistedStat Stat => pending?.Stat ?? committed!.Value.Stat;

@@ -56,7 +56,10 @@ internal sealed class QuotaTable
             CountTogether(_quotas.Keys);
     }
 
-    /// <summary>The number of znodes visited to count usage, such as after a <c>zookeeper_stats</c> create. The caller resets it.</summary>
+    /// <summary>
+    /// The number of znodes visited while recounting quota usage. The caller uses it to limit the work in one event loop iteration, and
+    /// resets it.
+    /// </summary>
     public long Walked
     {
         get => _walked;
@@ -65,10 +68,8 @@ internal sealed class QuotaTable
 
     public bool IsEmpty => _quotas.Count == 0;
 
-    /// <summary>The path of the znode that stores a subtree's limits.</summary>
     public static string LimitsOf(string path) => Root + path + LimitsName;
 
-    /// <summary>The path of the znode that stores a subtree's usage.</summary>
     public static string UsageOf(string path) => Root + path + UsageName;
 
     /// <summary>Returns the quota that applies to a path: its own, or that of its nearest ancestor with a quota.</summary>
@@ -95,12 +96,12 @@ internal sealed class QuotaTable
     }
 
     /// <summary>
-    /// Defers usage counting until the multi ends, so that each znode is visited only once. A multi blocks the server while it is applied,
-    /// and can create many <c>zookeeper_stats</c> znodes that each cover a million znodes.
+    /// Defers recounts of quota usage until the multi ends, so that each znode is visited only once. Creating a <c>zookeeper_stats</c>
+    /// znode recounts its whole subtree. One multi can trigger many such recounts, and the server is blocked while they run.
     /// </summary>
     public void BeginMulti() => _isGathering = true;
 
-    /// <summary>Counts the deferred subtrees, visiting each znode once.</summary>
+    /// <summary>Runs the recounts that were deferred since <see cref="BeginMulti"/>, visiting each znode once.</summary>
     public void EndMulti()
     {
         _isGathering = false;
@@ -111,7 +112,6 @@ internal sealed class QuotaTable
         _uncounted.Clear();
     }
 
-    /// <summary>Updates quotas and usage after a znode is created.</summary>
     public void Created(string path, int length)
     {
         if (path.StartsWith(Below, StringComparison.Ordinal))
@@ -126,7 +126,6 @@ internal sealed class QuotaTable
             Change(path, length, 1);
     }
 
-    /// <summary>Updates quotas and usage after a znode is deleted.</summary>
     public void Deleted(string path, int length)
     {
         if (_quotas.Count == 0)
@@ -141,7 +140,8 @@ internal sealed class QuotaTable
     /// <param name="difference">The change in data length, in bytes.</param>
     public void DataSet(string path, int difference)
     {
-        // A write to zookeeper_stats cancels its deferred count. Without deferral, the write would have overwritten the count.
+        // If a multi creates a zookeeper_stats znode and then sets its data, that data must win. Cancel the recount that was deferred to
+        // the end of the multi, which would overwrite the data.
         if (_uncounted.Count > 0 && path.StartsWith(Below, StringComparison.Ordinal) && LimitedBy(path, UsageName) is { } counted)
             _uncounted.Remove(counted);
         if (_quotas.Count > 0)
@@ -175,7 +175,7 @@ internal sealed class QuotaTable
         Write(path, usage);
     }
 
-    /// <summary>Counts inner subtrees first, so that outer subtrees reuse their totals.</summary>
+    /// <summary>Recounts the usage of several subtrees, innermost first, so that enclosing subtrees reuse the inner totals.</summary>
     private void CountTogether(IEnumerable<string> subtrees)
     {
         string[] paths = [.. subtrees];

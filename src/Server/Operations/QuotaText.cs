@@ -5,8 +5,8 @@ using System.Text;
 namespace Coordination.Server.Operations;
 
 /// <summary>
-/// The limits or usage stored in a quota znode, such as <c>count=4,bytes=20</c>. Other keys follow as <c>;key=value</c> after an extra
-/// equals sign, which hides them from ZooKeeper versions before 3.5. A missing key means -1, or no limit.
+/// The limits or usage stored in a quota znode, such as <c>count=4,bytes=20</c>. Other keys follow an extra equals sign, as in
+/// <c>count=4,bytes=20=;countHardLimit=8</c>, so that ZooKeeper before 3.5 ignores them. A missing key means -1 (no limit).
 /// </summary>
 internal struct QuotaText
 {
@@ -31,9 +31,7 @@ internal struct QuotaText
     /// <summary>The data size in bytes above which writes are rejected.</summary>
     public long? ByteHardLimit { get; set; }
 
-    /// <summary>
-    /// Parses quota text. Clients can write any text, so a malformed pair is ignored, whereas Apache fails the write or exits.
-    /// </summary>
+    /// <summary>Parses quota text. Clients can write any text, so a malformed pair is ignored. Apache fails the write or exits.</summary>
     public static QuotaText Read(ReadOnlySpan<byte> text)
     {
         QuotaText read = new();
@@ -51,7 +49,6 @@ internal struct QuotaText
         return read;
     }
 
-    /// <summary>Formats the values as UTF-8 quota text.</summary>
     public readonly byte[] ToBytes()
     {
         if (_others is not null || CountHardLimit is not null || ByteHardLimit is not null)

@@ -34,7 +34,6 @@ internal readonly record struct QuotaUsage(long Count, long Bytes)
         return new QuotaUsage(count, bytes);
     }
 
-    /// <summary>Enumerates a znode and all its descendants.</summary>
     public static IEnumerable<Znode> Descend(Znode top)
     {
         Walk walk = new(top);

@@ -13,7 +13,10 @@ internal sealed class ReconfigOperation() : WriteOperation(OpCode.Reconfig)
 {
     public const string ConfigPath = "/zookeeper/config";
 
-    /// <summary>The znode's version after every reconfiguration. -1 means "any version", so a write cannot be conditional on it.</summary>
+    /// <summary>
+    /// The data version of <c>/zookeeper/config</c> after every reconfiguration. In a request, -1 means "any version", so a client cannot
+    /// make a write conditional on this version.
+    /// </summary>
     public const int ConfigVersion = -1;
 
     private const long AnyVersion = -1;
@@ -92,7 +95,8 @@ internal sealed class ReconfigOperation() : WriteOperation(OpCode.Reconfig)
         {
             QuorumConfiguration next = QuorumReconfiguration.Apply(current, request, pending.Zxid.Value);
 
-            // Check that the logged text parses again, because the parser interprets escapes. Otherwise no member could follow this leader.
+            // Check that the text to be logged can be parsed back, which can fail because the parser interprets escape sequences. If
+            // unparsable text were logged, no member could follow this leader.
             _ = QuorumConfiguration.Parse(next.ToString());
             int voters = next.Members.Count(static member => member.IsParticipant);
             return voters < pending.Rules.MinVoters || voters > pending.Rules.MaxVoters ? null : next;

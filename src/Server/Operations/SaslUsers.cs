@@ -18,6 +18,9 @@ internal sealed class SaslUsers(IEnumerable<KeyValuePair<string, string>> passwo
         return new DigestExchange(this, Convert.ToBase64String(HMACSHA256.HashData(seed, number)));
     }
 
-    /// <summary>Returns a user's password, or null. The caller must take as long for null, so that timing reveals no users.</summary>
+    /// <summary>
+    /// Returns a user's password, or null for an unknown user. The caller must take the same time in both cases, so that an attacker cannot
+    /// tell which users exist.
+    /// </summary>
     public string? PasswordOf(string user) => _passwords.GetValueOrDefault(user);
 }

@@ -3,13 +3,16 @@ using Coordination.Server.Tree;
 
 namespace Coordination.Server.Operations;
 
-/// <summary>Warns once per parent before its sequence counter runs out, because moving to a new parent takes planning.</summary>
+/// <summary>
+/// Warns once per parent znode before its counter for sequential children runs out. The warning comes early, because moving an application
+/// to a new parent takes planning.
+/// </summary>
 internal sealed class SequenceWatch(List<Notice> notices)
 {
     /// <summary>A parent is first reported when only this many sequence numbers are left.</summary>
     public const int NearExhaustion = 10_000_000;
 
-    /// <summary>The limit on remembered warnings. When it is reached, all are forgotten and may be reported again.</summary>
+    /// <summary>The maximum size of the set that suppresses repeated warnings. A full set is cleared, so warnings may repeat.</summary>
     private const int MaxRemembered = 1000;
 
     private readonly HashSet<(string Path, long Czxid, NoticeKind Kind)> _reported = [];
@@ -21,7 +24,7 @@ internal sealed class SequenceWatch(List<Notice> notices)
         if (next is >= 0 and < int.MaxValue - NearExhaustion)
             return true;
 
-        // Further numbers would repeat or be negative. Failing the create is safer than giving two waiters the same number.
+        // After int.MaxValue, numbers would repeat or be negative. Failing the create is safer than giving two lock waiters one number.
         bool exhausted = next is int.MaxValue or < 0;
         Report(parent.Path, parent.Stat.Czxid, exhausted ? NoticeKind.SequenceExhausted : NoticeKind.SequenceNearlyExhausted, int.MaxValue - next);
         return !exhausted;

@@ -31,7 +31,7 @@ internal sealed class CloseSessionOperation() : WriteOperation(OpCode.CloseSessi
         foreach (string path in paths)
             pending.Delete(path);
 
-        // List only the paths that fit. Only log readers need the list: applying the transaction also deletes unlisted ephemerals.
+        // List only the paths that fit in the log entry. A partial list is safe, because Apply also deletes unlisted ephemerals.
         int listed = 0;
         while (listed < paths.Length && pending.Budget.TakePath(paths[listed]))
             listed++;

@@ -13,7 +13,6 @@ internal sealed class SetDataOperation() : WriteOperation(OpCode.SetData)
         return Prepare(set.Path, set.Data, set.Version, pending, caller);
     }
 
-    /// <summary>Validates a setData, alone or in a multi.</summary>
     public static TransactionRecord Prepare(string path, byte[]? data, int version, PendingChanges pending, ICaller caller)
     {
         if (ZnodePath.Violation(path) is not null)

@@ -4,10 +4,15 @@ using Coordination.Server.Tree;
 
 namespace Coordination.Server.Operations;
 
-/// <summary>Appends the listing of siblings to a watch event. See <see cref="SiblingEvents"/>.</summary>
+/// <summary>
+/// Appends a deleted znode's remaining siblings to its watch event, which saves the next lock holder a getChildren request. See
+/// <see cref="SiblingEvents"/>.
+/// </summary>
 internal static class SiblingListing
 {
-    /// <summary>The maximum number of siblings to list, which keeps a long lock queue's traffic from growing quadratically.</summary>
+    /// <summary>
+    /// Above this number of siblings, none are listed. Otherwise a lock's traffic would grow with the square of its queue length.
+    /// </summary>
     public const int MaxChildren = 64;
 
     private const int MaxNameBytes = 8192;

@@ -12,7 +12,10 @@ internal readonly record struct TransactionHeader(long SessionId, int Cxid, Zxid
 /// <param name="Digest">The tree digest after the transaction, or null if the writer recorded none.</param>
 internal readonly record struct Transaction(TransactionHeader Header, TransactionRecord Record, ulong? Digest);
 
-/// <summary>The change that a transaction makes. Paths include sequence numbers, ACLs are expanded and versions are absolute.</summary>
+/// <summary>
+/// The change that a transaction makes, fully resolved: a path includes its sequence number, <c>auth</c> in an ACL is replaced with
+/// identities, and a version is the znode's new version.
+/// </summary>
 internal abstract class TransactionRecord
 {
     /// <summary>The type code in the log.</summary>
@@ -179,7 +182,6 @@ internal sealed class MultiTransaction(IReadOnlyList<TransactionRecord> records)
 
     public IReadOnlyList<TransactionRecord> Records { get; } = records;
 
-    /// <summary>Whether any operation is an error, in which case none takes effect.</summary>
     public bool Failed { get; } = ContainsError(records);
 
     /// <inheritdoc/>

@@ -60,9 +60,10 @@ internal static class TransactionCodec
     };
 
     /// <summary>
-    /// Whether a closeSession record lists paths. Apache servers before 3.6 list none. Later ones with <c>closeSessionTxn.enabled=false</c>
-    /// log only a 12-byte digest, whose version can be arbitrary because they misread a path list as a digest. So 12 remaining bytes are
-    /// treated as a digest unless they encode one 4-byte path.
+    /// Whether a closeSession record lists paths. Apache servers before 3.6 list none. Later servers with
+    /// <c>closeSessionTxn.enabled=false</c> list none either, but append a 12-byte digest. That digest cannot be recognized by its version
+    /// field, which is arbitrary if the server misread a path list as a digest. So exactly 12 remaining bytes are a digest, unless they
+    /// encode a list of one 4-byte path.
     /// </summary>
     private static bool HasPaths(JuteReader reader) => reader.Remaining == DigestSize
         ? reader.ReadInt32() == 1 && reader.ReadInt32() == 4

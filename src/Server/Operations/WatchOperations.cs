@@ -34,7 +34,6 @@ internal sealed class AddWatchOperation() : ReadOperation(OpCode.AddWatch)
     }
 }
 
-/// <summary>Checks whether the connection has a watch.</summary>
 internal sealed class CheckWatchesOperation() : ReadOperation(OpCode.CheckWatches)
 {
     /// <inheritdoc/>
@@ -53,7 +52,6 @@ internal sealed class CheckWatchesOperation() : ReadOperation(OpCode.CheckWatche
     };
 }
 
-/// <summary>Removes watches of the connection.</summary>
 internal sealed class RemoveWatchesOperation() : ReadOperation(OpCode.RemoveWatches)
 {
     /// <inheritdoc/>
@@ -65,9 +63,9 @@ internal sealed class RemoveWatchesOperation() : ReadOperation(OpCode.RemoveWatc
 }
 
 /// <summary>
-/// Restores watches after a reconnect. A watch whose znode changed after the client's last zxid fires before the reply, and the others are
-/// registered. Persistent watches do not receive missed events. As with any watch, one that fires on a znode that the client may no longer
-/// read is removed without an event.
+/// Registers a client's watches again after a reconnect. If a watch's znode changed after the client's last seen zxid, the watch instead
+/// fires before the reply. If the client may no longer read that znode, the watch is dropped without an event. Persistent watches are
+/// always registered, and do not receive missed events.
 /// </summary>
 internal sealed class SetWatchesOperation(OpCode code) : ReadOperation(code)
 {

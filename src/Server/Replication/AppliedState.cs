@@ -19,19 +19,20 @@ internal sealed class AppliedState
         Replace(recovered);
     }
 
-    /// <summary>The committed state. Code outside the replica may read it only between loop iterations.</summary>
+    /// <summary>The committed state. Code outside the replica may read it only between event loop iterations.</summary>
     public CommittedState State { get; private set; }
 
     /// <summary>The last transaction applied to the tree.</summary>
     public Zxid LastProcessed { get; private set; }
 
     /// <summary>
-    /// The zxid in responses, and the highest zxid that a connecting client may have seen. It is at least counter 0 of the current epoch: a
-    /// serving member has all earlier transactions, and an Apache leader reports that zxid until the epoch's first write.
+    /// The zxid that responses report. A client that has seen a higher zxid may not connect. The value is never below the current epoch's
+    /// first zxid (counter 0), because an Apache leader reports that zxid to its clients until the epoch's first write. Reporting it is
+    /// safe, because a serving member has all transactions of earlier epochs.
     /// </summary>
     public Zxid LastSeen => LastProcessed > _epochStart ? LastProcessed : _epochStart;
 
-    /// <summary>The tree's digests at selected transactions.</summary>
+    /// <summary>The tree's digests after every 128th transaction, for comparison with other servers.</summary>
     public DigestHistory Digests { get; private set; }
 
     /// <summary>Replaces everything with recovered state. All watches are lost.</summary>

@@ -21,15 +21,16 @@ internal static class ConfigurationZnode
             : null;
 
     /// <summary>
-    /// Writes the active configuration to the znode, unless the znode has a newer one. With reconfiguration disabled, the local
-    /// configuration always wins over one from another member's snapshot (ZOOKEEPER-2819).
+    /// Writes the active configuration to <c>/zookeeper/config</c>, unless that znode holds a newer one. With reconfiguration disabled,
+    /// even a newer one is overwritten, because it may have come from another member's snapshot (ZOOKEEPER-2819).
     /// </summary>
     public static void Show(QuorumConfiguration configuration, ReplicaContext context, CommittedState state)
     {
         if (state.Tree.Find(ReconfigOperation.ConfigPath) is not { } znode)
             return;
 
-        // A stored member list takes its addresses from zoo.cfg, so the text can change while the version stays the same.
+        // If the member list is stored in the data directory, the members' addresses still come from zoo.cfg. The text can then change
+        // without a new version, so an equal version also overwrites the znode.
         bool isNewer = configuration.Version > znode.Stat.Mzxid || znode.Data.Length == 0
             || (context.Ensemble.Options.StoresMembers && configuration.Version == znode.Stat.Mzxid);
         if (context.Ensemble.Options.ReconfigEnabled && !isNewer)

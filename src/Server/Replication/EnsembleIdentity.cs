@@ -6,8 +6,8 @@ using Coordination.Server.Tree;
 namespace Coordination.Server.Replication;
 
 /// <summary>
-/// Reads and assigns the ensemble identity, which is stored as the data of <c>/zookeeper</c>. Apache servers replicate that data and keep
-/// it in their snapshots too, so the identity is assigned only once, even in a mixed ensemble.
+/// Reads and assigns the ensemble identity: a GUID in the data of <c>/zookeeper</c> that tells this ensemble's data from another's. Apache
+/// servers replicate and snapshot that data too, so the identity survives in an ensemble that includes them.
 /// </summary>
 internal static class EnsembleIdentity
 {
@@ -28,20 +28,20 @@ internal static class EnsembleIdentity
         pending.Find(Path) is { Exists: true, Stat.Version: 0 } ? Set(IdentityZnode.FirstValue(id), ChosenVersion, pending) : null;
 
     /// <summary>
-    /// Prepares the transaction that puts the identity back after a client has overwritten it. The znode's version is incremented, because
-    /// clients would interpret a reset version as a restore.
+    /// Prepares the transaction that puts the identity back after a client has overwritten it. The znode's version is incremented rather
+    /// than reset, because clients would take a reset version to mean that the ensemble was restored from a backup.
     /// </summary>
     /// <param name="former">The identity that was overwritten, or <see cref="Guid.Empty"/> if this member does not know one.</param>
     /// <returns>
-    /// Null if no earlier identity is known. The znode then holds user data, and a new identity would also lock out any member that still
-    /// has an earlier one.
+    /// Null if no earlier identity is known. No new identity is assigned in that case, because it would overwrite the client's data and
+    /// lock out any member that still has an earlier identity.
     /// </returns>
     public static TransactionRecord? TryRecover(Guid former, PendingChanges pending) =>
         former != Guid.Empty && pending.Find(Path) is { Exists: true, Stat.Version: > ChosenVersion and var version }
             ? Set(IdentityZnode.LaterValue(former, pending.Zxid), version + 1, pending)
             : null;
 
-    /// <summary>The transaction that gives a restored tree a new identity, whatever the znode held before.</summary>
+    /// <summary>Creates the transaction that gives a tree restored from a backup a new identity, whatever the znode held before.</summary>
     public static TransactionRecord Replace(Guid id) =>
         new SetDataTransaction(OpCode.SetData, Path, IdentityZnode.FirstValue(id), ChosenVersion);
 

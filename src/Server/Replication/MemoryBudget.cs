@@ -3,15 +3,16 @@ using Coordination.Server.Consensus;
 namespace Coordination.Server.Replication;
 
 /// <summary>
-/// Divides a memory limit between the tree and the buffers. The tree gets a third, because snapshots can double its memory: a learner loads
-/// the leader's tree next to its own, and a running snapshot keeps the old value of each changed znode. Each buffer gets a small fraction,
-/// because it uses several times the size of its content: it grows by doubling, and the pool keeps its old arrays.
+/// Divides a memory limit between the tree and the buffers. The tree gets only a third, because snapshots can double its memory: a learner
+/// loads the leader's tree next to its own, and a snapshot in progress keeps the old value of each changed znode. Each buffer gets only a
+/// small fraction, because a buffer can take several times the size of its content: it grows by doubling, and the array pool keeps the
+/// outgrown arrays.
 /// </summary>
 /// <param name="Limit">The memory limit in bytes; <see cref="long.MaxValue"/> for none.</param>
 /// <param name="MaxRequest">The largest request in bytes. Every buffer limit is at least this large.</param>
 internal sealed record MemoryBudget(long Limit, int MaxRequest)
 {
-    /// <summary>The memory that the runtime and the buffers need while a busy member loads a snapshot, regardless of the limit.</summary>
+    /// <summary>The memory that a busy member needs besides the tree while it loads a snapshot. It does not scale with the limit.</summary>
     private const long FixedBytes = 64 << 20;
 
     public long TreeBytes => Limit == long.MaxValue ? Limit : Math.Max((Limit - FixedBytes) / 3, Limit / 8);
@@ -19,7 +20,7 @@ internal sealed record MemoryBudget(long Limit, int MaxRequest)
     /// <summary>How far the znodes of locks, elections and service registrations may exceed <see cref="TreeBytes"/>.</summary>
     public long ReserveBytes => Limit == long.MaxValue ? 0 : Math.Max(TreeBytes / 32, 256 << 10);
 
-    /// <summary>The limit for <see cref="Replica.BytesInFlight"/>. The leader may hold this much for every member.</summary>
+    /// <summary>The limit for <see cref="Replica.BytesInFlight"/>. It is per member, so the leader may hold a multiple of it.</summary>
     public long InFlightBytes => Math.Min(Unit / 2, 128 << 20);
 
     /// <summary>The limit for large requests that have partly arrived, over all connections.</summary>
@@ -28,7 +29,7 @@ internal sealed record MemoryBudget(long Limit, int MaxRequest)
     /// <summary>The limit for responses and events that clients have not read, over all connections.</summary>
     public long UnreadBytes => 12 * Unit;
 
-    /// <summary>The limit for the responses that are produced in one burst.</summary>
+    /// <summary>The limit for the responses of one event loop iteration, and for the responses to one connection's queued reads.</summary>
     public long BurstBytes => Unit;
 
     private long Unit => Math.Max(Limit / 64, 2L * MaxRequest);
@@ -45,7 +46,10 @@ internal sealed record MemoryBudget(long Limit, int MaxRequest)
         MaxIterationOutputBytes = Math.Min(options.MaxIterationOutputBytes, BurstBytes),
     };
 
-    /// <summary>Limits the data buffered for other members. <see cref="ReplicationLag"/> derives its limit from the backlog.</summary>
+    /// <summary>
+    /// Returns the options with this budget's limits for data that is buffered for other members. <see cref="ReplicationLag"/> derives its
+    /// own limit from <see cref="ZabOptions.MaxBacklogBytes"/>.
+    /// </summary>
     public ZabOptions Apply(ZabOptions options) => options with
     {
         MaxBacklogBytes = Lower(1 << 30, 8 * Unit),

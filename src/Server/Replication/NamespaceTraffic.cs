@@ -71,7 +71,6 @@ internal sealed class NamespaceTraffic
         }
     }
 
-    /// <summary>Forgets all namespaces, which frees their keys.</summary>
     public void Reset()
     {
         _usage.Clear();

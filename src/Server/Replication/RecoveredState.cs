@@ -43,10 +43,13 @@ internal sealed class RecoveredState
     /// <summary>The last transaction that the state contains.</summary>
     public Zxid LastZxid { get; private set; }
 
-    /// <summary>The last transaction whose effects the fuzzy snapshot may contain; zero if the snapshot does not record it.</summary>
+    /// <summary>
+    /// The highest zxid whose effects the snapshot may contain, or zero if the snapshot does not record it. It can exceed the snapshot's
+    /// own zxid, because a fuzzy snapshot is written while transactions are still being applied.
+    /// </summary>
     public Zxid Reach { get; init; }
 
-    /// <summary>The tree's digests at selected replayed transactions.</summary>
+    /// <summary>The tree's digests after every 128th transaction, recorded during replay.</summary>
     public DigestHistory Digests { get; } = new();
 
     public int Replayed { get; private set; }
@@ -60,7 +63,7 @@ internal sealed class RecoveredState
     /// </summary>
     public int DigestMismatches { get; private set; }
 
-    /// <summary>Whether the tree matched the digest of the last replayed entry that had one, or else the snapshot's digest.</summary>
+    /// <summary>Whether the tree matched the last digest in the replayed log or, if the log had none, the snapshot's digest.</summary>
     public bool LastDigestMatched => MismatchSince is null;
 
     /// <summary>The zxid since which every digest has differed from the tree's, or null if the last digest matched.</summary>
@@ -77,7 +80,6 @@ internal sealed class RecoveredState
     /// <exception cref="JuteFormatException">The entry is not a transaction.</exception>
     public void Replay(ReadOnlySpan<byte> logEntry) => Replay(TransactionCodec.Read(logEntry));
 
-    /// <summary>Applies a transaction, unless the snapshot already contains it.</summary>
     public void Replay(in Transaction transaction)
     {
         if (transaction.Header.Zxid <= LastZxid)

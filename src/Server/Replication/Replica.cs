@@ -7,9 +7,9 @@ using Coordination.Server.Tree;
 namespace Coordination.Server.Replication;
 
 /// <summary>
-/// The whole server as a deterministic state machine, which uses no clock, thread, lock, file or socket. In each loop iteration the runtime
-/// calls <see cref="BeginIteration"/>, any number of input methods and <see cref="CompleteIteration"/>, and then carries out the effects in
-/// <see cref="Outbox"/>.
+/// The whole server as a deterministic state machine, which uses no clock, thread, lock, file or socket. The runtime layer does the I/O. In
+/// each event loop iteration, it calls <see cref="BeginIteration"/>, any number of the methods marked "Input", and
+/// <see cref="CompleteIteration"/>, and then carries out the effects in <see cref="Outbox"/>.
 /// </summary>
 /// <remarks>
 /// This class only decides which components handle an input, and in which order. Each component owns its state, and depends only on
@@ -35,7 +35,7 @@ internal sealed class Replica : IPeerEvents
     private readonly Housekeeping _housekeeping;
     private bool _started;
 
-    /// <summary>Starts from recovered state. Every session's timeout restarts in the first loop iteration.</summary>
+    /// <summary>Starts from recovered state. Every session's timeout restarts in the first event loop iteration.</summary>
     /// <param name="state">The snapshot and the replayed log. The replica takes ownership of it.</param>
     /// <param name="membership">The server's ensemble membership; null for a standalone server.</param>
     public Replica(ReplicaOptions options, RecoveredState state, EnsembleMembership? membership = null)
@@ -73,7 +73,6 @@ internal sealed class Replica : IPeerEvents
         _delivery.DescribeTree();
     }
 
-    /// <summary>The effects of the current loop iteration.</summary>
     public ReplicaOutbox Outbox => _context.Outbox;
 
     public ReplicaStatistics Statistics => _context.Statistics;
@@ -200,7 +199,7 @@ internal sealed class Replica : IPeerEvents
         DeliverIfStandalone();
     }
 
-    /// <summary>Input: continues with the reads and transactions that did not fit into earlier loop iterations.</summary>
+    /// <summary>Input: continues with the reads and transactions that did not fit into earlier event loop iterations.</summary>
     public void ProcessWaiting()
     {
         _dispatcher.ProcessDeferred();
@@ -224,12 +223,12 @@ internal sealed class Replica : IPeerEvents
     /// <inheritdoc cref="SessionTracker.ShortenHold"/>
     public bool ShortenHold() => _sessions.ShortenHold();
 
-    /// <summary>Input: the free disk space has fallen below the reserve, or has recovered.</summary>
+    /// <summary>Input: reports whether the free disk space is below the configured minimum. Call this when that changes.</summary>
     public void SetDiskReserve(bool isReached) => _context.Peer.SetDiskFull(isReached);
 
     /// <summary>
-    /// Input, standalone only: switches to restored data that is already on disk. All requests in flight are dropped, and session ids keep
-    /// increasing.
+    /// Input, standalone server only: switches to data that was restored from a backup and is already on disk. All requests in flight are
+    /// dropped. Session ids from before the restore are not reused.
     /// </summary>
     public void Restore(RecoveredState state)
     {
@@ -295,23 +294,24 @@ internal sealed class Replica : IPeerEvents
         IsServing && !_context.IsStandalone && (_context.InFlight.HasWrites || _context.InFlight.Syncs.Count > 0);
 
     /// <summary>
-    /// Whether anything is waiting for data from the leader, so that reading it must not be delayed: a client that has a watch or a pending
-    /// write, sync or handshake, or an observer that this member serves.
+    /// Whether the runtime must read the leader's messages without delay, because something may be waiting for them: a client with a watch
+    /// or with a pending write, sync or handshake, or an observer that replicates from this member.
     /// </summary>
     public bool IsAwaitingCommits =>
         !IsServing || _serving.IsLeading || _gate.AreClientsHeld || HasRequestsInFlight || State.Watches!.Count > 0
         || !_context.InFlight.Reconnects.IsEmpty || _context.Ensemble.ObserverMaster is { Count: > 0 };
 
     /// <summary>
-    /// Ends a loop iteration: advances consensus, applies committed transactions, and continues the requests that waited for them. It can
-    /// be called more than once per iteration, and does nothing on a standalone server.
+    /// Ends an event loop iteration: advances consensus, applies committed transactions, and continues the requests that waited for them.
+    /// It can be called more than once per iteration, and does nothing on a standalone server.
     /// </summary>
     public void CompleteIteration()
     {
         if (Ensemble is not { } ensemble)
             return;
 
-        // If a sync starts during a pass, loop again so that consensus sends the pings that confirm it.
+        // Before answering a sync request, the leader pings a quorum to check that it still leads. If the steps below start a sync, repeat
+        // them so that those pings are sent in this iteration.
         do
         {
             _syncs.HasNew = false;
@@ -358,7 +358,8 @@ internal sealed class Replica : IPeerEvents
         _unfinished.RoleEnded(_context.Peer.LastCommitted, status.IsGraceful);
         _delivery.Deliver();
 
-        // An Apache leader does not log session moves, so any global session may have moved to another server unnoticed.
+        // An Apache leader does not log that a session has moved, so this member cannot tell which global sessions have moved to another
+        // server. Disconnect the clients of all global sessions.
         if (!previous.LeaderIsCoordination)
             _connections.CloseAll(static link => link is { Stage: LinkStage.Serving, Session.IsLocal: false }, CloseReason.NotServing);
         if (wasServing)

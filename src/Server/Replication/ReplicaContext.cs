@@ -10,23 +10,31 @@ internal sealed class ReplicaContext(ReplicaOptions options, IPeer peer, Replica
 
     public IPeer Peer { get; } = peer;
 
-    /// <summary>Check this only where a standalone server treats clients differently. Otherwise use <see cref="Peer"/>.</summary>
+    /// <summary>
+    /// Whether the server is standalone. Use this only where it treats clients differently; otherwise use <see cref="Peer"/>.
+    /// </summary>
     public bool IsStandalone => Peer is StandalonePeer;
 
-    /// <summary><see cref="Peer"/>, for code that only an ensemble member runs. Throws on a standalone server.</summary>
+    /// <summary>The consensus layer of an ensemble member. Throws on a standalone server.</summary>
     public ZabPeer Ensemble => (ZabPeer)Peer;
 
-    /// <summary>An ensemble member's outbox shares its log batch with consensus, so that the entries from both stay in order.</summary>
+    /// <summary>
+    /// The effects of the current event loop iteration. In an ensemble, this outbox and the consensus layer's outbox share one batch of log
+    /// entries, so that the entries from both stay in order.
+    /// </summary>
     public ReplicaOutbox Outbox { get; } = new((peer as ZabPeer)?.Outbox.Log ?? new LogBatch());
 
     public ReplicaStatistics Statistics { get; } = statistics;
 
-    /// <summary>Replaced whenever a role ends, so do not keep a reference to this object or to its collections.</summary>
+    /// <summary>
+    /// The requests that wait for a commit or for the leader. The object is replaced after this member stops leading, following or
+    /// observing, so do not keep a reference to it or to its collections.
+    /// </summary>
     public RequestsInFlight InFlight { get; set; } = new();
 
     public ReplicaTime Time { get; set; }
 
-    /// <summary>The time of the current loop iteration in monotonic milliseconds.</summary>
+    /// <summary>The time of the current event loop iteration in monotonic milliseconds.</summary>
     public long Now => Time.MonotonicMilliseconds;
 
     /// <summary>This member's server id; 0 on a standalone server.</summary>

@@ -19,7 +19,9 @@ internal sealed record ReplicaOptions
     /// <summary>The top byte of session ids; 1 for a standalone server.</summary>
     public byte ServerId { get; init; } = 1;
 
-    /// <summary>The time from which session ids are derived, in milliseconds. It should be later at every start.</summary>
+    /// <summary>
+    /// The time from which session ids are derived, in milliseconds. It should increase at each start to keep ids unique.
+    /// </summary>
     public long SessionIdSeedMilliseconds { get; init; }
 
     /// <summary>The interval between scans for empty containers; 0 disables them.</summary>
@@ -46,18 +48,18 @@ internal sealed record ReplicaOptions
     public long MaxOutputBytes { get; init; } = 1 << 30;
 
     /// <summary>
-    /// A connection with queued reads is closed if its unsent output exceeds this. Their responses must be buffered, because other clients'
-    /// writes cannot wait for a slow reader. The runtime stops reading much earlier (see <see cref="ClientLink.WaitingResponseBytes"/>), so
-    /// the limit is reached only if other clients' writes enlarge the responses.
+    /// The limit for the unsent output of a connection with queued reads. Above it, the connection is closed. The server cannot postpone
+    /// those reads until the client catches up, because that would delay other clients' writes. The runtime stops reading requests much
+    /// earlier (see <see cref="ClientLink.WaitingResponseBytes"/>), so the limit is reached only if other clients enlarge the znodes read.
     /// </summary>
     public int MaxQueuedOutputBytes { get; init; } = 256 << 20;
 
-    /// <summary>Once a loop iteration has produced this much client output, further transactions wait for the next iteration.</summary>
+    /// <summary>The limit for client output in one event loop iteration. Above it, committed transactions wait for the next one.</summary>
     public long MaxIterationOutputBytes { get; init; } = 64 << 20;
 
     /// <summary>
-    /// The limit for the total size of one transaction's watch events. The clients whose events exceed it are disconnected, and receive the
-    /// missed events when they reconnect.
+    /// The limit for the total size of one transaction's watch events, over all clients. Once it is reached, a client that is due another
+    /// event is disconnected, and receives the missed events when it reconnects.
     /// </summary>
     public long MaxEventBytes { get; init; } = 512 << 20;
 
@@ -82,7 +84,10 @@ internal sealed record ReplicaOptions
 
     public AccessRules Access { get; init; } = AccessRules.Default;
 
-    /// <summary>For tests: whether a wrong digest stops the server. Otherwise the leader compares the members' trees.</summary>
+    /// <summary>
+    /// For tests: whether the server stops if its tree does not match a transaction's digest. If false, the server keeps running, and the
+    /// leader compares the members' trees.
+    /// </summary>
     public bool StopOnDigestMismatch { get; init; }
 
     /// <summary>The ensemble identity that this member proposes if it leads an ensemble without one; null to propose none.</summary>
@@ -103,8 +108,8 @@ internal sealed record ReplicaOptions
     public SessionPasswords Passwords { get; init; } = SessionPasswords.ApacheCompatible;
 
     /// <summary>
-    /// Whether a session id contains the session's opening time instead of the server's start time. Members that received the session
-    /// secret at different times need this to determine which sessions predate the secret.
+    /// Whether a session id encodes the time at which the session was opened, instead of the server's start time. Members can receive the
+    /// secret for session passwords at different times, and use the time in an id to tell whether that session is older than the secret.
     /// </summary>
     public bool SessionIdsFollowClock { get; init; }
 

@@ -3,8 +3,8 @@ using Coordination.Server.Consensus;
 namespace Coordination.Server.Replication;
 
 /// <summary>
-/// The effects of one loop iteration. The runtime must write the log entries, send the dirty links' output and close links, in that order,
-/// and then clear the outbox.
+/// The effects of one event loop iteration. The runtime must write the log entries, send the output of the connections in
+/// <see cref="Dirty"/> and close those that are marked for closing, in that order. It must then clear the outbox.
 /// </summary>
 internal sealed class ReplicaOutbox(LogBatch log)
 {
@@ -14,10 +14,9 @@ internal sealed class ReplicaOutbox(LogBatch log)
     /// <summary>The links that have new output or must be closed, each listed once.</summary>
     public List<ClientLink> Dirty { get; } = [];
 
-    /// <summary>Events for the log, tests and the simulator. The core has no logger.</summary>
+    /// <summary>Diagnostic events for the server log, tests and the simulator. They are data because the replica has no logger.</summary>
     public List<TraceEvent> Trace { get; } = [];
 
-    /// <summary>Requests that took at least <see cref="ReplicaOptions.SlowRequestMilliseconds"/>.</summary>
     public List<SlowRequest> SlowRequests { get; } = [];
 
     /// <summary>Records for the audit log. Always empty unless <see cref="ReplicaOptions.Audits"/> is set.</summary>
@@ -25,7 +24,10 @@ internal sealed class ReplicaOutbox(LogBatch log)
 
     public List<ClosedSession> ClosedSessions { get; } = [];
 
-    /// <summary>Standalone only: whether the last entry of <see cref="Log"/> adds a waiter to a lock that has just been released.</summary>
+    /// <summary>
+    /// Whether the last entry of <see cref="Log"/> creates an ephemeral znode right after a sibling was deleted, as when a client releases
+    /// a lock and queues for it again. Only a standalone server sets this. It may then briefly delay writing the entry.
+    /// </summary>
     public bool JoinsQueue { get; set; }
 
     public void MarkDirty(ClientLink link)
@@ -71,10 +73,12 @@ internal enum TraceKind
     /// <summary>The leader has put back an overwritten ensemble identity. The id is the zxid of the write that overwrote it.</summary>
     IdentityRecovered,
 
-    /// <summary>A client has written to <c>/zookeeper</c>, and the leader knows no earlier identity. The id is that write's zxid.</summary>
+    /// <summary>A client overwrote <c>/zookeeper</c>, and the leader knows no identity to put back. The id is that write's zxid.</summary>
     IdentityLost,
 
-    /// <summary>New sessions are blocked for a while after a restore. The id is the duration in milliseconds.</summary>
+    /// <summary>
+    /// New sessions are blocked for a while after a restore from a backup. The event's id is the duration in milliseconds.
+    /// </summary>
     RestoreHold,
 
     /// <summary>The server has started or stopped serving clients.</summary>

@@ -10,7 +10,7 @@ internal sealed class HandshakeSlots(int limit, TimeProvider time)
     private readonly LinkedList<Slot> _taken = [];
     private long _exceeded;
 
-    /// <summary>The age below which a handshake is not evicted.</summary>
+    /// <summary>How long a new handshake is protected from eviction.</summary>
     public TimeSpan GracePeriod { get; init; } = TimeSpan.FromSeconds(1);
 
     /// <summary>The number of handshakes that were rejected or evicted.</summary>

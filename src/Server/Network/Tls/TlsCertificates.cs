@@ -4,8 +4,8 @@ namespace Coordination.Server.Network;
 
 /// <summary>
 /// Holds the current certificates and reloads them when their files change. It polls the files' content, because file events and timestamps
-/// miss a Kubernetes secret update, which swaps a link to the parent directory. Invalid files leave the old certificates in use, and a
-/// certificate outside its validity period never replaces one that is within it.
+/// miss a Kubernetes secret update, which swaps a link to the parent directory. The old certificates stay in use if the new files cannot be
+/// loaded, or if the old ones are still valid and the new ones are expired or not yet valid.
 /// </summary>
 internal sealed class TlsCertificates : IAsyncDisposable
 {
@@ -48,7 +48,6 @@ internal sealed class TlsCertificates : IAsyncDisposable
     /// <summary>The time until the current certificate expires, which is negative afterwards.</summary>
     public TimeSpan TimeToExpiry => Current.NotAfter - _calendar.GetUtcNow();
 
-    /// <summary>Runs <see cref="WatchAsync"/> until this object is disposed.</summary>
     public void BeginWatching() => _watching = WatchAsync(_stopping.Token);
 
     /// <summary>Reloads changed files until cancelled. Returns at once if reloading is off.</summary>
@@ -118,7 +117,7 @@ internal sealed class TlsCertificates : IAsyncDisposable
         return null;
     }
 
-    /// <summary>Returns an empty array if a file is unreadable, as it can be briefly while it is replaced.</summary>
+    /// <summary>Hashes the key and trust stores. Returns an empty array if a file is unreadable, such as during its replacement.</summary>
     private byte[] TryFingerprint(out string? error)
     {
         error = null;

@@ -76,7 +76,7 @@ internal sealed class TlsMaterial
             ClientCertificateRequired = asks,
             AllowRenegotiation = false,
 
-            // A resumed session would skip validation of a certificate that may no longer be trusted.
+            // Disable TLS resumption with client certificates: it would skip validating a certificate that may no longer be trusted.
             AllowTlsResume = !asks,
             CertificateChainPolicy = asks ? Policy(ClientAuthentication) : null,
             RemoteCertificateValidationCallback = asks ? Validate : null,
@@ -125,8 +125,8 @@ internal sealed class TlsMaterial
     }
 
     /// <summary>
-    /// Returns the TLS versions to offer. As in Java, TLS 1.3 is left out if none of its cipher suites is allowed, because .NET would fail
-    /// every handshake.
+    /// Returns the TLS versions to offer. As in Java, TLS 1.3 is left out if the configured cipher suites include none for TLS 1.3.
+    /// Offering that version without a suite would make .NET fail every handshake.
     /// </summary>
     private SslProtocols Protocols() => _options.Protocols.HasFlag(SslProtocols.Tls12) && _options.CipherSuites is { } suites
         && !suites.Any(static suite => suite is >= TlsCipherSuite.TLS_AES_128_GCM_SHA256 and <= TlsCipherSuite.TLS_AES_128_CCM_8_SHA256)

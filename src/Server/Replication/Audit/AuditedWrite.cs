@@ -5,8 +5,8 @@ using Coordination.Server.Sessions;
 namespace Coordination.Server.Replication;
 
 /// <summary>
-/// The audit data of a write in flight. It comes from the request, because transactions lack the create mode and failed ones lack the path.
-/// It does not reference the connection, so a client cannot avoid the audit log by disconnecting.
+/// The audit data of a write in flight. The data is taken from the request, because a transaction lacks the create mode, and a failed one
+/// lacks the path. This object does not depend on the connection, so a client cannot avoid the audit log by disconnecting.
 /// </summary>
 internal sealed class AuditedWrite
 {
@@ -35,7 +35,7 @@ internal sealed class AuditedWrite
         }
     }
 
-    /// <summary>Audits a write for which this server applies no transaction.</summary>
+    /// <summary>Audits a write from its request alone, such as a write that was rejected or failed.</summary>
     public void Report(AuditResult result, ReplicaOutbox outbox) => outbox.Audit.Add(_request with { Result = result });
 
     /// <summary>Audits a write whose transaction was applied.</summary>

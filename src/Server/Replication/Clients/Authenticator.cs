@@ -36,7 +36,7 @@ internal sealed class Authenticator(ReplicaContext context, ConnectionTable conn
             return;
         }
 
-        // As in Apache, the error tells the client whether SASL is required.
+        // As in Apache, a failure is reported as SessionClosedRequireAuth if SASL is required, and as AuthFailed otherwise.
         ErrorCode error = step.Accepted ? ErrorCode.Ok
             : link.Identities.Rules.RequiredSchemes.Contains(AccessControl.SaslScheme) ? ErrorCode.SessionClosedRequireAuth
             : ErrorCode.AuthFailed;

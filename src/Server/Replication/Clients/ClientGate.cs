@@ -9,8 +9,8 @@ namespace Coordination.Server.Replication;
 /// If no leader is found in time, they are disconnected, or are served in read-only mode.
 /// </summary>
 /// <remarks>
-/// Read-only mode serves the transactions known to be committed, which after a restart means the whole log. It does not affect the
-/// election, and ends when the election does.
+/// In read-only mode, clients see the transactions that this member knows to be committed; after a restart, they see its whole log. The
+/// member keeps taking part in the election, and leaves read-only mode when the election ends.
 /// </remarks>
 internal sealed class ClientGate(
     ReplicaContext context, AppliedState applied, ServingState serving, ConnectionTable connections, SessionTracker sessions,
@@ -36,8 +36,8 @@ internal sealed class ClientGate(
     public long NextTickAt => serving.IsServing ? long.MaxValue : Math.Min(_holdHandshakesUntil, Math.Min(_holdUntil, _readOnlyFrom));
 
     /// <summary>
-    /// How long clients stay connected without a leader. This is longer than a failover, but one tick less than <c>syncLimit</c>, because a
-    /// leader needs that tick to notice that it has lost its quorum.
+    /// How long clients stay connected without a leader. This is longer than a failover. It is one tick less than <c>syncLimit</c>, to
+    /// allow for the tick that a leader needs to notice that it has lost its quorum.
     /// </summary>
     private long HoldMilliseconds
     {
@@ -55,7 +55,7 @@ internal sealed class ClientGate(
         RescheduleReadOnly();
     }
 
-    /// <summary>Handles, holds or rejects a connection's first frame.</summary>
+    /// <summary>Handles a connection's handshake: passes it on, keeps it until there is a leader, or closes the connection.</summary>
     public void Connect(ClientLink link, ReadOnlySpan<byte> frame)
     {
         ConnectRequest request;
@@ -88,7 +88,7 @@ internal sealed class ClientGate(
         }
     }
 
-    /// <summary>Resumes the held clients, because the member has started serving in a new role.</summary>
+    /// <summary>Resumes waiting clients when the member starts serving. A leader with <c>leaderServes=no</c> disconnects them.</summary>
     public void Open()
     {
         if (!serving.MayServe)
@@ -97,7 +97,7 @@ internal sealed class ClientGate(
             Resume();
     }
 
-    /// <summary>Holds the clients, because the member has lost its role.</summary>
+    /// <summary>Stops reading client requests, because the member has stopped leading, following or observing.</summary>
     public void Pause(in PeerStatus status)
     {
         _holdUntil = context.Now + HoldMilliseconds;
@@ -166,7 +166,7 @@ internal sealed class ClientGate(
         unfinished.ResendParked();
         foreach (ClientLink link in connections.All.Where(static link => link.IsHeld && link.Stage != LinkStage.Closed))
         {
-            // An earlier handshake in this loop may have used the epoch's last zxid. The remaining ones then wait for the next epoch.
+            // An earlier handshake in this loop may have used the epoch's last zxid. The other handshakes then wait for the next epoch.
             if (!serving.CanAcceptWrites && link.HeldHandshake is not null)
                 _holdHandshakesUntil = context.Now + HandshakeHold;
             else

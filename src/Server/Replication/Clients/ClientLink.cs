@@ -7,13 +7,12 @@ using Coordination.Server.Watches;
 
 namespace Coordination.Server.Replication;
 
-/// <summary>The life cycle of a connection.</summary>
 internal enum LinkStage
 {
     /// <summary>The handshake has not arrived, or is held until there is a leader.</summary>
     Connecting,
 
-    /// <summary>The handshake waits for a transaction or for the leader.</summary>
+    /// <summary>The handshake is waiting for its session's transaction to commit, or for an answer from the leader.</summary>
     AwaitingSession,
 
     Serving,
@@ -23,8 +22,8 @@ internal enum LinkStage
 }
 
 /// <summary>
-/// A client connection as the replica sees it. During a loop iteration, only the thread that runs the iteration may use it. The runtime
-/// sends <see cref="Output"/> between iterations.
+/// A client connection as the replica sees it. During an event loop iteration, only the thread that runs the iteration may use this object.
+/// Between iterations, the runtime (the layer that does the I/O) sends <see cref="Output"/> to the socket.
 /// </summary>
 /// <param name="id">An increasing number that is unique within the process.</param>
 /// <param name="remoteAddress">The client's address, which is also its identity in the <c>ip</c> scheme.</param>
@@ -49,7 +48,7 @@ internal sealed class ClientLink(long id, IPEndPoint remoteAddress) : Watcher, I
     /// </summary>
     public long EventBytes { get; set; }
 
-    /// <summary>Set by the replica to close the connection once <see cref="Output"/> is sent.</summary>
+    /// <summary>Why the connection must be closed once <see cref="Output"/> is sent, or None while it should stay open.</summary>
     public CloseReason Close { get; private set; }
 
     /// <summary>Whether the link is in <see cref="ReplicaOutbox.Dirty"/>.</summary>
@@ -80,22 +79,25 @@ internal sealed class ClientLink(long id, IPEndPoint remoteAddress) : Watcher, I
 
     internal SessionQueue Queue { get; } = new();
 
-    /// <summary>The earliest time for the next <see cref="QuorumProbe"/> while writes are rejected, in monotonic milliseconds.</summary>
+    /// <summary>
+    /// The earliest time, in monotonic milliseconds, at which the connection's next <see cref="QuorumProbe"/> is accepted. It applies only
+    /// while a full disk blocks other writes.
+    /// </summary>
     internal long NextProbeAt { get; set; }
 
-    /// <summary>Whether some of the connection's queued reads were deferred to a later loop iteration.</summary>
+    /// <summary>Whether some queued reads were deferred to a later event loop iteration, to avoid delaying other connections.</summary>
     internal bool HasDeferredReads { get; set; }
 
     /// <summary>The number of requests that wait for an earlier write or sync.</summary>
     public int WaitingReads => Queue.Waiting;
 
-    /// <summary>The size of the waiting requests.</summary>
+    /// <inheritdoc cref="SessionQueue.WaitingBytes"/>
     public int WaitingBytes => Queue.WaitingBytes;
 
-    /// <summary>The estimated size of the responses to the waiting requests.</summary>
+    /// <summary>The estimated total size of the responses to the requests that are queued behind a write or sync.</summary>
     public long WaitingResponseBytes => Queue.WaitingResponseBytes;
 
-    /// <summary>Whether the current transaction's watch events exceeded the limit, so that this connection must be closed.</summary>
+    /// <summary>Whether the connection must be closed because its events exceeded <see cref="ReplicaOptions.MaxEventBytes"/>.</summary>
     internal bool IsFlooded { get; set; }
 
     /// <summary>Whether the handshake included the read-only field. Old clients omit it, and their response must omit it too.</summary>
@@ -125,13 +127,14 @@ internal sealed class ClientLink(long id, IPEndPoint remoteAddress) : Watcher, I
 
     long ICaller.MaxReplyBytes => _maxOutputBytes - Output.Length;
 
-    /// <summary>The identities to forward to the leader. None is ever removed, so the cache is valid if the count matches.</summary>
+    /// <summary>
+    /// The identities to forward to the leader. None is ever removed, so the cached array is current if its length matches.
+    /// </summary>
     internal AuthId[] AuthIds => _authIds is { } known && known.Length == Identities.Count ? known : _authIds = Identities.ToAuthIds();
 
     /// <inheritdoc/>
     public override bool MayRead(Acl[] acl) => AccessControl.Allows(acl, Permissions.Read, Identities);
 
-    /// <summary>Attaches the connection to a replica.</summary>
     internal void Enter(ReplyWriter replies, ReplicaContext context, string? certificateSubject)
     {
         Queue.Totals = context.Statistics;
@@ -140,7 +143,7 @@ internal sealed class ClientLink(long id, IPEndPoint remoteAddress) : Watcher, I
         _identities = new Identities(context.Options.Access, RemoteAddress.Address, certificateSubject);
     }
 
-    /// <summary>Sets the session. An upgrade replaces a local session with the global one of the same id.</summary>
+    /// <summary>Sets the session. It is called again when a local session is upgraded to a global session with the same id.</summary>
     internal void Bind(Session session)
     {
         Debug.Assert(Session is null || Session.Id == session.Id, "A connection belongs to one session.");
@@ -174,7 +177,7 @@ internal sealed class ClientLink(long id, IPEndPoint remoteAddress) : Watcher, I
         IsHeld = true;
     }
 
-    /// <summary>Ends the hold. If a handshake was held, returns it for the caller to process.</summary>
+    /// <summary>Ends the wait for a leader. If the handshake was waiting, returns it for the caller to process.</summary>
     internal ConnectRequest? Release()
     {
         Debug.Assert(IsHeld && Stage == (HeldHandshake is null ? LinkStage.Serving : LinkStage.Connecting), "The connection is not held.");
@@ -189,7 +192,7 @@ internal sealed class ClientLink(long id, IPEndPoint remoteAddress) : Watcher, I
         HasMoved = true;
     }
 
-    /// <summary>Asks the runtime to close the connection. The first reason is kept.</summary>
+    /// <summary>Asks the runtime to close the connection. If this is called twice, the first reason is kept.</summary>
     internal void RequestClose(CloseReason reason)
     {
         if (Close == CloseReason.None)

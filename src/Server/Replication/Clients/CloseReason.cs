@@ -1,6 +1,5 @@
 namespace Coordination.Server.Replication;
 
-/// <summary>Why the server closes a connection.</summary>
 internal enum CloseReason
 {
     None,
@@ -23,7 +22,6 @@ internal enum CloseReason
     /// <summary>The client sent a malformed frame.</summary>
     ProtocolViolation,
 
-    /// <summary>The client sent an unknown operation code.</summary>
     UnknownOperation,
 
     /// <summary>The credentials were rejected or missing.</summary>
@@ -32,7 +30,6 @@ internal enum CloseReason
     /// <summary>The client does not read its replies.</summary>
     SlowReader,
 
-    /// <summary>The server is stopping.</summary>
     Stopping,
 
     /// <summary>The member has had no leader for too long, or does not serve clients in its role.</summary>
@@ -47,9 +44,9 @@ internal enum CloseReason
     /// <summary>The tree was replaced. The client receives its missed watch events when it reconnects.</summary>
     StateReplaced,
 
-    /// <summary>The responses to queued reads exceeded the limit for one connection.</summary>
+    /// <summary>The unread responses to queued reads exceeded <see cref="ReplicaOptions.MaxQueuedOutputBytes"/>.</summary>
     RepliesPiledUp,
 
-    /// <summary>One transaction's watch events exceeded the limit. The client receives the missed events when it reconnects.</summary>
+    /// <summary>One transaction produced too many watch events. The client receives the missed events when it reconnects.</summary>
     Flooded,
 }

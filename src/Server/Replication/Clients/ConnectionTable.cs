@@ -36,12 +36,12 @@ internal sealed class ConnectionTable(ReplicaContext context, AppliedState appli
     public bool TryGet(long session, [NotNullWhen(true)] out ClientLink? link) => _bySession.TryGetValue(session, out link);
 
     /// <summary>
-    /// Whether this server is keeping a session's client from pinging, because its handshake is unanswered or it is held during a leader
-    /// change. Such a session must not expire.
+    /// Whether this server prevents a session's client from pinging: either the handshake is unanswered, or the server has stopped reading
+    /// the connection during a leader change. Such a session must not expire.
     /// </summary>
     public bool IsKeptWaiting(Session session) => TryGet(session.Id, out ClientLink? link) && (link.AwaitsSession || link.IsHeld);
 
-    /// <summary>Closes a connection once its output is sent. The first reason is kept.</summary>
+    /// <summary>Closes a connection once its output is sent. If it is closed twice, the first reason is kept.</summary>
     public void Close(ClientLink link, CloseReason reason)
     {
         link.RequestClose(reason);
@@ -49,7 +49,6 @@ internal sealed class ConnectionTable(ReplicaContext context, AppliedState appli
         Detach(link);
     }
 
-    /// <summary>Closes a connection and reports why.</summary>
     public void Close(ClientLink link, CloseReason reason, TraceKind kind, string detail)
     {
         context.Trace(kind, link.SessionId != 0 ? link.SessionId : link.Id, detail);
@@ -62,7 +61,6 @@ internal sealed class ConnectionTable(ReplicaContext context, AppliedState appli
     public void CloseMoved(ClientLink link, string destination = "another server") =>
         Close(link, CloseReason.SessionMovedAway, TraceKind.SessionRefused, $"the session moved to {destination}");
 
-    /// <summary>Closes the connections that match a predicate, and returns whether there were any.</summary>
     public bool CloseAll(Func<ClientLink, bool> matches, CloseReason reason)
     {
         bool any = false;

@@ -1,8 +1,8 @@
 namespace Coordination.Server.Replication;
 
 /// <summary>
-/// Limits how many of one connection's queued reads are answered per loop iteration. The runtime implements it, because a small request can
-/// traverse a million znodes and the replica has no clock to measure that.
+/// Limits how many of one connection's queued reads are answered per event loop iteration. Even a small read can take long, because it can
+/// traverse a million znodes. The replica has no clock to measure that time, so the runtime implements this interface.
 /// </summary>
 internal interface IResponseBudget
 {

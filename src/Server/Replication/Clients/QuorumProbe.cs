@@ -4,8 +4,8 @@ using Coordination.Server.Operations;
 namespace Coordination.Server.Replication;
 
 /// <summary>
-/// Recognizes and rate-limits probes: small multis that contain only checks. The SDK uses a probe's response as proof that a quorum knows
-/// its session, and gives up its locks without that proof. So probes are accepted even while a full disk blocks other writes.
+/// Recognizes and rate-limits probes: small multis that contain only checks. The .NET client sends probes to confirm that a quorum still
+/// knows its session, and treats its locks as lost if none succeeds. So probes are accepted even while a full disk blocks other writes.
 /// </summary>
 internal static class QuorumProbe
 {
@@ -36,7 +36,7 @@ internal static class QuorumProbe
         if (now < link.NextProbeAt || !Matches(operation, request))
             return false;
 
-        // If a session was resumed with a longer timeout, the SDK still derives its probe interval from the shorter one.
+        // Use the shorter timeout: if a session was resumed with a longer one, the client still probes at the rate for the shorter.
         int timeout = Math.Min(link.Session!.TimeoutMilliseconds, link.SessionTimeoutMilliseconds);
         link.NextProbeAt = now + (timeout / PerTimeout);
         return true;

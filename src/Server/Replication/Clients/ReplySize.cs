@@ -12,7 +12,8 @@ internal static class ReplySize
 
     /// <summary>Estimates the size of the response to a request, or returns 0 if the request reads neither data nor children.</summary>
     /// <remarks>
-    /// <c>growth</c> is what the session's earlier writes may add to the znode. Other clients' writes cannot be predicted.
+    /// <c>growth</c> is the number of bytes that the session's earlier, unapplied writes may add to the znode. The estimate ignores other
+    /// clients' writes, which cannot be predicted.
     /// </remarks>
     /// <returns>Null if the path cannot be decoded.</returns>
     public static long? Estimate(ClientLink link, JuteReader request, CommittedState state, long growth)

@@ -9,7 +9,7 @@ internal sealed class ReplyWriter(ReplicaContext context, AppliedState applied, 
     /// <summary>The position of the error code in a reply header.</summary>
     private const int ErrorOffset = sizeof(int) + sizeof(long);
 
-    /// <summary>The output buffer size that a connection keeps after its events exceed the limit, until it is closed.</summary>
+    /// <summary>The size to which a connection's output buffer shrinks when too many watch events force the connection to close.</summary>
     private const int FloodedOutputBytes = 256;
 
     private readonly ReplicaStatistics _statistics = context.Statistics;
@@ -108,7 +108,7 @@ internal sealed class ReplyWriter(ReplicaContext context, AppliedState applied, 
             context.ReportSlow(link, header.Type, null, receivedAt);
     }
 
-    /// <summary>Sends a response that bypasses the request queue. As in Apache, it counts as a packet but has no latency.</summary>
+    /// <summary>Sends a response ahead of queued requests. As in Apache, the statistics count the packet but record no latency.</summary>
     public void SendOutOfBand(ClientLink link, ReplyHeader header, SaslToken? token = null)
     {
         int mark = link.Output.BeginFrame();
@@ -120,8 +120,8 @@ internal sealed class ReplyWriter(ReplicaContext context, AppliedState applied, 
     }
 
     /// <summary>
-    /// Starts counting one transaction's watch events. The limit is enforced here because one transaction can delete thousands of znodes
-    /// that thousands of clients watch, and the runtime checks the output only after the whole transaction.
+    /// Starts counting one transaction's watch events against <see cref="ReplicaOptions.MaxEventBytes"/>. The runtime's own output check
+    /// would come too late: it runs after the whole transaction, which can delete thousands of znodes that thousands of clients watch.
     /// </summary>
     public void BeginEvents(TransactionRecord record) => (_eventBudget, _isLoneDelete) = (context.Options.MaxEventBytes, record is DeleteTransaction);
 

@@ -11,8 +11,8 @@ namespace Coordination.Server.Replication;
 /// connection's requests in flight.
 /// </summary>
 /// <remarks>
-/// Queued reads are answered when the write before them is applied. Reads that exceed the connection's budget are deferred to later loop
-/// iterations. The session's next write is not applied until then, because those reads must not see it.
+/// Queued reads are answered when the write before them is applied. Reads beyond <see cref="ResponseBudget"/> are deferred to later event
+/// loop iterations. The session's next write is not applied until they are answered, because they must not see its effect.
 /// </remarks>
 internal sealed class RequestDispatcher(
     ReplicaContext context, AppliedState applied, ServingState serving, ConnectionTable connections, ReplyWriter replies,
@@ -21,7 +21,7 @@ internal sealed class RequestDispatcher(
     private readonly Authenticator _authenticator = new(context, connections, replies);
     private readonly Queue<ClientLink> _deferred = new();
 
-    /// <summary>Limits how many of one connection's queued reads are answered per loop iteration; null for no limit.</summary>
+    /// <summary>Limits how many of one connection's queued reads are answered per event loop iteration; null for no limit.</summary>
     public IResponseBudget? ResponseBudget { get; set; }
 
     public bool HasDeferred => _deferred.Count > 0;
@@ -99,7 +99,7 @@ internal sealed class RequestDispatcher(
         ProcessQueued(link);
     }
 
-    /// <summary>Answers more of each connection's deferred reads, up to its budget.</summary>
+    /// <summary>Answers the reads that earlier event loop iterations deferred, as far as <see cref="ResponseBudget"/> allows.</summary>
     public void ProcessDeferred()
     {
         for (int count = _deferred.Count; count > 0; count--)
@@ -140,7 +140,7 @@ internal sealed class RequestDispatcher(
         }
     }
 
-    /// <summary>Whether a request needs a leader. A check outside a multi does not, because it is always rejected.</summary>
+    /// <summary>Whether a request needs a leader. A <c>check</c> request outside a multi does not, because it is always rejected.</summary>
     private static bool NeedsLeader(OpCode type) => type is OpCode.Sync or OpCode.Create or OpCode.Create2 or OpCode.CreateTtl
         or OpCode.CreateContainer or OpCode.Delete or OpCode.DeleteContainer or OpCode.SetData or OpCode.Reconfig or OpCode.SetAcl
         or OpCode.Multi;

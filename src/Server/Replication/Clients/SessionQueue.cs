@@ -36,7 +36,7 @@ internal sealed class SessionQueue
     /// <summary>The number of requests that wait for an earlier one.</summary>
     public int Waiting { get; private set; }
 
-    /// <summary>The size of the waiting requests.</summary>
+    /// <summary>The total size in bytes of the requests that wait for an earlier request.</summary>
     public int WaitingBytes { get; private set; }
 
     /// <summary>The estimated size of the responses to the waiting requests.</summary>
@@ -48,10 +48,10 @@ internal sealed class SessionQueue
     /// <summary>Whether a write or a sync is in flight.</summary>
     public bool HasPending => _pending > 0;
 
-    /// <summary>Whether a new write has to wait.</summary>
+    /// <summary>Whether a new write must be queued, because a sync is in flight or an earlier write or sync has not started yet.</summary>
     public bool HoldsWrites => _pendingSyncs > 0 || _waitingChanges > 0;
 
-    /// <summary>Whether a new sync has to wait.</summary>
+    /// <summary>Whether a new sync must be queued, because an earlier write or sync has not started yet.</summary>
     public bool HoldsSyncs => _waitingChanges > 0;
 
     /// <summary>Adds a write of <paramref name="length"/> bytes that was proposed or forwarded.</summary>
@@ -95,7 +95,7 @@ internal sealed class SessionQueue
         _pendingSyncs--;
     }
 
-    /// <summary>Returns the oldest request, unless it is in flight.</summary>
+    /// <summary>Gets the oldest request without removing it. Returns false if the queue is empty or that request is in flight.</summary>
     public bool TryPeekWaiting(out ReadOnlySpan<byte> frame, out long receivedAt, out ErrorCode rejection)
     {
         frame = default;
