@@ -15,19 +15,17 @@ internal sealed class ReplicaStatistics(AppliedState applied, LocalSessions? loc
     /// <summary>Frames to clients, events included.</summary>
     public long PacketsSent { get; internal set; }
 
-    /// <summary>The number of unanswered requests.</summary>
     public int Outstanding { get; internal set; }
 
-    /// <summary>The size of the requests that are queued after a write or sync of their session.</summary>
+    /// <summary>The total size of the requests that wait for an earlier write or sync of the same session.</summary>
     public long WaitingBytes { get; internal set; }
 
-    /// <summary>The number of rejected credentials.</summary>
     public long AuthenticationFailures { get; internal set; }
 
-    /// <summary>Transactions whose digest differed from the tree's.</summary>
+    /// <summary>The number of transactions whose recorded digest differed from the digest of the tree after they were applied.</summary>
     public long DigestMismatches { get; internal set; }
 
-    /// <summary>Writes rejected because the disk had reached its reserve or the server was read-only.</summary>
+    /// <summary>Writes rejected because only the reserved disk space was left, or because the server was read-only.</summary>
     public long WritesRefused { get; internal set; }
 
     /// <summary>Writes rejected because they would have grown the tree beyond its memory limit.</summary>
@@ -39,7 +37,7 @@ internal sealed class ReplicaStatistics(AppliedState applied, LocalSessions? loc
     /// <summary>The limit for <see cref="TreeBytes"/>; 0 if there is none.</summary>
     public long MaxTreeBytes => options.MaxTreeBytes == long.MaxValue ? 0 : options.MaxTreeBytes;
 
-    /// <summary>Latencies since the start or the last reset.</summary>
+    /// <summary>Request latencies in milliseconds, since the server started or since the last <see cref="Reset"/>.</summary>
     public Summary Latency => _latency;
 
     /// <summary>Open connections, including those that have no session yet.</summary>
@@ -81,10 +79,12 @@ internal sealed class ReplicaStatistics(AppliedState applied, LocalSessions? loc
     /// <summary>Bytes of frames from clients, with their length prefixes.</summary>
     public long BytesReceived { get; internal set; }
 
-    /// <summary>Bytes of all responses and events. <see cref="Reset"/> keeps it, because the output limit depends on it.</summary>
+    /// <summary>
+    /// The total bytes of all responses and events. <see cref="Reset"/> does not clear it, because the limit on output per event loop
+    /// iteration is measured with it.
+    /// </summary>
     public long OutputBytes { get; private set; }
 
-    /// <summary>Bytes of watch events.</summary>
     public long WatchBytes { get; internal set; }
 
     /// <summary>Handshakes for a new or an existing session.</summary>
@@ -93,7 +93,6 @@ internal sealed class ReplicaStatistics(AppliedState applied, LocalSessions? loc
     /// <summary>Sessions that were resumed on a new connection.</summary>
     public long Reattached { get; internal set; }
 
-    /// <summary>Sessions that timed out.</summary>
     public long SessionsExpired { get; internal set; }
 
     /// <summary>Queued requests that were never started, because their connection closed.</summary>

@@ -9,7 +9,6 @@ namespace Coordination.Server.Replication;
 /// </param>
 internal readonly record struct ReplicaTime(long MonotonicMilliseconds, long WallMilliseconds, long PeerOffset = 0)
 {
-    /// <summary>The current time on the consensus clock.</summary>
     public long PeerMilliseconds => MonotonicMilliseconds + PeerOffset;
 
     /// <summary>Converts a deadline of the consensus protocol to monotonic milliseconds.</summary>

@@ -7,13 +7,12 @@ namespace Coordination.Server.Replication;
 /// <summary>The server's role, and the requests that it can accept now. A standalone server always serves and leads.</summary>
 internal sealed class ServingState(ReplicaContext context)
 {
-    /// <summary>The role that consensus reported last.</summary>
+    /// <summary>The role that the consensus protocol last reported for this server.</summary>
     public PeerStatus Status { get; set; } = new(PeerState.Looking, -1, 0, false, default);
 
     /// <summary>Whether the leader is established and the tree has caught up with it.</summary>
     public bool IsServing { get; private set; } = context.IsStandalone;
 
-    /// <summary>Whether this server is serving as the leader.</summary>
     public bool IsLeading { get; private set; } = context.IsStandalone;
 
     /// <summary>Whether this member has no leader and serves only reads.</summary>
@@ -25,12 +24,13 @@ internal sealed class ServingState(ReplicaContext context)
     /// <summary>Whether a client's write can be proposed or forwarded now.</summary>
     public bool CanAcceptWrites => IsServing && (!IsLeading || MayPropose);
 
-    /// <summary>False on a leader with <c>leaderServes</c> off.</summary>
+    /// <summary>Whether this server may accept clients. False only on a leader that has <c>leaderServes</c> turned off.</summary>
     public bool MayServe => !IsLeading || context.Options.LeaderServes;
 
     /// <summary>
-    /// Whether writes are rejected to keep the disk reserve for opening and closing sessions. In an ensemble this happens when the members
-    /// with free space do not form a quorum. A rejected write takes no zxid, because logging it would use up the reserve.
+    /// Whether writes are rejected for lack of disk space, so that the reserved space stays available for opening and closing sessions. An
+    /// ensemble rejects writes when the members that still have free space do not form a quorum. A rejected write takes no zxid, because
+    /// logging it would use up the reserved space.
     /// </summary>
     public bool RefusesWrites => context.Peer.RefusesWrites;
 

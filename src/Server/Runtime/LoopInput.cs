@@ -20,7 +20,7 @@ internal enum LoopInputKind
     /// <summary>A timer has fired.</summary>
     Time,
 
-    /// <summary>The log has grown enough for another snapshot.</summary>
+    /// <summary>The log has grown enough to trigger a snapshot.</summary>
     SnapshotDue,
 
     /// <summary>
@@ -34,10 +34,10 @@ internal enum LoopInputKind
     /// <summary>The snapshot writer has a free buffer, or has finished.</summary>
     SnapshotNext,
 
-    /// <summary>Some reads that waited behind writes are still unanswered.</summary>
+    /// <summary>Reads that were queued after a write did not all fit into an earlier iteration, and the rest can be answered now.</summary>
     WaitingNext,
 
-    /// <summary>The next slice of an answer to a four-letter command is due.</summary>
+    /// <summary>The next part of a four-letter command's response can be sent.</summary>
     ContinueResponse,
 
     /// <summary>Statistics for four-letter commands were collected. The target is the statistics.</summary>
@@ -70,7 +70,7 @@ internal enum LoopInputKind
     /// <summary>A consensus input. The target is an <see cref="Action"/>, which is dropped after the loop has ended.</summary>
     Member,
 
-    /// <summary>The target is an <see cref="Action"/>, which runs even after the loop has ended.</summary>
+    /// <summary>A call to run on the event loop. The target is an <see cref="Action"/>, which runs even after the loop has ended.</summary>
     Call,
 
     /// <summary>Something outside the loop failed. The target is the exception.</summary>

@@ -14,13 +14,11 @@ internal sealed class LoopLifetime
     /// <summary>Completes with the cause after the loop has failed and aborted its connections.</summary>
     public Task<Exception> Faulted => _faulted.Task;
 
-    /// <summary>Completes at the end of a graceful stop.</summary>
     public Task Drained => _drained.Task;
 
     /// <summary>Completes when the loop is disposed. Posted inputs may never run after that.</summary>
     public Task Disposed => _disposed.Task;
 
-    /// <summary>Whether a graceful stop has begun.</summary>
     public bool IsStopping { get; private set; }
 
     /// <summary>Whether the graceful stop no longer waits for clients or the disk.</summary>
@@ -45,7 +43,6 @@ internal sealed class LoopLifetime
 
     public void MarkDisposed() => _disposed.TrySetResult();
 
-    /// <summary>Creates the exception for a call that arrives after the loop has stopped or failed.</summary>
     public InvalidOperationException EndedException() =>
         new(Volatile.Read(ref _hasFailed) ? "The server has failed. See its log for the cause." : "The server has stopped.");
 }

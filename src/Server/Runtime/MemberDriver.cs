@@ -80,7 +80,10 @@ internal sealed class MemberDriver
         _statusChanged?.Invoke(current.Status, current.IsServing);
     }
 
-    /// <summary>Begins a leadership transfer. If <paramref name="successor"/> is null, it can also join a transfer in progress.</summary>
+    /// <summary>
+    /// Begins a leadership transfer. If <paramref name="successor"/> is null, any suitable follower may take over, and a transfer that is
+    /// already in progress is awaited instead of causing a rejection.
+    /// </summary>
     /// <returns>A task that completes when this member serves clients again.</returns>
     public Task<TransferOutcome> TransferLeadership(long? successor)
     {

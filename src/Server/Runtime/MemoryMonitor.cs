@@ -3,7 +3,7 @@ using Coordination.Server.Replication;
 
 namespace Coordination.Server.Runtime;
 
-/// <summary>Logs when the tree approaches its memory limit and when writes are rejected. Runs at the end of each iteration.</summary>
+/// <summary>Logs when the tree nears its memory limit and when writes are rejected. Runs after each event loop iteration.</summary>
 internal sealed class MemoryMonitor(ReplicaStatistics statistics, ServerLog log)
 {
     private const int WarningPercent = 75;

@@ -42,16 +42,17 @@ internal sealed class MemoryTrimmer(Func<long> endedConnections, TimeProvider ti
         bool isDue = collections == _collections && ended - _seen >= MinClosedConnections;
         if (isDue)
         {
-            // Prefer a blocking collection: it takes 10 to 20 ms after 17,000 connections, while a background one leaves a fragmented heap
-            // of twice the size. With a large heap, use a background one, because blocking would pause too long for little gain.
+            // Prefer a blocking collection: after 17,000 closed connections it takes 10 to 20 ms, while a background one leaves a
+            // fragmented heap of twice the size. With a large heap, use a background one, because blocking would pause too long for little
+            // gain.
             GC.Collect(GC.MaxGeneration, GCCollectionMode.Forced, blocking: GC.GetTotalMemory(forceFullCollection: false) < ShortWork);
             collections = GC.CollectionCount(GC.MaxGeneration);
             _seen = ended;
         }
         else if (collections != _collections)
         {
-            // The runtime ran a full collection itself. Still count the connections closed since the last check, as it may have missed
-            // them.
+            // .NET ran a full collection on its own since the last check. Connections that closed in that interval may have closed after
+            // the collection, so they still count toward the next one.
             _seen = _last;
         }
 

@@ -10,20 +10,20 @@ using Coordination.Server.Threading;
 namespace Coordination.Server.Runtime;
 
 /// <summary>
-/// Carries out an iteration's output: writes log entries, and sends replies and packets for other members. If the loop thread runs the
-/// fsync itself, it does so last, so that another thread can take over the loop if the fsync hangs.
+/// Carries out the output of an event loop iteration: writes log entries, and sends client replies and packets for other members. If the
+/// loop thread runs the fsync itself, it does so last, so that another thread can take over the loop if the fsync hangs.
 /// </summary>
 internal sealed class OutboxFlusher(
     Replica replica, ReplicaLoopDependencies dependencies, LogPipeline log, ClientTraffic traffic, PeerIO? peers, Action<LoopInput> post)
 {
-    // Only PollingThread has a timer that is precise enough for the delay. With a manual clock, a delay would never end.
+    // Null unless the loop runs on a PollingThread with a real clock. Other timers are too coarse for such a short delay, and with a manual
+    // clock the delay would never end.
     private readonly CommitDelay? _delay = dependencies is { Runner: PollingThread, Clock.IsManual: false } ? new(dependencies.Clock) : null;
     private Zxid _lastSubmitted = replica.LastProcessed;
     private Zxid _lastPersisted = replica.LastProcessed;
     private (long Received, long Sent) _reportedPackets;
     private bool _areWaitingReadsScheduled;
 
-    /// <summary>Whether every submitted log entry is durable.</summary>
     public bool IsLogDurable => _lastPersisted == _lastSubmitted;
 
     /// <summary>When <see cref="Flush"/> must run although no input has arrived, in monotonic milliseconds.</summary>
@@ -55,7 +55,6 @@ internal sealed class OutboxFlusher(
         return true;
     }
 
-    /// <summary>Notifies the replica that the log is durable up to <paramref name="zxid"/>.</summary>
     public void Persisted(Zxid zxid)
     {
         // Ignore an outdated zxid: the log thread can report an earlier batch after the loop thread has fsynced a later one.
@@ -65,7 +64,7 @@ internal sealed class OutboxFlusher(
         ScheduleWaitingReads();
     }
 
-    /// <summary>Answers reads that waited behind writes and did not fit into an earlier iteration.</summary>
+    /// <summary>Answers reads that were queued after a write and did not fit into an earlier event loop iteration.</summary>
     public void ProcessWaitingReads()
     {
         _areWaitingReadsScheduled = false;
@@ -99,7 +98,7 @@ internal sealed class OutboxFlusher(
             log.Submit(batch);
         }
 
-        // Clear both outboxes now, because another thread may take over the loop and call the core during the fsync.
+        // Clear both outboxes now, because during the fsync another thread may take over the loop and add new output to them.
         member?.Clear();
         outbox.Clear();
         return inPlace ? _lastSubmitted : null;
@@ -128,7 +127,10 @@ internal sealed class OutboxFlusher(
         post(new LoopInput(LoopInputKind.WaitingNext));
     }
 
-    /// <summary>Reports the packet counts since the last report, because an iteration whose thread was replaced reports none.</summary>
+    /// <summary>
+    /// Reports the packets since the last report to the metrics. This can cover several event loop iterations, because an iteration skips
+    /// its report if another thread takes over the loop during its fsync.
+    /// </summary>
     private void ReportPackets()
     {
         (long received, long sent) = (replica.Statistics.PacketsReceived, replica.Statistics.PacketsSent);

@@ -1,8 +1,8 @@
 namespace Coordination.Server.Runtime;
 
 /// <summary>
-/// Delays the next tick after the process was paused, so that heartbeats waiting in the sockets are read before a session or a peer is
-/// declared dead. Expiring a session late is always safe.
+/// Delays the next timeout check (tick) after the process was paused, so that heartbeats waiting in the sockets are read before a session
+/// or a peer is declared dead. Expiring a session late is always safe.
 /// </summary>
 internal sealed class PauseGrace
 {
@@ -16,10 +16,13 @@ internal sealed class PauseGrace
     private long _until;
     private long _plannedAt;
 
-    /// <summary>At the end of an iteration: returns when to wake up for the tick that is due at <paramref name="dueAt"/>.</summary>
+    /// <summary>Returns when the event loop should wake up for its next tick. Call it at the end of each iteration.</summary>
     public long Plan(long dueAt) => _plannedAt = Math.Max(dueAt, _until);
 
-    /// <summary>Whether the tick is due and not in a grace period. Call it after the inputs, with monotonic milliseconds.</summary>
+    /// <summary>
+    /// Whether timeouts may be checked now: the tick is due, and there was no recent pause. Call it after the event loop has handled its
+    /// inputs. Times are monotonic milliseconds.
+    /// </summary>
     public bool MayTick(long now, long dueAt)
     {
         if (now < dueAt)
@@ -31,7 +34,7 @@ internal sealed class PauseGrace
         if (now < _until)
             return false;
 
-        // A tick is not late if it became due during the previous iteration, for example during an fsync.
+        // Measure lateness from the planned wake-up, so that a long iteration (a slow fsync, for example) is not mistaken for a pause.
         if (now - Math.Max(dueAt, _plannedAt) <= _tolerated)
         {
             _tolerated = LateTick;

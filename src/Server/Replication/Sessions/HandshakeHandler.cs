@@ -23,7 +23,8 @@ internal sealed class HandshakeHandler(
             return;
         }
 
-        // Reject new sessions during the wait after a restore, even for a held handshake. No client may resume the wait's own session.
+        // After a restore, new sessions are rejected until the old ones would have timed out, even if the handshake arrived earlier. The
+        // wait is stored as a session without a client (see RestoreHold), so also reject any attempt to resume that session.
         if (request.SessionId is 0 or RestoreHold.SessionId && RestoreHold.Find(applied.State.Sessions) is not null)
         {
             connections.Close(link, CloseReason.NotServing, TraceKind.SessionRefused, "the sessions from before a restore have not timed out yet");
@@ -75,7 +76,7 @@ internal sealed class HandshakeHandler(
             context.ReportSlow(proposal.Link, OpCode.CreateSession, null, proposal.ReceivedAt);
     }
 
-    /// <summary>Repeats a handshake for an unknown session, now that a quorum has confirmed this leader.</summary>
+    /// <summary>Processes a reconnect to an unknown session again, now that a quorum has confirmed that this server still leads.</summary>
     public void LeaderConfirmed(ClientLink link, SessionQuery query)
     {
         if (!serving.IsLeading || !link.AwaitsSession)
@@ -88,7 +89,7 @@ internal sealed class HandshakeHandler(
             connections.Close(link, CloseReason.NotServing);
     }
 
-    /// <summary>Repeats a handshake that was parked during a leadership transfer. Its password has already been checked.</summary>
+    /// <summary>Retries a reconnect that had to wait for a leadership transfer. Its password has already been checked.</summary>
     public void Retry(ClientLink link, long id, int timeout)
     {
         if (!serving.IsLeading)
@@ -131,8 +132,8 @@ internal sealed class HandshakeHandler(
     }
 
     /// <summary>
-    /// Checks the password and closes the session's previous connection. Apache closes that connection even if the password is wrong. With
-    /// keyed passwords this server does not, because anyone could then disconnect any client.
+    /// Checks the password and closes the session's previous connection. Apache closes that connection even if the password is wrong. If
+    /// passwords are derived from a session secret, a wrong password closes nothing, because anyone could otherwise disconnect any client.
     /// </summary>
     private bool CheckPassword(long id, byte[]? password)
     {
@@ -143,8 +144,9 @@ internal sealed class HandshakeHandler(
     }
 
     /// <summary>
-    /// Rejects a wrong password. A member added after the session secret cannot tell which sessions predate the secret, so another member
-    /// may still accept an Apache-style password. In that case, close without a reply, so that the client tries another member.
+    /// Rejects a wrong password. Sessions opened before the session secret was configured still use Apache's password, but a member that
+    /// joined later cannot tell which sessions those are. So if the password is Apache's and the session is alive, close without a reply,
+    /// and the client tries another member.
     /// </summary>
     private void RejectPassword(ClientLink link, long id, byte[]? password)
     {
@@ -167,14 +169,18 @@ internal sealed class HandshakeHandler(
         sessions.Touch(session);
         Zxid until = context.IsStandalone ? context.Peer.LastProposed : owners.Move(session.Id, context.OwnSid);
 
-        // Writes from the previous connection may be in flight. A client admitted before them could miss their effect and repeat them.
+        // Writes from the previous connection may be in flight. Answer the handshake only after they are applied. Otherwise the client
+        // could conclude that they failed and repeat them.
         if (context.InFlight.Proposals.Count == 0)
             pending.Admit(link, session);
         else
             pending.AdmitAfter(link, session, until);
     }
 
-    /// <summary>Resumes a local session. False if it is not local here, or if only the leader knows how its upgrade ended.</summary>
+    /// <summary>
+    /// Resumes a local session. Returns false if this member has no such local session, or if the session is being upgraded to a global one
+    /// and this member has to ask the leader for the outcome.
+    /// </summary>
     private bool TryReattachLocal(ClientLink link, long id, int timeout)
     {
         if (!sessions.Local.TryGet(id, out Session? session) || session.IsClosing)
@@ -201,9 +207,10 @@ internal sealed class HandshakeHandler(
     }
 
     /// <summary>
-    /// Handles a handshake in read-only mode, where only local sessions can resume. A rejection makes the client give up its session, so it
-    /// needs proof that the session has ended: the tree lacks the session but contains a zxid that the client has seen. Otherwise the
-    /// connection is just closed, because the session may have been created or upgraded without this member's knowledge.
+    /// Handles a handshake in read-only mode, where only local sessions can resume. Answering "expired" makes the client give up its
+    /// session. So that answer requires a wrong password, or proof that the session has ended: the tree lacks the session although it
+    /// includes a zxid that the client has seen. Otherwise the connection is closed without a reply, because the session may have become
+    /// global, or been created, without this member's knowledge.
     /// </summary>
     private void ReattachReadOnly(ClientLink link, in ConnectRequest request, int timeout)
     {

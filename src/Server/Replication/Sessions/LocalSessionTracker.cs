@@ -12,7 +12,10 @@ internal sealed class LocalSessionTracker(ReplicaContext context, ConnectionTabl
     private readonly EndedSessions? _ended =
         table is null ? null : new(context.Ensemble.Options.InitMilliseconds + context.Ensemble.Options.SyncMilliseconds);
 
-    /// <summary>Local sessions that ended during their upgrade and may exist as global sessions. Kept until there is a leader.</summary>
+    /// <summary>
+    /// Local sessions that expired here while being upgraded to global ones. The upgrade may have succeeded, so they may still be alive.
+    /// The set is cleared when there is a leader again.
+    /// </summary>
     private readonly HashSet<long> _uncertain = [];
 
     public bool IsEnabled => table is not null;
@@ -34,8 +37,8 @@ internal sealed class LocalSessionTracker(ReplicaContext context, ConnectionTabl
     public bool MayBeAlive(long id) => TryGet(id, out _) || _uncertain.Contains(id);
 
     /// <summary>
-    /// Leader: whether an unknown session may be a local session of the server that sent its write. The leader cannot verify another
-    /// server's local sessions, so it assumes so, unless a global session with that id has just ended.
+    /// Leader: whether a session that is not global may be a local session of server <paramref name="sid"/>, which sent a write for it. The
+    /// leader cannot see other servers' local sessions, so it assumes that it is, unless a global session with that id has just ended.
     /// </summary>
     public bool MayBeLocalTo(long id, long sid) =>
         _ended is not null && !_ended.Contains(id, context.Now)

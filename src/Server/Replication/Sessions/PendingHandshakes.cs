@@ -16,7 +16,6 @@ internal sealed class PendingHandshakes(
 
     private WaitingReconnects Waiting => context.InFlight.Reconnects;
 
-    /// <summary>Accepts the handshake and starts serving the connection.</summary>
     public void Admit(ClientLink link, Session session)
     {
         connections.Bind(link, session);
@@ -55,7 +54,7 @@ internal sealed class PendingHandshakes(
         syncs.ConfirmLeader(new SessionQuery(new RevalidateRequest(id, timeout), link, password, Learner: null));
     }
 
-    /// <summary>Learner: asks the leader whether a session is alive, which also makes this member the session's owner.</summary>
+    /// <summary>Learner: asks the leader whether a session is alive. The leader also records that the session has moved here.</summary>
     public void Revalidate(ClientLink link, long id, int timeout)
     {
         if (Waiting.Validating.TryGetValue(id, out (Reconnect Client, int Queries) earlier) && earlier.Client.Link.AwaitsSession)
@@ -73,8 +72,9 @@ internal sealed class PendingHandshakes(
         if (!Waiting.Validating.TryGetValue(response.SessionId, out (Reconnect Client, int Queries) asked))
             return;
 
-        // Wait for the last query's answer: each query may log a session move, and applying a later move would disconnect the client. This
-        // does not apply to Apache, whose leaders log no moves and whose observer masters may lose an answer.
+        // If the client reconnected several times, wait for the answer to the last query. The leader may log a "session moved" transaction
+        // for each query, and applying one after the client is admitted would disconnect it. Do not wait under an Apache leader: it logs no
+        // such transactions, and an Apache observer master may lose an answer.
         if (asked.Queries > 1 && serving.Status.LeaderIsCoordination)
         {
             Waiting.Validating[response.SessionId] = (asked.Client, asked.Queries - 1);
@@ -85,7 +85,7 @@ internal sealed class PendingHandshakes(
         if (!asked.Client.Link.AwaitsSession)
             return;
 
-        // The session's createSession transaction may be committed but not yet applied here.
+        // Admit the client only after all commits so far are applied here, because they may include the session's createSession.
         if (response.IsValid)
             Waiting.Validated.Enqueue((context.Peer.LastCommitted, asked.Client));
         else
@@ -102,7 +102,6 @@ internal sealed class PendingHandshakes(
             sessions.ReportToLeader(new SessionTouch(client.Session, client.Timeout));
     }
 
-    /// <summary>Answers all handshakes whose wait is over.</summary>
     public void AdmitReady()
     {
         AdmitReturning();
@@ -145,7 +144,7 @@ internal sealed class PendingHandshakes(
             return;
         }
 
-        // Close any other connection of this session. This link may already be the bound one, if this member was the leader before.
+        // Close any other connection of this session. If this member was the leader before, the session may already use this connection.
         if (connections.TryGet(session.Id, out ClientLink? other) && !ReferenceEquals(other, client.Link))
             connections.Close(other, CloseReason.SessionMovedHere);
         context.Statistics.Reattached++;

@@ -9,16 +9,20 @@ namespace Coordination.Server.Replication;
 /// being applied after the client's newer requests.
 /// </summary>
 /// <remarks>
-/// Connections outlive a leader, but this record does not. So the leader logs a move transaction before it admits a client at a new server.
-/// Each forwarded request carries its server's last applied zxid, or <see cref="Left"/> once that server has applied the move. A server
-/// that serves under a later leader has applied all earlier moves.
+/// Connections survive a leader change, but this record does not. So the leader logs a "session moved" transaction (a move) before it
+/// admits a client at a new server. Each forwarded request carries the last zxid that the forwarding server has applied, and is rejected if
+/// that zxid precedes the move. Once the old server has applied the move, it sends <see cref="Left"/> instead, which is always rejected.
+/// This also works under a later leader, because a server applies all earlier moves before it serves again.
 /// </remarks>
 internal sealed class SessionOwners(ReplicaContext context, AppliedState applied, Proposer proposer, LocalSessionTracker local)
 {
-    /// <summary>The xid of a move transaction, which no request uses. Apache servers see the transaction as a failed request.</summary>
+    /// <summary>The xid that marks a "session moved" transaction. No request uses it. To Apache servers, it is a failed request.</summary>
     public const int MoveXid = WellKnownXid.Notification;
 
-    /// <summary>Sent instead of the last applied zxid once the session has moved away. It cannot be 0, which means an empty log.</summary>
+    /// <summary>
+    /// The value that a server forwards with a request, in place of its last applied zxid, if the session has moved to another server. It
+    /// cannot be 0, because 0 is the last zxid of an empty log.
+    /// </summary>
     public static readonly Zxid Left = new(long.MinValue);
 
     private Dictionary<long, (long Sid, Zxid MovedAt)> Openings => context.InFlight.Openings;
@@ -46,7 +50,7 @@ internal sealed class SessionOwners(ReplicaContext context, AppliedState applied
             return session.MovedAt;
         }
 
-        // The followers have already applied the session's creation, but the leader has not, because its own disk is behind.
+        // If the leader's disk is slow, a client can reconnect to a session that the followers have created but the leader has not yet.
         if (Openings.TryGetValue(id, out (long Sid, Zxid MovedAt) owner))
             return (Openings[id] = Move(id, sid, owner)).MovedAt;
         return context.Peer.LastProposed;
@@ -76,7 +80,10 @@ internal sealed class SessionOwners(ReplicaContext context, AppliedState applied
         return CheckMove(asOf, sid, (session.Owner, session.MovedAt));
     }
 
-    /// <summary>Detects a request from an old connection. Apache servers send no zxid, so for them only the sender is compared.</summary>
+    /// <summary>
+    /// Returns <see cref="ErrorCode.SessionMoved"/> for a request from a session's old connection. Apache servers forward no zxid, so their
+    /// request is rejected if the sending server is not the session's current server.
+    /// </summary>
     private static ErrorCode CheckMove(Zxid asOf, long sid, in (long Sid, Zxid MovedAt) owner)
     {
         bool isLate = asOf == QuorumPacketWriter.NoZxid ? sid != owner.Sid : asOf == Left || asOf < owner.MovedAt;
@@ -84,8 +91,8 @@ internal sealed class SessionOwners(ReplicaContext context, AppliedState applied
     }
 
     /// <summary>
-    /// Proposes a move transaction, or reuses one to the same server that is still in flight and so has admitted no connection. If each
-    /// attempt logged a new move, a client whose connect timeout is shorter than an fsync would never be admitted.
+    /// Proposes a "session moved" transaction, or reuses one for the same server that is still in flight and so has admitted no client. If
+    /// each reconnect logged a new one, a client whose connect timeout is shorter than an fsync would never be admitted.
     /// </summary>
     private (long Sid, Zxid MovedAt) Move(long id, long sid, in (long Sid, Zxid MovedAt) owner)
     {

@@ -16,12 +16,11 @@ internal sealed class SessionTracker(ReplicaContext context, AppliedState applie
 
     public LocalSessionTracker Local { get; } = local;
 
-    /// <summary>When the next global session may expire.</summary>
     public long NextDeadline => _expiry.NextDeadline;
 
     /// <summary>
-    /// The remaining time of the <see cref="RestoreHold"/>, or null if there is none. A learner counts from when it began to serve, so a
-    /// learner that joined late reports more time than the leader.
+    /// How much longer new sessions are blocked after a restore (see <see cref="RestoreHold"/>), or null if they are not. A learner counts
+    /// from when it began to serve, so a learner that joined late reports more time than the leader.
     /// </summary>
     public TimeSpan? HoldRemaining => RestoreHold.Find(applied.State.Sessions) is { } hold
         ? TimeSpan.FromMilliseconds(serving.IsServing ? Math.Max(0, _holdEndsAt - context.Now) : LengthOf(hold))
@@ -35,8 +34,8 @@ internal sealed class SessionTracker(ReplicaContext context, AppliedState applie
     }
 
     /// <summary>
-    /// Advances the next session id, in case the clock was set back. A new id must not be in use, and must not appear to predate the
-    /// session secret, because that session would accept Apache's predictable password.
+    /// Advances the next session id past all ids in use, in case the clock was set back. It also skips the ids from before the session
+    /// secret was configured, because a session with such an id would accept Apache's predictable password.
     /// </summary>
     public void SkipUsedIds()
     {
@@ -95,8 +94,9 @@ internal sealed class SessionTracker(ReplicaContext context, AppliedState applie
     }
 
     /// <summary>
-    /// Keeps a session alive while the server is not reading from its client. A global session is not reported if it has moved, or if a
-    /// move from the previous epoch may still arrive, because a new leader adopts the first timeout that is reported for a session.
+    /// Keeps a session alive while the server is not reading from its client. Between leaders, a global session is skipped if it has moved
+    /// to another server, or if this member could still learn of such a move from the previous epoch. This member's timeout for the session
+    /// could be outdated, and a new leader adopts the first timeout that is reported to it.
     /// </summary>
     public void KeepAlive(ClientLink link)
     {
@@ -123,7 +123,7 @@ internal sealed class SessionTracker(ReplicaContext context, AppliedState applie
         }
     }
 
-    /// <summary>Records activity at another server, and adopts the timeout negotiated there unless it is 0.</summary>
+    /// <summary>Renews a session that is active at another server. Adopts the timeout negotiated there, unless 0 is passed.</summary>
     public void TouchRemote(long id, int timeout)
     {
         if (!applied.TryGetLiveSession(id, out Session? session))
@@ -186,6 +186,6 @@ internal sealed class SessionTracker(ReplicaContext context, AppliedState applie
         applied.State.Sessions.ForgetLeadership();
     }
 
-    // Sessions that opened after the backup are unknown, and may have had any timeout up to the maximum.
+    // Wait at least the maximum session timeout, because a session opened after the backup is unknown and may have used that timeout.
     private int LengthOf(Session hold) => Math.Max(hold.TimeoutMilliseconds, context.Options.EffectiveMaxSessionTimeout);
 }

@@ -8,7 +8,7 @@ internal readonly record struct Reconnect(long Session, ClientLink Link, int Tim
 /// <summary>The reconnecting clients that <see cref="PendingHandshakes"/> has not answered yet.</summary>
 internal sealed class WaitingReconnects
 {
-    /// <summary>Leader: clients that wait for a zxid to be applied.</summary>
+    /// <summary>Leader: reconnecting clients, each with the zxid that must be applied before its handshake is answered.</summary>
     public PriorityQueue<ClientLink, Zxid> Returning { get; } = new();
 
     /// <summary>Learner: clients of local sessions that wait until <see cref="ForwardedRequests.Settled"/> reaches <c>Until</c>.</summary>
@@ -22,11 +22,14 @@ internal sealed class WaitingReconnects
 
     public bool IsEmpty => Returning.Count == 0 && ReturningLocal.Count == 0 && Validating.Count == 0 && Validated.Count == 0;
 
-    /// <summary>A learner's waiting clients. Validated clients come first, so that a later reconnect of the same session wins.</summary>
+    /// <summary>
+    /// Lists the clients in <see cref="Validated"/> and then those in <see cref="Validating"/>. In this order, a session's newer reconnect
+    /// is processed last and replaces its older one.
+    /// </summary>
     public IEnumerable<Reconnect> LearnersClients() => Validated.Select(static entry => entry.Client)
         .Concat(Validating.Values.Select(static entry => entry.Client).OrderBy(static client => client.Session));
 
-    /// <summary>Copies the waiting clients of global sessions, for the next leader.</summary>
+    /// <summary>Copies the waiting reconnects of global sessions to <paramref name="parked"/>, to retry under the next leader.</summary>
     public void Park(ParkedRequests parked)
     {
         foreach (Reconnect client in LearnersClients())

@@ -1,6 +1,5 @@
 namespace Coordination.Server.Replication;
 
-/// <summary>A FIFO queue of bytes in one reused array.</summary>
 internal sealed class ByteQueue
 {
     /// <summary>An array larger than this is released when the queue becomes empty.</summary>

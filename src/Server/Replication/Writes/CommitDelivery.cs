@@ -10,10 +10,12 @@ internal sealed class CommitDelivery(
     ReplicaContext context, AppliedState applied, Proposer proposer, LearnerWritePath learnerWrites, SyncResponder syncs,
     UnfinishedRequests unfinished, TransactionApplier applier)
 {
-    /// <summary>How many znodes one loop iteration may visit to count new quotas' usage. A started count always finishes.</summary>
+    /// <summary>
+    /// How many znodes one event loop iteration may visit to compute the usage of newly set quotas. The limit is checked only between
+    /// transactions, so one large subtree can exceed it.
+    /// </summary>
     private const int MaxWalk = 10_000;
 
-    /// <summary>The consensus peer that receives the tree's identity and digests; null on a standalone server.</summary>
     private readonly ZabPeer? _ensemble = context.Peer as ZabPeer;
 
     /// <summary>
@@ -53,7 +55,7 @@ internal sealed class CommitDelivery(
             unfinished.Abandon();
     }
 
-    /// <summary>Reports the ensemble identity and the digest of the tree to consensus.</summary>
+    /// <summary>Passes the ensemble's unique id, which is stored in the tree, and the tree's digest to the consensus protocol.</summary>
     public void DescribeTree()
     {
         _ensemble?.Guard.See(EnsembleIdentity.Recall(applied.State, applied.LastProcessed));

@@ -32,7 +32,7 @@ internal sealed class ContainerReaper(ReplicaOptions options)
     /// <summary>The scan pauses while this many paths await deletion. Without a rate limit, one iteration deletes them all.</summary>
     private int MaxDue => _isPaced ? 10_000 : Slice;
 
-    /// <summary>When the rate limit allows the next deletion. It counts from the scan's start, so a late tick can catch up.</summary>
+    /// <summary>When the rate limit allows the next deletion. It counts from the scan's start, so delayed deletions can catch up.</summary>
     private long NextTake => _isPaced ? _scanStart + (_taken * 60_000 / Math.Max(1, options.ContainerMaxPerMinute)) : _scanStart;
 
     /// <summary>When the next scan or deletion is due, in monotonic milliseconds.</summary>
@@ -46,8 +46,9 @@ internal sealed class ContainerReaper(ReplicaOptions options)
     }
 
     /// <summary>
-    /// How long a container may wait for its first child, in milliseconds; 0 for no limit. A full tree accepts a container but rejects its
-    /// persistent child, so containers without data then get a short limit. Otherwise they would use up the reserve.
+    /// Returns how long a container may wait for its first child, in milliseconds; 0 for no limit. A tree at its memory limit still accepts
+    /// containers, but rejects persistent children. Containers without data then wait at most one check interval. Otherwise they would pile
+    /// up and use the memory of the <see cref="GrowthReserve"/>.
     /// </summary>
     public long MaxNeverUsed(DataTree tree, bool hasData)
     {
@@ -63,7 +64,7 @@ internal sealed class ContainerReaper(ReplicaOptions options)
             _nextScan = now + options.ContainerCheckIntervalMilliseconds;
     }
 
-    /// <summary>Continues the current scan by one slice, or starts a scan if one is due.</summary>
+    /// <summary>Checks the next batch of znodes in the current scan, or starts a scan if it is time for one.</summary>
     public void Collect(DataTree tree, ReplicaTime now)
     {
         if (_isScanning)
@@ -100,7 +101,8 @@ internal sealed class ContainerReaper(ReplicaOptions options)
         return true;
     }
 
-    // The threshold is at least an eighth of the containers that the last scan kept, so scans cost at most nine checks per new container.
+    // Whether enough containers were added to start a scan early. Requiring growth by at least an eighth since the last scan limits the
+    // cost of scanning to nine checks per new container.
     private bool HasGrown(DataTree tree) => !_isPaced && _nextScan != long.MaxValue
         && tree.Indexes.Containers.Count - _keptContainers >= Math.Max(EarlyScanGrowth, _keptContainers / 8);
 

@@ -16,14 +16,13 @@ internal readonly record struct ClientWrite(
     /// <summary>The size of the request body, set when the write is forwarded.</summary>
     public int Length { get; init; }
 
-    /// <summary>The request as the audit log needs it; null if it is not audited.</summary>
     public AuditedWrite? Audit { get; init; }
 }
 
 /// <summary>
-/// The forwarded writes that are not applied yet, in the order in which they were sent. The leader creates exactly one transaction for
-/// each, in that order, so a transaction is matched to the oldest write by session and xid. A session expiry never matches another kind of
-/// write, although its xid, 0, is also the first xid of some clients.
+/// The writes that were forwarded to the leader and are not applied yet, in the order in which they were sent. The leader creates exactly
+/// one transaction for each, in that order, so a transaction is matched to the oldest write by session and xid. A closeSession transaction
+/// matches only a close request: an expiry has xid 0, which some clients also use for their first write.
 /// </summary>
 internal sealed class ForwardedRequests
 {
@@ -41,16 +40,14 @@ internal sealed class ForwardedRequests
 
     public int Count => _requests.Count;
 
-    /// <summary>The total size of the request bodies.</summary>
     public int Bytes => _records.Content.Length;
 
-    /// <summary>Whether the oldest write must wait, because its connection has unanswered reads before it.</summary>
+    /// <summary>Whether the oldest write cannot be applied yet, because earlier reads on its connection must be answered first.</summary>
     public bool IsBlockedByReads => _requests.TryPeek(out ClientWrite request) && request.Link is { HasDeferredReads: true, Stage: LinkStage.Serving };
 
-    /// <summary>The sessions that have writes in flight.</summary>
     public long[] Sessions => [.. _requests.Select(static request => request.Session).Distinct()];
 
-    /// <summary>Remembers a write. Call this before it is sent.</summary>
+    /// <summary>Records a write. Call this before the write is sent to the leader.</summary>
     public void Add(in ClientWrite request, ReadOnlySpan<byte> record)
     {
         Sent++;

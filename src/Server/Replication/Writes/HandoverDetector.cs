@@ -3,10 +3,13 @@ using Coordination.Server.Tree;
 
 namespace Coordination.Server.Replication;
 
-/// <summary>Recognizes a client that queues for a lock just as the lock passes to an earlier waiter. Times are monotonic milliseconds.</summary>
+/// <summary>
+/// Recognizes a client that starts waiting for a lock just as the lock passes from its holder to another waiter. The log briefly delays
+/// that client's create, so that it can share an fsync with the next release. Times are monotonic milliseconds.
+/// </summary>
 internal sealed class HandoverDetector
 {
-    // In milliseconds. It allows for one fsync, because a loop iteration's timestamp is taken before its fsync.
+    // The most milliseconds from the delete to the create. It allows for one fsync, as the delete is timestamped before its fsync.
     private const int MaxAge = 4;
 
     private string? _deleted;

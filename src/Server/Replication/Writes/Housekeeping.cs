@@ -16,7 +16,10 @@ internal sealed class Housekeeping(
     /// <summary>A batch ends once its transactions reach this size. The last transaction can exceed it by any amount.</summary>
     private const int MaxBatchBytes = 4 << 20;
 
-    /// <summary>Milliseconds between ticks while a batch is in flight. The runtime needs ticks to detect a process pause.</summary>
+    /// <summary>
+    /// Milliseconds between calls to <see cref="Run"/> while a batch is in flight. These calls have no work to do, but the runtime detects
+    /// a paused process by a timer that fires late.
+    /// </summary>
     private const int CheckInterval = 100;
 
     private const string OnRequest = "expired on request";
@@ -32,7 +35,7 @@ internal sealed class Housekeeping(
 
     private bool IsBatchInFlight => applied.LastProcessed < _batchEnd;
 
-    /// <summary>Proposes an identity for an ensemble that has none, or puts back an identity that a client has overwritten.</summary>
+    /// <summary>Proposes a unique id for an ensemble that has none, or rewrites the id's znode if a client has overwritten it.</summary>
     public void ChooseEnsembleIdentity()
     {
         if (!serving.MayPropose || context.Options.NewEnsembleId is not { } id)
@@ -67,7 +70,10 @@ internal sealed class Housekeeping(
         }
     }
 
-    /// <summary>Proposes the next batch. Nothing expires while clients are held, because their pings are waiting to be read.</summary>
+    /// <summary>
+    /// Proposes the next batch of expiries and deletions. Does nothing while the server is not reading from clients
+    /// (<paramref name="areClientsHeld"/>), because unread pings would make live sessions expire.
+    /// </summary>
     public void Run(bool areClientsHeld)
     {
         _checkedAt = context.Now;

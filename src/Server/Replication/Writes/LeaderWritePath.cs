@@ -36,7 +36,7 @@ internal sealed class LeaderWritePath(
         }
         catch (JuteFormatException malformed)
         {
-            // Apache decodes a null path, takes a zxid, and fails only when it uses the path.
+            // A malformed write normally takes no zxid. A null path does, because Apache detects it only after assigning the zxid.
             if (!isInFlight && !write.Operation.ConsumesZxidWhenMalformed && malformed.Error != JuteError.NullText)
                 return false;
             record = new ErrorTransaction(ErrorCode.MarshallingError);

@@ -16,15 +16,15 @@ internal sealed class LearnerCaller(long session, Identities identities) : ICall
     /// <inheritdoc/>
     public ErrorCode OwnershipError { get; set; }
 
-    /// <summary>Watches are kept by the client's own server.</summary>
+    /// <summary>Always throws, because watches are set on the client's own server and not through a forwarded request.</summary>
     Watcher ICaller.Watcher => throw new InvalidOperationException("A forwarded request cannot set a watch.");
 
     long ICaller.MaxReplyBytes => 0;
 }
 
 /// <summary>
-/// The leader's cache of one learner's clients, which avoids decoding the identities of every request. An entry is removed when its session
-/// ends. Identities that exceed <see cref="Identities.MaxBytes"/> are not cached.
+/// The leader's cache of the auth identities of one learner's clients, which avoids decoding them for every forwarded request. An entry is
+/// removed when its session ends. Identities that exceed <see cref="Identities.MaxBytes"/> are not cached.
 /// </summary>
 internal sealed class LearnerRelay
 {

@@ -18,7 +18,7 @@ internal sealed class LearnerRequests(
 
     private long _heldBackBytes;
 
-    /// <summary>The number of clients of learners whose identities the leader has cached.</summary>
+    /// <summary>The number of sessions, over all learners, whose auth identities the leader has cached.</summary>
     public int KnownCallers => context.InFlight.Relays.Sum(static relay => relay.Count);
 
     private bool MayTakeNow => serving.MayPropose && _heldBack.Count == 0;
@@ -59,7 +59,7 @@ internal sealed class LearnerRequests(
         }
     }
 
-    /// <summary>Answers a query about an unknown session, now that a quorum has confirmed this leader.</summary>
+    /// <summary>Answers a learner's query about an unknown session, now that a quorum has confirmed that this server still leads.</summary>
     public void LeaderConfirmed(PeerLink learner, RevalidateRequest request)
     {
         if (!serving.IsLeading)
@@ -96,8 +96,8 @@ internal sealed class LearnerRequests(
     }
 
     /// <summary>
-    /// Drops all waiting requests. Call it as soon as the role ends, because learners of the next role can send requests while this member
-    /// is still applying the previous role's transactions.
+    /// Drops all waiting requests. Call it as soon as this server stops leading. If it is elected again, learners can send new requests
+    /// while it is still applying the previous epoch's transactions.
     /// </summary>
     public void DropWaiting()
     {
@@ -125,7 +125,10 @@ internal sealed class LearnerRequests(
             request.Learner, $"{_heldBackBytes} bytes of requests are queued during a leadership transfer, which exceeds the limit");
     }
 
-    /// <summary>Moves a session to the learner. The answer waits for its earlier writes, so the client cannot repeat them.</summary>
+    /// <summary>
+    /// Records that a session has moved to the learner. The answer is delayed until the session's earlier writes are applied. Otherwise the
+    /// client could conclude that they failed and repeat them.
+    /// </summary>
     private void Take(PeerLink learner, RevalidateRequest request)
     {
         sessions.TouchRemote(request.SessionId, request.TimeoutMilliseconds);
@@ -152,13 +155,13 @@ internal sealed class LearnerRequests(
         proposer.Propose(record, header.SessionId, header.Cxid);
     }
 
-    /// <summary>Every forwarded write becomes exactly one transaction, even an invalid one, because the learner waits for it.</summary>
+    /// <summary>Builds the transaction for a forwarded write. Even an invalid write gets one, because the learner waits for it.</summary>
     private TransactionRecord Prepare(
         PeerLink learner, Zxid asOf, in ForwardedRequestHeader header, ref JuteReader reader, ReadOnlySpan<byte> identities)
     {
         PendingChanges pending = proposer.Begin();
 
-        // Type Auth marks a request whose identities were too large to forward.
+        // A request whose auth identities were too large to forward arrives with its type replaced by Auth.
         if (header.Type == OpCode.Auth)
             return new ErrorTransaction(ErrorCode.AuthFailed);
 

@@ -50,7 +50,8 @@ internal sealed class LearnerWritePath(ReplicaContext context, AppliedState appl
             && header.Type is not (OpCode.Sync or OpCode.CreateSession or OpCode.CloseSession)
             && context.InFlight.MovedWithin.TryGetValue(header.SessionId, out long sid) && sid != observer.Sid;
 
-        // Type Auth marks a request whose identities were too large to forward. An Apache leader would never answer it.
+        // Two kinds of request must fail: one from a session's old connection, and one whose auth identities were too large to forward
+        // (marked by type Auth). An Apache leader cannot detect the first and never answers the second, so send it a request that fails.
         if (!serving.Status.LeaderIsCoordination && (isLate || header.Type == OpCode.Auth))
             RelayAsFailure(observer, header);
         else

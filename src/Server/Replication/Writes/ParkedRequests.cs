@@ -17,12 +17,11 @@ internal sealed class ParkedRequests
     public IReadOnlyList<Reconnect> Reconnects => _reconnects;
 
     /// <summary>
-    /// Whether these requests were parked a second time, after a leader had proposed some earlier ones. They can be resent only if that
-    /// leader also steps down gracefully, because the outcome of the earlier requests is otherwise unknown.
+    /// Whether these requests are left over from a resend: the new leader proposed some of the parked requests and then had to stop. The
+    /// rest can be resent only if that leader also steps down gracefully. Otherwise the outcome of the proposed ones is unknown.
     /// </summary>
     public bool IsRemainder { get; init; }
 
-    /// <summary>Whether a connection has a parked request.</summary>
     public bool Holds(ClientLink link) => _links.Contains(link);
 
     public void Add(in ClientWrite write, byte[] record)

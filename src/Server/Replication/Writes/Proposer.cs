@@ -16,7 +16,6 @@ internal readonly record struct Proposal(
     /// <summary>The size of the log entry, if this server proposed it for one of its own clients; otherwise 0.</summary>
     public int ClientBytes { get; init; }
 
-    /// <summary>The request as the audit log needs it; null if it is not audited.</summary>
     public AuditedWrite? Audit { get; init; }
 }
 
@@ -84,7 +83,7 @@ internal sealed class Proposer(ReplicaContext context, AppliedState applied)
         return true;
     }
 
-    /// <summary>Drops the pending changes that the tree now contains.</summary>
+    /// <summary>Discards the pending changes of the transactions that have now been applied to the tree.</summary>
     public void Settle() => _pending.Settle(applied.LastProcessed);
 
     /// <summary>Drops all pending changes, so that writes are validated against the current tree alone.</summary>

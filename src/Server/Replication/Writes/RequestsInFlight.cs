@@ -3,8 +3,8 @@ using Coordination.Protocol;
 namespace Coordination.Server.Replication;
 
 /// <summary>
-/// The requests that are in flight under one leader, and the session state that is valid only under that leader.
-/// <see cref="UnfinishedRequests"/> replaces the whole object after the role has ended, so nothing in it can leak into the next role.
+/// The requests that are in flight under one leader, and the session state that is valid only under that leader. When the leader changes,
+/// <see cref="UnfinishedRequests"/> replaces the whole object, so that no stale state carries over.
 /// </summary>
 internal sealed class RequestsInFlight
 {
@@ -18,23 +18,25 @@ internal sealed class RequestsInFlight
 
     public Queue<PendingSync> Syncs { get; } = new();
 
-    /// <summary>For each confirmed sync, oldest first, the zxid that must be applied before the sync is answered.</summary>
+    /// <summary>
+    /// For each <c>sync</c> request that the leader has confirmed, oldest first, the zxid that this server must apply before it replies.
+    /// </summary>
     public Queue<Zxid> ConfirmedSyncs { get; } = new();
 
     public WaitingReconnects Reconnects { get; } = new();
 
-    /// <summary>Leader: the owners of sessions whose createSession transaction is proposed but not applied.</summary>
+    /// <summary>Leader: for each session whose createSession is proposed but not applied, the server that its client uses.</summary>
     public Dictionary<long, (long Sid, Zxid MovedAt)> Openings { get; } = [];
 
-    /// <summary>Leader: each learner's cache of client identities.</summary>
+    /// <summary>Leader: one cache per learner, with the auth identities of that learner's clients.</summary>
     public List<LearnerRelay> Relays { get; } = [];
 
-    /// <summary>Observer master: the server id of each session that reconnected to this member or to one of its observers.</summary>
+    /// <summary>Observer master: maps each session that reconnected to this member or one of its observers to that server's id.</summary>
     public Dictionary<long, long> MovedWithin { get; } = [];
 
     public bool HasWrites => Proposals.Count > 0 || Forwarded.Count > 0;
 
-    /// <summary>Whether the oldest write must wait, because its connection has unanswered reads before it.</summary>
+    /// <summary>Whether the oldest write cannot be applied yet, because earlier reads on its connection must be answered first.</summary>
     public bool IsBlockedByReads =>
         (Proposals.TryPeek(out Proposal oldest) && oldest.Link is { HasDeferredReads: true, Stage: LinkStage.Serving }) || Forwarded.IsBlockedByReads;
 

@@ -1,6 +1,9 @@
 namespace Coordination.Server.Replication;
 
-/// <summary>Completes confirmed syncs: a client's sync request, or the leader's quorum check before it rejects a session.</summary>
+/// <summary>
+/// Completes each <see cref="PendingSync"/> once it is ready. It replies to a client's <c>sync</c> request, or continues a reconnect that
+/// waited for a quorum to confirm that this server still leads.
+/// </summary>
 internal sealed class SyncResponder(
     SyncTracker syncs, LearnerRequests learnerRequests, HandshakeHandler handshakes, RequestDispatcher dispatcher)
 {

@@ -15,7 +15,7 @@ internal sealed record SessionQuery(RevalidateRequest Request, ClientLink? Link,
 /// </summary>
 internal sealed class SyncTracker(ReplicaContext context, AppliedState applied, ServingState serving, LearnerWritePath learnerWrites)
 {
-    /// <summary>Set whenever a sync starts.</summary>
+    /// <summary>Whether a sync has started since the replica last cleared this flag. If so, the replica runs consensus once more.</summary>
     public bool HasNew { get; set; }
 
     /// <summary>Starts a client's sync. Returns false if the request is malformed.</summary>
@@ -45,7 +45,7 @@ internal sealed class SyncTracker(ReplicaContext context, AppliedState applied, 
         Start(sync, record.WrittenSpan);
     }
 
-    /// <summary>Leader: starts a learner's sync, which consensus answers.</summary>
+    /// <summary>Leader: starts a sync that a learner forwarded. The consensus protocol sends the reply to the learner.</summary>
     public void StartFor(PeerLink learner)
     {
         context.Ensemble.ConfirmSync(learner);
@@ -63,7 +63,7 @@ internal sealed class SyncTracker(ReplicaContext context, AppliedState applied, 
         context.Ensemble.ConfirmSync(null);
     }
 
-    /// <summary>Confirms the oldest unconfirmed sync. It is answered once everything committed so far has been applied here.</summary>
+    /// <summary>Marks the oldest sync as confirmed by the leader. Its reply waits until all commits so far are applied.</summary>
     public void Confirm() => context.InFlight.ConfirmedSyncs.Enqueue(context.Peer.LastCommitted);
 
     /// <summary>Takes the oldest sync if it can be answered now.</summary>

@@ -45,7 +45,7 @@ internal sealed class TransactionApplier(
     /// <summary>Reports a session's end. Call it before the close is applied, while the session's ephemerals still exist.</summary>
     private void ReportEnd(ClientLink? closer, long id)
     {
-        // A client's close can arrive after its session has expired. The expiry was already reported then.
+        // A client's close request can arrive after its session has expired. Do not report the session's end a second time.
         if (closer is not null && applied.State.Sessions.TryGet(id, out _))
             context.Outbox.ClosedSessions.Add(ClosedSession.By(closer));
         if (!context.Options.Audits)
@@ -66,8 +66,9 @@ internal sealed class TransactionApplier(
     }
 
     /// <summary>
-    /// Marks a connection as moved if its session has a transaction that the connection did not request. That proves a move, because an old
-    /// connection's writes are applied before a new one is admitted. A failed request proves nothing: it may be from the old one.
+    /// Marks a connection as stale if its session has a transaction that this connection did not request. The session must then have moved
+    /// to another server, because the writes of any earlier connection were applied before this one was admitted. A failed request is
+    /// ignored, because it may be a delayed request from an earlier connection.
     /// </summary>
     private void DetectMove(in Transaction transaction)
     {
@@ -81,8 +82,9 @@ internal sealed class TransactionApplier(
     }
 
     /// <summary>
-    /// Checks a transaction's digest. Under a Coordination leader, a mismatch means a damaged tree, so the leader compares all trees.
-    /// Apache leaders sometimes write wrong digests, and an earlier epoch may have had one, so only the current epoch triggers this.
+    /// Compares the digest recorded in a transaction with the tree's. A mismatch means a damaged tree, and makes the leader compare the
+    /// trees of all members. Apache leaders sometimes record wrong digests, so a mismatch is only logged unless the transaction comes from
+    /// the current leader and that leader is a Coordination server.
     /// </summary>
     private void CheckDigest(in Transaction transaction)
     {

@@ -6,12 +6,12 @@ using Coordination.Server.Sessions;
 namespace Coordination.Server.Replication;
 
 /// <summary>
-/// Settles the requests that are in flight when a role ends. Those known to be committed are applied and answered first. The outcome of the
-/// rest is unknown, so their clients are disconnected.
+/// Handles the requests that are in flight when this server stops leading or following (its role ends). Those known to be committed are
+/// applied and answered first. The outcome of the rest is unknown, so their clients are disconnected.
 /// </summary>
 /// <remarks>
 /// A graceful leadership transfer is different: the leader has committed everything it proposed, and this member has received all of it.
-/// The remaining requests were never proposed, so they are parked and sent to the next leader, and their clients notice only a pause.
+/// The remaining requests were never proposed, so they are saved (parked) for the next leader, and their clients notice only a pause.
 /// </remarks>
 internal sealed class UnfinishedRequests(
     ReplicaContext context, ServingState serving, ConnectionTable connections, SessionTracker sessions, WriteRouter writes,
@@ -25,7 +25,7 @@ internal sealed class UnfinishedRequests(
     /// <summary>The last zxid known to be committed when the previous role ended; the maximum zxid if nothing is unfinished.</summary>
     public Zxid CommittedUpTo { get; private set; } = None;
 
-    /// <summary>Whether a role has ended and <see cref="Abandon"/> has not been called for it yet.</summary>
+    /// <summary>Whether requests from under the previous leader are still waiting for <see cref="Abandon"/>.</summary>
     public bool Exist => CommittedUpTo != None;
 
     /// <summary>Whether this leader can no longer propose, and must leave the remaining requests to the next leader.</summary>
@@ -37,7 +37,7 @@ internal sealed class UnfinishedRequests(
             (CommittedUpTo, _wasGraceful) = (lastCommitted, isGraceful);
     }
 
-    /// <summary>Drops the previous role's requests in flight, and disconnects the clients whose requests are not parked.</summary>
+    /// <summary>Drops the previous leader's requests in flight. Disconnects clients whose requests will not be resent.</summary>
     public void Abandon()
     {
         RequestsInFlight abandoned = context.InFlight;
@@ -61,7 +61,7 @@ internal sealed class UnfinishedRequests(
             CloseReason.OutcomeUnknown);
     }
 
-    /// <summary>Returns the sessions whose createSession request is parked.</summary>
+    /// <summary>Returns the sessions whose createSession request is waiting to be resent to the next leader.</summary>
     public HashSet<long> ParkedOpenings() =>
     [
         .. (_parked?.Writes ?? []).Select(static parked => parked.Write)

@@ -12,7 +12,7 @@ namespace Coordination.Server.Replication;
 internal sealed class WriteRouter(
     ReplicaContext context, ServingState serving, LocalSessionTracker local, LeaderWritePath leader, LearnerWritePath learner)
 {
-    /// <summary>Starts the transaction that opens a global session. The link is null for an upgrade.</summary>
+    /// <summary>Starts the transaction that opens a global session. The link is null when a local session is upgraded.</summary>
     public void OpenSession(ClientLink? link, long id, int timeout)
     {
         if (serving.IsLeading)
@@ -42,7 +42,7 @@ internal sealed class WriteRouter(
         return true;
     }
 
-    /// <summary>Whether an Apache leader would drop this member's connection on receiving the request.</summary>
+    /// <summary>Whether a request is so large that an Apache leader would disconnect this member on receiving it.</summary>
     public bool IsTooLargeToForward(ReadOnlySpan<byte> frame) =>
         !context.IsStandalone && !context.Ensemble.SizeLimit.MayForward(frame.Length);
 
@@ -69,7 +69,8 @@ internal sealed class WriteRouter(
         return !serving.CanAcceptWrites;
     }
 
-    /// <summary>Upgrades a local session if needed. Returns the error to report if the write fails, or Ok for the leader's.</summary>
+    /// <summary>Upgrades a local session to a global one if the request creates an ephemeral znode and upgrades are enabled.</summary>
+    /// <returns>The error for the client if the leader rejects the write, or Ok to pass on the leader's own error.</returns>
     private ErrorCode Upgrade(Session session, OpCode type, in JuteReader request)
     {
         if (session.IsUpgrading || !CreateOperation.IsEphemeralRequest(type, request))

@@ -74,13 +74,13 @@ internal sealed class BackupService(ReplicaLoop loop, IDisk disk, StorageOptions
         }
     }
 
-    /// <summary>The longest possible session timeout. A recovered session can exceed the maximum if that was lowered since.</summary>
+    /// <summary>The longest timeout that any session can have. An existing session can exceed a maximum that was lowered later.</summary>
     private int LongestTimeout(Replica replica) => replica.State.Sessions.Ordered()
         .Select(static session => session.TimeoutMilliseconds)
         .Append((int)options.EffectiveMaxSessionTimeout.TotalMilliseconds)
         .Max();
 
-    /// <summary>Waits for the previous command to end. The caller completes the result when its own command has ended.</summary>
+    /// <summary>Waits for the previous command to end. The caller must complete the returned source when its own command ends.</summary>
     private async Task<TaskCompletionSource> BeginCommandAsync(CancellationToken cancellationToken)
     {
         while (true)

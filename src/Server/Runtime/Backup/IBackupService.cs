@@ -18,7 +18,6 @@ internal interface IBackupService
 /// <summary>A complete snapshot file, with its last zxid, its size in bytes and a stream that is positioned at its start.</summary>
 internal sealed record BackupSnapshot(long Zxid, long Length, Stream Content) : IDisposable
 {
-    /// <summary>Runs after the file has been closed.</summary>
     public Action? Closed { get; init; }
 
     /// <inheritdoc/>

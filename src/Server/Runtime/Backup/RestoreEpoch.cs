@@ -3,9 +3,9 @@ using Coordination.Protocol;
 namespace Coordination.Server.Runtime.Backup;
 
 /// <summary>
-/// Chooses the epoch for a restore. Fencing tokens are zxids, so it must exceed every epoch that clients have seen, including those after
-/// the backup. It is therefore derived from the clock: an epoch is a count of seconds, and is never used before that second begins. The
-/// epoch of the next second is thus always unused.
+/// Chooses the epoch for a restore. Fencing tokens are zxids, so the epoch must exceed every epoch that clients have seen, including those
+/// after the backup, which are unknown. It is therefore derived from the clock: epoch N stands for the Nth second since 2025, and is never
+/// used before that second begins. So the epoch of the next second is always unused.
 /// </summary>
 internal static class RestoreEpoch
 {

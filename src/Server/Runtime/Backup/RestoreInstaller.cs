@@ -20,8 +20,9 @@ internal sealed class RestoreInstaller(StorageEngine engine, IDisk disk, Storage
         int hold = content.Sessions.Select(static session => session.TimeoutMilliseconds).Append(longestTimeout).Max();
         RecoveredState state = RestoredState.Create(content.Tree, epoch, hold, wallMilliseconds);
 
-        // Delete any epoch files from this server's time as a member. They would be older than the restored data and stop it from rejoining
-        // an ensemble. A standalone server does not need them, so delete them first, in case of a crash.
+        // Delete any epoch files left from when this server was an ensemble member. Their epochs would be older than the restored data,
+        // which would stop the server from rejoining an ensemble. A standalone server does not need them, so they can be deleted before the
+        // install, where a crash cannot leave them next to the new data.
         SmallFile.Remove(disk, Path.Combine(storage.SnapshotFiles, EpochFiles.CurrentName));
         SmallFile.Remove(disk, Path.Combine(storage.SnapshotFiles, EpochFiles.AcceptedName));
         try

@@ -31,7 +31,7 @@ internal static class RestoredState
             state.Replay(new Transaction(new TransactionHeader(session, 0, state.LastZxid.Next, wallMilliseconds), record, null));
     }
 
-    /// <summary>Whether a state is a result of <see cref="Create"/>, without any later transaction.</summary>
+    /// <summary>Whether a state was just restored: it comes from <see cref="Create"/>, and no transaction has been applied since.</summary>
     public static bool IsFresh(RecoveredState state) =>
         RestoreHold.Find(state.Sessions) is not null && EnsembleIdentity.Read(state.Tree, state.LastZxid).ChosenAt == state.LastZxid;
 

@@ -95,7 +95,8 @@ internal sealed class SnapshotUpload(IDisk disk, StorageOptions storage, long? r
         using SnapshotFileReader reader = new(disk, _path, storage.MaxEntryLength);
         (LoadedTree content, SnapshotTrailer trailer) = StateRebuild.ReadSnapshot(reader, new SnapshotFile(Zxid.Zero, _path, "", 0));
 
-        // A tree at its memory limit may also hold ephemerals and containers in the memory reserve, and its backup must still be accepted.
+        // Small ephemeral znodes and containers may exceed the tree's memory limit (see GrowthReserve). Allow for them here, so that the
+        // backup of a full tree can be restored.
         long temporary = (long)content.Tree.Indexes.EphemeralCount + content.Tree.Indexes.Containers.Count;
         if (content.Tree.MemoryBytes - Math.Min(temporary * GrowthReserve.MaxZnodeBytes, memory.ReserveBytes) > memory.TreeBytes)
             throw TooLarge();

@@ -8,8 +8,8 @@ using Coordination.Server.Statistics;
 namespace Coordination.Server.Runtime.Clients;
 
 /// <summary>
-/// Rejects clients during the wait after a restore, when handshakes arrive too fast, when the disk has no space for new sessions, or when
-/// too many large requests are in flight. Limits that only make a client wait are in <see cref="Backpressure"/>.
+/// Rejects clients while new sessions are blocked after a restore, when handshakes arrive too fast, when the disk has no space for new
+/// sessions, or when too many large requests are in flight. Limits that only make a client wait are in <see cref="Backpressure"/>.
 /// </summary>
 internal sealed class AdmissionControl(Replica replica, ReplicaLoopDependencies dependencies)
 {

@@ -10,16 +10,15 @@ internal sealed class Backpressure(Replica replica, TrafficLimits limits, Traffi
 {
     private readonly List<ConnectedClient> _stalled = [];
 
-    /// <summary>Clients that had requests admitted in this iteration and then reached the limit on writes in flight.</summary>
+    /// <summary>Clients that had requests read in this loop iteration and then hit the limit on bytes in flight.</summary>
     private readonly List<ConnectedClient> _admittedWriters = [];
 
-    /// <summary>The bytes that were waiting for the disk when the iteration began.</summary>
+    /// <summary>The bytes of log entries that were waiting to be written to disk when this event loop iteration began.</summary>
     public int BytesToLog { get; set; }
 
     /// <summary>Whether the server is shutting down, and therefore reads no more requests.</summary>
     public bool IsStopping { get; set; }
 
-    /// <summary>Whether the client's next request may be read.</summary>
     public bool MayReceive(ConnectedClient client)
     {
         ClientLink link = client.Link;
@@ -39,7 +38,7 @@ internal sealed class Backpressure(Replica replica, TrafficLimits limits, Traffi
     /// <summary>Whether the limit on outstanding requests blocks the connection. One outstanding request is always allowed.</summary>
     public bool IsThrottled(ClientLink link) => link.Outstanding != 0 && replica.Statistics.Outstanding >= limits.MaxOutstanding;
 
-    /// <summary>Records that a client had requests admitted in this iteration before it was stalled.</summary>
+    /// <summary>Records that requests were read from a client before it was stalled, for <see cref="RotateWriters"/>.</summary>
     public void MarkServed(ConnectedClient client)
     {
         if (replica.BytesInFlight >= limits.MaxBytesInFlight)
@@ -61,7 +60,6 @@ internal sealed class Backpressure(Replica replica, TrafficLimits limits, Traffi
         _admittedWriters.Clear();
     }
 
-    /// <summary>Pauses reading from a client that is not stalled yet.</summary>
     public void Stall(ConnectedClient client)
     {
         client.IsStalled = true;
@@ -98,7 +96,6 @@ internal sealed class Backpressure(Replica replica, TrafficLimits limits, Traffi
         _stalled.RemoveRange(kept, _stalled.Count - kept);
     }
 
-    /// <summary>Keeps the sessions of stalled clients from expiring.</summary>
     public void KeepStalledAlive()
     {
         foreach (ConnectedClient client in _stalled)
@@ -111,8 +108,8 @@ internal sealed class Backpressure(Replica replica, TrafficLimits limits, Traffi
         client.Link.Outstanding == 0 && (!client.Connection.TryPeekWord(out int length) || length <= TrafficLimits.SmallRequest);
 
     /// <summary>
-    /// Whether the bytes waiting for the log are below their limit. Small requests from idle clients may exceed it by 25%, so that pings
-    /// and reconnects still get through.
+    /// Whether the bytes waiting to be logged are below their limit. For a small request from a client with no unanswered requests, the
+    /// limit is 25% higher, so that pings and reconnects still get through.
     /// </summary>
     private bool HasLogCapacity(ConnectedClient client)
     {

@@ -15,7 +15,7 @@ internal sealed class ClientTraffic
     /// <summary>After this many socket reads from one connection, the other connections are served.</summary>
     private const int MaxConsecutiveReads = 16;
 
-    /// <summary>A larger output buffer returns to the pool after it is sent, so that idle connections stay small.</summary>
+    /// <summary>An output buffer larger than this is shrunk after sending, so that idle connections use little memory.</summary>
     private const int MaxKeptOutput = 4096;
 
     /// <summary>The size of an idle connection's output buffer.</summary>
@@ -28,7 +28,7 @@ internal sealed class ClientTraffic
     private readonly Action<LoopInput> _post;
     private readonly Dictionary<long, ConnectedClient> _clients = [];
 
-    /// <summary>Connections that used up their budget in this iteration and have more to read.</summary>
+    /// <summary>Connections that have more to read, but have used up their share of this event loop iteration.</summary>
     private readonly List<ClientConnection> _served = [];
     private readonly TrafficTimer _timer = new();
     private readonly AdmissionControl _admission;
@@ -42,8 +42,8 @@ internal sealed class ClientTraffic
     private readonly FourLetterResponder _responder;
     private long _lastId;
 
-    /// <param name="post">Posts an input for a later iteration.</param>
-    /// <param name="postBriefly">Posts an input from a thread that may run at most one loop iteration.</param>
+    /// <param name="post">Posts an input for a later event loop iteration.</param>
+    /// <param name="postBriefly">Posts an input from a background thread, which may then run at most one loop iteration.</param>
     public ClientTraffic(
         Replica replica, ReplicaLoopDependencies dependencies, Action<LoopInput> post, Action<LoopInput> postBriefly, Action<Action> runInBackground)
     {
@@ -78,7 +78,10 @@ internal sealed class ClientTraffic
     /// <inheritdoc cref="AdmissionControl.TokenDeficit"/>
     public Summary TokenDeficit => _admission.TokenDeficit;
 
-    /// <summary>Creates the list for a four-letter command's response. Under load, responses share one list for a second.</summary>
+    /// <summary>
+    /// Calls <paramref name="create"/> to build a list for a four-letter command's response. While many responses are in flight, a list
+    /// with the same <paramref name="name"/> is reused for up to a second, to save memory.
+    /// </summary>
     public T Share<T>(string name, Func<T> create)
         where T : class => _responder.Share(name, create, _timer.Now);
 
@@ -117,14 +120,14 @@ internal sealed class ClientTraffic
     }
 
     /// <summary>
-    /// Ends the input phase of an iteration. Connections that used up their read budget are queued behind those that were not read.
-    /// Otherwise a few busy clients would always come first, and the sessions of the others would expire.
+    /// Runs after an event loop iteration has handled its inputs. Connections that used up their read budget are queued after those that
+    /// were not read at all. Otherwise a few busy clients would always come first, and the sessions of the others would expire.
     /// </summary>
     public void EndInputs()
     {
         if (_largeReads.Next is not null && _largeReads.DueAt <= _timer.Now)
         {
-            // Reset the reply budget, so that small reads cannot starve the large ones, which have their own limit per iteration.
+            // Reset the limit on reply bytes, so that small reads cannot starve the large reads, which have their own limit.
             _replies.Renew();
             _largeReads.ServeSlice(_serveLargeRead);
         }
@@ -308,14 +311,13 @@ internal sealed class ClientTraffic
         _backpressure.Resume(client);
     }
 
-    /// <summary>Sends the next slice of the longest-waiting response to a four-letter command.</summary>
+    /// <summary>Sends the next part of a four-letter command's response, to the client that has waited longest.</summary>
     public void ContinueResponses()
     {
         if (_responder.TakeNext() is { } client)
             SendResponseSlice(client);
     }
 
-    /// <summary>Delivers the result of <see cref="IFourLetterCommands.CollectStatistics"/>.</summary>
     public void StatisticsCollected(object statistics) => _responder.StatisticsCollected(statistics, this);
 
     /// <summary>Disconnects clients that have missed a deadline, and renews the sessions of clients whose reading is paused.</summary>
@@ -347,7 +349,7 @@ internal sealed class ClientTraffic
             Abort(client);
     }
 
-    /// <summary>Aborts every connection without calling the replica, which may have failed. Nothing more is acknowledged.</summary>
+    /// <summary>Aborts every connection without calling the replica, which may have failed. No further response is sent.</summary>
     public void AbortAll()
     {
         StopReading();

@@ -28,7 +28,6 @@ internal sealed class ConnectedClient
     /// <summary>Whether the connection is registered with the replica. Always false after a four-letter command.</summary>
     public bool IsAttached { get; set; }
 
-    /// <summary>Whether the replica has received the handshake.</summary>
     public bool SentHandshake { get; set; }
 
     /// <summary>Whether reading is paused by <see cref="Backpressure"/>.</summary>
@@ -40,10 +39,10 @@ internal sealed class ConnectedClient
     /// <summary>Whether the connection is closed. Queues that still hold it skip it.</summary>
     public bool IsClosed { get; set; }
 
-    /// <summary>The iteration to which <see cref="WaitingReadsBudget"/> belongs.</summary>
+    /// <summary>The event loop iteration for which <see cref="WaitingReadsBudget"/> was created.</summary>
     public long WaitingReadsIteration { get; set; }
 
-    /// <summary>The remaining budget for reads that waited behind the connection's writes.</summary>
+    /// <summary>How much more work this event loop iteration may spend on reads that were queued after this client's writes.</summary>
     public IterationBudget WaitingReadsBudget;
 
     /// <summary>The bytes of the client's large requests that <see cref="AdmissionControl"/> counts as in flight.</summary>
@@ -67,7 +66,7 @@ internal sealed class ConnectedClient
     /// <summary>The deadline at which a connection that is still closing is aborted.</summary>
     public long CloseBy { get; set; } = long.MaxValue;
 
-    /// <summary>The bytes of watch events that were unsent at the last flush that found the socket full.</summary>
+    /// <summary>The bytes of unsent watch events, as of the last time that the server tried to send and found the socket full.</summary>
     public long Backlog { get; set; }
 
     /// <summary>The bytes of replies and events that the client has not read.</summary>
@@ -82,7 +81,10 @@ internal sealed class ConnectedClient
     /// <summary>The bytes that had been sent when <see cref="ReadBy"/> was set.</summary>
     public long SentBeforeDeadline { get; set; }
 
-    /// <summary>Bytes sent plus the number of times data arrived, as of the last check. A change shows that the client is alive.</summary>
+    /// <summary>
+    /// The sum of the bytes sent to the client and the number of times that data arrived from it, as of the last check. The sum has no
+    /// meaning in itself, but a change in it shows that the client is alive.
+    /// </summary>
     public long LastActivity { get; set; }
 
     public bool HasSession => SentHandshake && !Link.AwaitsSession && Link.Close == CloseReason.None;

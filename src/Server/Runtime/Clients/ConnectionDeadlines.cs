@@ -9,17 +9,15 @@ internal sealed class ConnectionDeadlines(TrafficLimits limits, TrafficTimer tim
     private readonly LinkedList<ConnectedClient> _sessionless = [];
     private readonly List<ConnectedClient> _closing = [];
 
-    /// <summary>The number of connections awaiting a handshake. One that has since sent it is still counted until the next check.</summary>
+    /// <summary>The number of connections awaiting a handshake. It is lowered only by a close or a deadline check.</summary>
     public int SessionlessCount => _sessionless.Count;
 
-    /// <summary>Starts the handshake deadline of a new connection.</summary>
     public void Add(ConnectedClient client)
     {
         _sessionless.AddLast(client.Sessionless);
         timer.CheckBy(client.AcceptedAt + _handshakeTimeout);
     }
 
-    /// <summary>Starts the timeout for closing the connection, unless it is already running.</summary>
     public void BeginClosing(ConnectedClient client)
     {
         if (client.CloseBy != long.MaxValue)

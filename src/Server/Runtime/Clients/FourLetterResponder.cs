@@ -4,18 +4,16 @@ using Coordination.Protocol;
 namespace Coordination.Server.Runtime.Clients;
 
 /// <summary>
-/// Schedules the responses to four-letter commands. Each loop iteration writes one slice of one response, so that client requests are
-/// served in between. A client that stops reading gets no further slices. A response must complete within the handshake deadline.
+/// Schedules the responses to four-letter commands. Each event loop iteration writes one part (a slice) of one response, so that client
+/// requests are served in between. A client that stops reading gets no further slices. These connections never send a handshake, so the
+/// handshake timeout also limits how long a response may take.
 /// </summary>
-/// <param name="collectStatistics">
-/// Starts collecting statistics outside the loop, which then calls <see cref="StatisticsCollected"/>.
-/// </param>
 internal sealed class FourLetterResponder(IFourLetterCommands commands, Action<LoopInput> post, Action collectStatistics)
 {
     /// <summary>Characters per slice. Writing them takes a fraction of a millisecond.</summary>
     private const int SliceLength = 32 << 10;
 
-    /// <summary>With more responses than this in flight, they share the lists they print, instead of each holding a copy.</summary>
+    /// <summary>With more responses than this in flight, they share one copy of data such as the list of connections.</summary>
     private const int ManyResponses = 8;
 
     private const long ShareMilliseconds = 1000;
@@ -52,7 +50,6 @@ internal sealed class FourLetterResponder(IFourLetterCommands commands, Action<L
         return false;
     }
 
-    /// <summary>Queues the responses to the commands that were waiting for these statistics.</summary>
     public void StatisticsCollected(object statistics, ClientTraffic traffic)
     {
         foreach (ConnectedClient client in _awaitingCurrent)
@@ -117,7 +114,6 @@ internal sealed class FourLetterResponder(IFourLetterCommands commands, Action<L
         return true;
     }
 
-    /// <summary>Ends or abandons the client's answer, if it has one.</summary>
     public void Remove(ConnectedClient client)
     {
         _awaitingNext.Remove(client);
@@ -147,7 +143,10 @@ internal sealed class FourLetterResponder(IFourLetterCommands commands, Action<L
         _responsesInFlight++;
     }
 
-    /// <summary>Starts collecting statistics. Collections never overlap: they can be slow, and snapshots need their thread.</summary>
+    /// <summary>
+    /// Starts collecting statistics. Only one collection runs at a time, because it can be slow and it occupies a background thread that
+    /// snapshots also need.
+    /// </summary>
     private void StartCollection()
     {
         _awaitingCurrent = [.. _awaitingNext];

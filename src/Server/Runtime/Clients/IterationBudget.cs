@@ -13,7 +13,7 @@ internal struct IterationBudget(TrafficLimits limits, MonotonicClock clock)
 
     public readonly bool IsUnused => _budget == limits.BytesPerIteration;
 
-    /// <summary>Whether other connections must be served first. Call it before each request.</summary>
+    /// <summary>Whether this connection has used up its share of the event loop iteration. Call it before each request.</summary>
     public bool IsUsedUp()
     {
         if (_budget <= 0 || IsUnused)

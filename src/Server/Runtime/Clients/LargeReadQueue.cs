@@ -5,9 +5,9 @@ using Coordination.Server.Threading;
 namespace Coordination.Server.Runtime.Clients;
 
 /// <summary>
-/// Spreads large reads over loop iterations, so that writes, heartbeats and small reads are handled in between. Each iteration has a budget
-/// (a slice) for large reads. Once it is spent, further large reads wait here in arrival order. Only then are requests checked for size, so
-/// other workloads have no overhead.
+/// Spreads reads with large responses over event loop iterations, so that writes, heartbeats and small reads are handled in between. Each
+/// iteration has a budget (a slice) for large reads. Once it is spent, further large reads wait here in arrival order. Response sizes are
+/// estimated only while reads have to wait, so workloads without large reads have no overhead.
 /// </summary>
 internal sealed class LargeReadQueue(Replica replica, TrafficLimits limits, MonotonicClock clock)
 {
@@ -15,14 +15,14 @@ internal sealed class LargeReadQueue(Replica replica, TrafficLimits limits, Mono
     public const int SliceBytes = 1 << 20;
 
     /// <summary>
-    /// While memory for responses is low, the next slice waits up to this many milliseconds for the client to read the previous response.
-    /// Clients that read promptly are therefore never disconnected for unread output.
+    /// While memory for responses is low, the next large read waits up to this many milliseconds for the previous large response to be read
+    /// by its client. Clients that read promptly are therefore never disconnected for unread output.
     /// </summary>
     public const int ReaderTimeout = 500;
 
     private const int LargeResponse = 64 << 10;
 
-    /// <summary>Visiting a znode takes about as long as writing this many bytes.</summary>
+    /// <summary>The cost of visiting one znode, in response bytes: a visit takes about as long as writing this many bytes.</summary>
     private const int CostOfVisit = 16;
 
     /// <summary>How many bytes of a request are examined to classify it. A read whose path does not fit counts as large.</summary>
@@ -41,10 +41,9 @@ internal sealed class LargeReadQueue(Replica replica, TrafficLimits limits, Mono
     /// <summary>Whether large reads must wait in the queue.</summary>
     private bool IsActive => _waiting.Count > 0 || _cost >= SliceBytes || _isMemoryShort;
 
-    /// <summary>The connection that is served next; null if none waits.</summary>
     public ConnectedClient? Next => _waiting.TryPeek(out ConnectedClient? next) ? next : null;
 
-    /// <summary>When the next slice may begin, in monotonic milliseconds.</summary>
+    /// <summary>When the waiting large reads may next be served, in monotonic milliseconds.</summary>
     public long DueAt =>
         _isMemoryShort && _last is { IsClosed: false, Unread: > 0 } ? Math.Max(_pausedUntil, _lastAt + ReaderTimeout) : _pausedUntil;
 
@@ -68,10 +67,10 @@ internal sealed class LargeReadQueue(Replica replica, TrafficLimits limits, Mono
         return true;
     }
 
-    /// <summary>A running total of work for a connection, in bytes. A request's cost is the difference before and after it.</summary>
+    /// <summary>A running total of response bytes and znode visits, in bytes. A request costs what it adds to this total.</summary>
     public long WorkFor(ClientLink link) => link.Output.Length + link.WaitingResponseBytes + (replica.State.Tree.Visited * CostOfVisit);
 
-    /// <summary>If the request just handled was a large read, adds its cost to the current slice.</summary>
+    /// <summary>If the request just handled was a large read, counts its cost toward this event loop iteration's budget.</summary>
     public void Charge(ConnectedClient client, long workBefore)
     {
         long cost = WorkFor(client.Link) - workBefore;
@@ -82,7 +81,7 @@ internal sealed class LargeReadQueue(Replica replica, TrafficLimits limits, Mono
         (_last, _lastAt) = (client, _now);
     }
 
-    /// <summary>Serves waiting connections until the slice is used up.</summary>
+    /// <summary>Serves waiting connections until their large reads have cost <see cref="SliceBytes"/>.</summary>
     /// <param name="serve">Reads the requests of one connection.</param>
     public void ServeSlice(Action<ConnectedClient> serve)
     {
@@ -96,7 +95,8 @@ internal sealed class LargeReadQueue(Replica replica, TrafficLimits limits, Mono
 
         _serving = null;
 
-        // A write needs several iterations, so while clients are writing, pause large reads to limit them to half of the loop's time.
+        // A write takes several event loop iterations, and large reads slow down each of them. So while clients are writing, pause large
+        // reads for as long as they just ran, which limits them to half of the loop's time.
         long duration = clock.Milliseconds - start;
         if (duration >= limits.MillisecondsPerIteration && replica.LastProcessed != _applied)
             _pausedUntil = _now + (2 * duration);

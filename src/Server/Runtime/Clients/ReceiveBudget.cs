@@ -26,7 +26,6 @@ internal sealed class ReceiveBudget(long limit)
         return client.WantedBytes == 0;
     }
 
-    /// <summary>Releases the reservation of a completed request or a closed connection.</summary>
     public void Release(ConnectedClient client)
     {
         _reserved -= client.ReservedBytes;
@@ -46,7 +45,8 @@ internal sealed class ReceiveBudget(long limit)
             (next.ReservedBytes, next.WantedBytes) = (next.WantedBytes, 0);
             _reserved += next.ReservedBytes;
 
-            // Above half of the limit, read only the reserved bytes. Reading ahead would buffer the next request without a reservation.
+            // Once more than half of the limit is reserved, read no further than the end of this request. Reading ahead would buffer the
+            // next request without a reservation.
             if (_reserved > limit / 2)
                 next.Connection.ReadTarget = next.ReservedBytes;
         }

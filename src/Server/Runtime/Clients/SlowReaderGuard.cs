@@ -56,7 +56,7 @@ internal sealed class SlowReaderGuard(Replica replica, TrafficLimits limits, Tra
         return true;
     }
 
-    /// <summary>A client that is still reading a large reply keeps its session, although its pings are not being processed.</summary>
+    /// <summary>Renews the sessions of clients that are still reading a large reply, as their pings are not processed.</summary>
     public void KeepReadersAlive()
     {
         foreach (ConnectedClient client in _timed)
@@ -128,8 +128,8 @@ internal sealed class SlowReaderGuard(Replica replica, TrafficLimits limits, Tra
     }
 
     /// <summary>
-    /// A value that changes while the client is active. It counts incoming data too, because a socket reports sent bytes in large steps,
-    /// and a slow reader can take longer than its session timeout for one step.
+    /// Returns a value that changes while the client is active. Sent bytes alone are not enough: the socket accepts them in large chunks,
+    /// and a slow reader can need more than its session timeout for one chunk. So incoming data counts too.
     /// </summary>
     private static long ActivityOf(ConnectedClient client) => client.Connection.SentBytes + client.Connection.Arrivals;
 }

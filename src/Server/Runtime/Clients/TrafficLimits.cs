@@ -2,7 +2,7 @@ using Coordination.Server.Replication;
 
 namespace Coordination.Server.Runtime.Clients;
 
-/// <summary>Limits on client connections, with sizes in bytes. A buffer limit always admits one request or reply.</summary>
+/// <summary>Limits on client connections, with sizes in bytes. A single request or reply may exceed a limit on buffered bytes.</summary>
 internal sealed record TrafficLimits
 {
     /// <summary><c>jute.maxbuffer</c>: the largest request, in bytes.</summary>
@@ -14,53 +14,53 @@ internal sealed record TrafficLimits
     /// <summary><c>globalOutstandingLimit</c>: the most unanswered requests in total. One per connection is always allowed.</summary>
     public int MaxOutstanding { get; init; } = 1000;
 
-    /// <summary>Whether new sessions are local to this member.</summary>
     public bool OpensLocalSessions { get; init; }
 
     /// <summary>
-    /// A client with more bytes of unsent watch events is disconnected at once. Replies do not count, because <see cref="PauseReadingAt"/>
-    /// limits them.
+    /// The most bytes of unsent watch events for one client. Above it, the client is disconnected at once. Replies do not count, because
+    /// <see cref="PauseReadingAt"/> limits them.
     /// </summary>
     public int MaxBacklog { get; init; } = 16 << 20;
 
-    /// <summary>The server stops reading a client's requests at this many bytes of unread output, so that replies cannot pile up.</summary>
+    /// <summary>The bytes of unread output at which the server stops reading a client's requests, so that replies cannot pile up.</summary>
     public int PauseReadingAt { get; init; } = 1 << 20;
 
-    /// <summary>The time in which a paused client must read <see cref="PauseReadingAt"/> bytes.</summary>
+    /// <summary>How long a client with too much unread output has to read <see cref="PauseReadingAt"/> bytes of it.</summary>
     public TimeSpan UnreadTime { get; init; } = TimeSpan.FromSeconds(30);
 
     /// <summary>The limit on all clients' unread output. Above it, the clients with the most unread output are disconnected.</summary>
     public long MaxTotalUnread { get; init; } = 1 << 30;
 
-    /// <summary>The number of reads that may wait behind a connection's own writes.</summary>
+    /// <summary>The most reads that may be queued on one connection while they wait for its earlier writes.</summary>
     public int MaxWaitingReads { get; init; } = 128;
 
-    /// <summary>The most request bytes of the reads that wait behind a connection's own writes.</summary>
+    /// <summary>The most request bytes of the reads that are queued on one connection while they wait for its earlier writes.</summary>
     public int MaxWaitingBytes { get; init; } = 256 << 10;
 
     /// <summary>
-    /// The most reply bytes, estimated, for the reads that wait behind a connection's own writes. These replies are built when the write is
-    /// applied, even if the client is not reading, because its next write must not be delayed.
+    /// The most reply bytes, estimated, for the reads on one connection that wait for an earlier write. These replies are built when that
+    /// write is applied, even if the client is not reading, because the client's next write must not be delayed.
     /// </summary>
     public int MaxWaitingResponseBytes { get; init; } = 16 << 20;
 
-    /// <summary>The most reply bytes that one iteration may produce for all connections. See <see cref="ReplyBudget"/>.</summary>
+    /// <summary>The most reply bytes per event loop iteration, for all connections. See <see cref="ReplyBudget"/>.</summary>
     public int MaxIterationOutput { get; init; } = 64 << 20;
 
-    /// <summary>The most request bytes read from one connection per iteration. Each request also costs <see cref="RequestCost"/>.</summary>
+    /// <summary>The most request bytes read from one connection per event loop iteration, counting <see cref="RequestCost"/> too.</summary>
     public int BytesPerIteration { get; init; } = 256 << 10;
 
-    /// <summary>How long one connection may occupy an iteration, after its first request.</summary>
+    /// <summary>How long one event loop iteration may spend on one connection's requests, not counting the first request.</summary>
     public int MillisecondsPerIteration { get; init; } = 5;
 
-    /// <summary>The fixed cost of a request in <see cref="BytesPerIteration"/>.</summary>
+    /// <summary>The bytes that each request counts toward <see cref="BytesPerIteration"/> in addition to its length.</summary>
     public const int RequestCost = 1 << 10;
 
-    /// <summary>Reading pauses when this many request bytes, from all connections, are waiting for the disk or behind a write.</summary>
+    /// <summary>The most request bytes that may wait for the disk or an earlier write. Above it, all reading pauses.</summary>
     public int MaxBytesToLog { get; init; } = 100 << 20;
 
     /// <summary>
-    /// The limit for <see cref="Replica.BytesInFlight"/>. Above it, only small requests of idle connections are read.
+    /// The limit for <see cref="Replica.BytesInFlight"/>. Above it, the server reads only small requests, and only from connections that
+    /// have no unanswered request.
     /// </summary>
     public long MaxBytesInFlight { get; init; } = long.MaxValue;
 
@@ -76,7 +76,6 @@ internal sealed record TrafficLimits
     /// <summary>The most bytes of large requests in flight in total. A client whose request would exceed this is disconnected.</summary>
     public long MaxLargeBytes { get; init; } = 100 << 20;
 
-    /// <summary>How fast sessions may be opened.</summary>
     public ConnectionThrottleOptions Throttle { get; init; } = new();
 
     /// <summary>How long a connection may stay open without a session.</summary>

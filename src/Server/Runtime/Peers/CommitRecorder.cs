@@ -44,7 +44,8 @@ internal sealed class CommitRecorder(CommitRecordFile file) : IDisposable
 
     private void Flush()
     {
-        // Take the pending record only inside this lock. While a write hangs, the record then stays pending and Post starts no more timers.
+        // Take the pending record only while holding _writing. If a write hangs, the next record then stays pending, so Post does not
+        // restart the timer and block more threads.
         lock (_writing)
         {
             CommitRecord? next;

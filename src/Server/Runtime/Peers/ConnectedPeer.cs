@@ -6,7 +6,7 @@ namespace Coordination.Server.Runtime.Peers;
 /// <summary>The I/O state of a connection to another member. Times are monotonic milliseconds.</summary>
 internal sealed class ConnectedPeer
 {
-    /// <summary>The minimum rate at which a learner must read a transfer after the grace period.</summary>
+    /// <summary>The minimum average rate at which a learner must read a transfer, after the first <c>initLimit</c>.</summary>
     private const long MinBytesPerSecond = 64 << 10;
 
     /// <summary>Takes ownership of <paramref name="connection"/>.</summary>
@@ -27,7 +27,6 @@ internal sealed class ConnectedPeer
 
     public bool HasReceivedPacket { get; set; }
 
-    /// <summary>The snapshot that is being received.</summary>
     public SnapshotReceiver? Receiver { get; set; }
 
     /// <summary>Skips the excess auth identities of a forwarded request. Null while normal packets are being read.</summary>
@@ -44,7 +43,6 @@ internal sealed class ConnectedPeer
     /// <summary>The bytes of the transfer that were passed to the connection.</summary>
     public long TransferBytes { get; set; }
 
-    /// <summary>Detects whether the history grows faster than it is transferred to this peer.</summary>
     public CatchUpPace Pace { get; } = new();
 
     /// <summary>Whether reading is paused because the snapshot loader is behind.</summary>
@@ -70,11 +68,11 @@ internal sealed class ConnectedPeer
         if (Transfer is not null && Connection.IsSending && now - ProgressAt > limit)
             return $"it has read no synchronization data for {limit} ms";
 
-        // The core has no time limit for a snapshot, so it would wait forever for a leader that has vanished.
+        // The consensus core has no timeout for receiving a snapshot, so without this check it would wait forever for a dead leader.
         if (Receiver is { HasAll: false } && !IsStalled && now - ProgressAt > limit)
             return $"no snapshot data has arrived from it for {limit} ms";
 
-        // The tree supports one snapshot at a time, so a slow learner blocks other learners and this server's own snapshots.
+        // Disconnect a slow learner: the tree supports one snapshot at a time, so it blocks other learners and this server's own snapshots.
         if (Transfer is not null && Connection.IsSending && TransferBytes < MinBytesPerSecond * (now - TransferBegunAt - limit) / 1000)
             return $"it read only {TransferBytes} bytes of synchronization data in {now - TransferBegunAt} ms "
                 + "while other members are waiting to synchronize";

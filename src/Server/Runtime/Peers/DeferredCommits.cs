@@ -4,9 +4,9 @@ using Coordination.Server.Consensus;
 namespace Coordination.Server.Runtime.Peers;
 
 /// <summary>
-/// Saves a follower one wake-up per write. While none of its clients is waiting for a commit, a receive low-water mark on the socket to the
-/// leader stops a lone COMMIT packet from waking the loop. Every iteration reads that socket first, so clients never see stale data because
-/// of this. Only statistics that are read outside the loop can lag, by at most <see cref="MaxDelay"/>.
+/// Saves a follower one thread wake-up per write. While none of its clients is waiting for a commit, the follower sets a receive low-water
+/// mark on its socket to the leader, so that a lone COMMIT packet does not wake the event loop. Every loop iteration reads that socket
+/// first, so clients never see stale data as a result. Only statistics read outside the loop can lag, by at most <see cref="MaxDelay"/>.
 /// </summary>
 internal sealed class DeferredCommits
 {

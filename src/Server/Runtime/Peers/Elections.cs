@@ -56,7 +56,6 @@ internal sealed class Elections : IElectionEvents, IAsyncDisposable
     public Task<IPEndPoint> ListenAsync(IPEndPoint endpoint, CancellationToken cancellationToken) =>
         _transport.StartAsync(endpoint, cancellationToken);
 
-    /// <summary>Updates the ids and addresses of the other members.</summary>
     public void SetConfiguration(QuorumConfiguration committed, QuorumConfiguration? lastSeen) =>
         _transport.SetConfiguration(committed, lastSeen);
 

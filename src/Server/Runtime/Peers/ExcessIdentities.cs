@@ -6,7 +6,7 @@ namespace Coordination.Server.Runtime.Peers;
 
 /// <summary>
 /// Handles forwarded requests with too many auth identities. An Apache follower accepts any number from a client and forwards them all with
-/// each request. The request fails, but the follower's connection stays open, because other clients depend on it.
+/// each request. This class fails only the request. It keeps the follower connected, because the follower's other clients depend on it.
 /// </summary>
 internal static class ExcessIdentities
 {
@@ -45,7 +45,7 @@ internal static class ExcessIdentities
         return true;
     }
 
-    /// <summary>Skips the auth identities received so far. Returns false if more are still to come.</summary>
+    /// <summary>Skips the auth identities received so far. Returns false if nothing could be skipped until more bytes arrive.</summary>
     public static bool TrySkip(ConnectedPeer peer)
     {
         int count = peer.Identities!.Scan(peer.Connection.Received);

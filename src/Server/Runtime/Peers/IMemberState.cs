@@ -7,7 +7,6 @@ namespace Coordination.Server.Runtime.Peers;
 /// <summary>The operations on the replicated state that <see cref="PeerIO"/> needs. Called only on the event loop.</summary>
 internal interface IMemberState
 {
-    /// <summary>The last transaction applied to the tree.</summary>
     Zxid LastProcessed { get; }
 
     /// <summary>Starts a snapshot for a learner. Returns null while another snapshot is in progress.</summary>

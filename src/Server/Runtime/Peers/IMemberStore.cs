@@ -6,12 +6,12 @@ using Coordination.Server.Replication;
 namespace Coordination.Server.Runtime.Peers;
 
 /// <summary>
-/// A member's storage, apart from log appends. Unless stated otherwise, the methods run on the log thread in the order of the consensus
-/// outbox, their changes are durable when they return, and an exception stops the server.
+/// A member's storage, apart from log appends. Unless stated otherwise, the methods run on the log thread, in the order in which the
+/// consensus protocol requested them. Their changes are durable when they return, and an exception stops the server.
 /// </summary>
 internal interface IMemberStore
 {
-    /// <summary>Writes and fsyncs both epochs.</summary>
+    /// <summary>Writes and fsyncs the accepted epoch and the current epoch.</summary>
     void SaveEpochs(int accepted, int current);
 
     /// <summary>Truncates the log after an entry and deletes all later snapshots.</summary>
@@ -28,17 +28,16 @@ internal interface IMemberStore
     /// <returns>The quarantine folder to which unusable files were moved, or null.</returns>
     string? Install(RecoveredState state);
 
-    /// <summary>Marks the snapshots and logs as unusable.</summary>
     void MarkUnusable(string reason);
 
-    /// <summary>Schedules a write of the commit record. Runs on the event loop and does not wait.</summary>
+    /// <summary>Schedules a write of the file that records the last committed zxid. Runs on the event loop and does not wait.</summary>
     void Record(in CommitRecord record);
 
     /// <summary>
-    /// Finds the last entry at or before <paramref name="after"/> from which the log has no gap up to <paramref name="upTo"/>. Safe to call
-    /// from any thread.
+    /// Finds where a learner's catch-up from the log can start: the last entry at or before <paramref name="after"/> from which the log has
+    /// no gap up to <paramref name="upTo"/>. Safe to call from any thread.
     /// </summary>
-    /// <returns>Null if there is none, or if a snapshot would be smaller.</returns>
+    /// <returns>Null if there is no such entry, or if sending a snapshot would take fewer bytes.</returns>
     Zxid? Locate(Zxid after, Zxid upTo);
 
     /// <summary>Visits the log entries after <paramref name="after"/>, through <paramref name="upTo"/>. Any thread may call it.</summary>

@@ -12,13 +12,11 @@ internal sealed record MemberDependencies
 {
     public required ILogStore Log { get; init; }
 
-    /// <summary>The member's storage, apart from log appends.</summary>
     public required IMemberStore Store { get; init; }
 
     /// <summary>The polling thread that runs the event loop, or null if the server uses the stream transport.</summary>
     public PollingThread? Poll { get; init; }
 
-    /// <summary>The settings of the quorum connections.</summary>
     public required LearnerTransportOptions Links { get; init; }
 
     /// <summary>The port on which followers serve observers, or 0.</summary>

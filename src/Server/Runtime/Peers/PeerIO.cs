@@ -9,9 +9,9 @@ using Coordination.Server.Storage;
 namespace Coordination.Server.Runtime.Peers;
 
 /// <summary>
-/// Executes the commands in the consensus core's outbox, in order. It sends packets before this server's own fsync starts, so the network
-/// and the disk work in parallel. Results become inputs of the next iteration, because the core must not be called while its outbox is
-/// being executed. Runs only on the event loop.
+/// Executes the network and disk commands that the consensus core has queued in its outbox, in order. It sends packets before this server's
+/// own fsync starts, so the network and the disk work in parallel. Results are posted to the next event loop iteration, because the core
+/// must not be called while its commands are being executed. Runs only on the event loop.
 /// </summary>
 internal sealed class PeerIO(PeerIODependencies parts)
 {
@@ -198,7 +198,7 @@ internal sealed class PeerIO(PeerIODependencies parts)
 
     private Action TruncationOf(Zxid last)
     {
-        // This can be decided now, because the tree does not change until the truncation has completed.
+        // It is safe to decide this before the truncation runs, because the tree does not change until the truncation has completed.
         bool mustRebuild = last < parts.State.LastProcessed;
         parts.State.SuspendSnapshots();
         return () =>

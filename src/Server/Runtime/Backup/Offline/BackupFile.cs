@@ -14,8 +14,8 @@ internal static class BackupFile
         bool isNamed = DataFileName.TryParseSnapshot(Path.GetFileName(path), out _, out _);
         LoadedSnapshot snapshot = Read(disk, new SnapshotFile(Zxid.Zero, path, "", 0));
 
-        // A missing digest is accepted only in a file named snapshot.<zxid>. Versions that write no digest have no snapshot command either,
-        // so their backups are file copies with the original name.
+        // A file without a digest is either truncated or from ZooKeeper 3.5 or older. Those versions have no snapshot command, so their
+        // backups are file copies. Accept such a file only if it still has its original name, snapshot.<zxid>.
         if (snapshot.EndsAfterTree && !isNamed)
             throw Invalid("is truncated: its digest is missing. If it comes from ZooKeeper 3.5 or older, keep its name snapshot.<zxid>");
         if (snapshot.IsFuzzy)

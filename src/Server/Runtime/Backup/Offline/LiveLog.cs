@@ -6,7 +6,7 @@ namespace Coordination.Server.Runtime.Backup;
 /// <summary>Receives a log entry, which is valid only during the call. Returns false to end the scan.</summary>
 internal delegate bool EntryVisitor(LogMark mark, ReadOnlySpan<byte> entry);
 
-/// <summary>A transaction and its Unix time in milliseconds.</summary>
+/// <summary>The zxid of a logged transaction, and its time in Unix milliseconds.</summary>
 internal readonly record struct LogMark(Zxid Zxid, long Time)
 {
     public RestorePoint ToPoint() => new(Zxid, DateTimeOffset.FromUnixTimeMilliseconds(Time));
@@ -43,7 +43,8 @@ internal sealed class LiveLog(IDisk disk, List<(Zxid First, string Path)> files,
                     return;
             }
 
-            // A log that grows during the scan looks damaged, because valid records appear after its previous end.
+            // If the server appends during the scan, the log looks damaged, because valid records follow what seemed to be its end. So read
+            // the file again before reporting damage.
             if (LogTail.Classify(reader, status, last, maxEntryLength) is { Kind: LogTailKind.Damaged } verdict && !HasRecordAt(path, reader.Offset))
                 throw new CorruptLogException(path, verdict.Offset, verdict.Reason, $"The last readable transaction before it is {last}");
         }
@@ -53,7 +54,7 @@ internal sealed class LiveLog(IDisk disk, List<(Zxid First, string Path)> files,
     {
         LogMark? found = null;
 
-        // A file whose creation was interrupted has no transactions.
+        // Skip files without transactions, which remain when the creation of a log file was interrupted.
         Zxid from = files.FindLast(file => file.First <= zxid && LogReader.FirstTime(disk, file.Path, maxEntryLength) is not null).First;
         Scan(from, (mark, _) =>
         {

@@ -3,8 +3,8 @@ using Coordination.Server.Storage;
 namespace Coordination.Server.Runtime.Backup;
 
 /// <summary>
-/// Makes the server's user the owner of every new file and directory. Only their owner can access data files, so the server could not open
-/// files that another user, such as root, had written.
+/// A disk that gives every new file and directory to the user who runs the server. Data files are accessible only to their owner, so the
+/// server could not otherwise open files that another user, such as root, had written.
 /// </summary>
 internal sealed class OwnedDisk(IDisk disk, uint user, uint group) : IDisk
 {

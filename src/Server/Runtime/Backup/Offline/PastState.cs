@@ -25,7 +25,6 @@ internal readonly record struct RestorePoint(Zxid? Zxid = null, DateTimeOffset? 
 /// <param name="LongestTimeout">The longest session timeout found while rebuilding the state, in milliseconds.</param>
 internal sealed record PastState(RecoveredState State, DateTimeOffset? Time, int LongestTimeout)
 {
-    /// <summary>Notes for the operator on how this state was chosen.</summary>
     public IReadOnlyList<string> Notes { get; init; } = [];
 
     public RestorePoint Point => new(State.LastZxid, Time);

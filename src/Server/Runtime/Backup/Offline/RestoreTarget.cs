@@ -24,10 +24,9 @@ internal sealed class RestoreTarget : IDisposable
     /// <exception cref="StorageException">A server is using them, or they cannot be written.</exception>
     public RestoreTarget(IDisk disk, StorageOptions storage) => (_disk, _storage, _directory) = (disk, storage, DataDirectory.Open(disk, storage, []));
 
-    /// <summary>Whether a directory has any snapshot or log.</summary>
     public static bool HasData(IDisk disk, StorageOptions storage) => NamedZxids(disk, storage).Any();
 
-    /// <summary>Whether a directory has transactions after a zxid. A standalone server adds them without changing its epoch.</summary>
+    /// <summary>Whether a directory's epoch or file names show that it has data newer than <paramref name="zxid"/>.</summary>
     public static bool HasPassed(IDisk disk, StorageOptions storage, Zxid zxid) =>
         HighestEpoch(disk, storage) > zxid.Epoch || NamedZxids(disk, storage).Any(named => named > zxid);
 
@@ -59,26 +58,30 @@ internal sealed class RestoreTarget : IDisposable
         string snapshot = DataFileName.Snapshot(last);
         string mark = RestoreFiles.JoinedName(last.Epoch);
 
-        // Write the "joined" marker before the snapshot. Skip it if the snapshot exists, so that the member restored first never gets one.
+        // The "joined" marker file says that another member was restored first. Write it before the snapshot. If the snapshot already
+        // exists, this restore is a repeat and this member may itself have been the first, so add no marker.
         if (!isJoined)
             SmallFile.Remove(_disk, PathOf(mark));
         else if (!_disk.Exists(PathOf(snapshot)))
             WriteEpoch(mark, last.Epoch);
 
-        // Announce the new epoch first, because a member refuses to start with data from an unannounced epoch above its current one.
+        // Write the new epoch to currentEpoch.tmp first. A member refuses to start if its data is from an epoch above currentEpoch, unless
+        // that file names the epoch.
         WriteEpoch(EpochFiles.AcceptedName, last.Epoch);
         WriteEpoch(EpochFiles.AnnouncedName, last.Epoch);
         _disk.Rename(PathOf(UnverifiedName), PathOf(snapshot));
         _disk.SyncDirectory(_storage.SnapshotFiles);
 
-        // If this restore is being repeated, do not move its own commit record aside. That would overwrite the saved original record.
+        // If this restore is a repeat, the commit record is the one that the first run wrote. Do not move it to the folder of old files,
+        // where it would overwrite the record from before the restore.
         CommitRecordFile record = new(_disk, _storage);
         string? own = record.TryRead()?.Committed == last ? CommitRecordFile.Name : null;
         bool hasMoved = RestoreFiles.MoveAside(_disk, _storage.DataLogDirectory ?? _storage.DataDirectory, last.Epoch, DataFileName.LooksLikeLog);
         hasMoved |= RestoreFiles.MoveAside(
             _disk, _storage.DataDirectory, last.Epoch, name => name != snapshot && name != own && name != mark && IsOldData(name));
 
-        // Record all earlier epochs as a gap, so that a member with pre-restore data is rejected even if it has no ensemble identity.
+        // Record that this history skips all earlier epochs. A member that still has data from before the restore is then rejected, even if
+        // its data has no ensemble id to compare.
         IdentityView identity = EnsembleIdentity.Read(state.Tree, last);
         record.Replace(new CommitRecord(last, identity.Id, identity.ChosenAt, EpochGaps.None.With(Zxid.Zero, last.Epoch)));
         _disk.Rename(PathOf(EpochFiles.AnnouncedName), PathOf(EpochFiles.CurrentName));

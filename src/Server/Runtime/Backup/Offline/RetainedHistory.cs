@@ -139,7 +139,7 @@ internal sealed class RetainedHistory
         {
             try
             {
-                // A fuzzy snapshot has effects of later transactions, and replaying cannot undo them.
+                // Skip a snapshot that contains changes from after the target, as a fuzzy one can, because replaying cannot undo them.
                 LoadedSnapshot snapshot = LoadedSnapshot.Read(_disk, file, _storage.MaxEntryLength);
                 if (snapshot.Reach <= target && !(snapshot.IsFuzzy && file.Last == target))
                     return Replay(snapshot, file.Last, target);
@@ -220,7 +220,7 @@ internal sealed class RetainedHistory
             $"Cannot restore {point}: it is outside the retained history, which reaches from {first} to {last}. {advice}");
     }
 
-    /// <summary>Runs a search whose result only goes into a message, so a damaged log yields null instead of an exception.</summary>
+    /// <summary>Runs a search whose result is only informational, and returns null instead of throwing if the log is damaged.</summary>
     private static LogMark? FindTolerantly(Func<LogMark?> find)
     {
         try
