@@ -14,9 +14,9 @@ using Coordination.Server.Threading;
 namespace Coordination.Server.Runtime;
 
 /// <summary>
-/// The server's event loop. Each iteration passes all inputs in the mailbox to the replica and then executes the replica's outbox. One
-/// thread at a time runs the loop, chosen by the <see cref="ILoopRunner"/>. Any exception in an iteration or from the disk is fatal: the
-/// loop stops acknowledging and aborts all connections.
+/// The server's event loop. Each iteration passes all queued inputs to the replica, and then performs the I/O that the replica requested.
+/// One thread at a time runs the loop, chosen by the <see cref="ILoopRunner"/>. Any exception in an iteration or from the disk is fatal:
+/// the loop stops acknowledging and aborts all connections.
 /// </summary>
 internal sealed class ReplicaLoop : IConnectionEvents, IDisposable
 {
@@ -105,8 +105,8 @@ internal sealed class ReplicaLoop : IConnectionEvents, IDisposable
     }
 
     /// <summary>
-    /// Called by the log thread while an fsync blocks the loop thread. It posts a timer input, so that the new thread runs an iteration and
-    /// finishes the blocked one's work.
+    /// Starts another thread for the event loop. The log thread calls this when an fsync blocks the current one. The posted timer input
+    /// makes the new thread run an iteration, which finishes the work of the blocked iteration.
     /// </summary>
     private void ReplaceLoopThread()
     {
@@ -228,8 +228,8 @@ internal sealed class ReplicaLoop : IConnectionEvents, IDisposable
     }
 
     /// <summary>
-    /// Completes a graceful stop if possible. Call it last in an iteration, because another thread then disposes of the log and the
-    /// snapshot writer.
+    /// Completes a graceful stop if possible. Call it last in an iteration: once the stop is complete, another thread disposes of the log
+    /// and the snapshot writer.
     /// </summary>
     private bool TryCompleteStop()
     {
@@ -260,7 +260,7 @@ internal sealed class ReplicaLoop : IConnectionEvents, IDisposable
         {
             _traffic.AbortAll();
 
-            // Reject the batch, because callers may be waiting on the inputs that follow the failed one.
+            // Callers may be waiting on inputs that follow the failed one. Reject the inputs, so that those callers do not hang.
             Reject(inputs);
             _member?.Peers.Traffic.AbortAll();
             _dependencies.Log.Faulted(reason);
@@ -291,7 +291,7 @@ internal sealed class ReplicaLoop : IConnectionEvents, IDisposable
         TaskCompletionSource<Zxid> result = new(TaskCreationOptions.RunContinuationsAsynchronously);
         await CallAsync((_, _) => SetRestoring(true)).ConfigureAwait(false);
 
-        // Submit the installation in a later iteration, so that the log thread gets the last proposals of the old history first.
+        // Queue the install in a later loop iteration, so that the log thread first writes the remaining proposals of the old state.
         await CallAsync((_, _) =>
         {
             _log.Submit(Install);

@@ -33,7 +33,7 @@ internal sealed record ReplicaLoopDependencies
 
     public SyncStrategy Sync { get; init; }
 
-    /// <summary>An fsync that takes this long is logged.</summary>
+    /// <summary>The duration from which an fsync is logged as slow.</summary>
     public TimeSpan SlowSync { get; init; } = TimeSpan.FromSeconds(1);
 
     public required DiskReserve Reserve { get; init; }

@@ -3,8 +3,8 @@ using System.Diagnostics;
 namespace Coordination.Server.Runtime;
 
 /// <summary>
-/// Collects disk and process statistics outside the event loop, one job at a time, because the jobs can block. It uses a dedicated thread,
-/// because the thread pool may be starved, and the host must be able to wait for a job before it releases the data directory.
+/// Runs jobs that can block, such as collecting disk and process statistics, one at a time outside the event loop. It uses a dedicated
+/// thread, because the thread pool may be starved, and the host must be able to wait for a job before it releases the data directory.
 /// </summary>
 internal sealed class StatisticsThread : IDisposable
 {

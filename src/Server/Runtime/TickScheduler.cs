@@ -6,7 +6,7 @@ namespace Coordination.Server.Runtime;
 /// <summary>Decides when <see cref="Replica.Tick"/> runs. Times are monotonic milliseconds.</summary>
 internal sealed class TickScheduler(Replica replica, MonotonicClock clock, LoopLifetime lifetime)
 {
-    /// <summary>A standalone server ticks at least this often, because only a late tick reveals that the process was paused.</summary>
+    /// <summary>The longest time between a standalone server's ticks. Only a late tick reveals that the process was paused.</summary>
     private const int MaxInterval = 1000;
 
     private readonly PauseGrace _grace = new();
@@ -34,8 +34,8 @@ internal sealed class TickScheduler(Replica replica, MonotonicClock clock, LoopL
     public void Start() => _tickedAt = clock.Milliseconds;
 
     /// <summary>
-    /// Ticks a member before it handles inputs, if its manual clock has advanced. Otherwise a follower's report of activity from before the
-    /// clock jump could renew a session that should have expired.
+    /// On a member with a manual clock, runs a due tick before the inputs are handled if that clock has advanced. Otherwise a follower's
+    /// report of session activity from before the clock jump could renew a session that should have expired.
     /// </summary>
     public void TickIfAdvanced(long now)
     {
@@ -48,7 +48,7 @@ internal sealed class TickScheduler(Replica replica, MonotonicClock clock, LoopL
 
     public void TickIfDue(long now)
     {
-        // A manual clock gets no grace period, because its jumps do not mean that the process was paused.
+        // After a process pause, PauseGrace delays the tick. Skip that for a manual clock, whose jumps are not pauses.
         long dueAt = DueAt;
         if (clock.IsManual ? now >= dueAt : _grace.MayTick(now, dueAt))
         {
@@ -61,6 +61,6 @@ internal sealed class TickScheduler(Replica replica, MonotonicClock clock, LoopL
         }
     }
 
-    /// <summary>At the end of an iteration: when the loop must wake up for the next tick.</summary>
+    /// <summary>Returns when the event loop must wake up for the next tick. Call it at the end of each iteration.</summary>
     public long PlanNext() => _grace.Plan(DueAt);
 }

@@ -58,10 +58,10 @@ internal sealed class LocalSessions(int tickMilliseconds)
     /// <summary>Takes the next expired session. The caller must remove it, or touch it to extend it.</summary>
     public Session? TakeExpired(long now) => _expiry.TakeExpired(now);
 
-    /// <summary>Stops expiry while clients are not served and cannot ping. A session's timeout restarts when it is next touched.</summary>
+    /// <summary>Suspends expiry while the server is not serving and clients cannot ping. A touch restarts a session's timeout.</summary>
     public void Suspend() => _expiry.Clear();
 
-    /// <summary>Restarts all timeouts when serving resumes. An upgrading session stays local unless its upgrade will be retried.</summary>
+    /// <summary>Restarts all timeouts when serving resumes. A session stays local if its pending upgrade will not be retried.</summary>
     /// <param name="isRetried">Given a session id, returns whether that session's upgrade will be sent again.</param>
     public void Resume(long now, Func<long, bool> isRetried)
     {

@@ -12,7 +12,7 @@ internal sealed class Session(long id, int timeoutMilliseconds)
 
     public long Id { get; } = id;
 
-    /// <summary>The timeout in the createSession transaction, which snapshots store.</summary>
+    /// <summary>The timeout from the createSession transaction. Snapshots store this value.</summary>
     public int TimeoutMilliseconds { get; } = timeoutMilliseconds;
 
     /// <summary>The most recently negotiated timeout, which expiry uses.</summary>
@@ -24,7 +24,7 @@ internal sealed class Session(long id, int timeoutMilliseconds)
     /// <summary>On the leader, the id of the server that opened or last resumed the session.</summary>
     public long Owner { get; set; } = NoOwner;
 
-    /// <summary>On the leader, the transaction that moved the session to its owner, or zero if none did under this leader.</summary>
+    /// <summary>On the leader, the zxid at which the session last changed servers, or zero if it has not under this leader.</summary>
     public Zxid MovedAt { get; set; }
 
     /// <summary>
@@ -42,7 +42,7 @@ internal sealed class Session(long id, int timeoutMilliseconds)
     /// <summary>Whether the transaction that makes a local session global is in flight.</summary>
     public bool IsUpgrading { get; set; }
 
-    /// <summary>The last round of leader pings in which the session was active. Maintained by <see cref="TouchedSessions"/>.</summary>
+    /// <summary>The last interval between leader pings in which <see cref="TouchedSessions"/> listed this session as active.</summary>
     internal long TouchRound { get; set; }
 
     /// <summary>The session's expiry bucket. <see cref="SessionExpiry"/> maintains this property and the list links below.</summary>

@@ -14,7 +14,7 @@ internal sealed class SessionIds
     {
         _next = First(serverId, seedMilliseconds);
 
-        // Skip long.MinValue, which marks containers in the ephemeral owner field.
+        // Skip long.MinValue, because an ephemeralOwner with that value marks a container znode.
         if (_next == long.MinValue)
             _next++;
     }

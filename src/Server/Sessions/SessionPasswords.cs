@@ -10,8 +10,9 @@ namespace Coordination.Server.Sessions;
 internal sealed class SessionPasswords
 {
     /// <summary>
-    /// The start of 2020 in Unix milliseconds, used in <see cref="KeyedFrom"/> by a server that has always had the secret. This server's
-    /// session ids embed the wall clock, so all count as newer. Apache's ids embed the machine's uptime, so they count as older.
+    /// The timestamp in <see cref="KeyedFrom"/> on a server that has always had the secret: the start of 2020, in Unix milliseconds.
+    /// Session ids from this server embed the wall clock, which is later, so those sessions need the secret-based password. Ids from Apache
+    /// embed the machine's uptime, which is earlier, so those sessions may still use Apache's password.
     /// </summary>
     public const long AlwaysKeyedMilliseconds = 1_577_836_800_000;
 
@@ -73,8 +74,9 @@ internal sealed class SessionPasswords
     }
 
     /// <summary>
-    /// Whether a session predates the secret. A standalone server compares ids, and treats any id from another server as older. If several
-    /// servers share the secret, or this one has always had it, only the timestamps in the ids are compared.
+    /// Whether a session was opened before the secret was configured. If several servers share the secret, or this one has always had it,
+    /// the timestamp in the session id decides. Otherwise, a session predates the secret if another server assigned its id, or if its id is
+    /// below <see cref="KeyedFrom"/>.
     /// </summary>
     private bool IsOlder(long sessionId) => AreShared || (KeyedFrom & WithoutServer) == SessionIds.First(0, AlwaysKeyedMilliseconds)
         ? (sessionId & WithoutServer) < (KeyedFrom & WithoutServer)

@@ -2,9 +2,8 @@ namespace Coordination.Server.Slabs;
 
 /// <summary>
 /// Stores structs in numbered slots. Entries refer to each other by four-byte slot numbers, so the garbage collector traces a few large
-/// arrays instead of millions of objects. The first chunk starts small and is resized, and later chunks are never copied, so every add is
-/// cheap and a small slab uses little memory. Slot 0 is never allocated and means "none". A reference to an entry is valid until the next
-/// add.
+/// arrays (chunks) instead of millions of objects. Only the first chunk is ever resized, so a small slab uses little memory and adding to a
+/// large one copies no entries. Slot 0 is never allocated and means "none". A reference to an entry is valid until the next add.
 /// </summary>
 internal sealed class Slab<T>
     where T : struct, ISlabEntry

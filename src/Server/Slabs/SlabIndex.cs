@@ -85,7 +85,7 @@ internal sealed class SlabIndex<T>(Slab<T> slab)
         foreach (ref uint hash in hashes)
             hash = (uint)Bucket(BucketOf(hash));
 
-        // Do not test for the end of a chain, because the branch would stall later reads. An ended chain just keeps reading slot 0.
+        // Do not test for the end of a bucket's list, because the branch would stall later reads. Past the end, this just reads slot 0.
         for (int depth = 0; depth < PrefetchDepth; depth++)
         {
             foreach (ref uint slot in hashes)

@@ -37,7 +37,10 @@ internal sealed class Distribution
     /// <summary>Returns the percentile for a fraction from 0 to 1, or 0 if there are no values.</summary>
     public long Percentile(double share) => PercentileSince(null, share) ?? 0;
 
-    /// <summary>Returns a percentile of the last one to two minutes, if called regularly. Null if there were no values.</summary>
+    /// <summary>
+    /// Returns a percentile of the values from the last one to two minutes, or null if there were none. The time window advances only when
+    /// this method is called, so call it regularly.
+    /// </summary>
     /// <param name="share">The percentile as a fraction from 0 to 1.</param>
     /// <param name="now">The monotonic time in milliseconds.</param>
     public long? RecentPercentile(double share, long now)

@@ -18,7 +18,7 @@ internal sealed class CommitRecordFile(IDisk disk, StorageOptions options)
     private const int GuidSize = 16;
     private const int ChecksumAt = Size - sizeof(uint);
 
-    // A standalone server records this value, because it commits every transaction that it logs.
+    // The committed zxid that marks a directory as used by a standalone server, which commits every transaction that it logs.
     private static readonly Zxid Everything = new(long.MaxValue);
 
     private readonly string _path = Path.Combine(options.SnapshotFiles, Name);
@@ -84,8 +84,8 @@ internal sealed class CommitRecordFile(IDisk disk, StorageOptions options)
     }
 
     /// <summary>
-    /// Durably resets the committed zxid after the history was salvaged up to <paramref name="last"/>. The recorded epoch gaps up to that
-    /// epoch stay, so that other members can still distinguish this history from another with the same epoch numbers.
+    /// Durably resets the committed zxid after a damaged history was cut back to <paramref name="last"/>. Keeps the <see cref="EpochGaps"/>
+    /// up to that epoch, so that other members can still distinguish this history from another with the same epoch numbers.
     /// </summary>
     public void Shorten(Zxid last)
     {
@@ -93,7 +93,10 @@ internal sealed class CommitRecordFile(IDisk disk, StorageOptions options)
         Replace(CommitRecord.None with { Gaps = old.Gaps.UpTo(last.Epoch), Traits = old.Traits & HistoryTraits.Copy });
     }
 
-    /// <summary>Marks a former member's directory as standalone, so its whole log counts as committed if it rejoins.</summary>
+    /// <summary>
+    /// Records that a standalone server now uses a former member's directory. If the server later rejoins an ensemble, its whole log counts
+    /// as committed.
+    /// </summary>
     public void MarkStandalone()
     {
         if (IsOfMember)

@@ -14,8 +14,7 @@ internal sealed class DataDirectory : IDisposable
     /// <summary>Whether snapshots and logs are in separate directories.</summary>
     public bool HasTwoDirectories => _logs is not null;
 
-    /// <summary>Opens and locks the directories.</summary>
-    /// <exception cref="DataDirectoryLockedException">Another server has locked them.</exception>
+    /// <exception cref="DataDirectoryLockedException">Another server has locked the directories.</exception>
     /// <exception cref="DataDirectoryException">Logs and snapshots are in each other's directory.</exception>
     public static DataDirectory Open(IDisk disk, StorageOptions options, List<string> notes)
     {

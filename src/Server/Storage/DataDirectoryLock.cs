@@ -14,7 +14,6 @@ internal sealed class DataDirectoryLock : IDisposable
 
     private DataDirectoryLock(IDisposable taken) => _lock = taken;
 
-    /// <summary>Takes the lock.</summary>
     /// <exception cref="DataDirectoryLockedException">The lock is already held. The message names the process.</exception>
     public static DataDirectoryLock Take(IDisk disk, string directory)
     {

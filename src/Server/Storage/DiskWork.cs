@@ -14,7 +14,6 @@ internal sealed class DiskWork
 
     public bool IsEmpty => _entries.Entries.Count == 0 && _commands.Count == 0;
 
-    /// <summary>The total size of the entries in bytes.</summary>
     public int Bytes => _entries.Bytes.Length;
 
     public int Count => _entries.Entries.Count;

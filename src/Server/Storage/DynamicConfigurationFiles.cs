@@ -11,7 +11,7 @@ namespace Coordination.Server.Storage;
 /// </summary>
 internal sealed class DynamicConfigurationFiles(IDisk disk, string configurationFile)
 {
-    /// <summary>The key in the static file that names the dynamic file.</summary>
+    /// <summary>The key in <c>zoo.cfg</c> (the static file) that names the dynamic configuration file.</summary>
     public const string Key = "dynamicConfigFile";
 
     public const string UnfinishedSuffix = ".tmp";
@@ -20,7 +20,6 @@ internal sealed class DynamicConfigurationFiles(IDisk disk, string configuration
 
     public string NextPath => _static + ".dynamic.next";
 
-    /// <summary>The path of the backup of the operator's original static file.</summary>
     public string BackupPath => _static + ".bak";
 
     /// <summary>Parses the version at the end of a dynamic file's name. Returns 0 if there is none.</summary>
@@ -77,7 +76,6 @@ internal sealed class DynamicConfigurationFiles(IDisk disk, string configuration
     public static QuorumConfiguration? ReadWhole(IDisk disk, string path) =>
         SmallFile.TryRead(disk, path) is { } text ? Parse(path, () => QuorumConfiguration.Parse(text)) : null;
 
-    /// <summary>Durably saves a proposed configuration.</summary>
     public void SaveNext(QuorumConfiguration configuration) => Replace(NextPath, configuration.ToFileText(withVersion: true));
 
     /// <summary>Deletes a proposed configuration that can no longer be committed.</summary>
@@ -87,7 +85,9 @@ internal sealed class DynamicConfigurationFiles(IDisk disk, string configuration
     /// Saves a committed configuration in three steps: writes the dynamic file, points the static file to it, and deletes the proposal
     /// unless it is newer. After a crash between two steps, the older configuration and the proposal both still exist.
     /// </summary>
-    /// <param name="dropsClientPort">Whether the member's line has a client address, which the static file must then omit.</param>
+    /// <param name="dropsClientPort">
+    /// Whether to remove clientPort from the static file, because the server.N line has a client address.
+    /// </param>
     public void SaveCommitted(QuorumConfiguration configuration, bool dropsClientPort)
     {
         string path = PathOf(configuration.Version);
@@ -98,7 +98,7 @@ internal sealed class DynamicConfigurationFiles(IDisk disk, string configuration
             DeleteNext();
     }
 
-    /// <summary>Backs up the static file if it still contains the member list. Call it once, before the first rewrite.</summary>
+    /// <summary>Backs up the static file. Call it once, before the first rewrite, while the file still contains the member list.</summary>
     public void BackUp()
     {
         if (SmallFile.TryRead(disk, _static) is { } text)

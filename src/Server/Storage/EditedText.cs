@@ -14,8 +14,8 @@ internal static class EditedText
     /// <returns>The text, with <c>\n</c> as its only line break.</returns>
     public static string Decode(ReadOnlySpan<byte> bytes)
     {
-        // Without a byte order mark, require two UTF-16 characters. Otherwise, a number whose second digit was damaged to a zero byte would
-        // be read as a valid, shorter number.
+        // Without a byte order mark, assume UTF-16 only if the first two characters look like it. Otherwise, an ASCII number whose second
+        // digit was damaged to a zero byte would be decoded as a valid one-digit number.
         Encoding encoding = bytes switch
         {
             [0xFF, 0xFE, 0, 0, ..] => Encoding.UTF32,

@@ -5,9 +5,9 @@ namespace Coordination.Server.Storage;
 
 /// <summary>
 /// Stores a member's accepted and current epochs in text files beside its snapshots, as Apache does. On disk, accepted >= current always
-/// holds, and the log has entries from a later epoch than the current one only if <c>currentEpoch.tmp</c> announces that epoch. Without
-/// that file, Apache would refuse to start after a crash between writing the log and the epoch (ZOOKEEPER-1653). Writing the epoch before
-/// the log is unsafe: the server could win elections against members with more complete histories (ZOOKEEPER-4643).
+/// holds. A new epoch's log entries are written before that epoch becomes current, or the server could win elections against members with
+/// more complete histories (ZOOKEEPER-4643). Before those entries, the epoch is "announced" by writing it to <c>currentEpoch.tmp</c>.
+/// Without that file, Apache would refuse to start after a crash between writing the entries and the current epoch (ZOOKEEPER-1653).
 /// </summary>
 internal sealed class EpochFiles
 {
@@ -15,7 +15,7 @@ internal sealed class EpochFiles
 
     public const string CurrentName = "currentEpoch";
 
-    /// <summary>The name of the file that announces an epoch while its leader's history is being written.</summary>
+    /// <summary>The file that holds a new epoch while that epoch's entries are being written, before the epoch becomes current.</summary>
     public const string AnnouncedName = CurrentName + ".tmp";
 
     private const int Missing = -1;
@@ -63,7 +63,7 @@ internal sealed class EpochFiles
         if (accepted < current)
             throw Promised(directory, accepted, current);
 
-        // Ignore an existing currentEpoch.tmp, because it may not have been fsynced.
+        // Write the current epoch again instead of renaming an existing currentEpoch.tmp, which may not have been fsynced.
         EpochFiles files = new(disk, directory, savedAccepted ?? Missing, savedCurrent ?? Missing);
         files.Save(accepted, current);
         return files;
@@ -92,8 +92,8 @@ internal sealed class EpochFiles
     }
 
     /// <summary>
-    /// Durably announces an epoch above the current one. Call it before writing any entry or snapshot of that epoch. Does nothing if the
-    /// epoch is already current or announced.
+    /// Durably writes a new epoch to <c>currentEpoch.tmp</c>, so that recovery accepts entries from it. Call it before writing any entry or
+    /// snapshot of that epoch. Does nothing if the epoch is already current or in that file.
     /// </summary>
     /// <exception cref="DiskException">Fatal.</exception>
     public void Announce(int epoch)
@@ -103,7 +103,7 @@ internal sealed class EpochFiles
         if (epoch > Accepted)
             throw new InvalidOperationException($"Cannot write entries of epoch {epoch}: the accepted epoch is {Accepted}.");
 
-        // Logged entries may depend on an earlier announcement, so replace the file atomically instead of overwriting it.
+        // The log may have entries that recovery accepts only because of the existing file, so replace the file atomically.
         Write(AnnouncedName, epoch);
         _announced = epoch;
     }

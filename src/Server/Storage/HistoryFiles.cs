@@ -30,7 +30,7 @@ internal static class HistoryFiles
         }
         catch (Exception error) when (error is CorruptLogException or DiskException)
         {
-            // The file was purged or is damaged. Damage would stop a startup, but a leader can still send a snapshot of its tree.
+            // A log file was purged or is damaged. This is not fatal, because the leader can send a snapshot of its tree instead.
             return null;
         }
     }

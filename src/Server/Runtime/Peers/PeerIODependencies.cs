@@ -15,10 +15,9 @@ internal sealed record PeerIODependencies
 
     public required IMemberState State { get; init; }
 
-    /// <summary>The member's storage, apart from log appends.</summary>
     public required IMemberStore Store { get; init; }
 
-    /// <summary>The quorum port, and the connection to the leader.</summary>
+    /// <summary>Accepts connections on the quorum port, and opens the connection to the leader.</summary>
     public required LearnerTransport Transport { get; init; }
 
     /// <summary>The port on which followers serve observers, or 0.</summary>

@@ -6,8 +6,8 @@ using Coordination.Server.Replication;
 namespace Coordination.Server.Runtime.Peers;
 
 /// <summary>
-/// Moves packets between the consensus core and the connections to other members, with one send per connection and iteration. A slow member
-/// cannot delay the others, because sends never block and each backlog is bounded. Runs only on the event loop.
+/// Moves packets between the consensus core and the connections to other members, with one send per connection in each event loop
+/// iteration. Sends never block and each backlog is bounded, so a slow member cannot delay the others. Runs only on the event loop.
 /// </summary>
 internal sealed class PeerTraffic(PeerIODependencies parts)
 {
@@ -23,7 +23,7 @@ internal sealed class PeerTraffic(PeerIODependencies parts)
     /// <summary>An output buffer larger than this is returned to the pool after a send.</summary>
     private const int KeptOutput = 64 << 10;
 
-    /// <summary>The bytes of a transfer to send per loop iteration. This takes a fraction of a millisecond.</summary>
+    /// <summary>How many bytes of a snapshot or of log history to send per event loop iteration, so that each step stays short.</summary>
     private const int SliceBytes = 64 << 10;
 
     private const long CheckInterval = 500;
@@ -42,12 +42,12 @@ internal sealed class PeerTraffic(PeerIODependencies parts)
 
     public IReadOnlyList<ConnectedPeer> Peers => _peers;
 
-    /// <summary>When a deferred commit must be read, in monotonic milliseconds.</summary>
+    /// <summary>When to read a COMMIT packet that <see cref="DeferredCommits"/> may have left unread, in monotonic milliseconds.</summary>
     public long DeferredCommitsDueAt => _deferred.DueAt;
 
     public void BeginIteration(long now) => _now = now;
 
-    /// <summary>Reads deferred commits. Call it at the start of every loop iteration.</summary>
+    /// <summary>Reads any COMMIT packets that <see cref="DeferredCommits"/> left unread. Call it first in each loop iteration.</summary>
     /// <returns>Whether there are new commits, which must be applied before any client is answered.</returns>
     public bool ReadDeferredCommits()
     {
@@ -60,7 +60,7 @@ internal sealed class PeerTraffic(PeerIODependencies parts)
         return parts.Peer.History.Committed != committed;
     }
 
-    /// <summary>Decides whether the next COMMIT packet wakes the loop. Call it at the end of every loop iteration.</summary>
+    /// <summary>Decides whether the next COMMIT packet wakes the event loop or is read later. Call it as each iteration ends.</summary>
     /// <param name="isAwaited">Whether a client would notice if the commit were read late.</param>
     public void ListenFor(bool isAwaited) => _deferred.Update(isAwaited, parts.Peer.History, _peers, _now);
 
@@ -106,7 +106,6 @@ internal sealed class PeerTraffic(PeerIODependencies parts)
         return state ?? throw new InvariantException("Cannot install a snapshot that was not received.");
     }
 
-    /// <summary>Discards the snapshot that is being received on a link.</summary>
     public void Discard(PeerLink link)
     {
         var peer = (ConnectedPeer)link.Owner!;
@@ -115,7 +114,7 @@ internal sealed class PeerTraffic(PeerIODependencies parts)
             _sender = null;
     }
 
-    /// <summary>Describes a read error. For an oversized packet from a known member, it advises matching the size limits.</summary>
+    /// <summary>Describes a read error. If a known member sent oversized data, the text advises setting the same size limit here.</summary>
     private static string Explain(ConnectedPeer peer, Exception error) =>
         error is JuteFormatException { Error: JuteError.Oversized } && (peer.HasReceivedPacket || !peer.Link.IsIncoming)
             ? $"{error.Message} Set jute.maxbuffer on this member to the value that the other members use"
@@ -170,7 +169,7 @@ internal sealed class PeerTraffic(PeerIODependencies parts)
         }
     }
 
-    /// <summary>Whether to pause reading from the leader because the log or the snapshot loader is far behind.</summary>
+    /// <summary>Whether to pause reading from the leader, because writing the log or loading a received snapshot is far behind.</summary>
     private bool MustPause(ConnectedPeer peer)
     {
         if (peer.Link.Pending is not { } pending || peer.Connection.HasEnded)
@@ -183,8 +182,8 @@ internal sealed class PeerTraffic(PeerIODependencies parts)
     }
 
     /// <summary>
-    /// Resumes reading from the leader if possible. Calling it once per iteration is enough, because the log and the snapshot loader wake
-    /// the loop whenever they make progress.
+    /// Resumes reading from the leader once the log and the snapshot loading thread have caught up. Both wake the event loop whenever they
+    /// make progress, so calling this method once per iteration is enough.
     /// </summary>
     private void ResumeReading()
     {
@@ -251,7 +250,7 @@ internal sealed class PeerTraffic(PeerIODependencies parts)
         return false;
     }
 
-    /// <summary>Detects a peer that starts TLS or SASL where this server expects none. A packet always starts with a zero byte.</summary>
+    /// <summary>Disconnects a peer whose first byte starts an unexpected TLS or SASL handshake. A quorum packet starts with 0.</summary>
     private bool RejectsProtocol(ConnectedPeer peer, byte first)
     {
         if (first is not (TlsAlert or TlsHandshake or SaslMagic))
@@ -297,7 +296,7 @@ internal sealed class PeerTraffic(PeerIODependencies parts)
     /// <summary>When <see cref="CheckTime"/> is due, in monotonic milliseconds.</summary>
     public long NextDueAt { get; private set; } = long.MaxValue;
 
-    /// <summary>Sends the output of a loop iteration.</summary>
+    /// <summary>Sends the packets that the consensus core queued on the given links during this event loop iteration.</summary>
     public void SendDirty(List<PeerLink> dirty)
     {
         foreach (PeerLink link in dirty)
@@ -305,7 +304,7 @@ internal sealed class PeerTraffic(PeerIODependencies parts)
         ResumeReading();
     }
 
-    /// <summary>Continues after a pending send has made progress.</summary>
+    /// <summary>Sends more output after an earlier send on this connection has made progress.</summary>
     public void Writable(ClientConnection connection)
     {
         connection.EndSend();
@@ -334,7 +333,7 @@ internal sealed class PeerTraffic(PeerIODependencies parts)
         next();
     }
 
-    /// <summary>Sends the next slice of a transfer, unless the previous slice is still being sent.</summary>
+    /// <summary>Sends the next slice of a snapshot or of log history to a learner, unless an earlier send is still in progress.</summary>
     public void Continue(ConnectedPeer peer)
     {
         if (peer is not { IsClosed: false, IsClosing: false, Transfer: { } transfer } || peer.Connection.IsSending)
@@ -369,7 +368,10 @@ internal sealed class PeerTraffic(PeerIODependencies parts)
         }
     }
 
-    /// <summary>Disconnects a non-voter that is receiving a snapshot, so that a voter, which the quorum may need, gets one first.</summary>
+    /// <summary>
+    /// Disconnects a non-voter that is receiving a snapshot, so that a waiting voter gets its snapshot first. Only one snapshot is sent at
+    /// a time, and the quorum may need the voter.
+    /// </summary>
     private void PreemptSnapshotFor(ConnectedPeer voter)
     {
         ConnectedPeer? other = _peers.Find(peer =>
@@ -393,7 +395,10 @@ internal sealed class PeerTraffic(PeerIODependencies parts)
         }
     }
 
-    /// <summary>Logs a learner that is falling further behind. It stays connected, because it can catch up when writes slow down.</summary>
+    /// <summary>
+    /// Logs if transactions are written faster than a synchronizing learner receives data. The learner stays connected, because it can
+    /// catch up when writes slow down.
+    /// </summary>
     private void CheckPace(ConnectedPeer peer)
     {
         if (peer.Transfer is null or SnapshotTransfer { HasImage: false })
@@ -404,7 +409,6 @@ internal sealed class PeerTraffic(PeerIODependencies parts)
             parts.Log.NotCatchingUp(peer.Link.Sid, rates.Sent, rates.Written);
     }
 
-    /// <summary>Disconnects the members that a simulated partition blocks.</summary>
     public void CutBlocked()
     {
         foreach (ConnectedPeer peer in _peers.ToArray())
@@ -486,7 +490,7 @@ internal sealed class PeerTraffic(PeerIODependencies parts)
         Forget(peer);
     }
 
-    /// <summary>Aborts a connection. The consensus core is notified in the next iteration, to avoid a reentrant call.</summary>
+    /// <summary>Aborts a connection. To avoid a reentrant call, the consensus core is notified in the next event loop iteration.</summary>
     private void Disconnect(ConnectedPeer peer, string? reason)
     {
         if (peer.IsClosed)

@@ -5,7 +5,7 @@ using Coordination.Server.Tree;
 
 namespace Coordination.Server.Runtime.Peers;
 
-/// <summary>Writes a received tree to disk. No other thread may use the tree meanwhile.</summary>
+/// <summary>Writes a tree received from the leader to a snapshot file. No other thread may use the tree meanwhile.</summary>
 internal sealed class ReceivedState(RecoveredState state) : IReceivedSnapshot
 {
     private const int SliceBytes = 256 << 10;

@@ -5,7 +5,7 @@ using Coordination.Server.Tree;
 
 namespace Coordination.Server.Runtime.Peers;
 
-/// <summary>A bounded buffer that passes snapshot bytes from the event loop to the loading thread.</summary>
+/// <summary>A bounded buffer that passes a leader's snapshot from the event loop to the thread that loads it into a tree.</summary>
 /// <param name="maxLength">The maximum length of a value.</param>
 /// <param name="onCapacity">Runs on the loading thread when a full buffer has free space again.</param>
 internal sealed class SnapshotFeed(int maxLength, Action onCapacity) : ISnapshotInput, IDisposable
@@ -21,7 +21,7 @@ internal sealed class SnapshotFeed(int maxLength, Action onCapacity) : ISnapshot
     private bool _hasAll;
     private bool _hasEnded;
 
-    /// <summary>Whether the event loop may add more bytes. If not, <c>onCapacity</c> is called once it may.</summary>
+    /// <summary>Whether the buffer has space for more bytes. If not, <c>onCapacity</c> is called once it has space again.</summary>
     public bool HasCapacity()
     {
         lock (_gate)
@@ -43,7 +43,7 @@ internal sealed class SnapshotFeed(int maxLength, Action onCapacity) : ISnapshot
         }
     }
 
-    /// <summary>Waits until the signature after the snapshot has arrived. The loader itself stops reading before the signature.</summary>
+    /// <summary>Waits for the signature that the leader sends after the snapshot. Loading the tree does not read that far.</summary>
     /// <exception cref="OperationCanceledException">The snapshot was abandoned.</exception>
     public void WaitForEnd()
     {

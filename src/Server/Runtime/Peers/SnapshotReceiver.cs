@@ -13,7 +13,10 @@ namespace Coordination.Server.Runtime.Peers;
 /// </summary>
 internal sealed class SnapshotReceiver : IDisposable
 {
-    /// <summary><see cref="TryAbsorb"/> leaves pending entries below this total size for the installation, off the loop.</summary>
+    /// <summary>
+    /// The total size of pending entries at which <see cref="TryAbsorb"/> applies them. A smaller amount is applied later, outside the
+    /// event loop, when the snapshot is installed.
+    /// </summary>
     private const int AbsorbedFrom = 256 << 10;
 
     private readonly SnapshotStreamScanner _scanner;
@@ -47,12 +50,12 @@ internal sealed class SnapshotReceiver : IDisposable
     /// <summary>The ensemble identity in the loaded tree.</summary>
     public IdentityView Identity { get; private set; }
 
-    /// <summary>Returns the loaded state to the first caller.</summary>
+    /// <summary>Returns the loaded state and gives up ownership of it, so later calls return null.</summary>
     public RecoveredState? TakeState() => Interlocked.Exchange(ref _state, null);
 
     /// <summary>
-    /// Applies the committed entries that followed the snapshot to the new tree. Otherwise everything that the ensemble wrote during the
-    /// transfer would wait in memory until the snapshot is installed.
+    /// Applies to the new tree the committed transactions that the leader sent after the snapshot. Otherwise everything that the ensemble
+    /// wrote during the transfer would wait in memory until the snapshot is installed.
     /// </summary>
     /// <returns>False if reading from the leader must pause, because the tree is still loading.</returns>
     /// <exception cref="JuteFormatException">An entry is not a valid transaction.</exception>
@@ -83,7 +86,6 @@ internal sealed class SnapshotReceiver : IDisposable
         return count;
     }
 
-    /// <summary>Abandons the snapshot.</summary>
     public void Dispose() => _feed.Dispose();
 
     [SuppressMessage("Design", "CA1031:Do not catch general exception types", Justification = "Any failure is passed to the event loop.")]

@@ -5,9 +5,9 @@ using Coordination.Server.Threading;
 namespace Coordination.Server.Runtime.Persistence;
 
 /// <summary>
-/// Lets a contended lock change hands with one fsync instead of two. When a client releases a lock and at once queues for it again, the new
-/// holder is often about to release too. The log therefore briefly delays the client's create, so that it shares an fsync with that
-/// release. Each time no write follows soon, the delay is skipped for twice as many creates.
+/// Saves one fsync each time a contended lock changes hands. A client often releases a lock and at once creates a znode to queue for it
+/// again, just before the new holder releases the lock too. Logging that create is delayed briefly, so that it shares an fsync with the new
+/// holder's release. If no write follows soon, the next creates are not delayed, and their number doubles each time this happens.
 /// </summary>
 internal sealed class CommitDelay(MonotonicClock clock)
 {

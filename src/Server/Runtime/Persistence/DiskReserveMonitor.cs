@@ -4,8 +4,8 @@ using Coordination.Server.Storage;
 namespace Coordination.Server.Runtime.Persistence;
 
 /// <summary>
-/// Checks the free disk space, and notifies the loop when it falls below the reserve or recovers. Heavy writing triggers extra checks, so
-/// that the reserve cannot be used up between two periodic ones. A check can block, so it never runs on the loop.
+/// Checks the free disk space, and notifies the event loop when it falls below the <see cref="DiskReserve"/> or recovers. Heavy writing
+/// triggers extra checks, so that the disk cannot fill between two periodic ones. A check can block, so it never runs on the event loop.
 /// </summary>
 /// <param name="post">Receives <see cref="LoopInputKind.DiskReserve"/>.</param>
 internal sealed class DiskReserveMonitor(DiskReserve reserve, Action<LoopInput> post, Action<Action> runInBackground, ServerLog log)
@@ -20,15 +20,16 @@ internal sealed class DiskReserveMonitor(DiskReserve reserve, Action<LoopInput> 
     private volatile bool _isShort;
     private volatile bool _hasSpaceForSessions = true;
 
-    /// <summary>Whether every file that recovery does not need should be deleted. See <see cref="DiskReserve.IsShort"/>.</summary>
+    /// <summary>Whether free space is so low that every file that recovery does not need should be deleted.</summary>
     public bool IsShort => _isShort;
 
     /// <summary>Whether the disk has space for new sessions. See <see cref="DiskReserve.HasSpaceForSessions"/>.</summary>
     public bool HasSpaceForSessions => _hasSpaceForSessions;
 
     /// <summary>
-    /// Counts written bytes, and requests a background check once they reach half of the last measured free space. If they reach all of it
-    /// first, the calling thread runs the check itself, because a busy machine can delay the background thread until the disk is full.
+    /// Counts written bytes. When they reach half of the space that the last check found above the reserve, requests a background check.
+    /// When they exceed all of that space, checks on the calling thread, because a busy machine can delay the background check until the
+    /// disk is full.
     /// </summary>
     public void Wrote(long bytes)
     {
@@ -81,7 +82,7 @@ internal sealed class DiskReserveMonitor(DiskReserve reserve, Action<LoopInput> 
         }
     }
 
-    /// <summary>Checks the disk. It reports low space on every call, because more files may have become deletable.</summary>
+    /// <summary>Checks the disk. While space is low, every call asks for a purge, because more files may have become deletable.</summary>
     public void CheckPeriodically()
     {
         CheckNow();

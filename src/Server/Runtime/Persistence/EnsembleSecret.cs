@@ -26,8 +26,8 @@ internal static class EnsembleSecret
         string note = Path.Combine(options.DataDirectory, NoteName);
         if (options.Security.EnsembleSecretFile is not { } file)
         {
-            // Without a secret, new sessions get Apache's passwords. Delete the stored session id, so that a future secret does not apply
-            // to them.
+            // Without a secret, new sessions get Apache-compatible passwords. Delete the stored id of the first session that used a secret,
+            // so that these new sessions can still resume if a secret is configured later.
             if (File.Exists(note))
                 File.Delete(note);
             return SessionPasswords.ApacheCompatible;

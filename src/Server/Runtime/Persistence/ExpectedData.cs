@@ -56,7 +56,10 @@ internal static class ExpectedData
         }
     }
 
-    /// <summary>Whether a server without data may start with an empty database. It leaves <c>initialize</c> in place.</summary>
+    /// <summary>
+    /// Whether a server without data may start with an empty database: <c>db.autocreate</c> is on, or a file named <c>initialize</c>
+    /// exists. This check does not delete that file.
+    /// </summary>
     public static bool MayBeNew(IDisk disk, StorageOptions storage, CoordinationServerOptions options) =>
         options.CreateDatabase || disk.Exists(PermissionIn(storage.DataDirectory))
         || (storage.DataLogDirectory is { } logs && disk.Exists(PermissionIn(logs)));
@@ -69,7 +72,7 @@ internal static class ExpectedData
     {
         if (storage.DataLogDirectory is { } logs)
         {
-            // The next start accepts a missing log only if the lock file exists, so the file's directory entry must be durable.
+            // The next startup accepts a log directory without logs only if it has the lock file, so make that file's name durable.
             disk.SyncDirectory(logs);
             SmallFile.Remove(disk, PermissionIn(logs));
         }
@@ -77,7 +80,10 @@ internal static class ExpectedData
         SmallFile.Remove(disk, PermissionIn(storage.DataDirectory));
     }
 
-    /// <summary>Advice for a member with no data and no <c>initialize</c> file. An ensemble of such members can wait forever.</summary>
+    /// <summary>
+    /// Returns advice for a member with no data and no <c>initialize</c> file. Such a member does not vote, so an ensemble of them can wait
+    /// for a leader forever.
+    /// </summary>
     public static string ExplainMissing(StorageOptions storage, bool bootstraps) => bootstraps
         ? $"There is no data in '{storage.SnapshotFiles}'. This member does not vote until it has synchronized with a leader, or until "
           + "every listed voter runs and has no data either. If the members with data are too few for a quorum, see 'Replace a member "
@@ -89,14 +95,14 @@ internal static class ExpectedData
           + "and the data is lost";
 
     /// <summary>
-    /// The path of <c>initialize</c>. Apache reads it from the log directory but its script writes it to the data directory, so callers
-    /// check both.
+    /// The path of the <c>initialize</c> file, which permits a start without data. Apache reads the file from the log directory, but
+    /// Apache's script writes it to the data directory, so callers check both.
     /// </summary>
     private static string PermissionIn(string directory) => Path.Combine(directory, Permission);
 
     /// <summary>
-    /// Refuses to start if the log disk was lost. The remaining snapshots lack acknowledged writes, yet their epoch could win an election.
-    /// A missing log is normal before the first write and after a leader's snapshot, but the log directory then has a lock file.
+    /// Refuses to start if the log disk was lost: the snapshots alone lack acknowledged writes, yet the member could still win an election.
+    /// Having no log is normal before the first write or after installing a leader's snapshot, but then the log directory has a lock file.
     /// </summary>
     private static void RequireLog(IDisk disk, StorageOptions storage)
     {

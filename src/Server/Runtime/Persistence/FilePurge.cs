@@ -6,9 +6,9 @@ namespace Coordination.Server.Runtime.Persistence;
 /// Deletes old snapshots and logs if purging is on. It runs on the snapshot writer's thread after each snapshot, and on its own thread when
 /// disk space is low.
 /// </summary>
-/// <param name="post">Posts faults, and calls of <paramref name="endLog"/>, to the loop.</param>
-/// <param name="runInBackground">Runs work on the background thread, which ends before this object is disposed.</param>
-/// <param name="endLog">Ends the current log file, which makes a snapshot due. It must run on the loop.</param>
+/// <param name="post">Posts faults, and calls of <paramref name="endLog"/>, to the event loop.</param>
+/// <param name="runInBackground">Runs work on the shared <see cref="StatisticsThread"/>, which ends before this object is disposed.</param>
+/// <param name="endLog">Ends the current log file, which triggers a snapshot. It must run on the event loop.</param>
 internal sealed class FilePurge(
     Action<LoopInput> post, Action<Action> runInBackground, ReplicaLoopDependencies dependencies, DiskReserveMonitor reserve, Action endLog)
     : IDisposable
@@ -39,8 +39,8 @@ internal sealed class FilePurge(
         }
     }
 
-    /// <summary>Starts a purge outside the loop, unless one is running.</summary>
-    /// <param name="snapshot">The size of a new snapshot that might free more space, or null if none should be written.</param>
+    /// <summary>Starts a purge on its own thread, unless one is running.</summary>
+    /// <param name="snapshot">The estimated size of a snapshot to take afterward if that would free space, or null to take none.</param>
     public void Begin(long? snapshot)
     {
         if (dependencies.Purge)
@@ -56,8 +56,8 @@ internal sealed class FilePurge(
     }
 
     /// <summary>
-    /// Starts a dedicated purge thread, because a purge would occupy the background thread for too long. This method runs on the background
-    /// thread, because starting a thread could block the loop.
+    /// Starts a dedicated purge thread, because a purge would occupy the shared <see cref="StatisticsThread"/> for too long. This method
+    /// itself runs on that shared thread, because starting a thread could block the event loop.
     /// </summary>
     private void StartThread(long? snapshot)
     {

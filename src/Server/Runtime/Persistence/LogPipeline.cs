@@ -7,16 +7,16 @@ using Coordination.Server.Storage;
 namespace Coordination.Server.Runtime.Persistence;
 
 /// <summary>
-/// Makes log entries durable. While the log thread fsyncs one batch, the next accumulates, which gives group commit without a timer. An
-/// idle loop thread can instead run the fsync itself ("in place"), which saves two thread switches. The log thread then acts as a watchdog,
-/// and replaces the loop thread if the disk hangs.
+/// Makes log entries durable. While the log thread fsyncs one batch, the next accumulates, which gives group commit without a timer. When
+/// the event loop is idle, its thread can instead run the fsync itself ("in place"), which saves two thread switches. The log thread then
+/// acts as a watchdog: if the disk hangs, it starts another thread to run the event loop.
 /// </summary>
 internal sealed class LogPipeline : IDisposable
 {
     /// <summary>If the average fsync takes longer than this many <see cref="TimeSpan"/> ticks, the log thread runs all fsyncs.</summary>
     public const long SlowForInPlace = TimeSpan.TicksPerMillisecond * 2;
 
-    /// <summary>Milliseconds between watchdog checks. A loop thread stuck in an fsync is replaced after one or two checks.</summary>
+    /// <summary>Milliseconds between the log thread's checks for an event loop thread that is stuck in an fsync.</summary>
     public const int WatchdogInterval = 20;
 
     private const int MaxEntriesInPlace = 32;
@@ -49,10 +49,11 @@ internal sealed class LogPipeline : IDisposable
         _thread.Start();
     }
 
-    // The states of an fsync on the loop thread. In state Taken, that thread is still clearing its outboxes and must not be replaced.
+    // The states of an fsync on the event loop thread. In state Taken, that thread has accepted a batch but still uses the event loop's
+    // state, so no other thread may take over the event loop yet.
     private enum InPlace { None, Taken, Syncing, Replaced }
 
-    /// <summary>The bytes that were submitted and are not being written yet.</summary>
+    /// <summary>The number of submitted bytes that are waiting to be written.</summary>
     public int WaitingBytes
     {
         get
@@ -88,10 +89,13 @@ internal sealed class LogPipeline : IDisposable
         }
     }
 
-    /// <summary>Ends the current log file, which makes a snapshot due.</summary>
+    /// <summary>Ends the current log file, which triggers a snapshot.</summary>
     public void EndFile() => Submit(Roll);
 
-    /// <summary>Accepts a small batch if the log is idle and fast. On success, the caller must call <see cref="SyncInPlace"/>.</summary>
+    /// <summary>
+    /// Accepts a small batch for an fsync on the calling thread, if the log is idle and recent fsyncs were fast. On success, the caller
+    /// must call <see cref="SyncInPlace"/>.
+    /// </summary>
     public bool TryTakeInPlace(LogBatch batch)
     {
         // Leave a large batch to the log thread: clients have many requests in flight, so the loop has other work during the fsync.
@@ -107,7 +111,7 @@ internal sealed class LogPipeline : IDisposable
             (_isBusy, _inPlace) = (true, InPlace.Taken);
             _syncsInPlace++;
 
-            // Wake the watchdog only if it is idle. While writes are frequent, it is already checking at its regular interval.
+            // Wake the log thread so that it watches for a hung fsync. While writes are frequent, it is already checking regularly.
             if (!_isWatching)
                 Monitor.Pulse(_gate);
             _isWatching = true;
@@ -117,7 +121,8 @@ internal sealed class LogPipeline : IDisposable
 
     /// <summary>Writes and fsyncs the batch from <see cref="TryTakeInPlace"/> on the calling thread.</summary>
     /// <returns>
-    /// False if the thread was replaced meanwhile. The result is then posted, and the caller must not touch the loop's state.
+    /// False if the fsync took so long that another thread took over the event loop. The result is then posted to the event loop, and the
+    /// caller must not touch the event loop's state.
     /// </returns>
     public bool SyncInPlace()
     {
@@ -135,7 +140,7 @@ internal sealed class LogPipeline : IDisposable
 
         if (!TryEndInPlace(InPlace.Syncing, failure))
         {
-            // The log thread stays idle until this is posted, so results reach the loop in order.
+            // Post the result before letting the log thread write again, so that results reach the event loop in order.
             _post(failure is null ? new LoopInput(LoopInputKind.LogPersisted, null, last.Value) : new LoopInput(LoopInputKind.Fault, failure));
             TryEndInPlace(InPlace.Replaced, failure);
             return false;
@@ -231,7 +236,7 @@ internal sealed class LogPipeline : IDisposable
         }
     }
 
-    /// <summary>Waits to be signaled, and replaces the loop thread if it stays in one fsync for a whole watchdog interval.</summary>
+    /// <summary>Waits to be signaled. Replaces the event loop thread if it stays in one fsync for a whole interval.</summary>
     private void WaitAsWatchdog()
     {
         long known = _syncsInPlace;

@@ -30,7 +30,7 @@ internal sealed class MemberStore : IMemberStore, ILogStore, IDisposable
         _record = Commits.Open(engine.Last);
         _recorder = new CommitRecorder(Commits);
 
-        // The epochs are validated first, so that no file is removed from a directory that is then refused.
+        // Validate the epochs before Fence removes files, so that nothing is removed if startup then rejects the directory.
         Epochs = EpochFiles.Open(disk, options.SnapshotFiles, engine.Last);
         engine.Fence(_notes);
         _isJoined = RestoreFiles.IsJoined(disk, options, Epochs.Current);
@@ -49,7 +49,7 @@ internal sealed class MemberStore : IMemberStore, ILogStore, IDisposable
     /// <summary>What recovery discarded because an operator accepted the loss of data, or null.</summary>
     public string? AcceptedLoss { get; private init; }
 
-    /// <summary>Whether the recovered history may count in an election. See <see cref="StorageOptions.TrustsEmpty"/>.</summary>
+    /// <summary>Whether this member may vote with the data it recovered. See <see cref="StorageOptions.TrustsEmpty"/>.</summary>
     public bool IsTrusted => Engine.Unusable is null
         && (_options.TrustsEmpty || AcceptedLoss is not null || (Engine.Recovery.Snapshot is not null && (_options.TrustsFirstSnapshot || !IsBlank)));
 
@@ -60,8 +60,8 @@ internal sealed class MemberStore : IMemberStore, ILogStore, IDisposable
     public int CurrentEpoch => Epochs.Current;
 
     /// <summary>
-    /// Returns how long to wait before accepting an epoch. A restore derives its epoch from the clock and must exceed all earlier ones, so
-    /// after a restore, epochs must not get ahead of the clock.
+    /// A function that returns how long to wait before accepting a given epoch. Restoring a backup takes its epoch from the clock, and that
+    /// epoch must exceed all earlier ones. After a restore, epochs therefore must not get ahead of the clock.
     /// </summary>
     public Func<int, TimeSpan>? WaitBeforeEpoch { get; set; }
 
@@ -210,7 +210,7 @@ internal sealed class MemberStore : IMemberStore, ILogStore, IDisposable
         StorageRecovery found = Engine.Recovery;
         long start = Stopwatch.GetTimestamp();
 
-        // Create the cache lazily, because loading can fall back to an older snapshot, which changes where the replay begins.
+        // Create the cache of recent entries lazily: loading can fall back to an older snapshot, which changes where the replay begins.
         Lazy<RecentEntries> recent = new(() => new RecentEntries(found.Snapshot?.Last ?? Zxid.Zero, maxRecentBytes));
         RecoveredState state = StateRebuild.Run(found, (zxid, entry) => recent.Value.Add(zxid, entry), out TimeSpan snapshotLoad);
         RecoveryStatistics statistics = new(snapshotLoad, Stopwatch.GetElapsedTime(start) - snapshotLoad, state.Replayed, state.DigestMismatches);

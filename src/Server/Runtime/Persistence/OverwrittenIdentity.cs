@@ -7,7 +7,10 @@ using Coordination.Server.Storage;
 
 namespace Coordination.Server.Runtime.Persistence;
 
-/// <summary>Recovers the ensemble identity from older files, if a client overwrote its znode before the newest snapshot.</summary>
+/// <summary>
+/// Recovers the <see cref="EnsembleIdentity"/> from older snapshots and logs, if a client overwrote the znode that stores it before the
+/// newest snapshot was taken.
+/// </summary>
 internal static class OverwrittenIdentity
 {
     /// <summary>How many old versions of the identity znode to examine. Each needs a tree rebuild, which delays startup.</summary>

@@ -83,7 +83,7 @@ internal static class ReplicaRecovery
         return state;
     }
 
-    /// <summary>Runs <paramref name="load"/> and only then logs the recovery notes, because loading can add notes.</summary>
+    /// <summary>Runs <paramref name="load"/>, and then logs the messages about repaired files, because loading can add more.</summary>
     private static T LoggingNotes<T>(Func<T> load, Func<IReadOnlyList<string>> notes, ServerLog log)
     {
         try
@@ -97,8 +97,8 @@ internal static class ReplicaRecovery
         }
     }
 
-    // Apache logs a transaction before applying it, so a standalone server's log must reach its snapshot's last zxid. Members are exempt,
-    // because their snapshot may come from a leader, which resends any missing transactions.
+    // Rejects a snapshot that is newer than the end of the log. Apache logs a transaction before applying it, so on a standalone server
+    // this means that logs are missing or the file was renamed. Members are exempt: their snapshot may come from a leader.
     private static void RequireLog(StorageRecovery found, RecoveredState state)
     {
         if (found.Snapshot is not { } file || state.Reach <= found.Last)
@@ -112,8 +112,8 @@ internal static class ReplicaRecovery
 
     private static long FirstSession(ReplicaOptions settings, RecoveredState state, CoordinationServerOptions options, ServerLog log)
     {
-        // No session here predates the secret, so require secret-based passwords for all. Using this server's start time as the cutoff
-        // would let Apache's guessable passwords work for sessions that other members opened earlier.
+        // No session here predates the secret, so return a cutoff early enough that all sessions need secret-based passwords. A cutoff at
+        // this server's start time would let Apache's guessable passwords work for sessions that other members opened earlier.
         if (state.LastZxid.Value == 0 || RestoreHold.Find(state.Sessions) is not null)
             return SessionIds.First(settings.ServerId, SessionPasswords.AlwaysKeyedMilliseconds);
 

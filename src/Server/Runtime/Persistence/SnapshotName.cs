@@ -5,8 +5,9 @@ using Coordination.Server.Storage;
 namespace Coordination.Server.Runtime.Persistence;
 
 /// <summary>
-/// Detects an older snapshot that was renamed to a newer zxid, in files that have no digest to check. If the log created a persistent znode
-/// at or before the zxid in the name and never deleted it, the snapshot must contain a zxid at least as high as that znode's.
+/// Detects an old snapshot that was renamed to a newer zxid, if the file has no digest to check. Suppose that the log creates a persistent
+/// znode at or before the zxid in the file name, and never deletes it. A correctly named snapshot contains that znode, so the highest zxid
+/// in the snapshot cannot be lower than the zxid of that create.
 /// </summary>
 internal sealed class SnapshotName
 {

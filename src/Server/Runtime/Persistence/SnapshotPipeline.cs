@@ -6,10 +6,11 @@ using Coordination.Server.Tree;
 namespace Coordination.Server.Runtime.Persistence;
 
 /// <summary>
-/// Feeds a snapshot to its writer thread, one slice per iteration, so that requests are served in between. Only the loop calls it.
+/// Takes snapshots without blocking requests. It serializes one small slice of the tree per event loop iteration, and a
+/// <see cref="SnapshotWriter"/> writes the slices to disk on its own thread. Call this class only on the event loop.
 /// </summary>
-/// <param name="runInBackground">Runs work on the background thread, which ends before this object is disposed.</param>
-/// <param name="endLog">Ends the current log file, which makes a snapshot due.</param>
+/// <param name="runInBackground">Runs work on the shared <see cref="StatisticsThread"/>, which ends before this object is disposed.</param>
+/// <param name="endLog">Ends the current log file, which triggers a snapshot.</param>
 internal sealed class SnapshotPipeline(
     Replica replica,
     Action<LoopInput> post,
@@ -18,7 +19,7 @@ internal sealed class SnapshotPipeline(
     DiskReserveMonitor reserve,
     Action endLog) : IDisposable
 {
-    /// <summary>Serializing a slice of this size takes a fraction of a millisecond.</summary>
+    /// <summary>The bytes to serialize per event loop iteration. This takes a fraction of a millisecond.</summary>
     private const int SliceBytes = 64 << 10;
 
     /// <summary>The size of a znode in a snapshot, without its path and data.</summary>
@@ -39,13 +40,13 @@ internal sealed class SnapshotPipeline(
     /// </summary>
     private bool _isCommitted = replica.Ensemble is null;
 
-    /// <summary>Whether a snapshot became due while the tree was not known to be committed.</summary>
+    /// <summary>Whether a snapshot was postponed because the tree might contain uncommitted transactions.</summary>
     private bool _isPostponed;
 
-    /// <summary>The pending result of a snapshot command whose snapshot has not begun yet.</summary>
+    /// <summary>The result for a caller of <see cref="Request"/> whose snapshot has not begun yet.</summary>
     private TaskCompletionSource<Zxid>? _requested;
 
-    /// <summary>The pending result of a snapshot command whose snapshot is being written.</summary>
+    /// <summary>The result for a caller of <see cref="Request"/> whose snapshot is being written.</summary>
     private TaskCompletionSource<Zxid>? _awaited;
 
     /// <summary>Writes a whole snapshot before the server starts. A new data directory needs one before its first transaction.</summary>
@@ -66,8 +67,8 @@ internal sealed class SnapshotPipeline(
     }
 
     /// <summary>
-    /// Prepares a snapshot, unless one is being written or sent. The background thread checks the free space and starts the writer
-    /// thread, because both can block.
+    /// Prepares a snapshot, unless one is being written or sent. Checking the free space and starting the writer's thread can both block,
+    /// so they run outside the event loop.
     /// </summary>
     public void Prepare()
     {
@@ -94,10 +95,10 @@ internal sealed class SnapshotPipeline(
         return _requested.Task;
     }
 
-    /// <summary>At the end of a member's iteration: prepares the snapshot that was postponed until a leader was established.</summary>
+    /// <summary>Starts a postponed snapshot once a leader is established. A member calls this after each event loop iteration.</summary>
     public void CheckStatus()
     {
-        // A snapshot command may be waiting because a snapshot was being sent to a learner, so retry it.
+        // A requested snapshot may have had to wait while another was being sent to a learner, so try again.
         ServeRequest();
         if (_isCommitted || !replica.Status.IsEstablished)
             return;
@@ -128,7 +129,7 @@ internal sealed class SnapshotPipeline(
         post(new LoopInput(LoopInputKind.SnapshotNext));
     }
 
-    /// <summary>Skips a snapshot that does not fit on the disk. The server tries again when the next snapshot is due.</summary>
+    /// <summary>Skips a snapshot that does not fit on the disk. The server tries again when the next snapshot is triggered.</summary>
     public void Refused(long bytes)
     {
         _isPreparing = false;
@@ -140,7 +141,7 @@ internal sealed class SnapshotPipeline(
     /// <summary>Deletes the files that recovery does not need, and takes a snapshot if that would make large logs obsolete.</summary>
     public void FreeSpace() => _purge.Begin(MayBegin && _isCommitted && replica.LastProcessed != _last ? Size : null);
 
-    /// <summary>Continues after the writer has freed a buffer or finished.</summary>
+    /// <summary>Serializes the next slice after the writer has freed a buffer, or ends the snapshot if the writer has finished.</summary>
     public void Continue()
     {
         if (_writer is null)

@@ -5,7 +5,7 @@ using Coordination.Server.Tree;
 
 namespace Coordination.Server.Runtime.Persistence;
 
-/// <summary>Writes one snapshot. The loop serializes slices of the tree, and a dedicated thread writes them to the file.</summary>
+/// <summary>Writes one snapshot. The event loop serializes slices of the tree, and a dedicated thread writes them to the file.</summary>
 internal sealed class SnapshotWriter : IDisposable
 {
     private const int PausePerWork = 2;
@@ -29,7 +29,7 @@ internal sealed class SnapshotWriter : IDisposable
     private volatile bool _isOutOfSpace;
 
     /// <summary>
-    /// Starts the writer thread, which waits for <see cref="Begin"/>. Starting a thread can block, so do not call this on the loop.
+    /// Starts the writer thread, which waits for <see cref="Begin"/>. Starting a thread can block, so do not call this on the event loop.
     /// </summary>
     public SnapshotWriter(Action<LoopInput> post, ReplicaLoopDependencies dependencies, DiskReserveMonitor reserve)
     {
@@ -52,7 +52,7 @@ internal sealed class SnapshotWriter : IDisposable
             _snapshot = snapshot;
     }
 
-    /// <summary>Serializes one slice if a buffer is free, and returns whether the next can follow at once. Call it on the loop.</summary>
+    /// <summary>Serializes one slice if a buffer is free, and returns whether another can follow now. Runs on the event loop.</summary>
     public bool WriteSlice(int bytes)
     {
         FrameBuffer? buffer;
@@ -72,10 +72,10 @@ internal sealed class SnapshotWriter : IDisposable
         }
     }
 
-    /// <summary>Called on the loop after <see cref="IsOutOfSpace"/>. Ends the tree's snapshot without waiting for the thread.</summary>
+    /// <summary>Stops serializing the tree after the disk became full. Runs on the event loop, and does not wait for the thread.</summary>
     public void EndSnapshot() => _snapshot!.Abandon();
 
-    /// <summary>Abandons an incomplete snapshot and waits for the thread. Call it on the loop, or after the loop has ended.</summary>
+    /// <summary>Abandons an incomplete snapshot and joins the thread. Call it on the event loop, or after the loop ends.</summary>
     public void Dispose()
     {
         lock (_gate)
@@ -86,7 +86,7 @@ internal sealed class SnapshotWriter : IDisposable
 
         _abandoned.Set();
 
-        // With PostingThreadRunner, the iteration that disposes of the writer can run on the writer's own thread.
+        // PostingThreadRunner can run the event loop, and so this method, on the writer thread, which must not wait for itself.
         if (_thread != Thread.CurrentThread)
             _thread.Join();
         _snapshot?.Abandon();
@@ -143,7 +143,7 @@ internal sealed class SnapshotWriter : IDisposable
         _post(new LoopInput(LoopInputKind.SnapshotNext));
     }
 
-    /// <summary>Appends a buffer, and sleeps after each flush in proportion to the time it took, to keep log fsyncs fast.</summary>
+    /// <summary>Appends a buffer. Sleeps after each flush, in proportion to the time spent, to keep the log's fsyncs fast.</summary>
     private void Write(SnapshotFileWriter file, FrameBuffer buffer)
     {
         long start = Stopwatch.GetTimestamp();

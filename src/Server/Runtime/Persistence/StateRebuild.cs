@@ -17,7 +17,7 @@ internal static class StateRebuild
     private const long LargeSnapshotBytes = 1 << 20;
     private const long LargeLogRecords = 4096;
 
-    /// <summary>Loads and replays, and reports how long loading the snapshot took.</summary>
+    /// <summary>Rebuilds the state from the snapshot and the log, and reports how long loading the snapshot took.</summary>
     /// <exception cref="StorageException">A file has valid checksums but cannot be parsed.</exception>
     public static RecoveredState Run(StorageRecovery found, out TimeSpan snapshotLoad) =>
         Run(found, found.Snapshot is { Length: >= LargeSnapshotBytes }, found.Records >= LargeLogRecords, out snapshotLoad);

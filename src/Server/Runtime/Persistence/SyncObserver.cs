@@ -8,7 +8,6 @@ internal sealed class SyncObserver(ServerLog log, ServerMetrics metrics, TimeSpa
 {
     private long _reported;
 
-    /// <param name="timestamp">When the fsync begins, as a <see cref="Stopwatch"/> timestamp.</param>
     public void OnSyncStarted(long timestamp) => metrics.SyncBegan(timestamp);
 
     public void OnSyncEnded() => metrics.SyncEnded();

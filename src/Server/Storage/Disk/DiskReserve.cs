@@ -1,9 +1,9 @@
 namespace Coordination.Server.Storage;
 
 /// <summary>
-/// Monitors free disk space and decides when to reject client writes. A write to a full disk is fatal, so rejection starts while there is
-/// still space to open, close and expire sessions. Writes resume only above a margin, so that a disk near the threshold does not switch
-/// back and forth. Not thread-safe.
+/// Rejects client writes when free disk space falls below a threshold, the reserve. A write to a full disk is fatal, so the reserve keeps
+/// space to open, close and expire sessions. Writes resume only when free space exceeds the reserve by a margin, so that a disk near the
+/// threshold does not switch back and forth. Not thread-safe.
 /// </summary>
 /// <param name="options">The directories to monitor.</param>
 /// <param name="bytes">The size of the reserve. Null means 5% of the file system, at most 1 GiB. With 0, writes are never rejected.</param>
@@ -23,7 +23,7 @@ internal sealed class DiskReserve(IDisk disk, StorageOptions options, long? byte
     private const long MinGain = 1 << 20;
 
     /// <summary>
-    /// A snapshot must also free at least <c>reserve / GainPart</c> bytes. Otherwise, a busy server would write a snapshot at every check.
+    /// A snapshot taken to free space must free at least <c>reserve / GainPart</c> bytes, or a busy server would take one at every check.
     /// </summary>
     private const int GainPart = 16;
 
@@ -56,8 +56,8 @@ internal sealed class DiskReserve(IDisk disk, StorageOptions options, long? byte
     public long Available => Math.Max(0, Free - Mark);
 
     /// <summary>
-    /// The bytes of the reserve that client writes may still use if the members with free disk space are down. It never exceeds the margin
-    /// (see <see cref="MarginPart"/>).
+    /// How many bytes of the reserve client writes may use while the members with free disk space are too few for a quorum, in case one is
+    /// only restarting. It is at most a quarter of the reserve, unless the reserve is off.
     /// </summary>
     public int ShareForWrites => Mark == 0 ? LargestShare : (int)Math.Min(Mark / MarginPart, LargestShare);
 
@@ -74,7 +74,7 @@ internal sealed class DiskReserve(IDisk disk, StorageOptions options, long? byte
             long mark = MarkOf(space);
             files = Math.Min(files, space.FreeFiles);
 
-            // The loop checks the log directory last, so its result wins. Opening a session writes only to the log.
+            // Opening a session writes only to the log. The log directory comes last, so its value is the one that remains.
             HasSpaceForSessions = mark == 0 || (space.Free >= mark / MarginPart && space.FreeFiles >= MinFreeFiles / MarginPart);
             if (space.Free - mark >= tightest)
                 continue;
@@ -89,10 +89,11 @@ internal sealed class DiskReserve(IDisk disk, StorageOptions options, long? byte
         return wasReached != IsReached;
     }
 
-    /// <summary>Checks whether a snapshot fits on the disk.</summary>
-    /// <param name="length">The size of the snapshot in bytes.</param>
-    /// <param name="freesSpace">Whether the snapshot lets older files be deleted. If writes are already rejected, it may then use all but
-    /// the last quarter of the reserve. Otherwise it may not use the reserve, because that would cause writes to be rejected.</param>
+    /// <summary>Checks whether a snapshot of <paramref name="length"/> bytes fits on the disk.</summary>
+    /// <param name="freesSpace">
+    /// Whether the snapshot lets older files be deleted. If it does, and writes are already rejected, the snapshot may use three quarters
+    /// of the reserve. Any other snapshot must leave the reserve free, or it would cause writes to be rejected.
+    /// </param>
     /// <exception cref="DiskException">The free space cannot be read.</exception>
     public bool HasSpaceForSnapshot(long length, bool freesSpace)
     {
@@ -101,7 +102,7 @@ internal sealed class DiskReserve(IDisk disk, StorageOptions options, long? byte
         if (mark == 0)
             return true;
 
-        // A snapshot also starts a new log, which may be on another disk.
+        // Check for free inodes in both directories, because a snapshot also starts a new log file, which may be on another disk.
         return space.Free - length >= (freesSpace && IsReached ? mark / MarginPart : mark)
             && Array.TrueForAll(_directories, directory => disk.Space(directory).FreeFiles >= MinFreeFiles / MarginPart);
     }

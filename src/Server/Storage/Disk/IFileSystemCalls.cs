@@ -2,7 +2,7 @@ using Microsoft.Win32.SafeHandles;
 
 namespace Coordination.Server.Storage;
 
-/// <summary>The parts of the portable disk that differ between Windows and Unix. Everything else uses the .NET file APIs.</summary>
+/// <summary>The file operations that differ between Windows and Unix when <see cref="PhysicalDisk"/> uses the .NET file APIs.</summary>
 internal interface IFileSystemCalls
 {
     /// <summary>Whether <see cref="Sync"/> rejects a handle that was opened read-only.</summary>

@@ -60,7 +60,7 @@ internal sealed unsafe class LinuxFile : IDiskFile
         directory.Sync();
     }
 
-    /// <summary>Opens the file and takes its advisory lock; unlike a record lock it also excludes other opens in this process.</summary>
+    /// <summary>Opens and locks the file. Unlike an fcntl lock, this flock also excludes other handles in the same process.</summary>
     /// <exception cref="DataDirectoryException">The path is a symbolic link or another kind of special file.</exception>
     public static LinuxFile? TryLock(string path)
     {

@@ -18,7 +18,7 @@ internal sealed class PortableFile(string path, SafeFileHandle handle, IFileSyst
             if (mode == DiskOpenMode.Create)
                 FilePermissions.CreatePrivate(path);
 
-            // The server reads a log while it appends to it, and deletes files that are still open.
+            // Share all access, because the server reads a log while it appends to it, and deletes files that are still open.
             SafeFileHandle handle = File.OpenHandle(path, fileMode, access, FileShare.ReadWrite | FileShare.Delete);
             return new PortableFile(path, handle, system, isReadOnly: mode == DiskOpenMode.Read);
         }

@@ -8,8 +8,8 @@ internal readonly record struct FileIdentity(ulong Device, ulong Inode);
 
 /// <summary>
 /// Linux system calls and constants, valid where <see cref="NativeLinux"/> is enabled. <see cref="UnixCalls"/> uses the few that are the
-/// same on every Unix. The server needs them because .NET's flush methods report success when fsync fails, and because it reports fatal
-/// errors with their errno.
+/// same on every Unix. The server calls them directly because .NET's flush methods report success when fsync fails, and so that its
+/// messages about fatal errors can include the errno.
 /// </summary>
 internal static partial class Posix
 {
@@ -148,7 +148,7 @@ internal static partial class Posix
             : long.MaxValue;
     }
 
-    /// <summary>Whether a descriptor refers to a regular file. Without statx, any seekable file counts, which excludes pipes.</summary>
+    /// <summary>Whether a descriptor refers to a regular file. Without statx, tests for seekability, which pipes lack.</summary>
     public static unsafe bool IsRegular(int descriptor)
     {
         byte* status = stackalloc byte[StatusSize];
@@ -189,7 +189,7 @@ internal static partial class Posix
 
     /// <summary>
     /// Returns the identity of the file at a path, or null if no file is there. Requires statx. It does not request timestamps, because
-    /// Linux updates a file's timestamps more often once they have been read.
+    /// once they have been read, Linux updates them on more of the later writes.
     /// </summary>
     /// <exception cref="DiskException">The call failed.</exception>
     public static unsafe FileIdentity? IdentityOf(string path)

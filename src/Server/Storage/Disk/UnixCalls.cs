@@ -73,7 +73,7 @@ internal sealed class UnixCalls : IFileSystemCalls
 
     public bool IsTransient(Exception error) => false;
 
-    /// <summary>On macOS, fsync leaves the data in the drive's cache and only F_FULLFSYNC flushes it.</summary>
+    /// <summary>Flushes a file with F_FULLFSYNC. On macOS, a plain fsync leaves the data in the drive's cache.</summary>
     /// <returns>False if the file system, such as a network share, does not support F_FULLFSYNC.</returns>
     private static bool TryFullSync(int descriptor, string path)
     {

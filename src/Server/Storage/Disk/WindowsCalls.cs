@@ -3,7 +3,6 @@ using Microsoft.Win32.SafeHandles;
 
 namespace Coordination.Server.Storage;
 
-/// <summary>The Windows-specific parts of the portable disk.</summary>
 internal sealed partial class WindowsCalls : IFileSystemCalls
 {
     /// <summary>FILE_FLAG_BACKUP_SEMANTICS, which is required to open a directory. .NET accepts it but has no name for it.</summary>
@@ -23,7 +22,8 @@ internal sealed partial class WindowsCalls : IFileSystemCalls
             throw Posix.SyncFailure("FlushFileBuffers", path);
     }
 
-    // NTFS does not flush its journal on a rename. If a crash undid the rename of a new log, recovery would delete the log as unfinished.
+    // Flush explicitly, because NTFS does not make a rename durable. If a crash undid the rename of a new log file, recovery would find the
+    // temporary name and delete the log as unfinished.
     public void SyncDirectory(string path)
     {
         SafeFileHandle directory;
@@ -48,7 +48,7 @@ internal sealed partial class WindowsCalls : IFileSystemCalls
         }
     }
 
-    // DriveInfo rejects \\?\ and UNC paths, and reports the wrong volume for one that is mounted in a folder.
+    // Call Win32 directly: DriveInfo rejects \\?\ and UNC paths, and reports the wrong volume for one that is mounted in a folder.
     public DiskSpace Space(string directory)
     {
         string path = Path.GetFullPath(directory);
@@ -59,7 +59,7 @@ internal sealed partial class WindowsCalls : IFileSystemCalls
             : throw Posix.Failure("GetDiskFreeSpaceEx", directory);
     }
 
-    // Windows enforces the sharing mode: other handles can read the process ID but cannot open the file for writing.
+    // The sharing mode acts as the lock: other handles can read the process ID but cannot open the file for writing.
     public IDiskFile? TryLock(string path)
     {
         try
@@ -74,7 +74,7 @@ internal sealed partial class WindowsCalls : IFileSystemCalls
 
     public SafeFileHandle OpenLockFile(string path) => File.OpenHandle(path, FileMode.Open, FileAccess.Read, ShareAll);
 
-    // Replacing a file that is open fails with "access denied" rather than a sharing violation.
+    // Include "access denied", because Windows reports that, not a sharing violation, when a rename would replace an open file.
     public bool IsTransient(Exception error) =>
         error is UnauthorizedAccessException || DiskErrors.IsLocked(error.HResult, ErrorNumbering.Windows);
 
