@@ -4,7 +4,9 @@ namespace Coordination.Server.Storage;
 
 /// <summary>The settings of <see cref="HistoryRetention"/>.</summary>
 /// <param name="Duration">How far back a restore must be able to go.</param>
-/// <param name="ReserveBytes">The configured size of the disk reserve.</param>
+/// <param name="ReserveBytes">
+/// The size of the <see cref="DiskReserve"/> (the free space below which writes are rejected), or null for the default.
+/// </param>
 /// <param name="Now">Returns the Unix time in milliseconds.</param>
 /// <param name="Shortened">Called with the time span that is still retained when low disk space shortens the history.</param>
 internal sealed record HistoryPolicy(TimeSpan Duration, long? ReserveBytes, Func<long> Now, Action<TimeSpan> Shortened);
@@ -16,8 +18,8 @@ internal sealed record HistoryPolicy(TimeSpan Duration, long? ReserveBytes, Func
 internal sealed class HistoryRetention(IDisk disk, StorageOptions options, HistoryPolicy policy)
 {
     /// <summary>
-    /// The retention period is divided into this many intervals, with one snapshot kept per interval. The retained history can therefore be
-    /// up to one interval longer than the period.
+    /// The number of intervals into which the retention period is divided. One snapshot is kept per interval, so the retained history can
+    /// be up to one interval longer than the period.
     /// </summary>
     private const int Parts = 8;
 
@@ -31,7 +33,8 @@ internal sealed class HistoryRetention(IDisk disk, StorageOptions options, Histo
         if (toDelete.Count == 0)
             return;
 
-        // List the snapshots at which the retained history can start, oldest first. SnapRetainCount already keeps the last in this list.
+        // List the snapshots at which the retained history can start, oldest first. The list ends with the oldest of the SnapRetainCount
+        // snapshots that a purge keeps anyway.
         long now = policy.Now();
         List<Start> starts = [.. whole.Skip(options.SnapRetainCount - 1).Reverse().Select(file => StartOf(file, logs, now))];
         long period = (long)policy.Duration.TotalMilliseconds;
@@ -58,8 +61,8 @@ internal sealed class HistoryRetention(IDisk disk, StorageOptions options, Histo
     }
 
     /// <summary>
-    /// Returns the index of the oldest start that leaves space for the next snapshots and logs, well above the disk reserve. If free space
-    /// got close to the reserve, the server would delete all history at once.
+    /// Returns the index in <paramref name="starts"/> of the oldest snapshot from which history can be kept while free space stays well
+    /// above the <see cref="DiskReserve"/>. If free space got close to the reserve, the server would delete all history at once.
     /// </summary>
     private int FitOnDisk(List<Start> starts, int first, SnapshotFile newest, List<(Zxid First, string Path)> logs)
     {

@@ -11,7 +11,10 @@ internal static class MyIdFile
 {
     public const string Name = "myid";
 
-    /// <summary>The largest ID that fits in the top byte of a session ID without colliding with the marker of TTL znodes.</summary>
+    /// <summary>
+    /// The largest member ID when <c>extendedTypesEnabled</c> is set. The ID is the top byte of session IDs, and a top byte of 255 in an
+    /// ephemeral owner marks a TTL znode.
+    /// </summary>
     public const long MaxWithExtendedTypes = 254;
 
     /// <summary>Reads the ID from the first line that is not blank or a comment. <c>extendedTypes</c> lowers the maximum ID.</summary>
@@ -25,9 +28,7 @@ internal static class MyIdFile
         return Parse(path, text, extendedTypes);
     }
 
-    /// <summary>
-    /// Returns the configured ID (<paramref name="wanted"/>), or else the ID in the file. If both exist, they must match.
-    /// </summary>
+    /// <summary>Returns the configured ID (<c>wanted</c>), or else the ID in the file. If both exist, they must match.</summary>
     /// <exception cref="DataDirectoryException">There is no valid ID, or the directory belongs to another member.</exception>
     public static long Find(IDisk disk, string dataDirectory, long? wanted, bool extendedTypes)
     {
@@ -46,7 +47,6 @@ internal static class MyIdFile
         return id;
     }
 
-    /// <summary>Durably writes the ID if the file does not exist.</summary>
     public static void WriteIfMissing(IDisk disk, string dataDirectory, long id)
     {
         string path = Path.Combine(Path.GetFullPath(dataDirectory), Name);

@@ -69,7 +69,10 @@ internal sealed class Quarantine(IDisk disk, StorageOptions options)
         });
     }
 
-    /// <summary>Renames each shortened log copy to the original's name, or deletes the copy if the original still exists.</summary>
+    /// <summary>
+    /// Completes the replacement of logs by their truncated copies. Renames each copy to its original's name, or deletes the copy if a
+    /// crash left the original in place.
+    /// </summary>
     public void FinishShortening()
     {
         foreach (DiskEntry file in disk.List(options.LogFiles).Where(static file => file.Name.StartsWith(Shortened, StringComparison.Ordinal)))

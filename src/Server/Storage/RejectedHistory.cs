@@ -3,9 +3,10 @@ using Coordination.Server.Consensus.Integrity;
 namespace Coordination.Server.Storage;
 
 /// <summary>
-/// Carries out an operator's decision to accept data loss on a member that has refused a leader. The member discards its whole history
-/// instead of salvaging a prefix. It cannot vote until it has installed a leader's snapshot, which moves the old files to the quarantine
-/// folder. The commit record is unchanged until then, so deleting the <see cref="ResyncFile"/> reverses the decision.
+/// Carries out an operator's decision to accept data loss on a member that refused to follow a leader because that leader lacked the
+/// member's history. Unlike with <see cref="Salvage"/>, the member discards its whole history. It cannot vote until it has installed a
+/// leader's snapshot, which moves the old files to the <see cref="Quarantine"/>. Until then only the <see cref="ResyncFile"/> records the
+/// decision, so deleting that file reverses it.
 /// </summary>
 internal static class RejectedHistory
 {
@@ -13,7 +14,8 @@ internal static class RejectedHistory
     public const string Reason = "an operator has given up its history in favor of the leader's";
 
     /// <summary>
-    /// Marks the history as unusable if the member has refused a leader and <c>accept-data-loss</c> exists. Deletes that file.
+    /// If the operator has created <c>accept-data-loss</c> and the member has refused to follow a leader, marks the member's snapshots and
+    /// logs as unusable and deletes <c>accept-data-loss</c>.
     /// </summary>
     /// <returns>A description of the result, or null if either condition is not met.</returns>
     public static string? RunIfPermitted(IDisk disk, StorageOptions options)
@@ -24,7 +26,7 @@ internal static class RejectedHistory
 
         using DataDirectory locked = DataDirectory.Open(disk, options, []);
 
-        // First finish any interrupted snapshot installation, because its snapshot already replaces the refused history.
+        // First finish any interrupted snapshot installation, because that snapshot already replaces the history to be discarded.
         new SnapshotInstallation(disk, options, new SnapshotStore(disk, options.SnapshotFiles, options.MaxEntryLength)).Finish([]);
         if (new CommitRecordFile(disk, options).TryRead()?.Traits.HasFlag(HistoryTraits.RefusedLeader) != true)
             return null;

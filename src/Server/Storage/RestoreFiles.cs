@@ -17,8 +17,8 @@ internal static class RestoreFiles
     public static string OldDataFolder(int epoch) => string.Create(CultureInfo.InvariantCulture, $"{OldDataPrefix}{epoch}");
 
     /// <summary>
-    /// The name of the marker file for a restore's epoch. Synchronizing with a leader raises the member's epoch, after which the marker is
-    /// ignored.
+    /// The name of the file that marks a directory as a copy of the state that another member restored in this epoch. The marker is ignored
+    /// once the member has synchronized with a leader, because that raises the member's epoch.
     /// </summary>
     public static string JoinedName(int epoch) => string.Create(CultureInfo.InvariantCulture, $"{JoinedPrefix}{epoch}");
 
@@ -27,8 +27,8 @@ internal static class RestoreFiles
         epoch >= RestoredHistory.FirstEpoch && disk.Exists(Path.Combine(storage.SnapshotFiles, JoinedName(epoch)));
 
     /// <summary>
-    /// Moves logs that predate a restore to the folder of replaced files, where purges cannot delete them. Such logs remain if the restore
-    /// command was not given the log directory, and the replaced snapshots are incomplete without them.
+    /// Moves logs that predate a restore to the <c>before-restore-EPOCH</c> folder, where purges cannot delete them. The snapshots that the
+    /// restore replaced are incomplete without these logs. The restore command leaves them behind if it is not given the log directory.
     /// </summary>
     public static void KeepOldLogs(IDisk disk, StorageOptions storage, List<string> notes)
     {

@@ -20,14 +20,12 @@ internal sealed class ResyncFile(IDisk disk, StorageOptions options)
         ? slot
         : null;
 
-    /// <summary>Writes the file durably.</summary>
     public void Write(string reason, int? slot = null) => SmallFile.Replace(
         disk,
         Path.Combine(options.SnapshotFiles, DataFileName.Unfinished(Name)),
         _path,
         string.Create(CultureInfo.InvariantCulture, $"{reason.ReplaceLineEndings(" ")}\n{slot}\n"));
 
-    /// <summary>Removes the file durably, if it exists.</summary>
     public void Remove() => SmallFile.Remove(disk, _path);
 
     private string[] Lines() => SmallFile.TryRead(disk, _path)?.Split('\n', StringSplitOptions.TrimEntries) ?? [];

@@ -8,12 +8,11 @@ namespace Coordination.Server.Storage;
 /// </summary>
 internal static class Retention
 {
-    /// <summary>Plans a purge.</summary>
+    /// <summary>Returns the files to delete, least needed first.</summary>
     /// <param name="whole">The intact snapshots, newest first.</param>
     /// <param name="all">All snapshots, newest first.</param>
     /// <param name="logs">Logs, oldest first.</param>
     /// <param name="keep">How many snapshots to keep; 0 keeps everything.</param>
-    /// <returns>The files to delete, least needed first.</returns>
     public static List<string> Plan(
         IReadOnlyList<SnapshotFile> whole, IReadOnlyList<SnapshotFile> all, IReadOnlyList<(Zxid First, string Path)> logs, int keep)
     {
@@ -34,9 +33,9 @@ internal static class Retention
     }
 
     /// <summary>
-    /// Decides which extra logs to keep for lagging members: as many as are cheaper to send than a snapshot. The rule ignores which members
-    /// are down, so any future leader keeps the same logs. Older logs never become useful again, because the log grows faster than
-    /// <paramref name="cheap"/> does.
+    /// Decides which logs to keep, beyond those that the snapshots need, so that a lagging member can catch up from the log. It keeps as
+    /// many as are cheaper to send than a snapshot. It ignores which members are down now, so every member keeps the same logs in case it
+    /// becomes the leader. Older logs never become cheap enough again, because the log grows faster than <paramref name="cheap"/> does.
     /// </summary>
     /// <param name="logs">All logs, oldest first, with their data lengths.</param>
     /// <param name="firstKept">The index of the first log that the snapshots need.</param>

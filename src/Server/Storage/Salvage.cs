@@ -4,8 +4,8 @@ using Coordination.Protocol;
 namespace Coordination.Server.Storage;
 
 /// <summary>
-/// Carries out an operator's decision to accept data loss on a member. All its files go to the quarantine folder. The member keeps the
-/// readable prefix of its history, resets its commit record, and can vote again.
+/// Carries out an operator's decision to accept data loss on a member. All its snapshots and logs go to the <see cref="Quarantine"/>. The
+/// member keeps a copy of its history up to the first damage, resets its <see cref="CommitRecordFile"/>, and can vote again.
 /// </summary>
 internal sealed class Salvage(IDisk disk, StorageOptions options)
 {

@@ -27,7 +27,8 @@ internal static class SmallFile
 
     /// <summary>Writes and syncs the file <c>unfinished</c>, and durably renames it to <c>path</c> in the same directory.</summary>
     /// <remarks>
-    /// Mode and owner are copied from <c>model</c>, or else from the replaced file. By default, only the owner has access.
+    /// Permissions and owner are copied from the file <c>model</c>, or else from the replaced file. If there is no file to copy them from,
+    /// only the owner has access.
     /// </remarks>
     /// <exception cref="DiskException">The old content remains. After a <see cref="DiskSyncException"/>, it may be old or new.</exception>
     public static void Replace(IDisk disk, string unfinished, string path, string text, string? model = null)

@@ -24,12 +24,15 @@ internal sealed class StorageEngine : ILogStore, IDisposable
     private long _ended;
 
     /// <summary>
-    /// The size of the log after the newest snapshot, measured at startup or after a truncation. Until the next roll, it is included in
-    /// <see cref="IsSnapshotDue"/>.
+    /// The records and bytes that the log already had after the newest snapshot, at startup or after a truncation. They count toward
+    /// <see cref="IsSnapshotDue"/> until the next <see cref="Roll"/>.
     /// </summary>
     private (long Records, long Bytes) _found;
 
-    /// <summary>Identifies the current purge. A new purge or a change of history increments it, which cancels older purges.</summary>
+    /// <summary>
+    /// The number of the current purge. Starting a purge, truncating the log or installing a snapshot increments it, which cancels any
+    /// purge in progress.
+    /// </summary>
     private int _plan;
     private volatile bool _hasSnapshot;
     private long _recordLimit;
@@ -61,7 +64,7 @@ internal sealed class StorageEngine : ILogStore, IDisposable
     public Zxid Last => _log.Last;
 
     /// <summary>
-    /// Whether the log has grown enough since the last roll for another snapshot. If so, call <see cref="Roll"/>, and then
+    /// Whether the log has grown enough since the last roll to trigger a snapshot. If so, call <see cref="Roll"/>, and then
     /// <see cref="BeginSnapshot"/> unless a snapshot is in progress. Records logged before a restart count too. Otherwise, a server that
     /// restarts often would never write a snapshot or purge.
     /// </summary>
@@ -111,7 +114,8 @@ internal sealed class StorageEngine : ILogStore, IDisposable
         if (!_hasSnapshot)
             throw new InvalidOperationException("The first snapshot must be durable before the first transaction is logged.");
 
-        // Check the directories only when starting a log file. An open log checks its own path, and so its directory, after each fsync.
+        // Check that the directories were not moved or deleted. This is needed only for a new log file or a separate snapshot directory,
+        // because an open log checks its own path after each fsync.
         bool beginsFile = _log.RecordsSinceRoll == 0;
         if (beginsFile)
             RequireDirectories();
@@ -125,7 +129,7 @@ internal sealed class StorageEngine : ILogStore, IDisposable
     /// <exception cref="DiskException">Fatal.</exception>
     public void RequireDirectories() => _directory.RequireInPlace();
 
-    /// <summary>Ends the current log file, and picks the random record count and size at which the next snapshot is due.</summary>
+    /// <summary>Ends the current log file, and picks the random record count and log size that trigger the next snapshot.</summary>
     public void Roll()
     {
         RequireDirectories();
@@ -146,7 +150,9 @@ internal sealed class StorageEngine : ILogStore, IDisposable
     /// Deletes obsolete snapshots and logs, the least needed first. It works in small batches, because an imported directory can have
     /// thousands of files, and each file stays open until its space is freed.
     /// </summary>
-    /// <param name="pause">Sleeps between two steps of freeing space. Null means no pauses.</param>
+    /// <param name="pause">
+    /// Sleeps between the steps in which a deleted file's space is freed (see <see cref="GradualRelease"/>). Null means no pauses.
+    /// </param>
     /// <param name="forLagging">Whether to keep logs for lagging members. Pass false if disk space is low.</param>
     /// <param name="shouldAbandon">Returns true to stop early and leave the remaining files for the next purge.</param>
     /// <returns>The paths of the deleted files.</returns>
@@ -240,8 +246,9 @@ internal sealed class StorageEngine : ILogStore, IDisposable
     }
 
     /// <summary>
-    /// A transaction in this member's history after which the files have no gap. Older files may have undetectable gaps between epochs,
-    /// left by Apache or by a purge. Read this value after listing the files, because it is raised before any file is deleted.
+    /// The zxid after which the log files are known to have no gap. Older files may have undetectable gaps between epochs, left by Apache
+    /// or by a purge. List the files first and then read this value: a purge raises it before deleting any file, so that order never hides
+    /// a gap.
     /// </summary>
     public Zxid Trusted => new(Volatile.Read(ref _trusted));
 
@@ -252,7 +259,6 @@ internal sealed class StorageEngine : ILogStore, IDisposable
 
     private LogReader Reader => new(_disk, _options.LogFiles, _options.MaxEntryLength);
 
-    /// <summary>Durably marks the snapshots and logs as unusable.</summary>
     public void MarkUnusable(string reason)
     {
         lock (_purging)
@@ -326,8 +332,8 @@ internal sealed class StorageEngine : ILogStore, IDisposable
     }
 
     /// <summary>
-    /// Finds the last log entry at or before <paramref name="after"/>. Returns null if later entries are missing or a snapshot is cheaper
-    /// to send. Any thread may call it. It blocks while it reads the files.
+    /// Finds the point from which a lagging member can catch up from the log: the last entry at or before <paramref name="after"/>. Returns
+    /// null if later entries are missing or a snapshot is cheaper to send. Any thread may call it. It blocks while it reads the files.
     /// </summary>
     /// <param name="after">A lagging member's last transaction.</param>
     /// <param name="upTo">The transaction at which the in-memory history begins. It must be durable.</param>
@@ -441,7 +447,7 @@ internal sealed class StorageEngine : ILogStore, IDisposable
         int plan;
         lock (_purging)
         {
-            // The history may have changed while the lock was released.
+            // Stop if another purge, a truncation or a snapshot installation began while the lock was released.
             if (_plan != before)
                 return [];
             _verified = (files[0], kept);
@@ -452,7 +458,10 @@ internal sealed class StorageEngine : ILogStore, IDisposable
         return ExecutePurge(plan, toDelete, pause, shouldAbandon);
     }
 
-    /// <summary>The bytes that a new snapshot would make obsolete: the newest intact snapshot, its logs and newer snapshots.</summary>
+    /// <summary>
+    /// Returns the bytes that a new snapshot would make obsolete: the newest intact snapshot, the logs that recovery from it needs, and any
+    /// damaged snapshots after it.
+    /// </summary>
     public long BytesNeeded()
     {
         List<SnapshotFile> files = _snapshots.Files();
@@ -470,7 +479,7 @@ internal sealed class StorageEngine : ILogStore, IDisposable
         return bytes;
     }
 
-    /// <summary>Returns the verified snapshot if it still exists and no newer snapshot has appeared.</summary>
+    /// <summary>Returns the snapshot whose checksum was last verified, if it still exists and no newer snapshot has appeared.</summary>
     private SnapshotFile? FindVerified(List<SnapshotFile> files) =>
         _verified is { } proven && files is [var newest, ..] && newest == proven.Newest && files.Contains(proven.Whole) ? proven.Whole : null;
 
@@ -491,7 +500,8 @@ internal sealed class StorageEngine : ILogStore, IDisposable
     /// <summary>The index of the first log that recovery from a snapshot needs, or the number of logs if it needs none.</summary>
     private int FirstNeeded(List<(Zxid First, string Path)> logs, Zxid snapshot)
     {
-        // The next log's name shows where a log ends. After a roll, no next log exists until the next write, so use _ended.
+        // A log normally ends just before the zxid in the next log's name. After a roll, the next log does not exist until the next write,
+        // so _ended supplies the end of the last log.
         Zxid ended = new(Volatile.Read(ref _ended));
         return ended <= snapshot
             ? logs.Count(log => log.First <= ended)

@@ -12,7 +12,10 @@ internal sealed record StorageOptions
     /// <summary>How far a log file is extended at a time, in KiB (<c>preAllocSize</c>); 0 extends it with each write.</summary>
     public int PreAllocSizeKiB { get; init; } = 65536;
 
-    /// <summary><c>snapCount</c>, at least 2. A snapshot is due after a random 50 to 100% of this many transactions.</summary>
+    /// <summary>
+    /// The most transactions between snapshots (<c>snapCount</c>), at least 2. A snapshot is triggered at a random point between 50% and
+    /// 100% of this number.
+    /// </summary>
     public int SnapCount { get; init; } = 100_000;
 
     /// <summary>The most KiB of log between snapshots (<c>snapSizeLimitInKb</c>). Zero or less disables the limit.</summary>
@@ -55,7 +58,8 @@ internal sealed record StorageOptions
     public bool TrustsFirstSnapshot { get; init; } = true;
 
     /// <summary>
-    /// Whether a member without data may start voting without a leader's snapshot. Such a member writes an empty first snapshot.
+    /// Whether a member without data may start voting without a leader's snapshot, to form a new ensemble
+    /// (<c>coordination.bootstrapWhenAllEmpty</c>). Such a member writes an empty first snapshot.
     /// </summary>
     public bool BootstrapsWhenAllEmpty { get; init; }
 
@@ -65,7 +69,7 @@ internal sealed record StorageOptions
     /// <summary>Whether a member with damaged files starts anyway and replaces them with a leader's snapshot.</summary>
     public bool RepairsDamage { get; init; }
 
-    /// <summary>The maximum number of file sets in the quarantine folder.</summary>
+    /// <summary>The most <see cref="Quarantine"/> folders. Each holds one set of unusable snapshots and logs.</summary>
     public int QuarantineLimit { get; init; } = 3;
 
     /// <summary>The random source that staggers the snapshots of different servers.</summary>

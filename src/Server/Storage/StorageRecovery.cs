@@ -13,7 +13,7 @@ internal sealed class StorageRecovery
     private readonly LogScan _scan;
     private readonly List<string> _notes;
 
-    /// <summary>Repeats the read that produced this instance: <see cref="Run"/> or <see cref="Examine"/>.</summary>
+    /// <summary>A delegate that repeats the call that produced this instance: <see cref="Run"/> or <see cref="Examine"/>.</summary>
     private Func<List<string>, StorageRecovery>? _repeat;
 
     private StorageRecovery(SnapshotStore snapshots, LogReader log, SnapshotChoice choice, LogScan scan, List<string> notes)
@@ -86,7 +86,10 @@ internal sealed class StorageRecovery
         _notes.AddRange(notes.FindAll(note => !_notes.Contains(note)));
     }
 
-    /// <summary>The empty state with which a member starts if its files are unusable. Do not replay it.</summary>
+    /// <summary>
+    /// Returns the empty state with which a member starts if its files are unusable. Do not call <see cref="Replay"/> on the result,
+    /// because that would read those files.
+    /// </summary>
     public static StorageRecovery Nothing(IDisk disk, StorageOptions options, SnapshotStore snapshots, List<string> notes) =>
         new(snapshots, new LogReader(disk, options.LogFiles, options.MaxEntryLength), new SnapshotChoice(null, []), new LogScan(), notes);
 
@@ -110,7 +113,8 @@ internal sealed class StorageRecovery
         long bytes = 0;
         Zxid start = choice.File?.Last ?? Zxid.Zero;
 
-        // Exclude zxids with a counter of 0. Apache can name a snapshot after the start of an epoch, but no log entry has that zxid.
+        // A damaged snapshot can be skipped only if the log contains its zxid, so collect the zxids to look for. Exclude those with a
+        // counter of 0: Apache can name a snapshot for the start of an epoch, but no log entry has that zxid.
         HashSet<Zxid> unseen = [.. choice.Damaged.Select(static one => one.File.Last).Where(last => last > start && last.Counter > 0)];
         LogScan scan = log.Read(start, (zxid, entry) =>
         {

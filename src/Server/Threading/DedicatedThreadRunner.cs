@@ -1,8 +1,8 @@
 namespace Coordination.Server.Threading;
 
 /// <summary>
-/// Runs the event loop on a dedicated thread, for an ensemble member that has no polling thread. The member's log, heartbeat and snapshot
-/// threads post inputs but must not run the loop, and its timeouts must not depend on the thread pool.
+/// Runs the event loop on a dedicated thread, for an ensemble member that has no epoll thread to run it on. The threads that post inputs
+/// (log, heartbeat and snapshot) must not run the event loop themselves, and the member's timeouts must not depend on the thread pool.
 /// </summary>
 internal sealed class DedicatedThreadRunner(MonotonicClock clock) : ILoopRunner
 {

@@ -1,6 +1,6 @@
 namespace Coordination.Server.Threading;
 
-/// <summary>A dedicated thread for the event loop. It can be replaced while it is blocked, and must then end as soon as it resumes.</summary>
+/// <summary>A dedicated thread for the event loop. A blocked thread can be replaced, and must then exit as soon as it resumes.</summary>
 internal sealed class LoopThread
 {
     private volatile Thread? _thread;

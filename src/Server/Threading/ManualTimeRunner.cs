@@ -1,11 +1,14 @@
 namespace Coordination.Server.Threading;
 
 /// <summary>
-/// Adapts a runner to a manual clock. A thread cannot sleep on such a clock, so a timer of that clock wakes the loop. The timer is set
-/// again if the clock advanced while it was being set, because it might otherwise never fire.
+/// Adapts a runner to a clock that a test advances manually. A thread cannot sleep on such a clock, so a timer created from the clock wakes
+/// the event loop. If the test advances the clock while the timer is being set, the timer is set again, because it might otherwise never
+/// fire.
 /// </summary>
 /// <param name="inner">A runner on <see cref="MonotonicClock.Real"/>.</param>
-/// <param name="isMember">Whether to wake the loop in real time too, because the deadline may belong to the consensus protocol.</param>
+/// <param name="isMember">
+/// Whether the server is an ensemble member. Its event loop is then also woken in real time, because consensus timeouts use real time.
+/// </param>
 internal sealed class ManualTimeRunner(ILoopRunner inner, MonotonicClock clock, bool isMember) : ILoopRunner
 {
     private Action? _time;

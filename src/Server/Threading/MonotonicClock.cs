@@ -12,7 +12,10 @@ internal sealed class MonotonicClock(TimeProvider time, bool isManual = false)
 
     public TimeProvider Provider => time;
 
-    /// <summary>Whether the clock is manual. A thread cannot sleep on it, and a jump does not mean that the process was paused.</summary>
+    /// <summary>
+    /// Whether a test advances the clock manually. A thread cannot sleep on such a clock, and a jump in its time does not mean that the
+    /// process was paused.
+    /// </summary>
     public bool IsManual => isManual;
 
     public long Milliseconds => time.GetTimestamp() / _ticksPerMillisecond;

@@ -1,8 +1,8 @@
 namespace Coordination.Server.Threading;
 
 /// <summary>
-/// Runs the loop on the thread that posts to an idle mailbox, which saves two thread switches. After a number of iterations, the thread
-/// pool takes over, so that the posting thread can return.
+/// Runs the event loop on whichever thread posts an input while the loop is idle, which saves two thread switches. After
+/// <see cref="IterationsPerPoster"/> iterations, the thread pool takes over, so that the posting thread can return.
 /// </summary>
 internal sealed class PostingThreadRunner(MonotonicClock clock) : ILoopRunner, IThreadPoolWorkItem
 {
@@ -58,7 +58,7 @@ internal sealed class PostingThreadRunner(MonotonicClock clock) : ILoopRunner, I
     /// <inheritdoc/>
     public void Dispose() => _timer?.Dispose();
 
-    /// <summary>Records that the timer fired. It can fire early, and the loop must then be able to set the same time again.</summary>
+    /// <summary>Records that the timer fired. It can fire early, so <see cref="WakeAt"/> must be able to set the same time again.</summary>
     private void Fire()
     {
         _hasFired = true;

@@ -52,7 +52,10 @@ internal sealed class ReadAhead<T> : IDisposable
         }
     }
 
-    /// <summary>For the consumer: returns the next part, or null at the end. Empty each part before calling again.</summary>
+    /// <summary>
+    /// For the consumer: returns the next part, or null at the end. Clear each part before the next call, which returns it to the reader
+    /// for reuse.
+    /// </summary>
     public T? Take()
     {
         lock (_gate)

@@ -9,7 +9,6 @@ namespace Coordination.Server.Tree;
 /// </summary>
 internal sealed class AclTable
 {
-    /// <summary>The id of <see cref="OpenList"/>.</summary>
     public const long OpenId = -1;
 
     /// <summary>The open ACL: <c>world:anyone</c> with all permissions.</summary>

@@ -11,15 +11,17 @@ namespace Coordination.Server.Tree;
 /// <remarks>
 /// Bytes in a block are never overwritten, because snapshots and requests reference them. When at most half of a block is live, its live
 /// entries are copied to the block being filled, and the old block is released. Memory use therefore stays within about twice the live
-/// bytes, and at most one byte is copied per byte freed. <para>Dense mode trades time for memory when the tree is large relative to the
-/// heap limit. It uses at most a third more than the live bytes, and pins no new blocks, because the collector cannot compact pinned
-/// ones.</para>
+/// bytes, and at most one byte is copied per byte freed. <para>When the tree is large relative to the heap limit, dense mode saves memory
+/// by compacting blocks sooner. Memory use is then at most a third more than the live bytes. Dense mode also pins no new blocks, because
+/// the garbage collector cannot move pinned ones.</para>
 /// </remarks>
 /// <param name="znodes">The znode records, which are updated when their entries move.</param>
 /// <param name="denseFrom">The value of <see cref="HeldBytes"/> at which dense mode starts, or null for 1/16 of the heap limit.</param>
 internal sealed class ContentBlocks(Slab<ZnodeRecord> znodes, long? denseFrom = null)
 {
-    /// <summary>The size of an entry's header, which holds its slot and its size.</summary>
+    /// <summary>
+    /// The size of the header before each entry (a znode's name and data). It holds the znode's slot and the entry's size.
+    /// </summary>
     public const int HeaderSize = 2 * sizeof(int);
 
     private const int SmallestBlock = 4 << 10;
@@ -37,8 +39,8 @@ internal sealed class ContentBlocks(Slab<ZnodeRecord> znodes, long? denseFrom = 
     private int _free;
     private int _open;
 
-    // Whether dense mode is on. It must not change during an operation, because the space that BlockFor reserves for compaction depends on
-    // it.
+    // Whether dense mode, which compacts blocks sooner, is on. It must not change during an Add or Replace, because the space that BlockFor
+    // reserves for compaction depends on it.
     private bool _isDense;
 
     /// <summary>The total size of all blocks.</summary>
@@ -111,7 +113,7 @@ internal sealed class ContentBlocks(Slab<ZnodeRecord> znodes, long? denseFrom = 
         return _open;
     }
 
-    /// <summary>A block of this length is compacted when its live bytes fall to the returned number.</summary>
+    /// <summary>Returns the number of live bytes at or below which a block of this length is compacted.</summary>
     private int CleanedUpTo(int length) => _isDense ? length / 4 * 3 : length / 2;
 
     private int Open(int length, bool isMoved)

@@ -10,8 +10,8 @@ namespace Coordination.Server.Tree;
 internal sealed class DataTree
 {
     /// <summary>
-    /// The size in bytes of a znode's record, details and index entry. The details are counted even before they are allocated, so that the
-    /// first change to a znode does not increase the tree's reported size.
+    /// The size in bytes of a znode's <see cref="ZnodeRecord"/>, <see cref="ZnodeDetails"/> and hash index entry. The details are allocated
+    /// on demand but always counted, so that the first change to a znode does not increase the tree's reported size.
     /// </summary>
     private const int RecordBytes = 142;
 
@@ -41,7 +41,6 @@ internal sealed class DataTree
 
     public AclTable Acls { get; } = new();
 
-    /// <summary>The indexes of ephemeral, container and TTL znodes.</summary>
     public NodeIndexes Indexes { get; }
 
     /// <summary>The number of znodes. Unlike Apache, it counts the root only once.</summary>
@@ -49,7 +48,7 @@ internal sealed class DataTree
 
     public ulong Digest { get; private set; }
 
-    /// <summary>Path characters plus data bytes, counted as in Apache, which stores the root a second time under "/".</summary>
+    /// <summary>The total of all path characters and data bytes. As in Apache, the root is counted a second time as "/".</summary>
     public long ApproximateDataSize { get; private set; } = 1;
 
     /// <summary>
@@ -180,8 +179,9 @@ internal sealed class DataTree
     }
 
     /// <summary>
-    /// Removes the descendants of a znode that is being deleted. It can have any only during replay over a fuzzy snapshot, and later
-    /// transactions then recreate them. The method is iterative, because recursion would overflow the stack on a deep tree.
+    /// Removes the descendants of a znode that is being deleted. A deleted znode has descendants only when the log is replayed over a fuzzy
+    /// snapshot, and later transactions then recreate them. The method is iterative, because recursion would overflow the stack on a deep
+    /// tree.
     /// </summary>
     private void RemoveBelow(int top)
     {
@@ -241,8 +241,8 @@ internal sealed class DataTree
     }
 
     /// <summary>
-    /// The total number of znodes that <see cref="CountDescendants"/> has visited. It measures the cost of those requests, which are
-    /// expensive although their responses are short.
+    /// The total number of znodes that <see cref="CountDescendants"/> has visited. It measures the cost of <c>getAllChildrenNumber</c>
+    /// requests, which are expensive although their responses are short.
     /// </summary>
     public long Visited { get; private set; }
 
@@ -285,8 +285,8 @@ internal sealed class DataTree
     }
 
     /// <summary>
-    /// Prefetches the index for the next few znodes of a snapshot. It assumes that they are siblings of the last restored znode, and a
-    /// wrong guess only wastes the reads.
+    /// Loads into the CPU cache the hash buckets that the next few znodes of a snapshot will be inserted into. It assumes that these znodes
+    /// are siblings of the last restored znode. A wrong guess only wastes some memory reads.
     /// </summary>
     public void Prefetch(ReadOnlySpan<SnapshotZnode> znodes)
     {

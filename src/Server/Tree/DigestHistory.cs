@@ -6,7 +6,7 @@ internal readonly record struct DigestEntry(long Zxid, long Digest);
 
 /// <summary>
 /// Keeps the tree digest after every 128th transaction, up to 1,024 digests. Comparing the digests of two servers shows where they
-/// diverged. Both numbers match Apache's, so an Apache server records the same zxids.
+/// diverged. Apache uses the same interval and limit, so it records the same zxids.
 /// </summary>
 internal sealed class DigestHistory
 {

@@ -6,10 +6,8 @@ namespace Coordination.Server.Tree;
 /// </summary>
 internal interface ISnapshotInput
 {
-    /// <summary>Reads a big-endian 32-bit integer.</summary>
     int ReadInt32();
 
-    /// <summary>Reads a big-endian 64-bit integer.</summary>
     long ReadInt64();
 
     /// <summary>Reads a string; null for the length -1.</summary>

@@ -34,8 +34,9 @@ internal struct PersistedStat
     };
 
     /// <summary>
-    /// Records the creation of a child. The cversion and pzxid only increase, so replay over a fuzzy snapshot converges. A cversion of -1
-    /// means "increment", and comes from logs of servers that did not record the value.
+    /// Records the creation of a child. The cversion and pzxid only increase, so replaying a create that a fuzzy snapshot already contains
+    /// has no effect. A <paramref name="parentCversion"/> of -1 means "increment", and comes from logs of servers that did not record the
+    /// value.
     /// </summary>
     public void ChildCreated(Zxid zxid, int parentCversion)
     {
@@ -88,10 +89,9 @@ internal static class ZnodeOwner
     /// <summary>The longest time to live, in milliseconds.</summary>
     public const long MaxTimeToLive = (1L << 40) - 1;
 
-    /// <summary>The top byte marks an extended type. The next two bytes select the type, where 0 means TTL.</summary>
+    /// <summary>The high bits of a TTL znode's owner field: 0xFF for "extended type", then two zero bytes for the type TTL.</summary>
     private const long TimeToLiveMarker = unchecked((long)0xFF00000000000000);
 
-    /// <summary>Encodes a TTL as a value of the owner field.</summary>
     public static long WithTimeToLive(long milliseconds) => TimeToLiveMarker | milliseconds;
 
     public static bool IsTimeToLive(long owner) => (owner & ~MaxTimeToLive) == TimeToLiveMarker;

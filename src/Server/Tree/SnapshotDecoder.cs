@@ -14,7 +14,6 @@ internal sealed class SnapshotDecoder(ISnapshotInput input)
     private const string Terminator = "/";
     private byte[] _path = new byte[256];
 
-    /// <summary>The total size in bytes, or 0 if unknown.</summary>
     public long SizeHint => input.SizeHint;
 
     /// <summary>Reads the sessions, which come first.</summary>

@@ -25,7 +25,6 @@ internal sealed class SnapshotPart
 
     public int Count { get; private set; }
 
-    /// <summary>Whether the part must be cleared before more znodes are added.</summary>
     public bool IsFull => Count == Capacity || _pathsEnd >= MaxBytes || _dataEnd >= MaxBytes;
 
     /// <summary>The znodes, in file order.</summary>

@@ -8,8 +8,8 @@ internal sealed class SnapshotPath(ZnodeStore store)
     private int _parentSize;
 
     /// <summary>
-    /// Returns a znode's path, which is valid until the next call. Do not pass a znode created after the first call: its parent may have
-    /// reused the slot of the cached parent.
+    /// Returns a znode's path, which is valid until the next call. Do not pass a znode created after the first call. Its parent may occupy
+    /// the slot of a deleted znode whose path is still cached, which would give a wrong path.
     /// </summary>
     public ReadOnlySpan<byte> Of(int slot)
     {

@@ -13,7 +13,7 @@ internal readonly record struct PersistedSession(long Id, int TimeoutMillisecond
 /// </summary>
 internal sealed class TreeSnapshot
 {
-    // Skipping a znode costs about as much as writing this many bytes.
+    // The cost of visiting one znode, expressed in bytes written. It ends a slice that skips many znodes and so writes little.
     private const int CostOfStep = 16;
 
     private readonly DataTree _tree;
@@ -28,7 +28,9 @@ internal sealed class TreeSnapshot
     private int _written;
     private Stage _stage;
 
-    /// <param name="number">A new number for this snapshot, used to mark the znodes that it no longer needs to write.</param>
+    /// <param name="number">
+    /// A number that no earlier snapshot used. Znodes marked with it are already written or too new to include.
+    /// </param>
     /// <param name="zxid">The last transaction that the snapshot includes.</param>
     internal TreeSnapshot(DataTree tree, ZnodeStore store, int number, Zxid zxid, PersistedSession[] sessions)
     {
@@ -58,7 +60,7 @@ internal sealed class TreeSnapshot
     /// <summary>The tree digest as of <see cref="Zxid"/>.</summary>
     public ulong Digest { get; }
 
-    /// <summary>The number of images held for znodes that were changed or deleted before they were written.</summary>
+    /// <summary>The number of saved copies of znodes that were changed or deleted before they were written.</summary>
     public int ImageCount => _changed.Count + _deleted.Count;
 
     /// <summary>Appends about <paramref name="targetBytes"/> bytes, exceeding that by at most one session, ACL or znode.</summary>
@@ -71,17 +73,17 @@ internal sealed class TreeSnapshot
         return _stage != Stage.Complete;
     }
 
-    /// <summary>Ends an incomplete snapshot and releases its images.</summary>
+    /// <summary>Ends an incomplete snapshot and releases its saved copies of znodes.</summary>
     public void Abandon() => Complete();
 
-    /// <summary>Saves the image of a znode that is about to change, if it still has to be written.</summary>
+    /// <summary>Saves a copy of a znode that is about to change, if the snapshot has yet to write it.</summary>
     internal void KeepImage(int slot)
     {
         if (IsPending(slot))
             _changed.TryAdd(slot, ZnodeImage.Of(_store, slot));
     }
 
-    /// <summary>Saves the image of a childless znode that is about to be deleted, if it still has to be written.</summary>
+    /// <summary>Saves a copy of a childless znode that is about to be deleted, if the snapshot has yet to write it.</summary>
     internal void KeepDeleted(int slot)
     {
         if (IsPending(slot))

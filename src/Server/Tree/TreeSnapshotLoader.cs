@@ -4,7 +4,7 @@ namespace Coordination.Server.Tree;
 
 internal readonly record struct LoadedTree(DataTree Tree, IReadOnlyList<PersistedSession> Sessions);
 
-/// <summary>Builds a tree from the parts of a snapshot, in file order.</summary>
+/// <summary>Builds a tree from a snapshot's batches of znodes (<see cref="SnapshotPart"/>), in file order.</summary>
 internal sealed class TreeSnapshotLoader
 {
     // The assumed size of a small znode, used to estimate the capacity to reserve from the file size.

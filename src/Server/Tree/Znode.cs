@@ -45,7 +45,6 @@ internal readonly record struct Znode
 
     public bool IsRoot => Slot == _store.Root;
 
-    /// <summary>The parent, or null for the root.</summary>
     public Znode? Parent => At(Record.Parent);
 
     /// <summary>The earliest-created child, or null.</summary>
@@ -62,7 +61,6 @@ internal readonly record struct Znode
     /// <summary>Writes the full path in UTF-8 to a buffer of exactly <see cref="PathSize"/> bytes.</summary>
     public void WritePath(Span<byte> path) => _store.WritePath(Slot, path);
 
-    /// <summary>Whether the full path starts with a prefix. Does not build the path.</summary>
     public bool PathStartsWith(ReadOnlySpan<byte> start) => _store.PathStartsWith(Slot, start);
 
     /// <inheritdoc/>

@@ -3,8 +3,8 @@ using Coordination.Server.Slabs;
 namespace Coordination.Server.Tree;
 
 /// <summary>
-/// The fields that every znode has, in 72 bytes, excluding its name and data. A znode also gets <see cref="ZnodeDetails"/> once it has a
-/// child, is modified or has an owner.
+/// The fields that every znode has, in 72 bytes, excluding its name and data. A znode also gets <see cref="ZnodeDetails"/> if it gets a
+/// child, is modified, or is an ephemeral, container or TTL znode.
 /// </summary>
 internal struct ZnodeRecord : IHashedEntry
 {
@@ -46,7 +46,7 @@ internal struct ZnodeRecord : IHashedEntry
     }
 }
 
-/// <summary>The additional fields of a znode that has had a child, has been modified or has an owner.</summary>
+/// <summary>The extra fields of a znode that has had a child, has been modified, or is an ephemeral, container or TTL znode.</summary>
 internal struct ZnodeDetails : ISlabEntry
 {
     public long Mzxid;
@@ -61,7 +61,7 @@ internal struct ZnodeDetails : ISlabEntry
     public int LastChild;
     public int ChildCount;
 
-    /// <summary>The links in the <see cref="ZnodeSet"/> that contains the znode.</summary>
+    /// <summary>The slot of the previous znode in the <see cref="ZnodeSet"/> that contains this znode, or 0.</summary>
     public int PreviousOwned;
     public int NextOwned;
 

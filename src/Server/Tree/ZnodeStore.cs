@@ -155,7 +155,6 @@ internal sealed class ZnodeStore
         Write(ref _details[znode.Details], stat);
     }
 
-    /// <summary>Returns the details of a znode, and allocates them if needed.</summary>
     private ref ZnodeDetails DetailsOf(int slot)
     {
         ref ZnodeRecord znode = ref _znodes[slot];
@@ -267,7 +266,6 @@ internal sealed class ZnodeStore
         return true;
     }
 
-    /// <summary>The znode's contribution to the tree's digest.</summary>
     [SkipLocalsInit]
     public uint DigestOf(int slot)
     {

@@ -10,7 +10,7 @@ internal sealed class PathWatches(bool isData, WatcherNumbers watchers, WatchSta
     private int _recursiveCount;
     private int _reached;
 
-    /// <summary>The extra cost, in watches, of the long paths in this table. See <see cref="WatchLimits.BytesPerWatch"/>.</summary>
+    /// <summary>The number of extra watches that this table's long paths count as toward the <see cref="WatchLimits"/>.</summary>
     public long Surplus { get; private set; }
 
     /// <summary>The number of watches. A connection's watches on one path count as one.</summary>
@@ -18,7 +18,6 @@ internal sealed class PathWatches(bool isData, WatcherNumbers watchers, WatchSta
 
     public int PathCount => _paths.Count;
 
-    /// <summary>Adds a mode to a connection's watch on a path.</summary>
     public void Add(Watcher watcher, string path, WatchModes mode)
     {
         watchers.Enter(watcher);
@@ -33,15 +32,13 @@ internal sealed class PathWatches(bool isData, WatcherNumbers watchers, WatchSta
         SetModes(entry, _entries[entry].Modes | mode);
     }
 
-    /// <summary>Returns the modes of a connection's watch on a path.</summary>
     public WatchModes ModesOf(Watcher watcher, string path)
     {
         int entry = Find(watcher, path);
         return entry == 0 ? WatchModes.None : _entries[entry].Modes;
     }
 
-    /// <summary>Removes modes from a connection's watch on a path.</summary>
-    /// <returns>Whether the watch had any of the modes.</returns>
+    /// <summary>Removes modes from a connection's watch on a path. Returns whether the watch had any of them.</summary>
     public bool Remove(Watcher watcher, string path, WatchModes modes)
     {
         int entry = Find(watcher, path);
@@ -58,7 +55,7 @@ internal sealed class PathWatches(bool isData, WatcherNumbers watchers, WatchSta
             Reduce(entry, _entries[entry].Modes);
     }
 
-    /// <summary>The exclusive upper bound of the path slots.</summary>
+    /// <summary>One more than the highest slot number that a watched path can currently have.</summary>
     public int PathSlots => _paths.End;
 
     /// <summary>
@@ -90,9 +87,9 @@ internal sealed class PathWatches(bool isData, WatcherNumbers watchers, WatchSta
     }
 
     /// <summary>
-    /// Fires the watches on a path and, in the data table, the recursive watches on its ancestors. <paramref name="step"/> numbers the
-    /// event, so that no connection receives it twice. A one-shot watch is consumed even if the connection lacks read permission and
-    /// therefore gets no event.
+    /// Fires the watches on a path and, in the data table, the recursive watches on its ancestors. <paramref name="step"/> identifies the
+    /// event, so that a connection with several matching watches receives it only once. A one-shot watch is consumed even if the connection
+    /// lacks read permission and therefore gets no event.
     /// </summary>
     public void Trigger(string path, WatchEventType type, Acl[] acl, long zxid, long step)
     {

@@ -12,7 +12,7 @@ internal sealed class WatchEntries
 
     public int Count => _entries.Count;
 
-    /// <summary>The exclusive upper bound of the slots.</summary>
+    /// <summary>One more than the highest slot number that a watch can currently have.</summary>
     public int End => _entries.End;
 
     public ref WatchEntry this[int slot] => ref _entries[slot];

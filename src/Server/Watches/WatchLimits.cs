@@ -8,7 +8,7 @@ internal readonly record struct WatchLimits(int PerWatcher, int Total)
     public static WatchLimits None => new(int.MaxValue, int.MaxValue);
 
     /// <summary>
-    /// For the limits, each this many bytes of a watch's path count as one extra watch. A plain count would not bound memory, because a
+    /// The number of path bytes that count as one extra watch toward the limits. Counting only watches would not bound memory, because a
     /// path can be a megabyte long.
     /// </summary>
     private const int BytesPerWatch = 256;

@@ -23,7 +23,6 @@ internal sealed class WatchTable
 
     public WatchStatistics Statistics { get; } = new();
 
-    /// <summary>The total number of data and child watches.</summary>
     public int Count => _data.Count + _child.Count;
 
     /// <summary>The number of data watches, which the <c>wchs</c> command reports.</summary>
@@ -31,10 +30,12 @@ internal sealed class WatchTable
 
     public int DataPathCount => _data.PathCount;
 
-    /// <summary>The exclusive upper bound of the path slots in the data table. It can change between calls.</summary>
+    /// <summary>
+    /// The exclusive upper bound for the slots to pass to <see cref="DataPathAt(int, List{Watcher})"/> when listing all paths with data
+    /// watches. It can change between calls.
+    /// </summary>
     public int DataPathSlots => _data.PathSlots;
 
-    /// <summary>Returns the slots of a connection's watches in the data table.</summary>
     public int[] DataEntriesOf(Watcher watcher) => _data.EntriesOf(watcher);
 
     /// <summary>Returns the path of a slot from <see cref="DataEntriesOf"/>, or null if the watch was removed.</summary>
@@ -47,16 +48,13 @@ internal sealed class WatchTable
     public bool HasCapacity(Watcher watcher, long more) =>
         watcher.WatchCost <= Limits.PerWatcher - more && Count + _data.Surplus + _child.Surplus <= Limits.Total - more;
 
-    /// <summary>Adds a one-shot watch for data and existence.</summary>
-    /// <returns>False if the watch would exceed a limit and was not added.</returns>
+    /// <summary>Adds a one-shot watch for data and existence. Returns false, adding nothing, if it would exceed a limit.</summary>
     public bool AddData(Watcher watcher, string path) => Add(_data, watcher, path, WatchModes.Standard);
 
-    /// <summary>Adds a one-shot watch for the list of children.</summary>
-    /// <returns>False if the watch would exceed a limit and was not added.</returns>
+    /// <summary>Adds a one-shot watch for the list of children. Returns false, adding nothing, if it would exceed a limit.</summary>
     public bool AddChild(Watcher watcher, string path) => Add(_child, watcher, path, WatchModes.Standard);
 
-    /// <summary>Adds a persistent watch, which is stored in both tables.</summary>
-    /// <returns>False if the watch would exceed a limit and was not added.</returns>
+    /// <summary>Adds a persistent watch to both tables. Returns false, adding nothing, if it would exceed a limit.</summary>
     public bool AddPersistent(Watcher watcher, string path)
     {
         if (!HasCapacity(watcher, 2 * WatchLimits.CostOf(path))
@@ -74,8 +72,7 @@ internal sealed class WatchTable
     /// <returns>False if the watch would exceed a limit and was not added.</returns>
     public bool AddRecursive(Watcher watcher, string path) => Add(_data, watcher, path, WatchModes.PersistentRecursive);
 
-    /// <summary>Whether a connection holds watches of a type on a path.</summary>
-    /// <returns>Null if the type is invalid.</returns>
+    /// <summary>Whether a connection holds watches of a type on a path, or null if the type is invalid.</summary>
     public bool? Contains(Watcher watcher, string path, WatcherType type)
     {
         if (ModesOf(type) is not { } modes)
@@ -97,7 +94,7 @@ internal sealed class WatchTable
         return data || child;
     }
 
-    /// <summary>Removes all watches of a connection and releases its number.</summary>
+    /// <summary>Removes all watches of a connection and frees its <see cref="Watcher.Number"/> for reuse.</summary>
     public void RemoveAll(Watcher watcher)
     {
         _data.RemoveAll(watcher);
@@ -105,7 +102,6 @@ internal sealed class WatchTable
         _watchers.Leave(watcher);
     }
 
-    /// <summary>Fires the watches for a created znode and its parent.</summary>
     public void Created(string path, Acl[] acl, string parent, Acl[] parentAcl, long zxid)
     {
         if (Count == 0)
@@ -115,7 +111,10 @@ internal sealed class WatchTable
         _child.Trigger(parent, WatchEventType.NodeChildrenChanged, parentAcl, zxid, ++_step);
     }
 
-    /// <summary>Fires the watches for a deleted znode and its parent. A data and a child watch on the znode share one event.</summary>
+    /// <summary>
+    /// Fires the watches for a deleted znode and its parent. A connection that has both a data watch and a child watch on the znode
+    /// receives one NodeDeleted event.
+    /// </summary>
     public void Deleted(string path, Acl[] acl, string parent, Acl[] parentAcl, long zxid)
     {
         if (Count == 0)
@@ -126,7 +125,6 @@ internal sealed class WatchTable
         _child.Trigger(parent, WatchEventType.NodeChildrenChanged, parentAcl, zxid, ++_step);
     }
 
-    /// <summary>Fires the watches for a data change.</summary>
     public void DataChanged(string path, Acl[] acl, long zxid)
     {
         if (Count > 0)

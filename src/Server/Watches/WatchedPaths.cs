@@ -13,7 +13,7 @@ internal sealed class WatchedPaths
 
     public int Count => _paths.Count;
 
-    /// <summary>The exclusive upper bound of the slots.</summary>
+    /// <summary>One more than the highest slot number that a path can currently have.</summary>
     public int End => _paths.End;
 
     public ref WatchedPath this[int slot] => ref _paths[slot];

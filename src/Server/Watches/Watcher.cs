@@ -20,10 +20,8 @@ internal abstract class Watcher
     /// <summary>The number by which watch entries refer to this watcher, or 0 if none is assigned.</summary>
     internal int Number { get; set; }
 
-    /// <summary>The watcher's entries in the data table.</summary>
     internal WatchList DataWatches;
 
-    /// <summary>The watcher's entries in the child table.</summary>
     internal WatchList ChildWatches;
 
     /// <summary>Sends a watch event to the connection.</summary>
@@ -42,7 +40,7 @@ internal struct WatchList
     /// <summary>The slot of the newest watch, or 0 if the list is empty.</summary>
     internal int First;
 
-    /// <summary>The extra cost, in watches, of the long paths in this list. See <see cref="WatchLimits.BytesPerWatch"/>.</summary>
+    /// <summary>The number of extra watches that this list's long paths count as toward the <see cref="WatchLimits"/>.</summary>
     internal long Surplus;
 }
 

@@ -11,7 +11,6 @@ internal sealed class WatcherNumbers
 
     public Watcher this[int number] => _watchers[number]!;
 
-    /// <summary>Assigns a number to a watcher that has none.</summary>
     public void Enter(Watcher watcher)
     {
         if (watcher.Number != 0)

@@ -4,16 +4,18 @@ using System.Numerics;
 namespace Coordination.Server.Storage;
 
 /// <summary>
-/// Detects a completely written record in which one byte was later corrupted. A run of zeros in a record may be a lost sector or ordinary
-/// data. If one changed byte explains the wrong checksum, the zeros are data and the record must not be discarded as a torn write. A
-/// changed byte in an all-zero sector does not count, because it may have been the only nonzero byte of a lost sector.
+/// Detects a log record that was written completely and had one byte corrupted later. Such a record must not be discarded as a torn write,
+/// but it can look like one: a sector of zeros in it may be ordinary data or a sector that never reached the disk (a lost sector). If
+/// changing one byte would make the checksum match, the zeros are taken to be data. The exception is a byte inside the all-zero sector
+/// itself, because it may have been the only nonzero byte of a lost sector.
 /// </summary>
 internal static class AlteredRecord
 {
     private const int Modulus = 65521;
 
-    // In an entry longer than this, a changed byte counts only if exactly one of its bits flipped. Adler-32 is too weak for more: in a long
-    // entry, one lost sector in ten yields the same checksum as some changed byte, but only a few in a thousand as a flipped bit.
+    // In an entry longer than this, a checksum mismatch is attributed to one corrupted byte only if a single flipped bit explains it.
+    // Adler-32 is weak: in a long entry, one in ten sectors that never reached the disk would be mistaken for a corrupted byte, but only a
+    // few in a thousand for a flipped bit.
     private const int LongEntry = 4096;
 
     /// <summary>Whether the record at <paramref name="start"/> is intact except for one byte of its checksum, length or entry.</summary>

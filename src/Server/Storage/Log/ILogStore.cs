@@ -4,7 +4,7 @@ namespace Coordination.Server.Storage;
 
 internal interface ILogStore
 {
-    /// <summary>Whether the log has grown enough since the last <see cref="Roll"/> for another snapshot.</summary>
+    /// <summary>Whether the log has grown enough since the last <see cref="Roll"/> to trigger a snapshot.</summary>
     bool IsSnapshotDue { get; }
 
     /// <summary>Writes transactions and makes them durable.</summary>

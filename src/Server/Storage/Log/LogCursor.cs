@@ -6,7 +6,7 @@ namespace Coordination.Server.Storage;
 /// Iterates over the entries of several log files, the last of which may be growing. It reads only durable transactions. At a damaged or
 /// torn record it silently moves to the next file, so the caller must check the zxids for gaps.
 /// </summary>
-/// <param name="from">The cursor starts no later than the last entry at or before this zxid.</param>
+/// <param name="from">The zxid to seek to. The cursor starts at or before it, so the caller may have to skip earlier entries.</param>
 /// <param name="upTo">The last transaction to return. It must be durable, or absent from the files.</param>
 internal sealed class LogCursor(
     IDisk disk, IReadOnlyList<(Zxid First, string Path)> files, LogIndex index, Zxid from, Zxid upTo, int maxEntryLength) : IDisposable
@@ -19,8 +19,7 @@ internal sealed class LogCursor(
     /// <summary>The current entry. Valid until the cursor moves.</summary>
     public ReadOnlySpan<byte> Entry => _reader is null ? [] : _reader.Entry;
 
-    /// <summary>Advances to the next entry.</summary>
-    /// <returns>Whether another entry exists in the range.</returns>
+    /// <summary>Advances to the next entry. Returns false at the end of the range.</summary>
     /// <exception cref="CorruptLogException">A file is not a log.</exception>
     /// <exception cref="DiskException">A file is gone, or cannot be read.</exception>
     public bool MoveNext()

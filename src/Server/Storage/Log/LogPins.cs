@@ -15,7 +15,10 @@ internal sealed class LogPin(LogPins pins, Zxid after) : IDisposable
         set => Volatile.Write(ref _after, value.Value);
     }
 
-    /// <summary>Whether the pin was revoked, so that its entries may be deleted. The lagging member then needs a snapshot.</summary>
+    /// <summary>
+    /// Whether the pin was revoked, so that a purge may delete its entries. The lagging member for which they were being read then needs a
+    /// snapshot.
+    /// </summary>
     public bool IsBroken => _isBroken;
 
     /// <inheritdoc/>
@@ -41,7 +44,7 @@ internal sealed class LogPins(long budget)
         return pin;
     }
 
-    /// <summary>Breaks all pins. Call it when the history has changed, so that no reader continues with the old history.</summary>
+    /// <summary>Revokes all pins. Call it after the log was truncated or replaced, so that no reader continues with the old log.</summary>
     public void BreakAll()
     {
         lock (_gate)

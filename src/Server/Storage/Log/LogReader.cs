@@ -17,7 +17,6 @@ internal delegate void LogRecordHandler(long offset, ReadOnlySpan<byte> entry);
 /// <param name="ChangedMarkers">The number of records that are intact except for their end marker.</param>
 internal readonly record struct LogFileScan(long Records, Zxid First, Zxid Last, LogTailVerdict Tail, bool IsEmpty, int ChangedMarkers = 0);
 
-/// <summary>The result of scanning the log files.</summary>
 internal sealed class LogScan
 {
     private readonly List<Zxid> _endsOfEpochs = [];
@@ -43,7 +42,7 @@ internal sealed class LogScan
     /// <summary>The files that were created but never received a record.</summary>
     public List<string> Empty { get; } = [];
 
-    /// <summary>The damaged records that were skipped because they precede the start of the scan.</summary>
+    /// <summary>The damaged records that were skipped because they hold no transaction after the scan's starting zxid.</summary>
     public List<CorruptLogException> Skipped { get; } = [];
 
     public void Advance(Zxid next)
@@ -229,8 +228,9 @@ internal sealed class LogReader(IDisk disk, string directory, int maxEntryLength
     }
 
     /// <summary>
-    /// Creates an exception that describes the damage and advises how to keep the data before it. For a log with no valid record, the
-    /// advice is to remove it: recovery would trust the zxid in its name and skip the log that really contains that zxid.
+    /// Creates an exception that describes the damage and advises the operator to truncate the log there. If no valid record would remain,
+    /// it advises removing the file instead. Recovery selects logs by the zxid in their names, so an empty log could hide an earlier log
+    /// that contains that zxid.
     /// </summary>
     private static CorruptLogException Damaged(string path, long offset, string reason)
     {

@@ -34,8 +34,7 @@ internal static class LogRecord
 
     public static bool Matches(long checksum, ReadOnlySpan<byte> entry) => checksum == Adler32.HashToUInt32(entry);
 
-    /// <summary>Writes a complete record.</summary>
-    /// <returns>The length of the record.</returns>
+    /// <summary>Writes a complete record and returns its length.</summary>
     public static int Write(Span<byte> destination, ReadOnlySpan<byte> entry)
     {
         BinaryPrimitives.WriteInt64BigEndian(destination, Adler32.HashToUInt32(entry));

@@ -53,8 +53,9 @@ internal sealed class LogSegmentReader(IDiskFile file, int maxEntryLength) : IDi
     public bool ChecksumMatches { get; private set; }
 
     /// <summary>
-    /// Whether the last record read is intact except for a corrupt end marker. An interrupted write would have left the marker or a zero
-    /// there, so the record was written completely and is valid. Recovery repairs the marker, because Apache's reader would stop at it.
+    /// Whether the last record read is intact except that its end marker is some other nonzero byte. An interrupted write leaves either the
+    /// correct marker or a zero, so this record was written completely and counts as valid. Recovery repairs the marker, because Apache's
+    /// reader would stop at it.
     /// </summary>
     public bool HasChangedMarker { get; private set; }
 
@@ -128,7 +129,7 @@ internal sealed class LogSegmentReader(IDiskFile file, int maxEntryLength) : IDi
         if (Offset >= _bufferOffset && Offset + length <= _bufferOffset + _bufferLength)
             return true;
 
-        // Keep the buffered start of the record, so that no byte is read twice.
+        // Keep the part of the record that is already buffered, so that no byte is read twice.
         int kept = Offset < _bufferOffset ? 0 : (int)Math.Max(0, _bufferOffset + _bufferLength - Offset);
         byte[] target = length > _buffer.Length ? ArrayPool<byte>.Shared.Rent(length) : _buffer;
         _buffer.AsSpan(_bufferLength - kept, kept).CopyTo(target);

@@ -16,7 +16,8 @@ internal sealed class LogSegmentWriter : IDisposable
     private const int FirstZeros = 64 << 10;
     private const int MaxZeros = 512 << 10;
 
-    // No zeros are written ahead after a batch this large. They would speed up at most one more batch, and cost more than they save.
+    // After a batch of this many bytes or more, the following region is not filled with zeros. One fill would cover at most one more batch
+    // of that size, so it would cost more than it saves.
     private const int LargeWrite = MaxZeros / 2;
 
     private static readonly byte[] Zeros = new byte[FirstZeros];
@@ -55,7 +56,6 @@ internal sealed class LogSegmentWriter : IDisposable
     /// <summary>The number of bytes written since the last fsync.</summary>
     public long Unsynced { get; private set; }
 
-    /// <summary>Writes whole records.</summary>
     public void Append(ReadOnlySpan<byte> bytes)
     {
         if (_block > 0 && Position + bytes.Length + GrowAhead >= _allocated)

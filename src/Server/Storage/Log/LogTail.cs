@@ -4,7 +4,6 @@ using Coordination.Protocol;
 
 namespace Coordination.Server.Storage;
 
-/// <summary>How a log file ends.</summary>
 internal enum LogTailKind
 {
     /// <summary>The file ends after a record or in padding.</summary>
@@ -40,7 +39,8 @@ internal static class LogTail
     private const int Sector = 512;
     private const int ChunkLength = 64 * 1024;
 
-    // The upper four bytes of every checksum are zero, so zeros there do not indicate a lost sector.
+    // The number of bytes at the start of every record that are always zero, because a 32-bit checksum is stored in 64 bits. Zeros there do
+    // not indicate a sector that was never written.
     private const int AlwaysZero = 4;
 
     /// <summary>Classifies the bytes at which a reader stopped as a clean end, a torn write or damage.</summary>
@@ -128,7 +128,10 @@ internal static class LogTail
         return false;
     }
 
-    /// <summary>Whether the sector that contains offset <c>at</c> is all zeros, ignoring bytes before the record at <c>start</c>.</summary>
+    /// <summary>
+    /// Whether the sector that contains offset <c>at</c> is all zeros, and so may never have been written. Bytes before the record that
+    /// begins at <c>start</c> are ignored.
+    /// </summary>
     public static bool IsLost(IDiskFile file, long at, long start)
     {
         Span<byte> sector = stackalloc byte[Sector];
@@ -151,7 +154,8 @@ internal static class LogTail
         long at = reader.Offset + LogRecord.PrefixLength;
         Span<byte> header = stackalloc byte[LogRecord.MinEntryLength];
 
-        // The first record is durable before its file is renamed, so it is never torn.
+        // Trust the bad record's fields only if its zxid follows the previous record's. The first record of a file needs no such handling:
+        // it is durable before the file gets its final name, so it is never torn.
         bool isNext = last != Zxid.Zero && reader.File.Read(header, at) == header.Length
             && TransactionLog.IsSuccessor(last, LogRecord.ZxidOf(header));
         if (!isNext)

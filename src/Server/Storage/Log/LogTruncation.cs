@@ -5,8 +5,8 @@ namespace Coordination.Server.Storage;
 /// <summary>
 /// Truncates a member's history to remove transactions that its leader does not have. It first deletes the snapshots that may contain them
 /// (Apache keeps these, so its next startup restores the removed transactions: ZOOKEEPER-4837). It then durably deletes the later logs,
-/// newest first, and finally truncates the log that contains the target. A crash at any point leaves a gapless prefix of the old history
-/// that reaches at least the target. Both this server and Apache can open it, and the truncation can be repeated.
+/// newest first, and finally truncates the log that contains the last transaction to keep. A crash at any point leaves the old history
+/// without gaps up to at least that transaction. Both this server and Apache can open those files, and the truncation can be repeated.
 /// </summary>
 internal sealed class LogTruncation
 {

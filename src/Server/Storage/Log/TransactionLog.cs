@@ -12,7 +12,7 @@ internal sealed class TransactionLog : IDisposable
     // A staging buffer above this size is released after use, because such large batches are rare.
     private const int KeptBuffer = 4 * 1024 * 1024;
 
-    // Once this many bytes are staged, start writing them, so that disk I/O overlaps with checksumming and copying the rest of the batch.
+    // Once this many bytes are buffered, start writing them, so that disk I/O overlaps with checksumming and copying the rest of the batch.
     private const int EarlyWriteBytes = 256 * 1024;
 
     private readonly IDisk _disk;

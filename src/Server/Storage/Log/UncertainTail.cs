@@ -14,8 +14,8 @@ internal static class UncertainTail
     /// <summary>Rewrites in place the bytes that may be missing from the disk. They are durable after the next fsync of the file.</summary>
     /// <param name="file">The log. Any torn write must already be truncated.</param>
     /// <param name="lastRecord">
-    /// The offset of the last record. That record is always rewritten whole, because a single record can exceed the limit for unsynced
-    /// bytes.
+    /// The offset of the last record. The last <see cref="LogTail.MaxUnsyncedBytes"/> bytes of the log are rewritten, or all of this record
+    /// if it is longer.
     /// </param>
     /// <returns>The number of bytes written.</returns>
     public static long WriteAgain(IDiskFile file, long lastRecord)

@@ -12,7 +12,9 @@ internal sealed class SnappyBlockStream(Stream source) : Stream
 {
     private const int HeaderLength = 16;
 
-    /// <summary>Apache writes blocks of 32 KiB. The limit keeps a damaged length from causing a large allocation.</summary>
+    /// <summary>
+    /// The largest block accepted, so that a damaged length cannot cause a large allocation. Apache writes 32 KiB blocks.
+    /// </summary>
     private const int MaxBlockLength = 1 << 20;
 
     private byte[] _compressed = [];

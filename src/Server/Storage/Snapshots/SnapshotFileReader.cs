@@ -63,7 +63,7 @@ internal sealed class SnapshotFileReader : ISnapshotInput, IDisposable
     /// <inheritdoc/>
     public long SizeHint => _source is DiskFileStream ? _source.Length : 0;
 
-    /// <summary>Uncompressed bytes read.</summary>
+    /// <summary>The current position in the uncompressed snapshot.</summary>
     public long Offset => _before + _position;
 
     /// <inheritdoc/>

@@ -11,7 +11,7 @@ namespace Coordination.Server.Storage;
 /// </summary>
 internal sealed class SnapshotFileWriter : IDisposable
 {
-    /// <summary>The file is flushed each time it grows by this many bytes, so that it delays log fsyncs only briefly.</summary>
+    /// <summary>The bytes written between flushes. One large flush at the end would delay the transaction log's fsyncs.</summary>
     public const int WriteOutLength = 512 * 1024;
 
     private const int BufferLength = 64 * 1024;
@@ -110,7 +110,8 @@ internal sealed class SnapshotFileWriter : IDisposable
         _disk.Delete(_unfinished);
     }
 
-    // A seal is the checksum of all preceding bytes, followed by the string "/", which is not the path of any stored znode.
+    // A seal is the checksum of all preceding bytes, followed by the string "/". That string cannot be mistaken for a znode, because the
+    // root is stored with an empty path.
     private void AppendSeal()
     {
         Span<byte> seal = stackalloc byte[SnapshotFileReader.SealLength];

@@ -14,10 +14,10 @@ internal interface IReceivedSnapshot
 }
 
 /// <summary>
-/// Replaces all of a member's data with a snapshot from the leader. All older files are removed, because the old log may end before the
-/// snapshot with an undetectable gap. Followers would lose writes if they synchronized across that gap (ZOOKEEPER-2099, 2846), and so would
-/// a recovery from an older snapshot. The old files are removed only once the snapshot is durable, so acknowledged writes are always on
-/// disk.
+/// Replaces all of a member's data with a snapshot from the leader. All older files are removed, because there may be an undetectable gap
+/// between the old log and the snapshot. The writes in that gap would be lost by a follower that later synchronized from this log
+/// (ZOOKEEPER-2099, 2846), or by a recovery from an older snapshot. The old files are removed only once the new snapshot is durable, so
+/// acknowledged writes are always on disk.
 /// </summary>
 internal sealed class SnapshotInstallation(IDisk disk, StorageOptions options, SnapshotStore snapshots)
 {
@@ -42,8 +42,8 @@ internal sealed class SnapshotInstallation(IDisk disk, StorageOptions options, S
             _resync.Write(unusable, slot);
 
         // If the new snapshot is newer than all local files, recovery picks it even if they remain. Otherwise, recovery would replay the
-        // old log onto it or prefer an old snapshot, so it has a temporary name until the old files are deleted. After a crash, the next
-        // startup finishes the installation.
+        // old log onto the new snapshot or prefer an old snapshot, so the new one has a temporary name until the old files are deleted.
+        // After a crash, the next startup finishes the installation.
         bool isAhead = unusable is null && last >= logged && snapshots.Files().TrueForAll(file => file.Last <= last);
         using (SnapshotFileWriter writer = isAhead ? snapshots.Begin(last) : snapshots.BeginHidden(last, DataFileName.Installing(last)))
             snapshot.WriteTo(writer);
@@ -111,7 +111,8 @@ internal sealed class SnapshotInstallation(IDisk disk, StorageOptions options, S
 
     private void Expose(Zxid last)
     {
-        // If the operator discarded this member's history, reset the commit record too. Otherwise the member would refuse the leader again.
+        // If the operator discarded this member's history, also reset the record of what the member knows to be committed. Otherwise the
+        // member would again refuse to follow the leader, which lacks those transactions.
         if (_resync.Reason == RejectedHistory.Reason)
             new CommitRecordFile(disk, options).Replace(CommitRecord.None with { Traits = HistoryTraits.Copy });
         if (_resync.Slot is { } slot)

@@ -86,7 +86,9 @@ internal sealed class SnapshotStore(IDisk disk, string directory, int maxLength)
     /// <summary>Whether a snapshot is intact. Reads the whole file to verify its checksum.</summary>
     public bool IsIntact(SnapshotFile file) => Check(file) is null;
 
-    /// <summary>Treats a snapshot with valid checksums as damaged. The mark lasts until a new snapshot replaces the file.</summary>
+    /// <summary>
+    /// Marks a snapshot as damaged although its checksums are valid. The mark lasts until a new snapshot replaces the file.
+    /// </summary>
     public void Reject(SnapshotFile file, CorruptSnapshotException error) => _rejected[file.Path] = error;
 
     public SnapshotFileReader Open(SnapshotFile file) => new(disk, file.Path, maxLength);

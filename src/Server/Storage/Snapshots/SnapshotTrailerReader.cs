@@ -4,9 +4,9 @@ using Coordination.Protocol;
 namespace Coordination.Server.Storage;
 
 /// <summary>
-/// Finds the last transaction that a snapshot may contain, from its trailer. Apache writes while the tree changes, so a snapshot may
-/// contain transactions after the one in its name. If the trailer is ambiguous, the higher zxid is returned, because the caller discards
-/// snapshots that may be too new.
+/// Finds the last transaction that a snapshot may contain, from its trailer. Apache writes a snapshot while the tree changes, so the
+/// snapshot may contain transactions after the one in its name. If the trailer is ambiguous, the higher zxid is returned, because the
+/// caller discards snapshots that may be too new.
 /// </summary>
 internal static class SnapshotTrailerReader
 {
