@@ -72,8 +72,8 @@ public sealed partial class CoordinationClient : ICoordinationClient
     internal string Attempts => _loop.Failures.Describe();
 
     /// <summary>
-    /// The components, or null unless the client is open and the caller has no synchronization context or scheduler. When they are
-    /// available, a call needs no async state machine.
+    /// The components, if a call can use them at once, without an async state machine. Null if they have not been created yet, the client
+    /// is disposed, or the caller must first leave its synchronization context or scheduler.
     /// </summary>
     private ClientComponents? ReadyComponents => LeaveContext.Now().IsCompleted && Volatile.Read(ref _disposed) == 0 ? _parts : null;
 
@@ -141,8 +141,9 @@ public sealed partial class CoordinationClient : ICoordinationClient
         await LeaveContext.Now();
         if (_parts is { } parts && Session.Id != 0)
         {
-            // Finish pending deletes, or the znode of a released lock would outlive the detach. Wait twice: a released handle ends its
-            // session hold after its delete, but a canceled waiter ends its hold while its delete is still running.
+            // Finish pending deletes, or the znode of a released lock would outlive the detach. Then wait for released locks to dispose
+            // their HoldSession objects, which they do after their deletes. Then finish deletes again, because a canceled lock waiter stops
+            // holding the session while its delete is still running.
             await parts.Deletes.FinishAsync();
             await _loop.WaitForReleasedHoldsAsync();
             await parts.Deletes.FinishAsync();

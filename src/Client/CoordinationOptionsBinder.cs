@@ -130,11 +130,12 @@ internal static class CoordinationOptionsBinder
     private static bool IsDuration(string text) =>
         TimeSpan.TryParse(text, CultureInfo.InvariantCulture, out TimeSpan value) && (value == TimeSpan.Zero || text.AsSpan().Count(':') >= 2);
 
-    // A misspelled switchKey would silently leave TLS or SASL off, so unknown keys are accepted only if switchKey has a value.
+    // switchKey names the setting that turns TLS or SASL on. If that setting has no value, reject unknown keys: one of them may be a
+    // misspelling of it, which would silently leave the feature off.
     private static bool IsGroup(IConfigurationSection group, string switchKey, Dictionary<string, Format> formats) =>
         IsEmpty(group.Value) && (!IsEmpty(group[switchKey]) || group.GetChildren().All(option => formats.ContainsKey(option.Key)));
 
-    // Only the digest scheme, which is the default, needs data.
+    // A credential must set Scheme or Data. Without Scheme it uses the default, digest, which is the only scheme that requires Data.
     private static bool IsCredential(IConfigurationSection credential) =>
         IsEmpty(credential.Value)
         && !(IsEmpty(credential[nameof(CoordinationCredential.Scheme)]) && IsEmpty(credential[nameof(CoordinationCredential.Data)]));

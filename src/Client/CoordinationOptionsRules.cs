@@ -3,7 +3,9 @@ namespace Coordination.Client;
 /// <summary>Validates client options, individually and in combination.</summary>
 internal static class CoordinationOptionsRules
 {
-    /// <summary>This error also applies when a callback enables TLS, which cannot be detected from the options alone.</summary>
+    /// <summary>
+    /// The error message for <c>FollowEnsemble</c> with TLS. Other classes use it when a callback, not an option, enables TLS.
+    /// </summary>
     public const string FollowEnsembleWithTls =
         $"{nameof(CoordinationOptions.FollowEnsemble)} cannot be used with TLS: the ensemble configuration does not list the secure ports.";
 

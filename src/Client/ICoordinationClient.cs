@@ -316,8 +316,9 @@ public interface ICoordinationClient : IAsyncDisposable, IDisposable
         IEnumerable<ZnodePath> roots, Action onChange, CancellationToken cancellationToken = default) => default;
 
     /// <summary>
-    /// Declares that the caller depends on the session staying alive. While at least one such hold is active, each heartbeat requires a
-    /// quorum, and <see cref="SessionInfo.SafeFor"/> and <see cref="SessionInfo.Lost"/> follow the client's local session deadline.
+    /// Declares that the caller depends on the session staying alive. While at least one such hold is active, the client sends heartbeats
+    /// that only a quorum can confirm. If the confirmations stop, <see cref="SessionInfo.SafeFor"/> runs down and
+    /// <see cref="SessionInfo.Lost"/> is canceled before the servers can expire the session.
     /// </summary>
     /// <returns>An object that ends the hold when it is disposed.</returns>
     IDisposable HoldSession();

@@ -7,15 +7,15 @@ namespace Coordination.Client;
 /// <see cref="ICoordinationClient.HoldSession"/>, it causes no transactions during the wait. One caller uses it at a time.
 /// </summary>
 /// <remarks>
-/// While you only have the reservation, <see cref="SessionInfo.Lost"/> can be canceled after the servers have expired the session. When
-/// your turn comes, call <see cref="TryHold"/>, and then check that the current session still owns your znode and is not lost.
-/// Disposing the reservation does not end a hold that <see cref="TryHold"/> returned.
+/// With only a reservation, <see cref="SessionInfo.Lost"/> may be canceled late: the servers may already have expired the session. When
+/// your turn comes, call <see cref="TryHold"/>, and then check that the current session still owns your znode and is not lost. Disposing
+/// the reservation does not end a hold that <see cref="TryHold"/> returned.
 /// </remarks>
 public interface ISessionReservation : IDisposable
 {
     /// <summary>
-    /// Holds the session like <see cref="ICoordinationClient.HoldSession"/> if a quorum has confirmed it recently. The session deadline
-    /// then applies immediately.
+    /// Holds the session like <see cref="ICoordinationClient.HoldSession"/> if a quorum has confirmed it recently. The time until the
+    /// session is presumed lost then counts from that confirmation, with no grace period.
     /// </summary>
     /// <returns>
     /// An object that ends the hold when it is disposed, or <see langword="null"/> if you must call <see cref="ConfirmAsync"/> first.

@@ -17,7 +17,7 @@ public interface IZnodeChangeTracker : IDisposable
     /// </returns>
     IReadOnlyCollection<ZnodePath>? TakeChanges();
 
-    /// <summary>Compares stats to find which of your cached znodes did not change between an earlier tracker and this tracker.</summary>
+    /// <summary>Compares stats to find which of your cached znodes are still current after an earlier tracker became invalid.</summary>
     /// <remarks>
     /// Read all other znodes again. List a znode's children again unless the number of its children in the result equals the child count in
     /// its new stat. The result is empty if the servers' data was replaced or restored, or if the earlier tracker belongs to another

@@ -23,10 +23,6 @@ public sealed record Reconfiguration
     /// <summary>Gets the version that the current configuration must have, or <see langword="null"/> to accept any version.</summary>
     public long? ExpectedVersion { get; init; }
 
-    /// <summary>Converts the change to the protocol's request.</summary>
-    /// <exception cref="InvalidOperationException">
-    /// The change is empty, or combines <see cref="Members"/> with joining or leaving servers.
-    /// </exception>
     internal ReconfigRequest ToRequest()
     {
         bool hasChanges = Joining.Count > 0 || Leaving.Count > 0;

@@ -30,7 +30,7 @@ internal sealed class ConventionalOptions(IServiceProvider services) : IConfigur
             if (!string.IsNullOrEmpty(options.ConnectionString) || !string.IsNullOrEmpty(configuration.GetConnectionString(Name)))
                 services.GetService<ILoggerFactory>()?.CreateLogger("Coordination.Client").ConnectionStringIgnored();
 
-            // These settings describe the configured servers, which the embedded server replaces.
+            // The client connects to the embedded server instead of the configured servers, so clear the settings meant for those servers.
             options.ConnectionString = "";
             options.Tls = new();
             options.Sasl = new();

@@ -62,7 +62,8 @@ internal sealed class CoordinationHealthCheck(CoordinationClient client) : IHeal
 
         for (int i = 0; i < MaxConnections; i++)
         {
-            // Each connection has its own SessionInfo, which is set before the state changes, so a different object means a reconnect.
+            // Every connection gets a new SessionInfo before the state changes. If the object differs after the check, the client
+            // reconnected.
             SessionInfo asked = client.Session;
             QuorumCheckResult response = await CheckAsync(cancellationToken);
             SessionState state = client.State;

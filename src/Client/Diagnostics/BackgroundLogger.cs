@@ -8,7 +8,7 @@ namespace Coordination.Client;
 /// </summary>
 internal sealed class BackgroundLogger(ILogger inner, TimeProvider time) : ILogger, IThreadPoolWorkItem
 {
-    // An outage logs only two entries, so a backlog of this size means that the logger is blocked.
+    // The maximum number of queued entries; further ones are dropped. Even an outage logs only two, so only a blocked logger reaches it.
     private const int Bound = 1024;
 
     private static readonly TimeSpan FlushTimeout = TimeSpan.FromSeconds(1);

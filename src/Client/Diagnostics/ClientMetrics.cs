@@ -51,7 +51,6 @@ internal sealed class ClientMetrics : IDisposable
 
     public int PendingDeletes => Volatile.Read(ref _pendingDeletes);
 
-    /// <summary>Creates the gauges that report the state of the session.</summary>
     public void Show(SessionLoop loop) => _gauges = _meter is null ? null : new(_meter, loop, this, _client);
 
     /// <summary>Records the duration of an operation.</summary>

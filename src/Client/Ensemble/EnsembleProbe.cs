@@ -29,7 +29,8 @@ internal sealed class EnsembleProbe(CoordinationClient client, Func<string> conn
         await Task.WhenAll(probes.Where((probe, i) => probe.Id is null && IsServingMember(servers[i]))
             .Select(async probe => probe.Id = StatusReplies.ParseId(await probe.SendCommandAsync("conf", cancellationToken))));
 
-        // Probe the servers again: opening the session was a write, so zxids read before and after it would show a false lag.
+        // If members were added or the client had no session, probe all reachable servers again. Reading the configuration may have opened
+        // a session, which is a write, and comparing zxids from before and after that write would show a false lag.
         probes.AddRange(Unlisted(probes, servers, configuration, options.Timeout));
         if (probes.Count > servers.Length || (!hadSession && servers.Any(IsServingMember)))
         {
@@ -90,7 +91,8 @@ internal sealed class EnsembleProbe(CoordinationClient client, Func<string> conn
         if (configuration is null || tls is not null)
             return [];
 
-        // With NAT (such as a container's published ports), the unidentified addresses may be the missing members. Do not list them twice.
+        // Behind NAT (such as a container's published ports), a connection string address can reach a member without matching its address
+        // in the member list. If there are enough unmatched addresses to account for all missing members, add none, to avoid duplicates.
         QuorumMember[] missing = [.. configuration.Members.Where(member => !listed.Exists(probe => probe.Id == member.Id))];
         if (listed.Where((probe, i) => probe.Id is null && responses[i].Role != ServerRole.Standalone).Count() >= missing.Length)
             return [];

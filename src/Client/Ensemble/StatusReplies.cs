@@ -57,7 +57,8 @@ internal static class StatusReplies
         if (server.Role is not (ServerRole.Follower or ServerRole.Observer) && !ReferenceEquals(server, leader))
             return null;
 
-        // A serving learner has all earlier epochs, but reports a zxid from an old epoch until the first write of the leader's epoch.
+        // A serving follower or observer has all transactions of earlier epochs. If its zxid is still from an earlier epoch, it therefore
+        // lacks only the transactions of the leader's epoch, and the leader's zxid counter is their number.
         return own.Epoch < ahead.Epoch ? ahead.Counter : Math.Max(0, ahead.Value - own.Value);
     }
 

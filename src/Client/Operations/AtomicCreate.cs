@@ -5,9 +5,7 @@ namespace Coordination.Client;
 /// <summary>Creates a persistent znode and its missing parents in one transaction, so that no reader sees the parents without it.</summary>
 internal static class AtomicCreate
 {
-    /// <summary>
-    /// Limits the transaction's size, which grows with the square of the number of parents because each has its full path.
-    /// </summary>
+    /// <summary>The most znodes in one transaction. Each create carries its full path, so the request size grows quadratically.</summary>
     private const int MaxParents = 128;
 
     public static bool Supports(CreateOptions options) =>
@@ -77,7 +75,10 @@ internal static class AtomicCreate
         }
     }
 
-    /// <summary>Apache ZooKeeper returns no stat for a create in a transaction, so the stat is derived from a later read.</summary>
+    /// <summary>
+    /// Returns the stat that the znode had when it was created. Apache ZooKeeper returns no stat for a create in a transaction, so in that
+    /// case the creation zxid and time are read from the znode.
+    /// </summary>
     private static async ValueTask<ZnodeStat> StatAsync(
         ZnodeOperations operations, ZnodePath path, ZnodeStat stat, int length, CancellationToken cancellationToken)
     {

@@ -26,7 +26,7 @@ internal sealed class CallRetry
         TArguments arguments,
         CancellationToken cancellationToken)
     {
-        // The pipeline's token is not passed on: a write that a strategy canceled would have an unknown outcome.
+        // Give the call the caller's token, not the pipeline's. If a Polly strategy canceled a write, its outcome would be unknown.
         (TResult result, ExceptionDispatchInfo? failure) = await _pipeline.ExecuteAsync(
             static async (attempt, _) =>
             {

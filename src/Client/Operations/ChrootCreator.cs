@@ -63,8 +63,8 @@ internal static class ChrootCreator
             }
             catch (OutcomeUnknownException)
             {
-                // Retrying the chroot's create is safe. Rethrowing would report an unknown outcome for the caller's write, which had no
-                // effect.
+                // Creating the chroot twice is harmless, so retry. Rethrowing would wrongly tell the caller that its own write may have
+                // been applied.
             }
         }
     }

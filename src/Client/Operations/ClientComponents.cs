@@ -60,7 +60,8 @@ internal sealed class ClientComponents
     {
         if (Operations.Paths.IsChroot(path))
         {
-            // Apply the data and ACL before throwing: callers that create the chroot ignore the exception and rely on both.
+            // The root always appears to exist, so creating it throws. If the chroot is in fact missing, first create it with the given
+            // data and ACL, because callers ignore the exception and expect both to be set.
             await ChrootCreator.EnsureAsync(Operations, data, options, cancellationToken);
             throw new ZnodeExistsException(path);
         }

@@ -14,18 +14,20 @@ internal sealed class GuaranteedDeletes(ZnodeOperations operations, ClientMetric
     private static readonly TimeSpan PauseWhileRefused = TimeSpan.FromSeconds(1);
 
     /// <summary>
-    /// For each path and version, marks the most recent delete that the servers rejected. Only that delete keeps retrying.
+    /// For each path and version, an object that identifies the latest delete that the servers rejected. Earlier deletes stop retrying.
     /// </summary>
     private readonly ConcurrentDictionary<(ZnodePath Path, int? Version), object> _refused = new();
 
     /// <summary>
-    /// For each parent that is being searched, the name prefixes that are still to be found. Lock the dictionary to use it.
+    /// For each parent, the unique name prefixes of failed creates whose znodes must still be found and deleted. Lock the dictionary to use
+    /// it.
     /// </summary>
     private readonly Dictionary<ZnodePath, HashSet<string>> _pendingPrefixes = [];
 
     private TaskCompletionSource? _finished;
 
-    // Read HistoryResets first, so that if a reset occurs between the two reads, the zxid is treated as older than the reset.
+    // HistoryResets counts how often the servers' data was replaced. Read it before the zxid: if the data is replaced between the two
+    // reads, the count is then outdated, and DeleteAsync does not trust the zxid.
     private SeenState Now => new(operations.Loop.Publisher.HistoryResets, operations.Loop.LastZxidSeen);
 
     /// <summary>Starts a delete.</summary>
@@ -46,9 +48,9 @@ internal sealed class GuaranteedDeletes(ZnodeOperations operations, ClientMetric
         }
         catch (CoordinationException e) when (e.Code == ErrorCode.NotReadOnly)
         {
-            // A full disk or a lost quorum can last a long time, so report the error and keep retrying in the background. The retries must
-            // target the znode that exists now, not one that the caller creates later. Without a quorum, the client cannot read the current
-            // state.
+            // A full disk or a lost quorum can last a long time, so report the error and keep retrying in the background. Record the latest
+            // zxid, so that the retries delete the znode that exists now and not one that the caller creates later. A read-only server's
+            // state may not be current, so in that case keep the zxid from the start of the call.
             if (publisher.State != SessionState.ConnectedReadOnly)
                 seen = Now;
             ContinueInBackground(path, version, seen, owner with { MayHaveReusedPath = true });
@@ -189,10 +191,11 @@ internal sealed class GuaranteedDeletes(ZnodeOperations operations, ClientMetric
     }
 
     /// <summary>
-    /// Deletes the znode that the caller meant, and not one that another client created at the same path during an outage. Every attempt
-    /// except an immediate first one reads the stat first, and no request is carried into another session. The znode is deleted if it is no
-    /// newer than <paramref name="seen"/>, or if this session owns it (the create's response was lost). After the servers' data is
-    /// replaced, zxids are not comparable and only ownership counts: a surviving session must still delete a released lock's znode.
+    /// Deletes the znode that the caller meant, and not one that another client created at the same path during an outage. Unless the first
+    /// attempt can be sent at once, each attempt checks the stat first. A delete request is canceled if its session is lost. The znode is
+    /// deleted if it was created no later than <paramref name="seen"/>. A newer znode is deleted only if the caller's session owns it (the
+    /// create's response was lost) and the caller cannot have reused the path. If the servers' data was replaced, zxids are not comparable,
+    /// so the znode is deleted only if the caller's session owns it, as with a released lock.
     /// </summary>
     private async Task<bool> DeleteAsync(ZnodePath path, int? version, SeenState seen, Owner owner, bool goesOutAtOnce)
     {
@@ -233,7 +236,8 @@ internal sealed class GuaranteedDeletes(ZnodeOperations operations, ClientMetric
     }
 
     /// <summary>
-    /// Lists the parent until no prefixes are pending. Each listing covers only the creates that were abandoned before it.
+    /// Deletes the children that failed creates left behind. A create that fails during a listing needs another listing, so this repeats
+    /// until no prefixes are pending.
     /// </summary>
     private async Task<bool> SearchAsync(ZnodePath parent)
     {

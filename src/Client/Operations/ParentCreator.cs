@@ -12,7 +12,7 @@ internal sealed class ParentCreator(ZnodeOperations operations)
     private const ExpectedErrors Expected = ExpectedErrors.Exists | ExpectedErrors.Absent | ExpectedErrors.Unknown;
 
     /// <summary>
-    /// Creates a path and its missing ancestors. The options are those of the child's create, and select the kind of parents.
+    /// Creates a path and its missing ancestors, as containers or persistent znodes according to the child's create options.
     /// </summary>
     public async ValueTask EnsureAsync(ZnodePath path, CreateOptions options, CancellationToken cancellationToken)
     {

@@ -28,7 +28,7 @@ internal sealed class CreateParentRequest(
     }
 }
 
-/// <summary>Reads a stat. This request cannot be awaited: its result is ready once a request sent after it has completed.</summary>
+/// <summary>Reads a stat. It has no task: responses arrive in order, so await a later request and then read the result.</summary>
 internal sealed class StatRequest(string serverPath) : PendingRequest(OpCode.Exists, DisconnectRule.OutcomeUnknown)
 {
     /// <summary>The server's error code, or null if there was no response.</summary>

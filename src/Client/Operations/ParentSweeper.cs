@@ -12,7 +12,8 @@ internal sealed class ParentSweeper(ZnodeOperations operations, CancellationToke
     private const int BatchCount = 256;
     private const int BatchCharacters = 32 * 1024;
 
-    // A large backlog is swept in more concurrent batches rather than more rounds, so that sweeps keep up with any number of callers.
+    // The most rounds per tree level, where a round is a group of batches sent concurrently. A larger backlog makes each round larger, so
+    // that sweeps keep up with any number of callers.
     private const int MaxRounds = 16;
 
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(250);

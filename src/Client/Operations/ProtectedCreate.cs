@@ -50,7 +50,8 @@ internal sealed class ProtectedCreate(ZnodeOperations operations, ParentCreator 
                     }
                     catch (ConnectionUnavailableException)
                     {
-                        // This attempt was never sent, so it needs no cleanup. Otherwise, each retry during an outage would start a search.
+                        // This attempt was never sent, so it created nothing. Restore mayExist, to avoid needless searches during an
+                        // outage.
                         mayExist = mayExistAlready;
                         throw;
                     }

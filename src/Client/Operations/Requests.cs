@@ -18,8 +18,6 @@ internal static class Requests
         return new CreateCall<CreateRequest>(type, new(serverPath, data, acl, ModeOf(options)), path, siblings);
     }
 
-    /// <summary>Returns the protocol's create mode for the options.</summary>
-    /// <exception cref="ArgumentException">The options set a time to live for a kind that does not support one.</exception>
     public static CreateMode ModeOf(CreateOptions options) => (options.Kind, options.TimeToLive) switch
     {
         (CreateKind.Persistent, null) => CreateMode.Persistent,

@@ -41,9 +41,6 @@ internal static class ServerErrors
         _ => new CoordinationException(error, $"The server rejected the '{operation}' operation on {path}: {error} ({(int)error}).", path),
     };
 
-    /// <summary>
-    /// Returns the exception for a call on a closed client, depending on whether authentication failed or it was disposed.
-    /// </summary>
     public static Exception OfClosedClient(string? authenticationFailure) => authenticationFailure is null
         ? new ObjectDisposedException(nameof(CoordinationClient))
         : new AuthenticationFailedException(authenticationFailure);

@@ -18,8 +18,9 @@ internal sealed class TemporaryParents
     /// <summary>How long an idle parent is kept if other clients have used it. Some libraries expect it to remain between uses.</summary>
     public const long SharedIdleTime = 10_000;
 
-    // How long after its last use a parent is assumed to exist: half its idle time. If the client lacks permission to create the parent, it
-    // waits much longer before trying again, because each denied attempt appears in the server's audit log.
+    // How long after its last use a parent is assumed to exist, so that no create is sent for it. OwnTrust applies to parents that this
+    // client may delete, and SharedTrust to others. DeniedTrust applies if the client lacked permission to create the parent, and is long
+    // because each denied attempt appears in the server's audit log.
     private const long OwnTrust = IdleTime / 2;
     private const long SharedTrust = SharedIdleTime / 2;
     private const long DeniedTrust = 600_000;
@@ -85,7 +86,8 @@ internal sealed class TemporaryParents
     }
 
     /// <summary>
-    /// Returns the parents that are due for a check, and forgets outdated ones. A parent in use is checked at growing intervals.
+    /// Returns the parents that are due for a check to see whether they can be deleted. A parent that stays is checked at growing
+    /// intervals. Also forgets the parents that this client may not delete, once they are no longer assumed to exist.
     /// </summary>
     /// <param name="isClosing">Whether the client is closing, in which case the idle time is ignored.</param>
     public List<OwnedParent> TakeDue(long now, bool isClosing)

@@ -7,13 +7,14 @@ namespace Coordination.Client;
 /// <summary>Translates paths, sends requests and maps error codes for all operations. Runs outside the caller's context.</summary>
 internal sealed class ZnodeOperations(SessionLoop loop, PathMap paths, AclSelector access, ClientMetrics metrics, bool traces)
 {
-    // Pipelined parent creates bypass the request size check, so the parents of a longer path are created one request at a time.
+    // The longest parent path whose creates are sent together with the child's create. Those parent creates bypass the request size check,
+    // so the parents of a longer path are created one request at a time.
     private const int MaxPipelinedPath = 1024;
 
     private static readonly ActivitySource Activities = new(CoordinationDiagnostics.ActivitySourceName);
 
     /// <summary>
-    /// Set once any server rejects multiRead. The client does not try it on other servers, because it saves only a round trip.
+    /// Whether any server has rejected multiRead as unimplemented. If so, the client reads znodes separately from then on, on every server.
     /// </summary>
     private volatile bool _multiReadUnknown;
 
@@ -116,7 +117,6 @@ internal sealed class ZnodeOperations(SessionLoop loop, PathMap paths, AclSelect
         return reply.Error == ErrorCode.Ok ? reply.Body.Stat : throw ServerErrors.Of(reply.Error, "set", path);
     }
 
-    /// <summary>Replaces the data, or returns null if the version does not match.</summary>
     public async ValueTask<ZnodeStat?> TrySetAsync(ZnodePath path, byte[] data, int expectedVersion, CancellationToken cancellationToken)
     {
         Call<SetDataRequest, SetDataResponse> call = Requests.Set(paths.ToServer(path), data, expectedVersion, path);
@@ -170,7 +170,6 @@ internal sealed class ZnodeOperations(SessionLoop loop, PathMap paths, AclSelect
         return reply.Error == ErrorCode.Ok ? reply.Body.Stat : throw ServerErrors.Of(reply.Error, "set acl", path);
     }
 
-    /// <summary>Waits until the connected server has caught up with the leader.</summary>
     public async ValueTask SyncAsync(ZnodePath path, CancellationToken cancellationToken)
     {
         Reply<SyncResponse> reply = await SendAsync("sync", path, Requests.Sync(paths.ToServer(path), path), cancellationToken);

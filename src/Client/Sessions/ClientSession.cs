@@ -52,8 +52,9 @@ internal sealed class ClientSession(TimeSpan requestedTimeout, TimeSpan configur
     public bool ClosesOldSession => _presumedLost;
 
     /// <summary>
-    /// The earliest time to close a session that is presumed lost. Lock holders have until the server's deadline to stop. Closing earlier
-    /// could let another client acquire the lock while the lost token's callbacks are still waiting for a thread.
+    /// The earliest time to close a session that is presumed lost. Closing releases the session's locks, so the client waits until the
+    /// servers could have expired the session anyway. Before that, a lock holder may still be working, because the callbacks that tell it
+    /// of the loss can be waiting for a thread.
     /// </summary>
     public TimeSpan MayCloseOldAt { get; private set; }
 
@@ -86,7 +87,6 @@ internal sealed class ClientSession(TimeSpan requestedTimeout, TimeSpan configur
 
     public SessionTicket ToTicket() => new(Id, _password, Timeout);
 
-    /// <summary>Builds the handshake request, which is the first record on a connection.</summary>
     public ConnectRequest BeginHandshake(TimeSpan now)
     {
         _handshakeSentAt = now;
@@ -94,7 +94,6 @@ internal sealed class ClientSession(TimeSpan requestedTimeout, TimeSpan configur
         return new(0, Seen.Offer, timeout, Id, Id == 0 ? NoPassword : _password, MayBeReadOnly);
     }
 
-    /// <summary>Processes the server's response to the handshake.</summary>
     public HandshakeResult EndHandshake(in ConnectResponse response, TimeSpan now)
     {
         Seen.HandshakeAnswered();
@@ -103,7 +102,8 @@ internal sealed class ClientSession(TimeSpan requestedTimeout, TimeSpan configur
         if (response.TimeoutMilliseconds <= 0 || response.SessionId == 0 || (Id != 0 && response.SessionId != Id))
             return HandshakeResult.Refused;
 
-        // Close the old session first, so that its ephemerals never coexist with new ones. The unused new session expires on its own.
+        // This server has a quorum, so the lost session that SetAside saved can now be closed. Close it first, so that its ephemerals never
+        // coexist with new ones. The session that this handshake created stays unused and expires.
         if (Id == 0 && response.ReadOnly != true && _left is { } left)
         {
             (Id, _password) = left;
@@ -144,8 +144,9 @@ internal sealed class ClientSession(TimeSpan requestedTimeout, TimeSpan configur
     {
         _lastSent = now;
 
-        // The first write after a session hold begins counts as a quorum heartbeat. Later writes, and writes that waited for a new
-        // connection, do not, because a server with a full disk rejects writes without consulting a quorum.
+        // When a caller starts to depend on the session, a quorum heartbeat can become due. The next write also needs a quorum, so it is
+        // sent in place of that heartbeat. Later writes, and writes that waited for a new connection, do not replace heartbeats, because a
+        // server with a full disk rejects writes without consulting a quorum.
         if (needsQuorum && _writeReplacesHeartbeat)
             ProbeSent(now);
     }
@@ -268,7 +269,8 @@ internal sealed class ClientSession(TimeSpan requestedTimeout, TimeSpan configur
 
         Held = held;
 
-        // Skip the heartbeat after a recent confirmation. A busy lock's own writes prove the quorum, and extra ones would slow it down.
+        // A new hold needs a quorum heartbeat at once, unless a quorum confirmed a request within the last heartbeat interval. A busy
+        // lock's own writes provide such confirmations, and extra heartbeats would slow the lock down.
         _quorumDue = _writeReplacesHeartbeat = held && !Deadline.WasConfirmedSince(now - HeartbeatInterval);
         Deadline.Hold(held, now);
     }

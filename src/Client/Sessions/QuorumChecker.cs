@@ -22,7 +22,8 @@ internal sealed class QuorumChecker(SessionLoop loop, TimeSpan? maxAge)
     {
         lock (_gate)
         {
-            // Test for a running check before testing for a recent confirmation: a check publishes its confirmation before it completes.
+            // Keep these two tests in this order. A check records its confirmation before it completes, so a check that has just succeeded
+            // is caught by the second test, and no duplicate is sent.
             if (_check is { Answered.IsCompleted: false } asked)
                 return asked.Answered;
             if (loop.Publisher.WasConfirmedWithin(within ?? MaxAge))

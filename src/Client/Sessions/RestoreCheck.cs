@@ -3,9 +3,10 @@ using Coordination.Protocol;
 namespace Coordination.Client;
 
 /// <summary>
-/// Detects whether the servers were restored from a backup between two sessions. A restore raises the zxid, so the client cannot detect it
-/// as lost data. An ensemble's first restore is visible in the epoch of any response. Later restores look like elections, so the client
-/// also checks when the ensemble's identity znode was written.
+/// Detects whether the servers were restored from a backup between two sessions. A restore raises the zxid, so the servers do not appear to
+/// be behind the client. The first restore moves the epoch to at least <c>RestoredHistory.FirstEpoch</c>, which any response reveals. Later
+/// restores raise the epoch as an election does, so the client then checks whether the identity znode
+/// (<c>RestoredHistory.IdentityPath</c>), which a restore writes, is newer than the last zxid it saw.
 /// </summary>
 internal sealed class RestoreCheck
 {

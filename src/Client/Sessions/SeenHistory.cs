@@ -42,7 +42,7 @@ internal sealed class SeenHistory(TimeSpan rejectionLimit)
         _isZeroDue = LastZxid != 0 && now - _refusedSince >= rejectionLimit;
     }
 
-    /// <summary>Records that a pass over all servers failed to connect.</summary>
+    /// <summary>Records that every server was tried without success, and decides whether the next pass sends zxid 0.</summary>
     public void PassFailed() => (_offersZero, _isZeroDue) = (_isZeroDue && !_offersZero, false);
 
     public void HandshakeAnswered()

@@ -38,7 +38,8 @@ internal sealed class SessionDeadline(TimeSpan configuredMargin)
             if (_confirmedSinceHeld || SafeUntil - _heldSince >= Timeout / 4)
                 return SafeUntil;
 
-            // The session was idle when the hold began, and no caller relies on it yet. Allow time for a quorum to confirm the session.
+            // No quorum had confirmed the session recently when HoldSession was called, so SafeUntil is near or already past. No caller
+            // relies on the session yet, so allow time for the first confirmation instead of presuming the session lost.
             return Max(SafeUntil, Min(_heldSince + Timeout - Margin, ContactUntil));
         }
     }
@@ -111,7 +112,8 @@ internal sealed class SessionDeadline(TimeSpan configuredMargin)
     }
 
     /// <summary>
-    /// Applies <see cref="SafeUntil"/> immediately, without time for a confirmation, because a caller already relies on it.
+    /// Makes <see cref="SafeUntil"/> the deadline at once. A new hold normally gets extra time for its first quorum confirmation, but here
+    /// the caller already relies on an earlier confirmation.
     /// </summary>
     public void Enforce() => _confirmedSinceHeld = true;
 

@@ -18,15 +18,15 @@ internal sealed class SessionReservation : ISessionReservation
 
     public IDisposable? TryHold()
     {
-        // Normally, accept a quorum confirmation up to one heartbeat interval old, as for a held session. A slow quorum could never meet
-        // that limit, so right after ConfirmAsync, accept one as old as the reply timeout.
+        // Normally, the last quorum confirmation may be up to one heartbeat interval old. Its age counts from when the request was sent, so
+        // a slow quorum could never meet that limit. Right after ConfirmAsync, therefore, allow an age up to the reply timeout.
         TimeSpan maxAge = _wasJustConfirmed ? ClientSession.ReplyTimeoutFor(Timeout) : ClientSession.HeartbeatIntervalFor(Timeout);
         _wasJustConfirmed = false;
         if (!_loop.Publisher.WasConfirmedWithin(maxAge))
             return null;
 
-        // Check the confirmation's age twice: before the hold, so that an old deadline cannot end a healthy session, and after it, in case
-        // this thread was paused in between.
+        // The hold enforces the deadline of the last confirmation, so an old confirmation would end a healthy session. The check above
+        // prevents that. Check again after taking the hold, in case this thread was paused in between.
         var hold = new SessionHold(_loop, SessionDemand.Confirmed);
         if (_loop.Publisher.WasConfirmedWithin(maxAge))
             return hold;
@@ -43,7 +43,8 @@ internal sealed class SessionReservation : ISessionReservation
         if (response != QuorumCheckResult.Refused)
             return;
 
-        // This waiter blocks all later waiters. Hold the session, so that it is presumed lost if the server keeps rejecting the check.
+        // The caller's znode blocks the waiters queued after it. Hold the session, so that if the server keeps rejecting the check, the
+        // session is presumed lost and the caller does not keep its place forever.
         _holdAfterRejection ??= new(_loop, SessionDemand.Held);
         throw new CoordinationException(
             ErrorCode.NotReadOnly, "The server refused to confirm the session. Its disk may be full, or it may be overloaded.");
