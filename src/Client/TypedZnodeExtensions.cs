@@ -106,8 +106,9 @@ public static class TypedZnodeExtensions
         return client.TrySetAsync(path, ZnodeData.Json(value, type), expectedVersion, cancellationToken);
     }
 
-    // The text overloads are extension methods, so that a null or default argument still selects the client's own methods. Their
-    // OverloadResolutionPriority avoids an ambiguity with the JSON overloads for an argument such as new(). It works only within one class.
+    // The text overloads are extension methods, so that a call with null or default data still binds to the client's own methods.
+    // OverloadResolutionPriority prefers the text overloads to the JSON ones when an argument such as new() fits both. That attribute only
+    // ranks methods of the same class, so both sets of overloads must stay in this class.
 
     /// <summary>Creates a znode that contains text as UTF-8. See <see cref="ICoordinationClient.CreateAsync"/>.</summary>
     /// <param name="client">The client.</param>

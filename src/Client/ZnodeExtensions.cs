@@ -109,8 +109,8 @@ public static class ZnodeExtensions
     }
 
     /// <summary>
-    /// Brings the connected server up to date with a transaction, which needs a quorum even if its check fails. A sync is not enough: an
-    /// Apache leader answers it without a quorum, even after a new leader has been elected.
+    /// Brings the connected server up to date by committing a transaction, which needs a quorum even if its check fails. A <c>sync</c> is
+    /// not enough: an Apache leader answers it without a quorum, even if another server has already replaced it as leader.
     /// </summary>
     private static async Task CatchUpAsync(ICoordinationClient client, ZnodePath path, CancellationToken cancellationToken)
     {
@@ -130,8 +130,8 @@ public static class ZnodeExtensions
             }
             catch (CoordinationException e) when (e.Code == ErrorCode.NotReadOnly)
             {
-                // Fall back to a sync, which a Coordination server with a full disk still confirms with a quorum. A read-only server
-                // rejects it.
+                // The server rejects writes: it is read-only, or its disk is full. Fall back to a sync. A Coordination server with a full
+                // disk still confirms a sync with a quorum, and a read-only server rejects the sync too.
                 await client.SyncAsync(path, cancellationToken);
                 return;
             }

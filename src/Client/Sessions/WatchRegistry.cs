@@ -62,7 +62,8 @@ internal sealed class WatchRegistry
         if (!Table(kind).TryGetValue(path, out Entry? entry))
             return !_recursive.ContainsKey(path);
 
-        // If a recursive watch was sent meanwhile, it delivers the events, whether or not it replaces this one-shot watch.
+        // If a recursive watch was sent for this path while the read was in flight, the recursive watch delivers the events. Do not record
+        // the one-shot watch, even though the server may have kept it.
         if (!HasRecursive(path))
             entry.WatchState = absent ? WatchState.Absent : WatchState.Present;
         return false;
@@ -87,7 +88,8 @@ internal sealed class WatchRegistry
 
     public void RecursiveAccepted(string path)
     {
-        // Do nothing if another request for this watch was rejected meanwhile, because all listeners then request the watch again.
+        // The state is None if the server rejected another request for this watch meanwhile. Leave it at None, because that rejection made
+        // all listeners request the watch again.
         if (_recursive.TryGetValue(path, out Entry? entry) && entry.WatchState != WatchState.None)
             entry.WatchState = WatchState.Present;
     }
@@ -136,7 +138,8 @@ internal sealed class WatchRegistry
     /// <summary>Notifies the listeners that the connection, and therefore every watch on the server, is lost.</summary>
     public void Suspended()
     {
-        // Resend recursive watches that were in flight instead of restoring them, because an old server closes the connection on a restore.
+        // The server may not support a recursive watch that it has not accepted yet, and an old server closes the connection on
+        // setWatches2. So mark such a watch as not set: its addWatch request is sent again instead.
         foreach (Entry entry in _recursive.Values)
         {
             if (entry.WatchState == WatchState.InFlight)
@@ -147,7 +150,7 @@ internal sealed class WatchRegistry
             listener.OnSuspended();
     }
 
-    /// <summary>Notifies the listeners that the client has reconnected and sent <see cref="Batches"/>.</summary>
+    /// <summary>Notifies the listeners that the client has reconnected and sent the requests that restore their watches.</summary>
     public void Reconnected()
     {
         foreach (IWatchListener listener in AllListeners())

@@ -3,7 +3,8 @@ using Microsoft.Extensions.Logging;
 namespace Coordination.Client;
 
 /// <summary>
-/// Notifies the application when the servers have lost data that the client has seen, or were restored. Requires the I/O lock.
+/// Notifies the application when the servers have lost data that the client has seen, or when their data was restored from a backup.
+/// Requires the I/O lock.
 /// </summary>
 internal sealed class HistoryMonitor(ClientSession session, SessionPublisher publisher, RequestPipeline requests, ILogger log)
 {

@@ -53,7 +53,6 @@ internal sealed class LostSignal
         }
         catch (ObjectDisposedException)
         {
-            // The token source was disposed, so it no longer needs to be canceled.
         }
     }
 

@@ -45,7 +45,8 @@ internal enum ReceiveResult
 /// <summary>A non-blocking socket with framing and optional TLS. Requires the I/O lock.</summary>
 internal sealed class ServerConnection : IDisposable
 {
-    // Enough to fill a socket buffer. Further requests stay in the queue, where they can still be canceled.
+    // The number of buffered output bytes at which the client stops writing requests. It is enough to fill a socket buffer. Further
+    // requests stay in the request queue, where they can still be canceled.
     private const int OutputLimit = 256 * 1024;
     private const int InputStep = 64 * 1024;
 
@@ -84,7 +85,6 @@ internal sealed class ServerConnection : IDisposable
 
     public string Failure { get; private set; } = "";
 
-    /// <summary>The frames that <see cref="Flush"/> sends.</summary>
     public FrameBuffer Output => _output;
 
     public bool HasSpace => _output.Length + (Tls?.Pending ?? 0) < OutputLimit;

@@ -20,14 +20,16 @@ internal sealed class SessionDriver(
 {
     private const int ReadsPerIteration = 16;
 
-    // With more requests in flight, batching on the I/O thread is cheaper than having each caller send its own.
+    // A caller may send its request on its own thread while at most this many requests are in flight. With more in flight, it is cheaper to
+    // let the I/O thread send them in batches.
     private const int MaxInFlightForCallers = 4;
 
     private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(60);
 
-    // Keep sleeps short while the session is held or reserved, because sleep timers stop while the machine is suspended and the session
-    // deadline does not. A new hold takes effect when the caller's next response wakes the I/O thread. A reservation can become a hold
-    // without any response, which is why the limit also covers reservations.
+    // The I/O thread's longest sleep while a caller depends on the session, for example to hold a lock. Sleep timers stop while the machine
+    // is suspended but the session deadline does not, so a long sleep could notice a lost session late. The limit also applies while a
+    // caller only waits for a lock (a reservation), because that caller can become the holder without a response that would wake the I/O
+    // thread. Any other new holder gets a response first, and the limit applies from then on.
     private static readonly TimeSpan MaxWaitWhileHeld = TimeSpan.FromSeconds(1);
 
     private static readonly TimeSpan MaxCloseTime = TimeSpan.FromSeconds(2);
@@ -134,7 +136,7 @@ internal sealed class SessionDriver(
         _closeBy = time.PauseClock.Now + Durations.Min(session.Timeout / 3, MaxCloseTime);
     }
 
-    /// <summary>Publishes the Closed state.</summary>
+    /// <summary>Marks the session as closed and notifies subscribers. It sends nothing to the server.</summary>
     public void CloseSession()
     {
         session.Close();
@@ -281,6 +283,8 @@ internal sealed class SessionDriver(
             }, now);
     }
 
+    // The first SASL token is computed before the session handshake, so that no session is created or kept alive while the KDC is
+    // unreachable. The SASL exchange follows the handshake, and no other request is sent until it is complete.
     private void Adopt(ServerConnection connection, TimeSpan now)
     {
         _connection = connection;
@@ -472,9 +476,6 @@ internal sealed class SessionDriver(
         return connection;
     }
 
-    // The first SASL token is computed before the session handshake, so that no session is created or kept alive while the KDC is
-    // unreachable. The SASL exchange follows the handshake, and no other request is sent until it is complete.
-
     private void HandleCredentialReply(in ReplyHeader header, TimeSpan now)
     {
         if (!credentials.TryTakeSent(out CredentialEntry? entry))
@@ -529,7 +530,7 @@ internal sealed class SessionDriver(
         }
     }
 
-    // The session's deadline can pass during the exchange.
+    // Check the session again, because its deadline may have passed during the SASL exchange.
     private void EndAuthentication(ServerConnection connection, TimeSpan now)
     {
         Sasl!.Stop();
@@ -549,8 +550,9 @@ internal sealed class SessionDriver(
     }
 
     /// <summary>
-    /// Updates the session after a failed SASL attempt. A server may require SASL before it closes a lost session, but every handshake
-    /// keeps that session alive. The client must therefore stop resuming the lost session, or its locks would never be released.
+    /// Updates the session after a failed SASL attempt. To close a lost session, the client must resume it and, on some servers,
+    /// authenticate first. Each resume extends the session, so if SASL keeps failing, the session would never expire and its locks would
+    /// never be released. The client therefore stops resuming it.
     /// </summary>
     private void AbandonAuthentication(ConnectionStage stage, TimeSpan now)
     {

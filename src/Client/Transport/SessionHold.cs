@@ -1,6 +1,9 @@
 namespace Coordination.Client;
 
-/// <summary>Registers one caller's <see cref="SessionDemand"/> until it is disposed.</summary>
+/// <summary>
+/// Records, until it is disposed, that a caller such as a lock holder depends on the session. <see cref="SessionDemand"/> says how
+/// strongly.
+/// </summary>
 internal sealed class SessionHold : IDisposable
 {
     private readonly SessionDemand _demand;

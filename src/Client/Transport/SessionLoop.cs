@@ -12,7 +12,9 @@ namespace Coordination.Client;
 [SuppressMessage("Design", "CA1001:Types that own disposable fields should be disposable", Justification = "The thread disposes them when it ends.")]
 internal sealed class SessionLoop
 {
-    /// <summary>How long to wait for a released lock to end its session hold. Its znode is already deleted, so this is quick.</summary>
+    /// <summary>
+    /// How long to wait for a released lock to dispose its <c>SessionHold</c>. The lock's znode is already deleted, so this is quick.
+    /// </summary>
     private static readonly TimeSpan HoldReleaseTimeout = TimeSpan.FromSeconds(2);
 
     /// <summary>
@@ -78,7 +80,6 @@ internal sealed class SessionLoop
     /// <summary>The latest zxid that this client has seen. It is updated before the caller receives a response.</summary>
     public long LastZxidSeen => _session.Seen.LastZxid;
 
-    /// <summary>Completes when the I/O thread has ended.</summary>
     public Task Ended => _ended.Task;
 
     private bool IsReserved => Volatile.Read(ref _reservations) > 0;
@@ -127,8 +128,8 @@ internal sealed class SessionLoop
                     continue;
                 }
 
-                // Sleep only if BeginWait was called. Otherwise, the replaced I/O thread may have read the responses, and nothing would
-                // wake this thread.
+                // Sleep only if IsWaiting is still true. If it is false, this thread was already signaled, or an I/O thread that has since
+                // been replaced cleared the flag. Wake sends no signal while the flag is clear, so nothing would end the sleep.
                 bool isReady = !_wake.IsWaiting || HasWork || _completions.SpinForResponse(_wake, socket);
                 _wake.Wait(socket, wantsWrite, isReady ? TimeSpan.Zero : timeout);
             }
@@ -178,7 +179,7 @@ internal sealed class SessionLoop
     /// <summary>Called by <see cref="IoThreadWatchdog"/> when a continuation blocks the I/O thread.</summary>
     private void ReplaceThread(long period)
     {
-        // The I/O lock is held only briefly. The watchdog tries again on its next check.
+        // Do not block the watchdog. The I/O lock is held only briefly, and the watchdog tries again on its next check.
         if (!_ioLock.TryEnter())
             return;
         try
@@ -239,7 +240,8 @@ internal sealed class SessionLoop
             request.SendDeadline = sendDeadline;
         if (_ioLock.IsHeldByCurrentThread)
         {
-            // Internal requests keep their order: the removal of a watch must not be sent after a read that sets it again.
+            // The client itself sends these requests, under the I/O lock. Bypass the inbox to keep them in order: otherwise, the removal of
+            // a watch could be sent after a later read that sets the same watch again.
             foreach (PendingRequest request in requests)
                 _requests.Enqueue(request);
         }
@@ -255,8 +257,8 @@ internal sealed class SessionLoop
     }
 
     /// <summary>
-    /// Adds 1 or -1 to the number of callers with a demand level. A caller is also counted at all lower levels, so that a thread that reads
-    /// a counter cannot miss a caller that is changing levels.
+    /// Adds 1 or -1 to the number of callers that depend on the session at the given level. Each caller is also counted at all lower
+    /// levels, so that a thread that reads the counters cannot miss a caller that is moving from one level to another.
     /// </summary>
     public void ChangeHolds(SessionDemand demand, int change)
     {
@@ -269,7 +271,7 @@ internal sealed class SessionLoop
         SendOrWake();
     }
 
-    /// <summary>Waits briefly for session holds to end. Does not throw if a hold remains.</summary>
+    /// <summary>Waits briefly until no caller, such as a lock holder, depends on the session. Does not throw on timeout.</summary>
     public async Task WaitForReleasedHoldsAsync()
     {
         var released = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);

@@ -50,7 +50,10 @@ internal sealed class SessionPublisher
 
     public IObservable<SessionChange> Changes => _changes;
 
-    /// <summary>How often the servers lost data that this client had seen. Zxids cannot be compared across such a reset.</summary>
+    /// <summary>
+    /// The number of times that the servers lost data that this client had seen. Zxids from before and after such a loss are not
+    /// comparable.
+    /// </summary>
     public int HistoryResets => Volatile.Read(ref _historyResets);
 
     /// <summary>Completes when the client is connected. It is replaced with a new task when the connection is lost.</summary>
@@ -127,7 +130,6 @@ internal sealed class SessionPublisher
         _lost.Cancel();
     }
 
-    /// <summary>Publishes the Closed state and completes the stream of session changes.</summary>
     public void Closed(string? authenticationFailure)
     {
         Renew();

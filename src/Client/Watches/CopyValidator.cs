@@ -4,25 +4,31 @@ namespace Coordination.Client;
 
 /// <summary>Compares stats to find which znodes of a cached subtree are unchanged after a reconnect.</summary>
 /// <remarks>
-/// <para>Equal czxid and mzxid prove that a znode is unchanged, unless the servers' data was replaced, which reuses zxids. So after a
-/// history reset, all znodes count as changed. The timestamps are compared too, in case the client did not detect a replacement.</para>
-/// <para>Parents are checked before their children, so an unchanged child also existed when its parent was checked. If the parent's child
-/// count equals the number of unchanged children, the parent has no new children and need not be listed.</para> <para><c>setWatches</c>
-/// could make Apache do the comparison, but it does not report changed ACLs. It would also leave up to two watches per znode on the server,
-/// and removing each takes a request.</para>
+/// <para>Equal czxid and mzxid prove that a znode is unchanged, unless the servers' data was replaced, which reuses zxids. So if the client
+/// has detected a replacement, all znodes count as changed. The timestamps are compared too, in case it missed one.</para> <para>Parents
+/// are checked before their children, so an unchanged child also existed when its parent was checked. If the parent's child count equals
+/// the number of unchanged children, the parent has no new children and need not be listed.</para> <para>The client does not use
+/// <c>setWatches</c> to have Apache do the comparison, because that does not report changed ACLs. It would also leave up to two watches per
+/// znode on the server, and removing each takes a request.</para>
 /// </remarks>
 internal sealed class CopyValidator(ZnodeOperations operations)
 {
     private const int BatchSize = 128;
 
-    /// <summary>If the server lacks stat-only reads, a znode with more data than this is cheaper to check alone than in a batch.</summary>
+    /// <summary>
+    /// The largest data size of a znode that is checked in a multi-read, if the server cannot omit the data from the results. A larger
+    /// znode is cheaper to check with its own <c>exists</c> request.
+    /// </summary>
     private const int MaxBatchedValue = 1024;
 
     private const int BatchPauseMilliseconds = 60_000;
 
     private static readonly MultiOperation OptIn = new(OpCode.GetData, StatOnlyReads.OptInPath);
 
-    /// <summary>Stats prove nothing in this subtree: servers change quota statistics and the configuration without updating them.</summary>
+    /// <summary>
+    /// Znodes in this subtree always count as changed, because servers change quota statistics and the configuration without updating the
+    /// znode's stat.
+    /// </summary>
     private static readonly ZnodePath SystemRoot = "/zookeeper";
 
     private long _noBatchesUntil = long.MinValue;
@@ -53,14 +59,16 @@ internal sealed class CopyValidator(ZnodeOperations operations)
                 unchanged[znode.Path] = znode;
         }
 
-        // Check for a history reset last: it is published before any response on the new connection completes.
+        // If the servers' data was replaced, equal stats prove nothing. Checking at the end is enough, because the client publishes a
+        // replacement before it completes any request on the new connection.
         if (History != history)
             unchanged.Clear();
         return unchanged;
     }
 
     /// <summary>
-    /// Also compares the ACL version, because on older servers <c>exists</c> succeeds even if read permission was revoked.
+    /// Returns the znode with its current stat if only its children have changed, or else null. A changed ACL version counts as a change,
+    /// because on older servers <c>exists</c> succeeds even if read permission was revoked.
     /// </summary>
     private static Znode? IfUnchanged(Znode known, ZnodeStat now) =>
         now with { Cversion = known.Stat.Cversion, NumChildren = known.Stat.NumChildren, Pzxid = known.Stat.Pzxid } == known.Stat

@@ -112,7 +112,8 @@ internal sealed class DeletionWait(WatchedReads reads) : IWatchListener, IAwaite
         }
         catch (CoordinationException e) when (e.Code == ErrorCode.ThrottledOp && _czxid is not null)
         {
-            // Only later reads are retried. Until the first read returns the czxid, a retry could find a different znode at this path.
+            // Retry a throttled read only if an earlier read has returned the czxid. Without the czxid, the retry could mistake a
+            // re-created znode for the original one.
             await Task.Delay(AfterThrottling, reads.Loop.Time.Pauses, cancellationToken);
             Release();
             return true;

@@ -15,7 +15,7 @@ internal abstract class Delivery<T> : IThreadPoolWorkItem
     private bool _ending;
     private Exception? _error;
 
-    /// <summary>Values are not pushed to a <c>PullObserver</c>. It is only notified, and pulls the values itself.</summary>
+    /// <summary>Creates a delivery. If the observer is a <c>PullObserver</c>, it is only notified and pulls the values itself.</summary>
     protected Delivery(IObserver<T> observer, ILogger log)
     {
         _observer = observer;
@@ -24,7 +24,6 @@ internal abstract class Delivery<T> : IThreadPoolWorkItem
         _puller?.Attach(this);
     }
 
-    /// <summary>Guards the pending values.</summary>
     protected Lock Gate { get; } = new();
 
     public bool IsStopped => Volatile.Read(ref _stopped);

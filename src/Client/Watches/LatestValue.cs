@@ -38,7 +38,8 @@ internal sealed class LatestValue<T>(Action<Exception> subscriberFailed) : IObse
     public IDisposable Subscribe(IObserver<T> observer) => Subscribe(observer, isInline: false);
 
     /// <summary>
-    /// Subscribes callbacks that run synchronously in <see cref="Publish"/>, so that a recipe never lags behind its parts.
+    /// Subscribes callbacks that run synchronously in <see cref="Publish"/>. A recipe that is built on other recipes uses this so that its
+    /// state never lags behind theirs.
     /// </summary>
     /// <param name="next">Receives a value. It must not block or call user code.</param>
     public IDisposable Relay(Action<T> next, Action completed) => Subscribe(Observer.Create(next, completed), isInline: true);

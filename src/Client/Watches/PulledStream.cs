@@ -51,7 +51,6 @@ internal sealed class PullObserver<T> : IObserver<T>
 
     public void Attach(Delivery<T> source) => _source = source;
 
-    /// <summary>Signals that a value may be available.</summary>
     public void Notify()
     {
         lock (_gate)
@@ -69,7 +68,6 @@ internal sealed class PullObserver<T> : IObserver<T>
         }
     }
 
-    /// <summary>Takes the next pending value. <c>ended</c> is true if there is none and no more will come.</summary>
     public bool TryPull(out T value, out bool ended)
     {
         if (_source is { } source)

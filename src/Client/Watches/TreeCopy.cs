@@ -2,7 +2,10 @@ using Coordination.Protocol;
 
 namespace Coordination.Client;
 
-/// <summary>A cached subtree. Compares new reads with the cache and reports creates parents first, and deletes children first.</summary>
+/// <summary>
+/// A cached subtree that compares new reads with its contents and reports the differences. A parent's creation is reported before its
+/// children's, and its deletion after theirs.
+/// </summary>
 internal sealed class TreeCopy
 {
     private readonly Dictionary<ZnodePath, Znode> _znodes = [];
@@ -33,7 +36,6 @@ internal sealed class TreeCopy
         PutAll(read, report);
     }
 
-    /// <summary>Adds or updates znodes, parents first, and reports the changes.</summary>
     public void PutAll(IReadOnlyDictionary<ZnodePath, Znode> read, Action<TreeChange> report)
     {
         foreach (Znode znode in read.Values.OrderBy(znode => znode.Path))
@@ -50,7 +52,8 @@ internal sealed class TreeCopy
     }
 
     /// <summary>
-    /// Lists a subtree, parents first. The range runs from path + "/" to path + "0", and the filter drops that upper bound.
+    /// Lists a subtree, parents first. Descendants sort between path + "/" and path + "0", because '0' is the character after '/'. The
+    /// range includes its upper bound, so the filter removes a sibling named path + "0".
     /// </summary>
     private IEnumerable<ZnodePath> AtOrBelow(ZnodePath path)
     {

@@ -71,7 +71,6 @@ internal sealed class TreeDelivery(int bound, IObserver<TreeChange> observer, IL
 
         if (before is not null && after is not null && TreeCopy.IsRecreated(before, after))
         {
-            // The znode was re-created, so report both the delete and the create.
             earlier.Value = new(TreeChangeKind.Deleted, change.Path, before, null);
             _latest[change.Path] = _waiting.AddLast(new TreeChange(TreeChangeKind.Created, change.Path, null, after));
             return;

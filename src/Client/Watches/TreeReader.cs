@@ -32,7 +32,7 @@ internal sealed class TreeReader(WatchedReads reads, ZnodePath root, int maxDept
     }
 
     /// <summary>
-    /// Reads the subtree without setting watches, except for the znodes that <see cref="CopyValidator"/> found unchanged.
+    /// Reads the subtree without setting watches. It reuses the data of the znodes that <see cref="CopyValidator"/> found unchanged.
     /// </summary>
     /// <returns>The znodes that exist and are readable.</returns>
     public async ValueTask<IReadOnlyDictionary<ZnodePath, Znode>> ReadRestAsync(

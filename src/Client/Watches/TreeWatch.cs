@@ -51,7 +51,7 @@ internal sealed class TreeWatch : WatchPump
         End(null);
     }
 
-    /// <summary>Ends the watch, and then the subscriber's stream with the error, or normally if the error is null.</summary>
+    /// <summary>Stops watching. The subscriber's stream then fails with the error, or completes normally if the error is null.</summary>
     public void End(Exception? error)
     {
         StopPump();
@@ -109,7 +109,8 @@ internal sealed class TreeWatch : WatchPump
             return;
         if (Interlocked.Exchange(ref _isDisarmed, false))
         {
-            // Changes may have been missed, so set a new recursive watch and read everything. One-shot watches are set by the reads.
+            // The server's watch is gone and changes may have been missed, so read the whole subtree again. A recursive watch must be set
+            // again first. One-shot watches need no extra step, because the reads set them.
             _armed &= !_recursive;
             _gap |= _initialized;
         }
@@ -138,7 +139,8 @@ internal sealed class TreeWatch : WatchPump
         if (reply.Error == ErrorCode.Ok)
             return;
 
-        // The rejection also called OnDisarmed. Clear _isDisarmed, because the reads that follow set one-shot watches instead.
+        // The server has no recursive watches, so fall back to one-shot watches, which the following reads set. The server's rejection also
+        // triggered OnDisarmed. Clear that flag, because there is no watch to restore.
         _recursive = false;
         Volatile.Write(ref _isDisarmed, false);
         _log.RecursiveWatchMissing(_root.Value);
@@ -146,13 +148,14 @@ internal sealed class TreeWatch : WatchPump
 
     private async ValueTask ReadAllAsync(CancellationToken cancellationToken)
     {
-        // _gap stays set until the read succeeds, so that a failure repeats the full read instead of reading single paths.
+        // _gap means that changes may have been missed. It stays set until this read succeeds, so that after a failure the next step reads
+        // the whole subtree again instead of only the changed paths.
         bool first = !_initialized;
         _gap |= !first;
         int history = _reads.Validator.History;
 
-        // A recursive watch is already set and reports later changes, so unchanged znodes can be skipped. One-shot watches require reading
-        // every znode.
+        // With a recursive watch, later changes are already being reported, so unchanged znodes need not be read again. With one-shot
+        // watches, every znode must be read, because the read sets its watch.
         IReadOnlyDictionary<ZnodePath, Znode> read = _recursive
             ? await _reader.ReadRestAsync(await _reads.Validator.FindUnchangedAsync(_copy.Znodes, _history, cancellationToken), cancellationToken)
             : await _reader.ReadAsync(_root, this, static _ => false, cancellationToken);

@@ -17,7 +17,6 @@ internal abstract class ViewTraits<TView>
 
     public abstract TView With(TView view, Freshness freshness);
 
-    /// <summary>Returns a copy of the view in which the znode is absent.</summary>
     public abstract TView Absent(TView view);
 
     /// <summary>The identity of a znode. The root keeps its identity even if the chroot is deleted and created again.</summary>

@@ -50,7 +50,9 @@ internal abstract class ViewWatch<TView>(ViewTraits<TView> traits, ClientTime ti
             _subscribers.Remove(delivery);
     }
 
-    /// <summary>Ends the watch, and the remaining subscribers' streams with the error, or normally if the error is null.</summary>
+    /// <summary>
+    /// Stops watching. The remaining subscribers' streams fail with the error, or complete normally if the error is null.
+    /// </summary>
     public void End(Exception? error)
     {
         StopPump();
@@ -109,7 +111,6 @@ internal abstract class ViewWatch<TView>(ViewTraits<TView> traits, ClientTime ti
     }
 }
 
-/// <summary>Watches a znode's existence and data.</summary>
 internal sealed class ZnodeWatch(WatchedReads reads, ZnodePath path, ILogger log)
     : ViewWatch<ZnodeView>(ZnodeViewTraits.Instance, reads.Loop.Time, log)
 {
@@ -156,7 +157,7 @@ internal sealed class ChildrenWatch(WatchedReads reads, ZnodePath path, ILogger 
             if (await reads.GetAsync(path, cancellationToken) is not { } parent)
                 return new(path, null, Freshness.Live);
 
-            // A missing chroot reads as an empty znode that no transaction has created.
+            // The client presents a missing chroot as an empty znode with czxid 0, so report it as having no children.
             if (parent.Stat.Czxid == 0 && reads.Operations.Paths.IsChroot(path))
                 return new(path, new(path, [], parent.Stat), Freshness.Live);
         }

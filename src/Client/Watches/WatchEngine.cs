@@ -3,9 +3,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Coordination.Client;
 
-/// <summary>
-/// Serves all watch streams. Subscribers to a path share one watch, which exists only while it has subscribers.
-/// </summary>
+/// <summary>Serves all watch streams. Subscribers to a path share one watch, which exists only while it has subscribers.</summary>
 internal sealed class WatchEngine(WatchedReads reads, ILogger log)
 {
     private readonly Lock _gate = new();

@@ -57,12 +57,12 @@ internal abstract class WatchPump(ClientTime time) : IWatchListener
     /// <inheritdoc/>
     public virtual void OnDisarmed() => Signal(WatchSignals.Changed);
 
-    /// <summary>Records signals, and starts the pump if it is idle.</summary>
     protected void Signal(WatchSignals signals)
     {
         lock (_gate)
         {
-            // Suspended replaces all earlier signals, even Reconnected. A later Reconnected is combined with Suspended.
+            // Suspended discards all pending signals, even Reconnected, because everything is read again after the next reconnect. All
+            // other signals are added to the pending ones.
             _signals = signals == WatchSignals.Suspended ? WatchSignals.Suspended : _signals | signals;
 
             // Cancel the running step, or the stream would appear live while its reads wait for a connection. Cancellation callbacks run on

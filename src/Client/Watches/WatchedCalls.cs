@@ -146,8 +146,8 @@ internal sealed class WatchedReads(ZnodeOperations operations)
         if (!Loop.Watches.Remove(kind, serverPath, listener))
             return;
 
-        // Servers before 3.9 do not support WatcherType.PersistentRecursive, so use Any. It also removes one-shot watches, whose listeners
-        // set them again by reading.
+        // Remove a recursive watch with WatcherType.Any, because servers before 3.9 do not support WatcherType.PersistentRecursive. This
+        // also removes the path's one-shot watches, but their listeners read again, which sets new ones.
         Loop.Send(InternalRequests.RemoveWatches(serverPath, kind switch
         {
             WatchKind.Data => WatcherType.Data,

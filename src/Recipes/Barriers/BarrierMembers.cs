@@ -16,13 +16,18 @@ internal sealed class BarrierMembers(RecipeContext context, ZnodePath path, int 
 
     private long? _joinedBy;
 
-    /// <summary>This participant's znode.</summary>
     public ZnodePath Own { get; private set; } = path / NewName();
 
-    /// <summary>The zxid of the last known admission to this round. A leaving participant does not wait for later arrivals.</summary>
+    /// <summary>
+    /// The zxid at which participants were last admitted to this round (one cycle of entering and leaving), as far as this participant
+    /// knows. When leaving, it does not wait for participants whose znodes were created after this zxid.
+    /// </summary>
     public long EnteredAt { get; set; }
 
-    /// <summary>Returns the names of the children that may be participants, in ordinal order. Nested barriers are included.</summary>
+    /// <summary>
+    /// Returns the names of all children except <c>ready</c>, in ordinal order. Most are participants, but a child can also be another
+    /// barrier nested under this path.
+    /// </summary>
     public static List<string> Of(ZnodeChildren children) => [.. children.Names.Where(static child => child != Ready)];
 
     /// <summary>Whether the listed children include enough participants. Nested barriers are not ephemeral and do not count.</summary>
@@ -52,8 +57,8 @@ internal sealed class BarrierMembers(RecipeContext context, ZnodePath path, int 
             }
             catch (ZnodeExistsException)
             {
-                // Only this participant uses the name, so its own earlier create succeeded: the reply was lost, or that session has
-                // expired.
+                // Only this participant uses the name, so the znode comes from its own earlier create. Either that create's response was
+                // lost, or the znode belongs to a session that has since expired. The owner tells which.
                 owner = (await context.Client.ExistsAsync(Own, cancellationToken))?.EphemeralOwner ?? 0;
             }
 
@@ -74,10 +79,10 @@ internal sealed class BarrierMembers(RecipeContext context, ZnodePath path, int 
     }
 
     /// <summary>
-    /// Deletes the <c>ready</c> znode of a finished round, and never that of a newer round. The two can have the same version, so the
-    /// transaction checks and increments the version of the barrier's znode instead.
+    /// Deletes the <c>ready</c> znode of a finished round, and never that of a newer round. A version check on <c>ready</c> cannot tell the
+    /// two apart, so the transaction checks and increments the version of the barrier's znode instead.
     /// </summary>
-    /// <returns>False if another round may have opened since the listing.</returns>
+    /// <returns>False if another round may have opened since the children were listed.</returns>
     public async Task<bool> TryCloseAsync(ZnodeChildren children, CancellationToken cancellationToken)
     {
         if (await context.Client.TryGetAsync(path, cancellationToken) is not { } barrier)
@@ -115,8 +120,8 @@ internal sealed class BarrierMembers(RecipeContext context, ZnodePath path, int 
                 if (round is null && !present.Contains(Own.Name))
                     break;
 
-                // Read the ready znode after listing the children. A round that is empty in the listing can admit no more participants, so
-                // this read shows the round's last admission.
+                // The mzxid of the ready znode records when participants were last admitted to the round. Read it after listing the
+                // children: if the listing shows that the round is empty, no more participants can be admitted, so this mzxid is final.
                 ZnodeStat? ready = (await context.Client.TryGetAsync(path / Ready, cancellationToken))?.Stat;
                 round ??= ready?.Czxid ?? 0;
                 if (ready is { } readyNode && readyNode.Czxid == round && readyNode.Mzxid > EnteredAt)
@@ -206,8 +211,8 @@ internal sealed class BarrierMembers(RecipeContext context, ZnodePath path, int 
                 if (!children.Names.Contains(Ready) || !await TryCloseAsync(children, cancellationToken))
                     return;
 
-                // New Curator or kazoo participants may have mistaken the old ready znode for their own round's, so open that round for
-                // them.
+                // Curator or kazoo participants that arrived for the next round may have seen the old ready znode and entered already. If
+                // enough participants have arrived, create the new round's ready znode on their behalf.
                 List<string> arrived = Of(await context.Client.GetChildrenAsync(path, cancellationToken));
                 if (await HasEnoughMembersAsync(arrived, cancellationToken))
                     await TryOpenAsync(path / arrived[0], default, cancellationToken);

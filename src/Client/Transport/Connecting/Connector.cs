@@ -46,7 +46,7 @@ internal sealed class Connector
         ReadWriteSearch = new(_hosts, _tls, _timers, time.Timeouts == time.Pauses ? _timers : time.Timeouts, inbox);
     }
 
-    /// <summary>Set before the I/O thread starts.</summary>
+    /// <summary>The servers to try. Set this before the I/O thread starts.</summary>
     public ServerList Servers { get; set; } = null!;
 
     public ConnectFailures Failures { get; } = new();
@@ -164,7 +164,8 @@ internal sealed class Connector
 
     private void TryNext(TimeSpan now)
     {
-        // Wait before connecting: the handshake would close the lost session before its lock holders have had time to stop.
+        // The next handshake would close the session that the client presumes lost, which releases that session's locks. Postpone
+        // connecting until the code that holds those locks has had time to stop.
         if (now < _session.MayCloseOldAt)
         {
             _candidates.Clear();

@@ -6,7 +6,9 @@ namespace Coordination.Client;
 /// <summary>Determines, without a DNS lookup, whether a host in the connection string is this machine.</summary>
 internal static class LocalHosts
 {
-    /// <summary>True for loopback, for this machine's addresses, and for its name with or without a domain.</summary>
+    /// <summary>
+    /// Returns true if the host is a loopback address, one of this machine's addresses, or its name with or without a domain.
+    /// </summary>
     public static bool Has(string host)
     {
         if (!IPAddress.TryParse(host, out IPAddress? address))

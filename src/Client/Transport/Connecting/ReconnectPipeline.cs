@@ -5,8 +5,9 @@ using Polly.Retry;
 namespace Coordination.Client;
 
 /// <summary>
-/// Decides when the next pass over the servers starts. Each pass is one attempt of a Polly pipeline. By default, the pipeline retries forever
-/// with jittered exponential backoff. It runs on the I/O thread and uses the loop's timers, so its callbacks must not block.
+/// Decides when the next pass starts. A pass tries every server once, and is one attempt of a Polly pipeline. By default, the pipeline
+/// retries forever with jittered exponential backoff. It runs on the I/O thread, which also fires its timers, so its callbacks must not
+/// block.
 /// </summary>
 [SuppressMessage("Design", "CA1001:Types that own disposable fields should be disposable", Justification = "The source has no timer or wait handle.")]
 internal sealed class ReconnectPipeline(

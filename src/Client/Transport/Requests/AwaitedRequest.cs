@@ -66,10 +66,10 @@ internal abstract class AwaitedRequest<TResult>(OpCode type, DisconnectRule disc
         _source.TrySetResult(result);
     }
 
-    /// <summary>Stores the result that <see cref="Release()"/> delivers.</summary>
+    /// <summary>Stores the result. The caller's task completes with it later, in <see cref="Release()"/>.</summary>
     protected void Succeed(TResult result) => _result = result;
 
-    /// <summary>Stores the exception that <see cref="Release()"/> delivers.</summary>
+    /// <summary>Stores the exception. The caller's task fails with it later, in <see cref="Release()"/>.</summary>
     protected void Refuse(Exception error) => _error = error;
 
     // Inline continuations are deliberate: the I/O thread chooses where the caller continues when it completes the task.

@@ -17,10 +17,11 @@ internal sealed class CredentialEntry(CoordinationCredential credential)
 
     public bool IsSameAs(CredentialEntry other) => other.Credential.Scheme == Credential.Scheme && other.Credential.Data == Credential.Data;
 
-    /// <summary>Whether this entry has a waiting caller and so replaces an earlier, abandoned entry for the same credential.</summary>
+    /// <summary>
+    /// Whether this entry replaces an earlier one: both have the same credential, and only this entry's caller is still waiting.
+    /// </summary>
     public bool Replaces(CredentialEntry earlier) => !_isAbandoned && earlier._isAbandoned && IsSameAs(earlier);
 
-    /// <summary>Completes this entry with the outcome of an earlier entry for the same credential.</summary>
     public async Task JoinAsync(CredentialEntry earlier)
     {
         await earlier.Acceptance.ConfigureAwait(ConfigureAwaitOptions.ContinueOnCapturedContext | ConfigureAwaitOptions.SuppressThrowing);

@@ -28,12 +28,13 @@ internal static class InternalRequests
     /// <summary>A transaction that always fails and so changes nothing, but that the leader can answer only with a quorum.</summary>
     public static readonly MultiRequest NeverMatches = new([new MultiOperation(OpCode.Check, "/", Version: ImpossibleVersion)]);
 
-    /// <summary>The heartbeat that is sent while a caller depends on the session.</summary>
+    /// <summary>
+    /// Creates a heartbeat that needs a quorum. It is sent while a caller, such as a lock holder, depends on the session.
+    /// </summary>
     public static PendingRequest QuorumProbe() => new InternalRequest<MultiRequest>(OpCode.Multi, NeverMatches);
 
     public static PendingRequest CloseSession() => new InternalRequest<EmptyRecord>(OpCode.CloseSession, default);
 
-    /// <summary>Asks for <see cref="SiblingEvents"/> on this connection.</summary>
     public static PendingRequest AskForSiblings() => new InternalRequest<ExistsRequest>(OpCode.Exists, new(SiblingEvents.OptInPath, Watch: false));
 
     /// <summary>Removes a watch that has no listeners. The path is a server path.</summary>

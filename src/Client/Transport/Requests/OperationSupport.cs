@@ -16,7 +16,8 @@ internal sealed class OperationSupport
 
     private static readonly TimeSpan RetryAfter = TimeSpan.FromSeconds(10);
 
-    // Once considered unsupported, these are never tried again: their fallbacks lose no events, and a try could cost a connection.
+    // Once one of these watch operations is considered unsupported, the client never sends it again. The client can do without them and
+    // still miss no events, whereas another attempt could make the server close the connection.
     private static readonly OpCode[] NeverRetried = [OpCode.AddWatch, OpCode.RemoveWatches, OpCode.SetWatches, OpCode.SetWatches2];
 
     private static readonly OpCode[] Retried =
@@ -44,13 +45,15 @@ internal sealed class OperationSupport
     /// <returns>The suspected operation, or null if there is none to report.</returns>
     public Suspicion? Closed(IEnumerable<PendingRequest> inFlight, TimeSpan now)
     {
-        // Apache's servers reject an unknown operation and then close the connection. The other requests are not the cause.
+        // An Apache server answers an unknown operation with Unimplemented and then closes the connection. If that answer arrived, it
+        // explains the close, so do not suspect the requests that are still in flight.
         bool isExplained = _serverRejected;
         _serverRejected = false;
         if (isExplained || inFlight.FirstOrDefault(request => _unanswered.ContainsKey(request.Requires)) is not { } suspect)
             return null;
 
-        // A parent's create is pipelined with its child's create, so either may have caused the server to close the connection.
+        // The client sends the CreateContainer for a missing parent together with the Create2 for the child. Either may have made the
+        // server close the connection, so count the close against both operations.
         if (suspect is not IAwaited && suspect.Requires == OpCode.CreateContainer && _unanswered.ContainsKey(OpCode.Create2))
             RecordUnanswered(OpCode.Create2, now);
         return RecordUnanswered(suspect.Requires, now);

@@ -17,9 +17,7 @@ internal enum QuorumCheckResult
     Broken,
 }
 
-/// <summary>
-/// An awaitable quorum heartbeat: a transaction that changes nothing but still requires a quorum.
-/// </summary>
+/// <summary>An awaitable quorum heartbeat: a transaction that changes nothing but still requires a quorum.</summary>
 internal sealed class QuorumCheckRequest() : PendingRequest(OpCode.Multi, DisconnectRule.OutcomeUnknown)
 {
     private readonly TaskCompletionSource<QuorumCheckResult> _answered = new(TaskCreationOptions.RunContinuationsAsynchronously);

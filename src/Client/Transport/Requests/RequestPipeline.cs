@@ -197,7 +197,6 @@ internal sealed class RequestPipeline(
         }
     }
 
-    /// <summary>Fails every request because the client is closed.</summary>
     public void FailAll(string? authenticationFailure)
     {
         RequestFailure failure = authenticationFailure is null ? RequestFailure.Closed : RequestFailure.AuthenticationFailed;
@@ -211,8 +210,8 @@ internal sealed class RequestPipeline(
         WatcherEvent watchEvent = WatcherEvent.Read(ref reader);
         if (Watches.WantsSiblings && watchEvent.Type == WatchEventType.NodeDeleted && reader.Remaining > 0)
         {
-            // Record the sibling list's zxid as for a read, so that after a reconnect, the next lock holder still sees its predecessor's
-            // writes.
+            // This delete event includes the list of remaining siblings, which a lock waiter uses instead of a read. Record the event's
+            // zxid as seen, so that the waiter still sees the previous lock holder's writes after reconnecting to another server.
             Watches.DispatchSiblings(watchEvent.Path, GetChildren2Response.Read(ref reader));
             session.Seen.OnResponse(zxid);
         }

@@ -17,7 +17,8 @@ internal sealed class DigestSaslInitiator(SaslOptions options) : ISaslInitiator
 
     public SaslStep Continue(byte[]? token)
     {
-        // A server with allowSaslFailedClients answers a wrong password with success and no proof.
+        // Always verify the server's proof: a server with allowSaslFailedClients reports success even for a wrong password, but then sends
+        // no proof.
         if (_hasResponded)
         {
             return _digest.Verify(token)

@@ -18,7 +18,8 @@ internal static unsafe partial class GssDiagnosis
     // MIT Kerberos adds this offset to the error codes of RFC 4120.
     private const int KerberosErrorBase = -1765328384;
 
-    // Unknown client, revoked client, expired password, failed preauthentication, and a reply that the password cannot decrypt.
+    // The RFC 4120 error codes that mean the credentials are rejected, in order: unknown client, revoked client, expired password, failed
+    // preauthentication, and a reply that the password cannot decrypt.
     private static ReadOnlySpan<int> RejectedCredentials => [6, 18, 23, 24, 31];
 
     // The object identifiers 1.2.840.113554.1.2.2, 1.2.840.113554.1.2.1.1 and 1.2.840.113554.1.2.1.4.

@@ -4,8 +4,9 @@ using System.Net.Sockets;
 namespace Coordination.Client;
 
 /// <summary>
-/// Completes calls between loop iterations and chooses where their continuations run. Waking a thread pool thread costs more than a request,
-/// so a single waiting caller continues inline on the I/O thread, outside the I/O lock. Several callers continue on the thread pool.
+/// Completes callers' tasks between iterations of the I/O thread's loop, and chooses where their continuations run. Waking a thread pool
+/// thread costs more than a request, so a single waiting caller continues inline on the I/O thread, outside the I/O lock. If several
+/// callers are waiting, they continue on the thread pool.
 /// </summary>
 internal sealed class CompletionDispatcher(CompletionPeriods periods, IClientClock clock, ClientMetrics metrics)
 {
@@ -16,13 +17,14 @@ internal sealed class CompletionDispatcher(CompletionPeriods periods, IClientClo
     // and the previous holder's next create.
     private const int MaxInline = 4;
 
-    // How many watchdog checks may pass before the I/O thread is replaced. More are allowed while it only queues continuations to the
-    // thread pool, because that is slow only on an overloaded system.
+    // The number of watchdog checks for which the I/O thread may keep completing calls before it is considered blocked and replaced. The
+    // limit is higher when it only queues continuations to the thread pool, because then a delay means an overloaded system.
     private const int ChecksAllowedInline = 1;
     private const int ChecksAllowedQueuing = 25;
 
-    // After a continuation blocks the I/O thread, inlining is disabled for a while, because the application is likely to block again and
-    // each time costs a thread. Inlining resumes later, because the system may only have been busy.
+    // After a continuation blocks the I/O thread, inlining is disabled for this many times the duration of the block, up to MaxPenalty. The
+    // application is likely to block again, and each block needs a replacement thread. Inlining resumes afterward, because the system may
+    // only have been busy.
     private const int PenaltyFactor = 20;
     private static readonly TimeSpan MaxPenalty = TimeSpan.FromSeconds(10);
 
@@ -91,7 +93,7 @@ internal sealed class CompletionDispatcher(CompletionPeriods periods, IClientClo
         {
             _mayInline = false;
 
-            // Other callers sent requests while the continuations ran, and their responses had to wait for this thread.
+            // If the inline continuations ran long while requests were in flight, they delayed the responses. Stop inlining for a while.
             if (requestsInFlight > 0 && clock.Now - _completingSince is var elapsed && elapsed > MaxInlineTime)
                 Penalize(elapsed);
         }
@@ -108,7 +110,10 @@ internal sealed class CompletionDispatcher(CompletionPeriods periods, IClientClo
         return hasJustRead;
     }
 
-    /// <summary>Called at the end of an iteration, under the I/O lock. Returns false if there is nothing to complete.</summary>
+    /// <summary>
+    /// Decides whether the finished calls may complete inline, and returns false if there are none. Called under the I/O lock at the end of
+    /// each iteration of the I/O thread's loop.
+    /// </summary>
     public bool Prepare(int requestsInFlight)
     {
         if (_ready.IsEmpty)
@@ -162,8 +167,8 @@ internal sealed class CompletionDispatcher(CompletionPeriods periods, IClientClo
     public void KeepSpinOnlyIf(bool isLoneRead) => _expectsResponse &= isLoneRead;
 
     /// <summary>
-    /// Spins briefly for the response to a single read that a watch triggered. A lock waiter makes such a read when the lock may be free,
-    /// and all later waiters depend on that response.
+    /// Spins briefly for the response if a watch event has just caused a single read. A lock waiter makes such a read to check whether it
+    /// now holds the lock, so any delay also holds up every waiter queued after it.
     /// </summary>
     /// <returns>Whether the socket has input.</returns>
     public bool SpinForResponse(WakeUp wake, Socket? socket)
@@ -181,7 +186,7 @@ internal sealed class CompletionDispatcher(CompletionPeriods periods, IClientClo
     }
 
     /// <summary>
-    /// Whether the I/O thread is still blocked in the completion period that the watchdog reported. Requires the I/O lock.
+    /// Whether the I/O thread is still completing the same batch of calls in which the watchdog found it blocked. Requires the I/O lock.
     /// </summary>
     public bool IsStillInPeriod(long period) => periods.Current == period;
 

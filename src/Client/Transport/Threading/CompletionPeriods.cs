@@ -55,7 +55,8 @@ internal sealed class CompletionPeriods(Action<long> replaceThread)
     {
         Interlocked.Exchange(ref _isMonitored, 0);
 
-        // If a new period saw _isMonitored set, keep monitoring. If it saw the flag cleared, it has registered with the watchdog itself.
+        // Begin may have run concurrently. If it ran before _isMonitored was cleared, it did not register with the watchdog, so monitoring
+        // must continue. If it ran afterward, it has registered again, so the old registration can end.
         return Current == lastSeen || Interlocked.Exchange(ref _isMonitored, 1) != 0;
     }
 }

@@ -21,9 +21,6 @@ internal sealed class IoThreadWatchdog
 
     public static IoThreadWatchdog Shared { get; } = new();
 
-    /// <summary>
-    /// Starts the watchdog thread unless it is already running. Every client calls this before it relies on the watchdog.
-    /// </summary>
     public void Start()
     {
         lock (_gate)

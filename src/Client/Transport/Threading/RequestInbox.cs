@@ -109,7 +109,10 @@ internal sealed class RequestInbox(WakeUp wake)
         MoveRequests(pipeline);
     }
 
-    /// <summary>Queues the requests unless an action is waiting. Only the I/O thread runs actions, and requests must not overtake them.</summary>
+    /// <summary>
+    /// Moves the requests to the pipeline, or returns false if a posted action is waiting. Only the I/O thread runs actions, and requests
+    /// must not overtake them.
+    /// </summary>
     public bool TryDrainRequests(RequestPipeline pipeline)
     {
         lock (_gate)

@@ -22,7 +22,6 @@ internal sealed class SpinPolicy
         return false;
     }
 
-    /// <summary>Records whether the response arrived during the spin.</summary>
     public void Record(bool inTime)
     {
         _skipsLeft = inTime ? 0 : _nextSkips;

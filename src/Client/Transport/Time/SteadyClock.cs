@@ -9,7 +9,8 @@ internal sealed class SteadyClock(Func<TimeSpan> monotonic, Func<TimeSpan> wall)
 {
     private static readonly TimeSpan MinJump = TimeSpan.FromSeconds(1);
 
-    // Reading the time needs no lock while the two clocks drift apart by less than this. Gradual drift beyond it only updates _lead.
+    // _lead is the last recorded difference between the wall clock and the monotonic clock. While the actual difference is within this
+    // tolerance of _lead, reading the time takes no lock. A larger change updates _lead, and counts as a suspension only above MinJump.
     private static readonly long Tolerance = TimeSpan.FromMilliseconds(50).Ticks;
 
     private readonly Lock _gate = new();

@@ -11,7 +11,7 @@ internal sealed partial class SuspendAwareClock : IClientClock
 {
     private const int ClockBootTime = 7;
 
-    // On 32-bit Linux, the layout of timespec depends on the C library.
+    // Use clock_gettime only in a 64-bit process, because on 32-bit Linux the layout of timespec depends on the C library.
     private readonly bool _bootTime = OperatingSystem.IsLinux() && Environment.Is64BitProcess && TryReadBootTime(out _);
     private readonly SteadyClock _steady = new(
         static () => Stopwatch.GetElapsedTime(0), static () => new TimeSpan(DateTime.UtcNow.Ticks));

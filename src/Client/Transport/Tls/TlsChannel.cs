@@ -10,7 +10,7 @@ namespace Coordination.Client;
 /// </summary>
 internal sealed class TlsChannel : IDisposable
 {
-    // The maximum size of a TLS record.
+    // The buffer for decrypted input. It has the maximum size of a TLS record.
     private readonly byte[] _plain = new byte[16 * 1024];
     private readonly CipherStream _cipher;
     private readonly SslStream _tls;
@@ -27,7 +27,6 @@ internal sealed class TlsChannel : IDisposable
         _wake = wake;
     }
 
-    /// <summary>The number of unsent encrypted bytes.</summary>
     public int Pending => _cipher.Pending;
 
     /// <summary>Whether input may be buffered here although the socket is not readable.</summary>
@@ -72,7 +71,6 @@ internal sealed class TlsChannel : IDisposable
         return count;
     }
 
-    /// <summary>Encrypts bytes and buffers them for <see cref="Send"/>.</summary>
     public void Write(ReadOnlySpan<byte> bytes) => _tls.Write(bytes);
 
     public SocketError Send() => _cipher.Send();

@@ -11,11 +11,9 @@ namespace Coordination.Client;
 /// </summary>
 internal sealed class TlsSettings(TlsOptions options, Action<SslClientAuthenticationOptions>? configure)
 {
-    /// <summary>Returns null if the client does not use TLS.</summary>
     public static TlsSettings? Of(TlsOptions options, Action<SslClientAuthenticationOptions>? configure) =>
         options.Enabled || configure is not null ? new(options, configure) : null;
 
-    /// <summary>Reads the certificate files and builds the TLS options for connecting to a host.</summary>
     public SslClientAuthenticationOptions For(string host)
     {
         var tls = new SslClientAuthenticationOptions
