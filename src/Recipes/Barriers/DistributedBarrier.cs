@@ -37,7 +37,8 @@ internal sealed class DistributedBarrier(RecipeContext context, ZnodePath path) 
         long? closedBy = null;
         while (true)
         {
-            // After a lost reply, delete only the original znode. Another client may have closed the barrier again.
+            // After a lost reply, retry the delete only if the czxid is unchanged. A new czxid means that another client closed the barrier
+            // again.
             if (await context.Client.ExistsAsync(path, cancellationToken) is not { } stat || (closedBy ?? stat.Czxid) != stat.Czxid)
                 return closedBy is not null;
 

@@ -72,7 +72,8 @@ internal sealed class DistributedDoubleBarrier(RecipeContext context, ZnodePath 
                 using IDisposable lost = session.CancelWhenLost(untilLost);
                 using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, untilLost.Token);
 
-                // The shared watch may still show the previous round's ready znode, so accept only one that was created after the listing.
+                // The watch is shared with other subscribers and may still show the previous round's ready znode. Accept only a ready znode
+                // that was created after the children were listed above.
                 IObservable<ZnodeView> readyNode = context.Client.Observe(_ready);
                 if (await limit.WaitAsync(WaitForReadyAsync, either.Token))
                     return true;
@@ -98,7 +99,7 @@ internal sealed class DistributedDoubleBarrier(RecipeContext context, ZnodePath 
     /// <returns>The <c>ready</c> znode and those participants, or null if the round is over.</returns>
     private async Task<(Znode Ready, ZnodePath[] Inside)?> FindRoundInProgressAsync(List<string> present, CancellationToken cancellationToken)
     {
-        // Read the ready znode last. A participant may have admitted others, including the caller, just before it left.
+        // Read the ready znode last. Another participant may have written it, which admits the caller, just before leaving.
         IReadOnlyList<Znode?> all = await context.Client.GetManyAsync([.. present.Select(name => path / name), _ready], cancellationToken);
         if (all[^1] is not { } ready)
             return null;
@@ -111,7 +112,10 @@ internal sealed class DistributedDoubleBarrier(RecipeContext context, ZnodePath 
         return inside.Length == 0 ? null : (ready, inside);
     }
 
-    /// <summary>Admits a late participant by writing <c>ready</c>. This succeeds only during the round, so the others all see it.</summary>
+    /// <summary>
+    /// Admits a late participant by writing <c>ready</c>. The write succeeds only while another participant is still inside, so the others
+    /// learn that they must wait for the late one.
+    /// </summary>
     /// <returns>False if the barrier has changed and must be read again.</returns>
     private async Task<bool> TryJoinRoundAsync(BarrierMembers members, Znode ready, ZnodePath[] inside, CancellationToken cancellationToken)
     {

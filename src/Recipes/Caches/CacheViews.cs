@@ -33,7 +33,10 @@ internal sealed class CacheViews : SnapshotBuilder<ZnodeCacheView>
         },
     };
 
-    /// <summary>Merges an undelivered view into a newer one, preserving its <c>Resynced</c> state for the subscriber.</summary>
+    /// <summary>
+    /// Replaces a view that a slow subscriber has not received yet with a newer view. If the skipped view was marked <c>Resynced</c>, the
+    /// mark carries over to a live view, so that the subscriber still learns of the reconnect.
+    /// </summary>
     public static ZnodeCacheView Merge(ZnodeCacheView waiting, ZnodeCacheView newer) =>
         newer.With(ObservableReading.Merge(waiting.Freshness, newer.Freshness));
 

@@ -4,9 +4,9 @@ using System.Collections.Immutable;
 namespace Coordination.Recipes;
 
 /// <summary>An immutable list that records its last change, so that a consumer can apply that change instead of rebuilding.</summary>
-/// <param name="source">Identifies the series of snapshots without keeping the earlier snapshots alive.</param>
-/// <param name="version">The number of changes in that series so far.</param>
-/// <param name="lastChange">The most recent of those changes.</param>
+/// <param name="source">A token shared by all snapshots from one builder. It relates them without keeping earlier ones alive.</param>
+/// <param name="version">The number of changes that the builder had applied when it took this snapshot.</param>
+/// <param name="lastChange">The item that the builder's latest change removed, and the item that it added.</param>
 internal sealed class SnapshotList<T>(ImmutableList<T> items, object source, long version, (T? Removed, T? Added) lastChange)
     : IReadOnlyList<T>
     where T : class
@@ -21,8 +21,8 @@ internal sealed class SnapshotList<T>(ImmutableList<T> items, object source, lon
 
     /// <summary>Finds the difference between two lists without comparing their items.</summary>
     /// <returns>
-    /// The item that was removed and the item that was added; an update has both. Null unless the lists are snapshots of one series and at
-    /// most one change apart.
+    /// The item that was removed and the item that was added; an update has both. Null unless both lists are snapshots from the same
+    /// builder and at most one change apart.
     /// </returns>
     public static (T? Removed, T? Added)? Difference(IReadOnlyList<T>? earlier, IReadOnlyList<T> later)
     {

@@ -5,7 +5,7 @@ using Coordination.Protocol;
 
 namespace Coordination.Recipes;
 
-/// <summary>A cache with one subscription to the client's watch engine. All readers share its latest view.</summary>
+/// <summary>A cache that subscribes to the znodes once and shares the latest view among all its readers.</summary>
 internal sealed class ZnodeCache : IZnodeCache, IDisposable
 {
     private readonly ReplaySubject<ZnodeCacheView> _latest = new(bufferSize: 1);

@@ -8,9 +8,7 @@ internal sealed class ConfigurationChanges(Func<string, bool>? isSecret)
     private const int LongestValue = 60;
     private const string Masked = "***";
 
-    /// <summary>Lists the changed keys.</summary>
-    /// <param name="after">The new values.</param>
-    /// <returns>For example <c>Old removed, Prices:Vat</c>.</returns>
+    /// <summary>Lists the changed keys, for example <c>Old removed, Prices:Vat</c>.</summary>
     public string Describe(IReadOnlyCollection<string> changed, IReadOnlyDictionary<string, string?> after)
     {
         string shown = string.Join(", ", changed.Order(StringComparer.Ordinal).Take(MaxKeys).Select(key =>

@@ -6,8 +6,7 @@ namespace Coordination.Recipes;
 
 /// <summary>Maps a copy of the znodes to configuration keys. An update's cost is proportional to the number of changed znodes.</summary>
 /// <param name="roots">The roots. A later one overrides an earlier one.</param>
-/// <param name="layout">How znodes map to keys.</param>
-/// <param name="warn">Receives a description of data that is ignored or damaged, once per write.</param>
+/// <param name="warn">Receives a warning when a znode's data is ignored or is not valid UTF-8, once per write of that data.</param>
 internal sealed class ConfigurationKeys(ZnodePath[] roots, ConfigurationLayout layout, Action<string> warn)
 {
     /// <summary>
@@ -16,7 +15,9 @@ internal sealed class ConfigurationKeys(ZnodePath[] roots, ConfigurationLayout l
     /// </summary>
     public const string ExtraKeysName = ":extra-keys";
 
-    /// <summary>The maximum number of segments in a key. It bounds the section index, whose size is key length times depth.</summary>
+    /// <summary>
+    /// The maximum number of segments in a key. Every prefix of a key is indexed, so deeper keys would use too much memory.
+    /// </summary>
     public const int MaxDepth = 100;
 
     /// <summary>The characters that separate the segments of a Spring key, including the brackets in <c>servers[0].name</c>.</summary>
@@ -122,7 +123,7 @@ internal sealed class ConfigurationKeys(ZnodePath[] roots, ConfigurationLayout l
         else
             _childCounts[parent] = count;
 
-        // An empty znode is a key only while it has no children.
+        // An empty znode is a key only while it has no children, so re-evaluate a parent that gains its first child or loses its last.
         if (count <= 1 && !roots.Contains(parent) && _znodes.GetValueOrDefault(parent) is { Data.IsEmpty: true })
             affected.Add(parent);
         return true;

@@ -10,8 +10,8 @@ internal sealed class ConfigurationLoader(
     CoordinationConfigurationSource source, IReadOnlyList<ZnodePath> roots, CoordinationConfigurationProvider provider) : IDisposable
 {
     /// <summary>
-    /// Caps how long continuous writes can postpone a reload: this many times the reload delay, or <see cref="MinDelayCap"/> if that is
-    /// longer.
+    /// The number of reload delays for which continuous writes can postpone a reload. If these delays add up to less than
+    /// <see cref="MinDelayCap"/>, that duration is the limit instead.
     /// </summary>
     private const int MaxDelays = 20;
     private static readonly TimeSpan MinDelayCap = TimeSpan.FromSeconds(1);
@@ -27,7 +27,6 @@ internal sealed class ConfigurationLoader(
     private ISubtreeReader? _reader;
     private int _isRunning;
 
-    /// <summary>Whether the client has established a session.</summary>
     public bool HasConnected => _client is { Session.Id: not 0 };
 
     public void Dispose() => _stop.Cancel();
@@ -186,7 +185,10 @@ internal sealed class ConfigurationLoader(
         }
     }
 
-    /// <summary>Assigns the queued reload requests to the next read, because a read already in flight could return stale values.</summary>
+    /// <summary>
+    /// Takes the queued reload requests, which the next read will complete. Requests that arrive during that read stay queued, because the
+    /// read could return values from before them.
+    /// </summary>
     /// <returns>Whether any request was queued.</returns>
     private bool TakeRequests()
     {

@@ -33,7 +33,6 @@ internal static class ConfigurationText
     }
 
     /// <summary>Flattens a document with the parser of .NET's JSON file provider.</summary>
-    /// <param name="znode">The znode, for error messages.</param>
     /// <exception cref="InvalidDataException">The text is not a JSON object, or it has a duplicate key.</exception>
     [SuppressMessage("Design", "MA0054:Embed the caught exception as innerException", Justification = "Its message can contain secrets.")]
     public static IDictionary<string, string?> Flatten(Znode znode, string text)

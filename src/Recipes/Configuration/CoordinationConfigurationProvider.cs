@@ -116,7 +116,9 @@ internal sealed class CoordinationConfigurationProvider : SnapshotProvider, IDis
 
     public void Fail(Exception exception) => Fail(exception, ConfigurationRejection.OfLoad(exception), readFailed: true);
 
-    /// <summary>Starts reporting the rollout status, unless reporting has already started or is disabled.</summary>
+    /// <summary>
+    /// Starts publishing whether this instance applied the configuration, unless that has already started or is disabled.
+    /// </summary>
     /// <param name="optionsRejection">Returns why the application's options reject the values in effect, or null.</param>
     public void StartReporting(string application, Func<string?> optionsRejection)
     {
@@ -195,8 +197,8 @@ internal sealed class CoordinationConfigurationProvider : SnapshotProvider, IDis
     }
 
     /// <summary>
-    /// Undoes the effect of a recursive delete of the root. Every source restores its fallback file, and a required source also restores
-    /// its values.
+    /// Restores the state from before a recursive delete of the root, whose child deletions were applied as ordinary changes. The fallback
+    /// file is always restored. The values in effect are restored only if the source is not optional.
     /// </summary>
     private void UndoDeletions(ConfigurationValues inEffect, ConfigurationValues? saved)
     {
@@ -236,8 +238,9 @@ internal sealed class CoordinationConfigurationProvider : SnapshotProvider, IDis
     }
 
     /// <summary>
-    /// Whether a missing root is an error, in which case a required source keeps its values. It is no error if a source that uses the
-    /// host's client starts on an empty server, unless its fallback file has values. A lost root stays lost if it is re-created empty.
+    /// Whether the root is missing and that is an error, so that the source must keep its current values. It is not an error for an
+    /// optional source. Nor is it for a source that uses the host's client, has loaded no keys yet, and found no values in a fallback file
+    /// at startup. Once the error is reported, re-creating the root without data or children does not clear it.
     /// </summary>
     private bool IsRootLost() => _keys.HasRoot
         ? _isRootLost && _keys.HasOnlyEmptyRoots

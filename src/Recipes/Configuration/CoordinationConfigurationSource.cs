@@ -122,7 +122,10 @@ public sealed class CoordinationConfigurationSource : IConfigurationSource
     /// <summary>The host that uses the source, once it is built.</summary>
     internal HostConfiguration? Host { get; set; }
 
-    /// <summary>This source's undisposed providers. The configuration itself does not list a provider that another one wraps.</summary>
+    /// <summary>
+    /// The undisposed providers built from this source. They are tracked here because <c>IConfigurationRoot.Providers</c> omits a provider
+    /// that is wrapped in another.
+    /// </summary>
     internal ConcurrentDictionary<CoordinationConfigurationProvider, bool> Providers { get; } = new();
 
     /// <summary>

@@ -11,7 +11,9 @@ internal sealed class DeletionRun(TimeProvider time)
 
     private long _lastDelete;
 
-    /// <summary>The active and the fallback values from before the series of deletes. Null if the last change was not a delete.</summary>
+    /// <summary>
+    /// The values in effect and those in the fallback file before the deletes began. Null if the last change was not a delete.
+    /// </summary>
     public (ConfigurationValues InEffect, ConfigurationValues? Saved)? Before { get; private set; }
 
     /// <summary>Records a change before it takes effect.</summary>

@@ -9,8 +9,7 @@ namespace Coordination.Recipes;
 /// <param name="log">Receives file errors, which never stop the application.</param>
 internal sealed class FallbackFile(string path, ConfigurationLog log)
 {
-    /// <summary>Reads the values.</summary>
-    /// <returns>The values, or null if the file is missing, unreadable or has no values.</returns>
+    /// <summary>Returns the stored values, or null if the file is missing, unreadable or has no values.</summary>
     public Dictionary<string, string?>? TryRead()
     {
         try
@@ -38,7 +37,6 @@ internal sealed class FallbackFile(string path, ConfigurationLog log)
         }
     }
 
-    /// <summary>Replaces the file, if there are values.</summary>
     public void Write(IReadOnlyDictionary<string, string?> keys)
     {
         if (keys.Count == 0)

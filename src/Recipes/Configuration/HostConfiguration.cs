@@ -20,7 +20,10 @@ internal sealed class HostConfiguration(IServiceProvider services) : IHealthChec
     private readonly string _application = services.GetService<IHostEnvironment>()?.ApplicationName ?? "";
     private readonly ILogger _logger = services.RecipesLog();
 
-    /// <summary>For each options instance, the sources that have supplied its section since the instance was last valid.</summary>
+    /// <summary>
+    /// The pairs of a source and an options instance in which the source has supplied keys for the instance's section. A pair is removed
+    /// only when the options are valid, so a source that breaks them by deleting the section still reports the error.
+    /// </summary>
     private readonly ConcurrentDictionary<(CoordinationConfigurationSource, ILiveOptions), bool> _suppliers = new();
     private volatile bool _isLoaded;
     private IDisposable? _changes;
@@ -59,8 +62,8 @@ internal sealed class HostConfiguration(IServiceProvider services) : IHealthChec
         services.AddHealthChecks().Add(
             new(HealthCheckName, static provider => provider.GetRequiredService<HostConfiguration>(), HealthStatus.Degraded, tags: null));
 
-        // Build() resolves IHost. That is the first moment at which the client's registration is final, and it comes before application
-        // code, hosted services and ValidateOnStart read any options.
+        // Wrap the IHost factory, so that the configuration loads when Build() resolves IHost. By then the client's registration is final,
+        // and application code, hosted services and ValidateOnStart have not read any options yet.
         if (services.LastOrDefault(static service => service.ServiceType == typeof(IHost) && !service.IsKeyedService) is
             { ImplementationFactory: { } createHost } host)
         {
@@ -174,8 +177,8 @@ internal sealed class HostConfiguration(IServiceProvider services) : IHealthChec
     }
 
     /// <summary>
-    /// Returns the options error that a source must report, or null. A source reports invalid options if it supplies their section, or did
-    /// when they were last valid. If no source supplies the section, every source reports the error.
+    /// Returns the options error to put in a source's status report, or null. A source reports an error if it supplies the section of the
+    /// invalid options, or did when they were last valid. If no source supplies that section, every source reports the error.
     /// </summary>
     private string? RejectionOf(CoordinationConfigurationProvider provider)
     {

@@ -5,12 +5,13 @@ namespace Coordination.Recipes;
 
 /// <summary>Reads only the znodes that changed.</summary>
 /// <remarks>
-/// The server sends a watch event before any response that shows the change. If no event arrives during a round of reads, the copy matches
-/// the server. A znode that keeps changing would prevent that, so znodes that change again are read together in one atomic request. Further
-/// events for them do not matter: the copy then matches the server at the moment of that request.
+/// The server sends a watch event before any response that shows the change. So if no event arrives during a round of reads, the results
+/// form a consistent snapshot. A znode that keeps changing would cause an event in every round, so znodes that change after being read are
+/// read again together in one atomic request. Further events for those znodes can wait, because the results already match the server's
+/// state at the moment of that request.
 /// </remarks>
 /// <param name="roots">The roots. Their subtrees must not overlap.</param>
-/// <param name="tracker">The tracker of the roots, which the reader disposes.</param>
+/// <param name="tracker">Reports which znodes under the roots have changed. The reader disposes it.</param>
 /// <param name="copy">What earlier readers of the same roots have read. This reader keeps it up to date.</param>
 internal sealed class IncrementalSubtreeReader(
     ICoordinationClient client, IReadOnlyList<ZnodePath> roots, IZnodeChangeTracker tracker, SubtreeCopy? copy = null) : ISubtreeReader

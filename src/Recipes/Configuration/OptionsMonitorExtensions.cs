@@ -67,7 +67,8 @@ public static class CoordinationOptionsMonitorExtensions
             lock (gate)
                 values.Publish(present = monitor.Get(name));
 
-            // Deliver the first value directly, so that an exception reaches the caller of Subscribe. Its replay below is filtered out.
+            // Deliver the first value directly, so that an exception reaches the caller of Subscribe. The subscription below delivers that
+            // value again, and DistinctUntilChanged in Observe drops the duplicate.
             observer.OnNext(present);
             return [changes, values.Subscribe(observer)];
         }

@@ -26,10 +26,8 @@ internal sealed class OptionsState
     private readonly Type? _onlyKnownType;
     private bool _isIncomplete;
 
-    /// <summary>
-    /// <param name="onlyKnownType">With Native AOT, the only type whose properties are available to reflection; otherwise
-    /// null.</param></summary>
-    /// <param name="onlyKnownType">With Native AOT, the only type whose properties are known; otherwise null.</param>
+    /// <summary>Copies the values of an options object.</summary>
+    /// <param name="onlyKnownType">With Native AOT, the only type whose properties are available to reflection; otherwise null.</param>
     public OptionsState(object? options, Type? onlyKnownType)
     {
         _onlyKnownType = onlyKnownType;

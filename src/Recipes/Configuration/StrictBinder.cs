@@ -24,7 +24,6 @@ internal sealed class StrictBinder
     private InvalidOperationException? _error;
 
     /// <summary>Fills options from a section, or throws if a value would be dropped.</summary>
-    /// <param name="options">The object to fill.</param>
     /// <param name="custom">The application's binding delegate, or null for the reflection binder.</param>
     public static void Bind<TOptions>(IConfiguration section, TOptions options, Action<IConfiguration, TOptions>? custom)
         where TOptions : class
@@ -33,7 +32,8 @@ internal sealed class StrictBinder
         binder.VisitChildren(section, typeof(TOptions));
         bool hasFindings = binder._error is not null || binder._emptyElements.Count > 0;
 
-        // Ignore the findings if the application has a custom binding delegate that behaves differently from the reflection binder.
+        // Apply the errors and empty elements found above only if the options are bound the way the reflection binder binds them. A custom
+        // delegate that binds differently may handle those values correctly.
         if (hasFindings && (custom is null || binder.BindsAlike(section, custom)))
             section = binder._error is { } error ? throw error : binder.WithoutEmptyElements(section);
         (custom ?? binder._bind)(section, options);
@@ -65,7 +65,7 @@ internal sealed class StrictBinder
         }
     }
 
-    /// <returns>Whether the section has no content: it stems only from empty znodes.</returns>
+    /// <returns>Whether the section holds only empty strings, which is how empty znodes appear in the configuration.</returns>
     private bool Visit(IConfigurationSection section, Type type, bool isElement)
     {
         if (_error is not null || type == typeof(object) || typeof(IConfiguration).IsAssignableFrom(type))
@@ -103,7 +103,7 @@ internal sealed class StrictBinder
         return false;
     }
 
-    /// <returns>Whether all children of the section stem only from empty znodes.</returns>
+    /// <returns>Whether all children of the section hold only empty strings, which is how empty znodes appear.</returns>
     private bool VisitChildren(IConfiguration section, Type type)
     {
         if (ElementTypesOf(type) is { } types)

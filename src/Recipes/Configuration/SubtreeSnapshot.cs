@@ -4,7 +4,6 @@ using Coordination.Protocol;
 namespace Coordination.Recipes;
 
 /// <summary>A consistent snapshot of one or more subtrees.</summary>
-/// <param name="Znodes">Every znode that exists.</param>
 internal sealed record SubtreeSnapshot(IReadOnlyList<Znode> Znodes)
 {
     /// <summary>The maximum number of znodes in a configuration. It prevents a misconfigured root from exhausting memory.</summary>

@@ -4,8 +4,8 @@ using Microsoft.Extensions.DependencyInjection;
 namespace Coordination.Recipes;
 
 /// <summary>
-/// Adds the services of <c>Coordination.AspNetCore</c> if the application references that package. <c>RequireLock</c> is called after the
-/// container is built, so it cannot add them itself, and this package must not depend on ASP.NET Core.
+/// Adds the services of <c>Coordination.AspNetCore</c> if the application references that package. Its <c>RequireLock</c> method needs them
+/// but runs after the container is built, too late to add them. Reflection avoids a dependency on ASP.NET Core.
 /// </summary>
 internal static class AspNetCorePackage
 {

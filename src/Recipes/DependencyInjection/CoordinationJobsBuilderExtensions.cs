@@ -28,7 +28,7 @@ public static class CoordinationJobsBuilderExtensions
     /// <typeparam name="TJob">The job. It is resolved from a new scope for each attempt, and registered as scoped if necessary.</typeparam>
     /// <param name="builder">The builder to add to.</param>
     /// <param name="name">The name of the job. All instances that use this name share the job.</param>
-    /// <param name="period">The time between occurrences, from 1 second to 366 days. They are its multiples since 1970-01-01 UTC.</param>
+    /// <param name="period">The interval, from 1 second to 366 days. The job runs at whole multiples of it since 1970-01-01 UTC.</param>
     /// <param name="configure">An optional delegate that configures the options.</param>
     /// <returns>The same builder, so that calls can be chained.</returns>
     /// <exception cref="ArgumentException">The name or the schedule is not valid, or the builder already has a job with this name.</exception>
@@ -56,7 +56,7 @@ public static class CoordinationJobsBuilderExtensions
     /// <remarks>An occurrence runs at least once: after a crash or a lost session, it is repeated.</remarks>
     /// <param name="builder">The builder to add to.</param>
     /// <param name="name">The name of the job. All instances that use this name share the job.</param>
-    /// <param name="period">The time between occurrences, from 1 second to 366 days. They are its multiples since 1970-01-01 UTC.</param>
+    /// <param name="period">The interval, from 1 second to 366 days. The job runs at whole multiples of it since 1970-01-01 UTC.</param>
     /// <param name="job">The work. See <see cref="IScheduledJob.RunAsync"/>.</param>
     /// <param name="configure">An optional delegate that configures the options.</param>
     /// <returns>The same builder, so that calls can be chained.</returns>

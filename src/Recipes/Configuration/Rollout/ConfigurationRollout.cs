@@ -5,8 +5,8 @@ namespace Coordination.Recipes;
 
 /// <summary>Shows which running instances have applied the configuration under a root, and waits for them after a write.</summary>
 /// <remarks>
-/// Sources that were added with <c>AddConfiguration</c> report their state. An instance is found if it uses the same root, and its chroot
-/// is this client's chroot or is under it. This class only reads.
+/// Each application instance that calls <c>AddConfiguration</c> publishes a status report in an ephemeral znode. This class reads those
+/// reports and writes nothing. It finds the instances that use the same root and whose chroot is at or under this client's chroot.
 /// </remarks>
 public sealed class ConfigurationRollout
 {
@@ -40,7 +40,10 @@ public sealed class ConfigurationRollout
     }
 
     /// <summary>Records which instances are running. Call it before you write, and call <see cref="WaitAsync"/> after the write.</summary>
-    /// <remarks>This overload counts every instance of the root, whatever it reads. With the Spring Cloud layout, pass a source instead.</remarks>
+    /// <remarks>
+    /// This overload includes every instance that uses the root. With the Spring Cloud layout, instances read different subtrees of the
+    /// root, so use the overload that takes a source to include only those that the write affects.
+    /// </remarks>
     /// <param name="client">The client.</param>
     /// <param name="root">The configuration root, as passed to <c>AddConfiguration</c>.</param>
     /// <param name="timeProvider">The clock of the wait, or <see langword="null"/> for the system clock.</param>
@@ -84,8 +87,8 @@ public sealed class ConfigurationRollout
 
     /// <summary>Waits until every instance has processed the current configuration or a later one.</summary>
     /// <remarks>
-    /// The instances are those that reported when the rollout began or report now. An instance is <see cref="RolloutState.Unknown"/> if it
-    /// stops, loses its session or does not confirm in time.
+    /// The method waits for the instances that had a status report when the rollout began or have one now. An instance is
+    /// <see cref="RolloutState.Unknown"/> if it stops, loses its session or does not confirm in time.
     /// </remarks>
     /// <param name="timeout">How long to wait, or <see cref="Timeout.InfiniteTimeSpan"/>. The reports are read at least once.</param>
     /// <param name="cancellationToken">A token that cancels the wait.</param>

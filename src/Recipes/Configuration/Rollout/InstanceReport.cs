@@ -6,13 +6,12 @@ using Coordination.Protocol;
 namespace Coordination.Recipes;
 
 /// <summary>The status report of an application instance, stored in its ephemeral znode.</summary>
-/// <param name="Layout">The layout that the source reads.</param>
 /// <param name="Zxids">
 /// For each subtree that the source reads, by its path relative to the root: the <see cref="ZxidOf"/> of its newest znode, or 0 if the
 /// subtree does not exist.
 /// </param>
-/// <param name="Rejection">Why the instance rejected that state, or null. It never contains a configuration value.</param>
-/// <param name="ReadFailed">Whether the rejection concerns a later state, which the source could not read.</param>
+/// <param name="Rejection">Why the instance rejected the configuration, or null. It never contains a configuration value.</param>
+/// <param name="ReadFailed">Whether the rejection is a failure to read the znodes, so that <c>Zxids</c> describes an earlier read.</param>
 internal sealed record InstanceReport(
     string Application,
     string Host,

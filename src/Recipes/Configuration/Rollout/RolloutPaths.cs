@@ -9,8 +9,8 @@ namespace Coordination.Recipes;
 internal static class RolloutPaths
 {
     /// <summary>
-    /// The name of the znode that holds the reports. Both reserved names start with the key delimiter, so they are unlikely to collide with
-    /// a real key.
+    /// The name of the znode that holds the status reports. It starts with the configuration key delimiter, as the history znode's name
+    /// does, so it is unlikely to collide with a real key.
     /// </summary>
     public const string Status = ":config-status";
 
@@ -21,7 +21,10 @@ internal static class RolloutPaths
     /// <param name="area"><see cref="Status"/> or <see cref="History"/>.</param>
     public static ZnodePath Of(string area, ZnodePath root) => Under(ZnodePath.Root, area, root);
 
-    /// <summary>Lists the directory in each possible chroot (the configuration root and its ancestors). This client's is last.</summary>
+    /// <summary>
+    /// Lists every path where a root's reports or history could be stored. Clients store them under their own chroot, which can be the
+    /// configuration root or any of its ancestors. The path that this client uses comes last.
+    /// </summary>
     /// <param name="area"><see cref="Status"/> or <see cref="History"/>.</param>
     public static IEnumerable<ZnodePath> AllOf(string area, ZnodePath root)
     {
@@ -35,8 +38,8 @@ internal static class RolloutPaths
         path.Value.Contains("/:config-", StringComparison.Ordinal) && path.Value.Split('/').Any(static name => name is Status or History);
 
     /// <summary>
-    /// Returns the znode to read again after a change, or null for none. For the status or history znode, it returns the parent, because
-    /// creating or deleting a child changes the parent's stat.
+    /// Returns the znode to read again after a change, which is normally the changed znode itself. For the status or history znode, it is
+    /// the parent, whose stat changes when a child is created or deleted. For a descendant of those two znodes, it is null.
     /// </summary>
     public static ZnodePath? AffectedBy(ZnodePath changed) =>
         !IsReserved(changed) ? changed : IsReserved(changed.Parent) ? default(ZnodePath?) : changed.Parent;

@@ -27,8 +27,8 @@ internal sealed class RolloutTarget(ICoordinationClient client, ZnodePath root, 
             if (target is null)
                 return (RolloutState.Unknown, "This client has no permission to read the instance's configuration.", false);
 
-            // A source whose read failed does not know the zxid of the change. Its rejection counts if the report was written after that
-            // change.
+            // An instance that failed to read the configuration cannot report the zxid of the latest change. Treat the change as processed
+            // if the instance wrote its report after that change.
             isProcessed &= report.ReadFailed ? writtenAt > target : target == 0 ? processed == 0 : processed >= target;
         }
 

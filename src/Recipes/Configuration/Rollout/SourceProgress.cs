@@ -44,7 +44,7 @@ internal sealed class SourceProgress(ZnodePath root, ZnodePath[] subtrees, Confi
     }
 
     /// <param name="otherRejection">Why the application does not use values that the source accepted, or null.</param>
-    /// <returns>Null if the source has not reached a server yet.</returns>
+    /// <returns>The status report, or null if the source has not reached a server yet.</returns>
     public InstanceReport? ToReport(string application, string? otherRejection)
     {
         lock (_gate)

@@ -27,8 +27,8 @@ internal sealed class StatusReporter(
     private bool _hasWarned;
 
     /// <summary>
-    /// Starts the loop and blocks until the first report has been attempted, so that a rollout that begins after startup finds this
-    /// instance.
+    /// Starts reporting in the background. Blocks until the first write has been attempted, so that a rollout that begins after startup
+    /// finds this instance.
     /// </summary>
     public void Start()
     {
@@ -53,7 +53,7 @@ internal sealed class StatusReporter(
             using IDisposable sessions = client.SessionChanges.Subscribe(_ => Wake(), static _ => { }, Dispose);
             await foreach (bool _ in _wake.Reader.ReadAllAsync(_stop.Token))
             {
-                // Building the report waits for change listeners, so it must not run on the client's I/O thread.
+                // Building the report takes a lock that is held while change listeners run, so leave the client's I/O thread first.
                 await Task.Yield();
                 bool hasSent = await ReportAsync(_stop.Token);
                 _firstAttempt.Set();

@@ -20,7 +20,6 @@ internal sealed class AclLookup(ICoordinationClient client, ConfigurationPlan pl
             ? throw new CoordinationException(ErrorCode.NoAuth, $"You need the admin permission to copy the digest ACL for {path}.", path)
             : acl;
 
-    /// <summary>Whether everyone can read a znode.</summary>
     public static bool IsPublic(IReadOnlyList<Acl> acl) => ReadersOf(acl).Any(static reader => reader.Scheme == "world");
 
     /// <summary>Whether an ACL grants read permission to an identity that an earlier ACL did not.</summary>
@@ -43,7 +42,8 @@ internal sealed class AclLookup(ICoordinationClient client, ConfigurationPlan pl
     /// <returns>Null for the client's default.</returns>
     public async Task<IReadOnlyList<Acl>?> GetAsync(ZnodePath path, CancellationToken cancellationToken)
     {
-        // Compare with the source's root, not the plan's, so that a new Spring Cloud context inherits the ACL of its parent.
+        // ACLs are inherited from as far up as the source's root. With the Spring Cloud layout, the plan's root is a child of that root,
+        // such as /config/orders, and must inherit its ACL when it is first created.
         if (!path.IsAtOrBelow(plan.Before.Source.Root))
             return null;
 

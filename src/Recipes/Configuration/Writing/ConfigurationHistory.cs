@@ -12,7 +12,10 @@ internal sealed class ConfigurationHistory(ICoordinationClient client, ZnodePath
 
     private const int ListedKeys = 10;
 
-    /// <summary>Reads the history directory. If several chroots have one, it uses the deepest, which all their clients can reach.</summary>
+    /// <summary>
+    /// Reads the znode whose children are the revisions. If clients with different chroots have each created one, the one in the deepest
+    /// chroot is used, because all of those clients can reach it.
+    /// </summary>
     public async Task<HistoryHead> ReadHeadAsync(CancellationToken cancellationToken)
     {
         HistoryHead? used = null;
@@ -60,7 +63,7 @@ internal sealed class ConfigurationHistory(ICoordinationClient client, ZnodePath
         ZnodePath path = head.PathOf(number);
         steps.Add(new(OpCode.Create, path, JsonSerializer.SerializeToUtf8Bytes(entry, HistoryJson.Default.HistoryEntry), Acl: acl));
 
-        // Each old value gets the ACL of the znode that held it.
+        // Store the old values in one child per distinct ACL, so that each value keeps the ACL of the znode that held it.
         foreach ((int index, var group) in commit.Replaced.GroupBy(pair => TextOf(pair.Value.Acl ?? rootAcl)).Index())
         {
             (ZnodePath first, ZnodeContent content) = group.First();

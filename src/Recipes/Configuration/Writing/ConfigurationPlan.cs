@@ -81,7 +81,8 @@ public sealed class ConfigurationPlan
         ZnodePath[] deleted = [.. before.Znodes.Keys.Where(path => !desired.ContainsKey(path)).OrderDescending()];
         ZnodePath[] created = [.. desired.Keys.Where(path => !before.Znodes.ContainsKey(path)).Order()];
 
-        // A transaction cannot check the children of a znode. Rewriting the parent lets other writers detect new and removed keys.
+        // A transaction cannot check a znode's children. Rewrite the parent of each created or deleted znode instead: that increments the
+        // parent's version, so a concurrent writer that relies on the old children fails its version check.
         HashSet<ZnodePath> parents = [.. deleted.Concat(created).Where(path => path != before.Root).Select(static path => path.Parent)];
         List<TransactionStep> steps = [];
         foreach ((ZnodePath path, Znode znode) in before.Znodes)

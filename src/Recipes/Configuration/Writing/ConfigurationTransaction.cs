@@ -92,8 +92,8 @@ internal sealed class ConfigurationTransaction(ICoordinationClient client, Confi
     private static bool IsConflict(ErrorCode error) => error is ErrorCode.BadVersion or ErrorCode.NodeExists or ErrorCode.NoNode or ErrorCode.NotEmpty;
 
     /// <summary>
-    /// Whether restoring an old value would expose it to new readers. A transaction cannot set an ACL, so the value gets the znode's
-    /// current one. Added readers are accepted only if the znode has not been re-created and is not public.
+    /// Whether restoring an old value would expose it to new readers. A transaction cannot set an ACL, so the znode's current ACL will
+    /// apply. If that ACL allows more readers than the old one, the value counts as exposed when the znode is public or was re-created.
     /// </summary>
     private static bool Exposes(ZnodeContent? restored, ZnodeContent current) =>
         restored is { Data.Length: > 0, Acl: { } earlier } && current.Acl is { } acl
@@ -165,7 +165,10 @@ internal sealed class ConfigurationTransaction(ICoordinationClient client, Confi
         return index < change.Count ? throw Failure(failed.Error, steps[index].Path) : new(failed.Error, steps[index].Path);
     }
 
-    /// <summary>Resends the transaction after a lost reply. It creates a revision znode, so it cannot commit twice.</summary>
+    /// <summary>
+    /// Sends the transaction. After a lost reply, it resends only a transaction that creates a revision znode, because that create prevents
+    /// a second commit.
+    /// </summary>
     /// <returns>Null if the transaction committed.</returns>
     private async Task<TransactionOutcome?> SendUntilKnownAsync(
         List<TransactionStep> steps, PendingRevision? revision, CancellationToken cancellationToken)
@@ -195,7 +198,8 @@ internal sealed class ConfigurationTransaction(ICoordinationClient client, Confi
 
     private async Task<string?> TryPurgeExposedAsync(ConfigurationCommit commit, CancellationToken cancellationToken)
     {
-        // An identity can have lost access to a znode only if its ACL was set or another client re-created it. Otherwise, skip the check.
+        // Skip the check unless a reader may have lost access to a znode. That requires an ACL change (Aversion > 0) or a write that the
+        // history did not record, which may have re-created the znode with another ACL.
         StoredConfiguration before = plan.Before;
         if (before.Head.Stat is null || !(before.Znodes.Values.Any(static znode => znode.Stat.Aversion > 0) || before.Head.HasGap(before)))
             return null;

@@ -45,7 +45,10 @@ public sealed class ConfigurationWriter
         _history = new(client, Root);
     }
 
-    /// <summary>Gets the subtree that the writer changes. With the Spring Cloud layout, it is the most specific context.</summary>
+    /// <summary>
+    /// Gets the subtree that the writer changes. With the Spring Cloud layout, it is the subtree with the highest precedence, such as
+    /// <c>/config/orders,prod</c>.
+    /// </summary>
     public ZnodePath Root { get; }
 
     /// <summary>Gets the author that the history shows. The default is the user and the machine, as in <c>ann@build-7</c>.</summary>
@@ -168,14 +171,15 @@ public sealed class ConfigurationWriter
     /// <summary>Plans a rollback that undoes every change after a revision. The commit fails if a revision is added meanwhile.</summary>
     /// <param name="revision">The number of the revision.</param>
     /// <param name="force">
-    /// Whether to proceed although the history has a gap. The unrecorded writes remain, unless an undone change affects the same znode.
+    /// Whether to roll back past writes that the history did not record. Those writes remain, unless an undone change affects the same
+    /// znode.
     /// </param>
     /// <param name="cancellationToken">A token that cancels the read.</param>
     /// <returns>The plan.</returns>
     /// <exception cref="InvalidDataException">The history is damaged.</exception>
     /// <exception cref="CoordinationException">
-    /// The revision is not kept (<see cref="ErrorCode.NoNode"/>), the rollback would cross a gap (<see cref="ErrorCode.BadVersion"/>), or
-    /// the client has no permission to read an old value.
+    /// The revision is not in the history (<see cref="ErrorCode.NoNode"/>), unrecorded writes follow it and the rollback is not forced
+    /// (<see cref="ErrorCode.BadVersion"/>), or the client has no permission to read an old value.
     /// </exception>
     public async Task<ConfigurationPlan> PlanRollbackAsync(long revision, bool force = false, CancellationToken cancellationToken = default)
     {

@@ -5,8 +5,8 @@ namespace Coordination.Recipes;
 
 /// <summary>Purges the revisions whose old values are readable by an identity that can no longer read their znode.</summary>
 /// <remarks>
-/// The revisions are deleted instead of given a stricter ACL, because a rollback restores all znodes in a record with that record's ACL.
-/// Earlier revisions are deleted too, because a rollback to them needs the exposed revision.
+/// Such a revision is deleted instead of given a stricter ACL. It stores the old values of several znodes under one ACL, and a rollback
+/// would apply the stricter ACL to all of them. Earlier revisions are deleted too, because a rollback to them needs the deleted one.
 /// </remarks>
 internal sealed class HistoryExposure(ICoordinationClient client, ZnodePath root, ZnodePath directory)
 {

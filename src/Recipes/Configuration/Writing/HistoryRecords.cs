@@ -6,7 +6,10 @@ using Coordination.Protocol;
 
 namespace Coordination.Recipes;
 
-/// <summary>The data of the history directory. Each recorded change rewrites it, which serializes concurrent writers.</summary>
+/// <summary>
+/// The data of the znode whose children are the revisions. Each recorded change rewrites it with a version check, so concurrent writers
+/// commit one at a time.
+/// </summary>
 /// <param name="Revision">The newest recorded revision.</param>
 /// <param name="BasedOn">The zxid of the newest write that the revision's writer had seen.</param>
 /// <param name="ZnodeCount">The number of znodes after that revision.</param>
@@ -17,7 +20,6 @@ internal sealed record HistoryState(long Revision, long BasedOn, int ZnodeCount,
 /// <param name="Id">Lets the writer recognize its own revision after a lost reply.</param>
 /// <param name="FollowsGap">Whether the previous revision number represents a gap: writes that the history does not record.</param>
 /// <param name="Keys">The first keys that changed.</param>
-/// <param name="KeyCount">The number of keys that changed.</param>
 internal sealed record HistoryEntry(Guid Id, bool FollowsGap, string Author, string? Message, IReadOnlyList<string> Keys, int KeyCount);
 
 /// <summary>A history's directory as it was read.</summary>
@@ -30,7 +32,8 @@ internal sealed record HistoryHead(ZnodePath Path, ZnodeStat? Stat = null, Histo
     public string? Warning { get; init; }
 
     /// <summary>
-    /// Whether any znode was written after the newest revision. It uses zxids, because a hash could reveal a weak secret.
+    /// Whether the configuration has writes after the newest revision that the history did not record. The check compares zxids, because
+    /// storing a hash of the values would let a reader guess a weak secret.
     /// </summary>
     public bool HasGap(StoredConfiguration stored) => State is not null
         && (stored.Znodes.Count != State.ZnodeCount

@@ -38,8 +38,8 @@ internal sealed class JsonEditor
         text is null ? "null" : $"\"{JsonEncodedText.Encode(text, JavaScriptEncoder.UnsafeRelaxedJsonEscaping)}\"";
 
     /// <summary>
-    /// Formats a value as JSON, keeping a number or Boolean unquoted. The JSON provider preserves the text of a number, but reads
-    /// <c>true</c> as <c>True</c>.
+    /// Formats a value as JSON. A number or Boolean is written without quotes unless the old value was a string. Only <c>True</c> and
+    /// <c>False</c> count as Booleans, because that is how .NET's JSON provider reads <c>true</c> and <c>false</c> back.
     /// </summary>
     private static string LiteralOf(string? value, bool wasString) => value switch
     {

@@ -12,7 +12,9 @@ internal sealed class JsonPart(string name)
     /// <summary>The name and the colon as they were written, or null for an array element or a new part.</summary>
     public string? Head { get; set; }
 
-    /// <summary>The JSON text of the value if this part is a key. An empty array or object is a key too.</summary>
+    /// <summary>
+    /// The JSON text of a leaf value (a scalar, or an empty array or object), which forms one configuration key; otherwise null.
+    /// </summary>
     public string? Literal { get; set; }
 
     /// <summary>The rest of the line after the value and its comma.</summary>

@@ -34,7 +34,7 @@ internal sealed class KeyTreeLayout
                 empty.Add((key, path));
         }
 
-        // An empty znode is a key only while it has no children.
+        // An empty znode with children is not read as a key, so store such a key's empty value in the :extra-keys znode.
         HashSet<ZnodePath> parents = layout.AddParents();
         foreach ((string key, _) in empty.Where(entry => parents.Contains(entry.Path) && layout._desired[entry.Path].IsEmpty))
             layout._extraKeys[key] = "";

@@ -22,14 +22,18 @@ public sealed class StoredConfiguration
         Zxid = znodes.Select(static znode => znode.Stat.Mzxid).DefaultIfEmpty().Max();
     }
 
-    /// <summary>Gets the root of the subtree. With the Spring Cloud layout, it is the most specific context.</summary>
+    /// <summary>
+    /// Gets the root of the subtree. With the Spring Cloud layout, it is the subtree with the highest precedence, such as
+    /// <c>/config/orders,prod</c>.
+    /// </summary>
     public ZnodePath Root { get; }
 
     /// <summary>Gets the keys and znodes of the subtree.</summary>
     public ConfigurationSnapshot Snapshot { get; }
 
     /// <summary>
-    /// Gets warnings about data that applications ignore or repair in any subtree that they read, and about duplicate histories.
+    /// Gets warnings about stored data that applications ignore or read with replaced characters, in any subtree that they load. There is
+    /// also a warning if the root has more than one history.
     /// </summary>
     public IReadOnlyList<string> Warnings { get; }
 

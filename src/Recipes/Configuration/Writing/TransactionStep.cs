@@ -3,9 +3,7 @@ using Coordination.Protocol;
 
 namespace Coordination.Recipes;
 
-/// <summary>One operation of a transaction.</summary>
-/// <param name="Type">A create, set, delete or check.</param>
-/// <param name="Data">The data of a create or set.</param>
+/// <summary>One create, set, delete or check operation of a transaction.</summary>
 /// <param name="Version">The version that an existing znode must have.</param>
 /// <param name="Acl">The ACL of a create, or null for the client's default.</param>
 internal sealed record TransactionStep(
