@@ -25,7 +25,7 @@ public static class CoordinationOptionsExtensions
         return services;
     }
 
-    /// <summary>Writes the buffered log entries to the application's log when the host starts.</summary>
+    /// <summary>When the host starts, logs the entries that the configuration providers buffered before logging was available.</summary>
     private sealed class ConfigurationLogHandover(IServiceProvider services) : IHostedService
     {
         public Task StartAsync(CancellationToken cancellationToken)

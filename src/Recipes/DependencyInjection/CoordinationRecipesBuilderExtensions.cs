@@ -87,7 +87,6 @@ public static class CoordinationRecipesBuilderExtensions
     internal static bool Has<TService>(this IServiceCollection services, object key) =>
         services.Any(service => service.ServiceType == typeof(TService) && Equals(service.ServiceKey, key));
 
-    /// <summary>Resolves the context that the recipes of one client share.</summary>
     internal static RecipeContext Recipes(this IServiceProvider services, object? key) =>
         key is null ? services.GetRequiredService<RecipeContext>() : services.GetRequiredKeyedService<RecipeContext>(key);
 
@@ -123,7 +122,9 @@ public static class CoordinationRecipesBuilderExtensions
     private static DistributedLockProvider NewLocks(IServiceProvider services, object? key, string name) =>
         new(services.Recipes(key), services.GetRequiredService<IOptionsMonitor<LockOptions>>().Get(name));
 
-    /// <summary>Returns the client's options, or null if they are invalid. An application-created client does not need them.</summary>
+    /// <summary>
+    /// Returns the client's options, or null if they are invalid, which is harmless if the application created the client.
+    /// </summary>
     private static CoordinationOptions? OptionsOf(IServiceProvider services, string name)
     {
         try

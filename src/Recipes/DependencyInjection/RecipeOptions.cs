@@ -5,7 +5,6 @@ using Microsoft.Extensions.Options;
 
 namespace Coordination.Recipes;
 
-/// <summary>Registers and resolves the named options of recipes. The options are validated when the host starts.</summary>
 internal static class RecipeOptions
 {
     /// <summary>Adds a configuration delegate for the named options, and registers their validation once.</summary>

@@ -33,7 +33,6 @@ internal sealed class Acquisition : IDisposable
     /// <summary>Whether the span still needs a link to the holder's trace.</summary>
     public bool WantsHolder => !_linked && Activity is { IsAllDataRequested: true };
 
-    /// <summary>Starts measuring an acquisition. Dispose the result when the acquisition ends.</summary>
     public static Acquisition Begin(RecipeContext context, string recipe, ZnodePath path) => new(context, recipe, path);
 
     /// <summary>Records the identity and trace of the holder that the caller waits for.</summary>

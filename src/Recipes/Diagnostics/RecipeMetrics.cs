@@ -65,7 +65,6 @@ internal sealed class RecipeMetrics
             "coordination.job.abandoned", "{occurrence}", "Number of occurrences of a scheduled job that were abandoned after lost attempts.");
     }
 
-    /// <summary>Returns the value of the tag <c>coordination.outcome</c>.</summary>
     public static string Outcome(bool acquired) => acquired ? "acquired" : "given_up";
 
     /// <summary>Records the duration of a wait. <paramref name="recipe"/> is one of <see cref="RecipeNames"/>.</summary>
@@ -84,13 +83,13 @@ internal sealed class RecipeMetrics
 
     public void BrokenEntry() => Count(_broken);
 
-    /// <summary>Records how late an occurrence started. Job names are fixed at startup, so they can be tags.</summary>
+    /// <summary>Records how late a scheduled run started. The set of job names is fixed at startup, so the name is a safe tag.</summary>
     public void JobStarted(string job, TimeSpan delay) => Record(_jobDelay, delay, Tag("coordination.job.name", job));
 
     public void JobEnded(string job, string outcome, TimeSpan elapsed) =>
         Record(_jobDuration, elapsed, Tag("coordination.job.name", job), Tag("coordination.outcome", outcome));
 
-    /// <summary>Counts an occurrence that was abandoned after repeated lost attempts.</summary>
+    /// <summary>Counts a scheduled run that was abandoned because its instance repeatedly crashed or lost the job's lock.</summary>
     public void JobAbandoned(string job) => Count(_jobAbandoned, Tag("coordination.job.name", job));
 
     private static void Record(Histogram<double>? instrument, TimeSpan elapsed, params ReadOnlySpan<KeyValuePair<string, object?>> tags)

@@ -14,7 +14,10 @@ internal static class RecipeNames
     /// <summary>The entry lock that clients hold while they wait for a semaphore lease.</summary>
     public const string SemaphoreEntryLock = "semaphore_door";
 
-    /// <summary>A composite lock. Each of its locks also counts as <see cref="Lock"/> when it is released or lost.</summary>
+    /// <summary>
+    /// Several locks that are acquired together. The hold duration and the loss of each individual lock are also recorded with the tag
+    /// value <see cref="Lock"/>.
+    /// </summary>
     public const string CompositeLock = "composite_lock";
 
     /// <summary>A leadership term, in any election layout.</summary>

@@ -1,8 +1,9 @@
 namespace Coordination.Recipes;
 
 /// <summary>
-/// Stores a default URI template for an instance that has none, because Curator and Spring Cloud cannot build a URI without one. The
-/// default splits <c>://</c> into two parts, which the parser never does, so that it can be told apart from an application's own template.
+/// Adds a default URI template to an instance that has none, because Curator and Spring Cloud cannot build a URI without one. The default
+/// is removed again when the instance is read. To be recognizable, it stores <c>:</c> and <c>//</c> as separate parts, which a template
+/// parsed from the application's text never does.
 /// </summary>
 internal static class DefaultUriSpec
 {

@@ -210,8 +210,7 @@ internal sealed class HostedServiceRegistration : IHostedLifecycleService, IServ
         }
     }
 
-    /// <summary>Runs the readiness checks.</summary>
-    /// <returns>The reason that the service is not ready, or null if it is ready.</returns>
+    /// <summary>Runs the readiness checks. Returns the reason that the service is not ready, or null if it is ready.</summary>
     private async Task<InvalidOperationException?> WhyNotReadyAsync(HealthCheckService checks, string tag)
     {
         try

@@ -23,7 +23,8 @@ internal static class ServiceEndpoint
     {
         configured ??= [];
 
-        // Callers expect HTTP/1.1 on the main ports, so use an HTTP/2-only port or a named endpoint only if there is no other port.
+        // Callers expect HTTP/1.1 on the instance's Port and SslPort. Sort HTTP/2-only ports and the ports of named endpoints last, so that
+        // they are chosen only if there is no other port.
         HashSet<int> special =
         [
             .. configured.Where(static endpoint => endpoint.IsHttp2Only).Select(static endpoint => endpoint.Url.Port),
@@ -56,9 +57,7 @@ internal static class ServiceEndpoint
     public static Uri? TryParse(string? url) =>
         url is not null && IsOnNetwork(url) && Uri.TryCreate(ReplaceWildcard(url), UriKind.Absolute, out Uri? uri) ? uri : null;
 
-    /// <summary>
-    /// Describes an instance that has no socket. It is registered without a port, so that no caller tries to connect to it.
-    /// </summary>
+    /// <summary>Describes an instance that has no socket. It has no port, so that no caller tries to connect to it.</summary>
     public static ServiceInstance Unaddressed(string service, string id, ServiceRegistrationOptions options, DateTimeOffset now) => new()
     {
         Name = service,
@@ -75,7 +74,8 @@ internal static class ServiceEndpoint
         Dictionary<string, Uri> endpoints = new(StringComparer.OrdinalIgnoreCase);
         foreach ((string name, Uri url, _) in configured)
         {
-            // Skip an endpoint that duplicates a main port under that port's built-in name, "http" or "https".
+            // The instance's Port and SslPort are already addressable as "http" and "https". Skip an endpoint that has the same name and
+            // URI as one of them.
             if (AtInstance(url) is { } uri && instance.FindEndpoint(url.Scheme, name) != uri)
                 endpoints[name] = uri;
         }
@@ -95,7 +95,7 @@ internal static class ServiceEndpoint
     /// <summary>Excludes loopback URLs, unless there are no others and the service is local or has a configured address.</summary>
     private static Uri[] Reachable(string service, ServiceRegistrationOptions options, Uri[] listening, bool isLocal)
     {
-        // Callers use the configured address, so a port that is open only on another address is useless.
+        // Callers connect to options.Address, so keep only the URLs that listen on that address or on a wildcard host.
         if (options.Address is { } set && Array.Exists(listening, url => HostOf(url) == set))
             return Array.FindAll(listening, url => (HostOf(url) ?? set) == set);
 
@@ -109,9 +109,7 @@ internal static class ServiceEndpoint
                 + $"Listen on a network address, use the Development environment, or set {nameof(options.Address)} to register it anyway.");
     }
 
-    /// <summary>
-    /// Excludes Unix sockets and named pipes, which Kestrel lists as <c>http://unix:/path</c> and <c>http://pipe:/name</c>.
-    /// </summary>
+    /// <summary>Returns false for Unix sockets and named pipes, listed as <c>http://unix:/path</c> and <c>http://pipe:/name</c>.</summary>
     private static bool IsOnNetwork(string url) =>
         !url.Contains("://unix:/", StringComparison.OrdinalIgnoreCase) && !url.Contains("://pipe:/", StringComparison.OrdinalIgnoreCase);
 

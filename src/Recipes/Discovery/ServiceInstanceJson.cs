@@ -39,9 +39,7 @@ internal static class ServiceInstanceJson
         writer.WriteEndObject();
     });
 
-    /// <summary>
-    /// Parses an instance. Fields can be in any order. Unknown fields are ignored, and missing fields get their defaults.
-    /// </summary>
+    /// <summary>Parses an instance. Fields can be in any order. Unknown fields are ignored, and missing ones get defaults.</summary>
     /// <exception cref="JsonException">The data is not a valid instance.</exception>
     public static ServiceInstance Read(ReadOnlyMemory<byte> json)
     {

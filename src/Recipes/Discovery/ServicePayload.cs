@@ -100,7 +100,6 @@ public sealed class ServicePayload : IEquatable<ServicePayload>
         }
     }
 
-    /// <summary>Creates a payload from parsed JSON. Returns null for a JSON null.</summary>
     internal static ServicePayload? From(JsonElement element) => element.ValueKind switch
     {
         JsonValueKind.Null or JsonValueKind.Undefined => null,

@@ -3,9 +3,7 @@ using Coordination.Protocol;
 
 namespace Coordination.Recipes;
 
-/// <summary>
-/// Maintains an instance's JSON at <c>&lt;base&gt;/&lt;service&gt;/&lt;instance id&gt;</c> with a <see cref="PersistentNode"/>.
-/// </summary>
+/// <summary>Keeps an instance's JSON at <c>&lt;base&gt;/&lt;service&gt;/&lt;id&gt;</c> with a <see cref="PersistentNode"/>.</summary>
 internal sealed class ServiceRegistration : IServiceRegistration
 {
     private readonly RecipeContext _context;

@@ -55,7 +55,8 @@ internal static class ServiceRegistrationRules
         if (!isWildcard && Uri.CheckHostName(host) != UriHostNameType.Unknown)
             return null;
 
-        // Accept the address if the URI template is not for HTTP, because it may then be something else, such as a socket path.
+        // With a URI template for a scheme other than HTTP or HTTPS, the address need not be a host name. It may be a socket path, for
+        // example.
         ServiceInstance sample = new() { Name = "name", Id = "id", Address = address, Port = 1, SslPort = 1 };
         if (!isWildcard && options.UriSpec is { } template
             && (sample with { UriSpec = UriSpec.Parse(template) }).ToUri() is { Scheme: not ("http" or "https") })

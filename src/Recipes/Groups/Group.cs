@@ -41,12 +41,11 @@ internal sealed class Group : IGroup
 
     public IDisposable Subscribe(IObserver<GroupView> observer) => _views.Subscribe(observer);
 
-    /// <summary>Observes the group's children, with a separate snapshot builder for each subscription.</summary>
     public IObservable<T> Observe<T>(Func<SnapshotBuilder<T>> create)
         where T : class => SnapshotBuilder<T>.Observe(() => _context.Client.ObserveTree(Path, CacheViews.OptionsOf(CacheScope.Children)), create);
 
-    // A nested group such as a/b appears as an empty persistent child of group a, and is not a member. The child count cannot identify a
-    // nested group, because the watch does not refresh that count.
+    // Creating a nested group a/b adds an empty persistent child b to group a, and that child is not a member. Having children would be a
+    // more direct sign of a nested group, but the watch does not keep Stat.NumChildren up to date.
     public static bool IsMember(Znode znode) => znode.Stat.EphemeralOwner != 0 || !znode.Data.IsEmpty;
 
     private static GroupMember ToMember(Znode znode) => new(znode.Path.Name, znode.Data, znode.Stat.Czxid);

@@ -6,9 +6,9 @@ using Coordination.Protocol;
 namespace Coordination.Recipes;
 
 /// <summary>
-/// Records which handle of a client maintains each path, so that two handles do not overwrite each other's data forever. The server cannot
-/// distinguish the handles, because they share one session. The czxid cannot distinguish them either, because a resumed session can own
-/// znodes that no current handle created.
+/// Records which of a client's <c>PersistentNode</c> objects (handles) maintains each path, so that two handles do not overwrite each
+/// other's data forever. The znode's ephemeral owner cannot tell the handles apart, because they share one session. Nor can its czxid,
+/// because a resumed session can own znodes that no current handle created.
 /// </summary>
 internal static class KeptPaths
 {

@@ -4,9 +4,9 @@ using Coordination.Protocol;
 namespace Coordination.Recipes;
 
 /// <summary>
-/// Determines whether a znode belongs to a handle. An ephemeral znode is identified by its session, because only one handle per session
-/// maintains a path (see <see cref="KeptPaths"/>). A persistent znode is identified by its czxid. A TTL znode belongs to all handles that
-/// maintain it.
+/// Determines whether a znode belongs to a handle, that is, to one <c>PersistentNode</c> object. An ephemeral znode is identified by its
+/// session, because only one handle per session maintains a path (see <see cref="KeptPaths"/>). A persistent znode is identified by its
+/// czxid. A TTL znode belongs to all handles that maintain it.
 /// </summary>
 internal sealed class NodeClaim(RecipeContext context, bool ephemeral, bool shared)
 {
@@ -16,21 +16,23 @@ internal sealed class NodeClaim(RecipeContext context, bool ephemeral, bool shar
     private long _taken;
     private long _takenSince;
 
-    /// <summary>Records the session in which a create is about to be sent, in case its response is lost.</summary>
+    /// <summary>Records the session of an upcoming create, so that its ephemeral znode is recognized even if the reply is lost.</summary>
     public void Expect(long session)
     {
         if (ephemeral)
             _ownSessions.Add(session);
     }
 
-    /// <summary>Records a znode that the handle has created.</summary>
     public void Confirm(ZnodeStat stat)
     {
         Expect(stat.EphemeralOwner);
         (_created, _unconfirmed) = (stat.Czxid, null);
     }
 
-    /// <summary>Records a create that got no response. An unmodified znode with the same data then counts as this handle's.</summary>
+    /// <summary>
+    /// Records the data of a create that got no response. If a persistent znode with this data and version 0 is found later, that create is
+    /// assumed to have made it.
+    /// </summary>
     public void Suspect(byte[] data) => _unconfirmed = data;
 
     /// <summary>Whether a znode belongs to the handle. An ephemeral znode must also belong to the current session.</summary>

@@ -3,7 +3,7 @@ using Coordination.Protocol;
 
 namespace Coordination.Recipes;
 
-/// <summary>Deletes the znode of a disposed persistent node, if it still belongs to the handle.</summary>
+/// <summary>Deletes the znode of a disposed <c>PersistentNode</c>, unless another owner has replaced the znode.</summary>
 internal sealed class NodeRemoval(RecipeContext context, ZnodePath path, NodeClaim claim, bool ephemeral)
 {
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
@@ -14,8 +14,6 @@ internal sealed class NodeRemoval(RecipeContext context, ZnodePath path, NodeCla
     /// <summary>Completes if the servers reject writes, so that callers can stop waiting for the delete.</summary>
     public Task Refused => _refused.Task;
 
-    /// <summary>Deletes the znode.</summary>
-    /// <returns>A task that completes when the handle's znode no longer exists.</returns>
     public async Task RunAsync()
     {
         if (!await IsStillOwnedAsync())
@@ -30,7 +28,8 @@ internal sealed class NodeRemoval(RecipeContext context, ZnodePath path, NodeCla
             context.Logger.ReleaseUnconfirmed(path, e);
             _refused.TrySetResult();
 
-            // The client keeps retrying the delete. Wait until it succeeds, because a late retry could delete the next handle's znode.
+            // The client retries a guaranteed delete in the background. Wait until it succeeds, because a late retry could delete a znode
+            // that another PersistentNode has since created at this path.
             await context.Client.WaitUntilDeletedAsync(path, CancellationToken.None);
         }
     }

@@ -4,8 +4,9 @@ using Coordination.Protocol;
 namespace Coordination.Recipes;
 
 /// <summary>
-/// Performs the writes of a persistent node. After one lost reply, the znode is checked immediately. Two lost replies in a row suggest that
-/// the write itself makes the server drop the connection, so the caller then gets the error and retries later.
+/// Creates and updates the znode of a <c>PersistentNode</c>. If the reply to a write is lost, the method returns false, so that the caller
+/// reads the znode again at once. Two lost replies in a row suggest that the write itself makes the server drop the connection, so the
+/// method then throws and the caller retries after a delay.
 /// </summary>
 internal sealed class NodeWrites(RecipeContext context, ZnodePath path, PersistentNodeOptions options, NodeClaim claim)
 {
@@ -22,10 +23,11 @@ internal sealed class NodeWrites(RecipeContext context, ZnodePath path, Persiste
     /// <summary>Resets the count of lost replies. Call it when the znode has reached the desired state.</summary>
     public void Settled() => _lacksReply = false;
 
-    /// <summary>
-    /// Whether the znode needs no write. A shared TTL znode keeps the data that was written last, because its handles would otherwise
-    /// overwrite each other forever. Each handle's first write is always sent, which restarts the TTL.
-    /// </summary>
+    /// <summary>Whether the data needs no write. Without a TTL, that is the case if the znode already contains the data.</summary>
+    /// <remarks>
+    /// Several processes can maintain one TTL znode with different data, and would overwrite each other forever if they compared contents.
+    /// With a TTL, each value is therefore written only once, even if the znode already contains it. That write also restarts the TTL.
+    /// </remarks>
     public bool NeedsNoWrite(Znode znode, byte[] data) =>
         options.TimeToLive is null ? znode.Data.Span.SequenceEqual(data) : ReferenceEquals(_written, data);
 

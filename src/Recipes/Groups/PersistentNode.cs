@@ -88,8 +88,8 @@ internal sealed class PersistentNode : IPersistentNode
         await CallerContext.Leave();
         await _context.Cleanups.WaitAsync(Task.WhenAny(removal, _end.Refused));
 
-        // A non-ephemeral znode outlives its session, so wait until the next session has deleted it; the caller may close the client next.
-        // Do not wait if the servers reject writes, as they do when a disk is full.
+        // A non-ephemeral znode outlives its session, and the caller may close the client next. Wait up to one more session timeout, so
+        // that a new session can delete the znode. Do not wait if the servers reject writes, as they do when a disk is full.
         if (!_options.Ephemeral && !_end.Refused.IsCompleted)
             await _context.Cleanups.WaitAsync(removal.WaitAsync(_context.Client.Session.Timeout, _context.Time), CancellationToken.None);
     }
@@ -100,7 +100,7 @@ internal sealed class PersistentNode : IPersistentNode
         await Task.Run(work);
     }
 
-    /// <summary>Allocates a new array even for empty data, because updates are compared by reference.</summary>
+    /// <summary>Copies the data into a new array, even if it is empty, because updates are told apart by array reference.</summary>
     private static byte[] Copy(ReadOnlyMemory<byte> data)
     {
         byte[] copy = GC.AllocateUninitializedArray<byte>(data.Length);
@@ -148,7 +148,7 @@ internal sealed class PersistentNode : IPersistentNode
         }
         catch (ObjectDisposedException)
         {
-            // The client is closed. The end of its session deletes the znode only if it is ephemeral.
+            // The client is closed. An ephemeral znode disappears with the session, but any other znode stays, so log a warning.
             if (!_options.Ephemeral)
                 _context.Logger.NodeLeftBehind(Path);
         }

@@ -3,7 +3,10 @@ using Coordination.Protocol;
 
 namespace Coordination.Recipes.Inspection;
 
-/// <summary>A set of contender kinds that share one queue when their znodes have the same parent.</summary>
+/// <summary>
+/// The naming scheme of a contender, which is a znode that holds or waits for a lock, lease or leadership. Contenders with the same parent
+/// and the same family form one queue.
+/// </summary>
 internal enum ContenderFamily
 {
     Latch,

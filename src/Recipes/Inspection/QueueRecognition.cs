@@ -27,7 +27,10 @@ internal sealed class QueueRecognition
         }
     }
 
-    /// <summary>Returns the path of the entry lock at which a kazoo semaphore's waiters queue. Kazoo never deletes that znode.</summary>
+    /// <summary>
+    /// Returns the path of a kazoo semaphore's entry lock, the mutex that a client takes before it may create a lease. Kazoo never deletes
+    /// that znode.
+    /// </summary>
     public static ZnodePath KazooEntryLockOf(ZnodePath semaphore) => new(semaphore.Value + KazooEntryLockSuffix);
 
     public static bool IsRelevant(ZnodePath path, in ZnodeStat stat) => IsKazooEntryLock(path) || ContenderShape.Of(path, stat) is not null;
@@ -64,8 +67,8 @@ internal sealed class QueueRecognition
         new(entry.Znode.Path, Encoding.UTF8.GetString(entry.Znode.Data.Span), entry.Znode.Stat, mode, holds);
 
     /// <summary>
-    /// Describes a queue of contenders. A writer that downgrades shares its sequence number with its new read lock, and both count as
-    /// holders.
+    /// Describes a lock or an election from its znodes. A writer that downgrades to a read lock creates the read znode with the sequence
+    /// number of its write znode, so all znodes with the lowest sequence number count as holders.
     /// </summary>
     private static LockDescription Queue(ZnodePath path, RecipeKind kind, ContenderNaming naming, List<Entry> entries)
     {
@@ -78,10 +81,12 @@ internal sealed class QueueRecognition
             ordered.Select((entry, index) => View(entry, entry.Shape.Mode, index < leadingReaders || entry.Shape.Sequence == first))));
     }
 
-    /// <summary>
-    /// Describes a semaphore, whose limit is not stored on the server. In Curator's layout, the first waiter holds the entry lock and has
-    /// already created its lease. A lease therefore counts as waiting if the entry lock's holder created it after taking that lock.
-    /// </summary>
+    /// <summary>Describes a semaphore. Its limit is not stored on the server, so the holders must be inferred.</summary>
+    /// <remarks>
+    /// In Curator's layout, a client takes the semaphore's entry lock (a mutex), creates its lease znode, and keeps the entry lock until
+    /// the lease is granted. The newest lease is therefore still waiting if the session that holds the entry lock created it after joining
+    /// that lock's queue.
+    /// </remarks>
     private static LockDescription Semaphore(ZnodePath path, ContenderNaming naming, List<Entry> leases, List<Entry> entryLock)
     {
         (leases, entryLock) = (InOrder(leases), InOrder(entryLock));
@@ -107,7 +112,8 @@ internal sealed class QueueRecognition
             ContenderFamily.Lease =>
                 Semaphore(parent.Parent, ContenderNaming.Curator, entries, Remove(parent.Parent / "locks", ContenderFamily.Mutex)),
 
-            // If there is no entry lock, these znodes are not kazoo leases but the members of a double barrier or a group.
+            // A kazoo semaphore always has a sibling znode <path>-__lock__. Without that sibling, these znodes are not leases but the
+            // members of a double barrier or a group.
             ContenderFamily.KazooLease => _kazooEntryLocks.Contains(KazooEntryLockOf(parent))
                 ? Semaphore(parent, ContenderNaming.Kazoo, entries, Remove(KazooEntryLockOf(parent), ContenderFamily.Kazoo))
                 : null,

@@ -70,9 +70,7 @@ internal sealed class RecipeScan(ICoordinationClient client, RecipeScanOptions o
         }
     }
 
-    /// <summary>
-    /// Returns a placeholder for a contender that cannot be read. Omitting it would make the next waiter look like the holder.
-    /// </summary>
+    /// <summary>Returns a placeholder for an unreadable contender. Omitting it would make the next waiter look like the holder.</summary>
     private async Task<Znode?> PlaceholderAsync(ZnodePath path, CancellationToken cancellationToken)
     {
         if (!QueueRecognition.IsRelevant(path, stat: default))

@@ -4,7 +4,6 @@ using Coordination.Protocol;
 
 namespace Coordination.Recipes.Inspection;
 
-/// <summary>Distinguishes service registrations from other JSON documents.</summary>
 internal static class ServiceRecognition
 {
     public static List<ServiceDescription> Describe(IEnumerable<Znode> znodes) =>

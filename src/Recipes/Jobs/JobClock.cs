@@ -1,8 +1,9 @@
 namespace Coordination.Recipes;
 
 /// <summary>
-/// Estimates the servers' time from the ctime of the job's last lock znode. The estimate only determines when to try to acquire the lock.
-/// The ctime of the new lock znode determines whether an occurrence is due, so trying too early is harmless.
+/// Estimates the servers' time from the ctime of the lock znode that this instance last created for the job. The estimate only decides when
+/// to try to acquire the lock. Whether the job is really due is then decided from the new lock znode's ctime, so trying too early is
+/// harmless.
 /// </summary>
 /// <param name="local">The instance's clock, which may be wrong.</param>
 /// <param name="replacement">See <see cref="ScheduledJobOptions.TimeProvider"/>.</param>
@@ -24,7 +25,10 @@ internal sealed class JobClock(TimeProvider local, TimeProvider? replacement)
 
     public bool NeedsSample => !IsReplaced && (_sample is not { } sample || AgeOf(sample) > SampleLifetime);
 
-    /// <summary>Reads the local clocks. Call it before the request, so that latency makes the instance try early and not late.</summary>
+    /// <summary>
+    /// Records the local time for the next sample. Call it before creating the lock znode, so that network latency puts the estimate ahead
+    /// of the servers' time and the instance tries the lock early instead of late.
+    /// </summary>
     public void BeginSample() => _begun = new(local.GetUtcNow(), local.GetTimestamp());
 
     /// <summary>Stores a sample of the server time. Returns that time, or the test clock's time if there is one.</summary>

@@ -95,7 +95,7 @@ internal sealed class JobExecutor(
             return (ScheduledJobOutcome.Interrupted, error is OperationCanceledException ? null : error);
 
         // A failure during shutdown is probably caused by a stopped dependency, so it counts as an interruption. Check ApplicationStopping
-        // too, because the job can observe it before the linked token is canceled.
+        // too, because the job can see that token canceled before the cancellation reaches the stopping token.
         bool isStopping = stopping.IsCancellationRequested || lifetime?.ApplicationStopping.IsCancellationRequested == true;
         return (error is null ? ScheduledJobOutcome.Succeeded
             : isStopping ? ScheduledJobOutcome.Interrupted

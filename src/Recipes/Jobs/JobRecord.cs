@@ -18,7 +18,9 @@ internal sealed record JobRecord(
     private const int MaxRuns = 10;
     private const int MaxTextLength = 300;
 
-    /// <summary>The latest occurrence that was started or skipped. It never decreases, even if the servers' clock does.</summary>
+    /// <summary>
+    /// The scheduled time of the last started or skipped run. It never decreases, even if the servers' clock is set back.
+    /// </summary>
     public DateTimeOffset? Last { get; init; }
 
     public bool Paused { get; init; }
@@ -26,7 +28,7 @@ internal sealed record JobRecord(
     /// <summary>Whether a manual run is waiting.</summary>
     public bool Triggered { get; init; }
 
-    /// <summary>The number of lost attempts at the most recent occurrence.</summary>
+    /// <summary>How many attempts at the most recent scheduled run ended because their instance crashed or lost the job's lock.</summary>
     public int Losses { get; init; }
 
     /// <exception cref="InvalidDataException">The data is not a record in the current format.</exception>
@@ -58,7 +60,6 @@ internal sealed record JobRecord(
 
     public byte[] ToBytes() => JsonSerializer.SerializeToUtf8Bytes(this, JobJson.Default.JobRecord);
 
-    /// <summary>Returns the running attempt if it has the given fencing token.</summary>
     public ScheduledJobRun? RunOf(long fencingToken) =>
         Runs is [{ Outcome: ScheduledJobOutcome.Running } run, ..] && run.FencingToken == fencingToken ? run : null;
 

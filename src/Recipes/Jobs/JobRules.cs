@@ -10,18 +10,20 @@ internal sealed class JobRules(JobSchedule schedule, bool skipsMissedRuns, strin
     /// <summary>How late an occurrence can start before it counts as missed.</summary>
     public static readonly TimeSpan Tolerance = TimeSpan.FromMinutes(1);
 
-    /// <summary>The name of this instance's ephemeral znode. Its prefix identifies the schedule.</summary>
+    /// <summary>
+    /// The name of the ephemeral znode that announces this instance. It starts with a hash of the instance's schedule, so that other
+    /// instances can see which schedules are in use.
+    /// </summary>
     public string InstanceName { get; } = $"{PrefixOf(schedule.Text, schedule.ZoneId)}{Guid.NewGuid():N}";
 
     /// <summary>
-    /// Whether this instance may run the job. The stored schedule stays in effect while any running instance uses it, so that the old and
-    /// new schedules do not alternate during a rolling deployment.
+    /// Whether this instance may run the job. It may not if its schedule differs from the stored one and a live instance still uses the
+    /// stored one. This keeps the old and new schedules from alternating during a rolling deployment.
     /// </summary>
     public bool MayRun(JobRecord? record, IEnumerable<string> instances) =>
         record is null || HasOwnSchedule(record)
         || !instances.Any(name => name.StartsWith(PrefixOf(record.Schedule, record.TimeZone), StringComparison.Ordinal));
 
-    /// <summary>Returns the record of a job that has never run.</summary>
     public JobRecord Create(DateTimeOffset now) => new(JobRecord.CurrentVersion, schedule.Text, [], schedule.ZoneId, schedule.After(now));
 
     /// <summary>Returns the updated job record, or an equal record if there is nothing to do.</summary>
@@ -29,11 +31,12 @@ internal sealed class JobRules(JobSchedule schedule, bool skipsMissedRuns, strin
     /// <param name="fencingToken">The token of the lock. If the result has a running attempt with this token, the caller runs it.</param>
     public JobRecord Advance(JobRecord record, DateTimeOffset now, long fencingToken)
     {
-        // An earlier write, whose reply was lost, has already started the attempt.
+        // The record already has a running attempt with this fencing token: an earlier write succeeded, but its reply was lost.
         if (record.RunOf(fencingToken) is not null)
             return record;
 
-        // The caller now holds the lock, so the instance that started this attempt must have lost the lock.
+        // An attempt is still recorded as running, but the caller now holds the lock. The instance that started the attempt must therefore
+        // have crashed or lost the lock.
         if (record.Runs is [{ Outcome: ScheduledJobOutcome.Running } lost, ..])
         {
             ScheduledJobOutcome outcome = record.Losses + 1 < MaxLosses ? ScheduledJobOutcome.Lost : ScheduledJobOutcome.Abandoned;

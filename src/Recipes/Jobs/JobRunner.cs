@@ -10,9 +10,7 @@ namespace Coordination.Recipes;
 /// </summary>
 internal sealed class JobRunner
 {
-    /// <summary>
-    /// The longest random delay before an instance tries the lock. Without the delay, the fastest instance would run every job.
-    /// </summary>
+    /// <summary>The longest random delay before trying the lock. Without the delay, the fastest instance would run every job.</summary>
     private static readonly TimeSpan Spread = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan FailureDelay = TimeSpan.FromSeconds(1);
     private static readonly CreateOptions Ephemeral = new() { Kind = CreateKind.Ephemeral, CreateParents = true };
@@ -50,14 +48,13 @@ internal sealed class JobRunner
     /// <summary>Starts the job's loop. The task completes after the token is canceled and the current attempt has ended.</summary>
     public Task Start(CancellationToken stopping)
     {
-        // Remember when the job started, because a test can advance its clock before the record exists. Occurrences in that interval must
-        // still run.
+        // With a test clock, schedule the first run from this moment. The test may advance its clock before the job record is created, and
+        // a run that becomes due in between must not be missed.
         _testStart = _clock.Now;
         return Task.Run(() => RunAsync(stopping), CancellationToken.None);
     }
 
-    /// <summary>Describes what is wrong with the job, without a request to the servers.</summary>
-    /// <returns>Null if the job is healthy.</returns>
+    /// <summary>Describes what is wrong with the job, without a request to the servers. Returns null if the job is healthy.</summary>
     public string? Diagnose()
     {
         if (_problem is { } problem)
@@ -224,7 +221,10 @@ internal sealed class JobRunner
             _context.Logger.JobAhead(Name, last, _store.StatePath.Value);
     }
 
-    /// <summary>Logs an error: a transient one as an interrupted wait, and any other only once for as long as it persists.</summary>
+    /// <summary>
+    /// Logs an error. A transient error is logged at debug level. Any other error is kept for the health check, and is not logged again
+    /// while it keeps recurring.
+    /// </summary>
     private void Report(Exception error)
     {
         if (RetryRules.IsTransient(error))

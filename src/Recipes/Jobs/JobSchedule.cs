@@ -2,7 +2,7 @@ using Cronos;
 
 namespace Coordination.Recipes;
 
-/// <summary>The occurrences of a job: a cron expression in a time zone, or the multiples of a period since the Unix epoch.</summary>
+/// <summary>The times when a job is due (its occurrences): a cron expression, or the multiples of a period since the Unix epoch.</summary>
 internal sealed record JobSchedule
 {
     private readonly CronExpression? _cron;
@@ -54,8 +54,8 @@ internal sealed record JobSchedule
     /// an occurrence.
     /// </summary>
     /// <remarks>
-    /// This method bisects with forward searches only. When daylight saving skips a time, Cronos' forward and backward searches move it to
-    /// different instants, so using both would give one occurrence two times.
+    /// This method does a binary search with Cronos' forward search instead of calling its backward search. If daylight saving skips a
+    /// scheduled time, the two searches move it to different instants, so one occurrence would look like two.
     /// </remarks>
     public DateTimeOffset Latest(DateTimeOffset first, DateTimeOffset now)
     {

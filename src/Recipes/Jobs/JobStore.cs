@@ -40,7 +40,10 @@ internal sealed class JobStore(RecipeContext context, ZnodePath path)
         }
     }
 
-    /// <summary>Updates the job record in a guarded transaction. Retries after conflicts and outages while the lock is held.</summary>
+    /// <summary>
+    /// Updates the job record in a transaction that commits only if the lock is still held. Retries after version conflicts and outages
+    /// until the lock is lost.
+    /// </summary>
     /// <param name="holder">The job's lock.</param>
     /// <param name="change">
     /// Returns the new record. It must be idempotent, because it can receive its own result after a lost reply.

@@ -23,7 +23,6 @@ internal sealed class JobWatch(RecipeContext context, JobStore store, JobClock c
     /// <summary>The latest view, or null while the client is disconnected or may not read the job.</summary>
     public JobView? View => _view;
 
-    /// <summary>Starts watching until the result is disposed.</summary>
     public IDisposable Start(Action<Exception> failed)
     {
         return Observable.CombineLatest(
@@ -47,7 +46,8 @@ internal sealed class JobWatch(RecipeContext context, JobStore store, JobClock c
         using ITimer timer = clock.Timers.CreateTimer(
             _ => _signals.Writer.TryWrite(true), state: null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
 
-        // Set the timer again if the clock jumps meanwhile, as a test's clock can. The timer would otherwise fire late.
+        // If the clock jumps forward between reading it and setting the timer, as a test's clock can, the timer would fire late. Set it
+        // again in that case.
         DateTimeOffset? now;
         do
         {

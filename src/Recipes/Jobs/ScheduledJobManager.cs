@@ -86,7 +86,8 @@ public sealed class ScheduledJobManager(ICoordinationClient client, string baseP
             JobRecord record = JobRecord.Parse(znode);
             ZnodeStat? instances = await _context.Client.ExistsAsync(store.InstancesPath, cancellationToken);
 
-            // The last instance may have recorded its run and stopped between the two reads. That run is not lost.
+            // A running attempt with no live instance is reported as lost. However, the last instance may have recorded its outcome and
+            // stopped between the two reads above, so start over if the record has changed since.
             if (instances is { NumChildren: > 0 } || record.Runs is not [{ Outcome: ScheduledJobOutcome.Running }, ..]
                 || (await _context.Client.ExistsAsync(store.StatePath, cancellationToken))?.Mzxid == znode.Stat.Mzxid)
             {

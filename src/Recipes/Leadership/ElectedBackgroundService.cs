@@ -86,7 +86,8 @@ public abstract class ElectedBackgroundService : IHostedLifecycleService, IAsync
         {
             await _loop.WaitAsync(_options.GracePeriod + FinalStopTimeout, _time).ConfigureAwait(RetryRules.NoThrow);
 
-            // A container disposes the service once for each registration, so wait only the first time.
+            // The service is registered in the container several times and is disposed once for each registration. If this wait timed out,
+            // do not repeat it in the later calls.
             _isLate = !_loop.IsCompleted;
         }
 
@@ -133,7 +134,10 @@ public abstract class ElectedBackgroundService : IHostedLifecycleService, IAsync
         }
     }
 
-    /// <summary>Waits for the next term with root spans suppressed. The application's own calls during a term are still traced.</summary>
+    /// <summary>
+    /// Waits for the next leadership term. The election's requests start no traces of their own. The suppression ends with this method, so
+    /// the application's calls during the term are still traced.
+    /// </summary>
     private static async Task<LatchTerm?> NextTermAsync(IAsyncEnumerator<LeaderTerm> terms)
     {
         using IDisposable quiet = CoordinationDiagnostics.SuppressRootSpans();

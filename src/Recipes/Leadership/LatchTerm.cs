@@ -2,7 +2,7 @@ using Coordination.Protocol;
 
 namespace Coordination.Recipes;
 
-/// <summary>The public handle of a <see cref="Hold"/> that represents a leadership term.</summary>
+/// <summary>A leadership term. It wraps the <see cref="Hold"/> that tracks ownership of the leader's znode.</summary>
 internal sealed class LatchTerm : LeaderTerm
 {
     private readonly Hold _hold;
@@ -28,7 +28,7 @@ internal sealed class LatchTerm : LeaderTerm
 
     public override TimeSpan SafeFor => _hold.SafeFor;
 
-    /// <summary>A watch for other clients' resignation requests starts when this property is first read.</summary>
+    /// <summary>Canceled when the leader should resign. The first read starts watching for other clients' resignation requests.</summary>
     public override CancellationToken EndRequestedToken
     {
         get

@@ -117,7 +117,8 @@ internal sealed class LeaderLatch : ILeaderLatch
         if (Volatile.Read(ref _term) is { } term)
             await term.DisposeAsync();
 
-        // A term may be starting, so wait until it ends. The semaphore is never released, so the latch cannot lead or join afterward.
+        // Another caller may be joining the election or just becoming the leader, so wait until it has left. The semaphore is not released
+        // again, so the disposed latch can never rejoin.
         await _oneAtATime.WaitAsync(CancellationToken.None);
         _changes.Complete();
     }

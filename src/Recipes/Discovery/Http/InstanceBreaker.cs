@@ -22,7 +22,6 @@ internal sealed class InstanceBreaker
     private readonly ResiliencePipeline<HttpResponseMessage> _pipeline;
     private volatile bool _isOpen;
 
-    /// <summary>Creates a closed circuit breaker. <paramref name="configure"/> adjusts Polly's options.</summary>
     public InstanceBreaker(CandidateLoad load, Action<CircuitBreakerStrategyOptions<HttpResponseMessage>>? configure, TimeProvider time)
     {
         (_load, _time) = (load, time);
@@ -98,7 +97,8 @@ internal sealed class InstanceBreaker
             is >= HttpStatusCode.InternalServerError or HttpStatusCode.RequestTimeout or HttpStatusCode.TooManyRequests,
         HttpRequestException or TimeoutException or TimeoutRejectedException => true,
 
-        // A canceled trial request counts as a failure, because only a response may close an open circuit breaker.
+        // While the breaker is open, this request is the trial that tests the instance. Count its cancellation as a failure, because Polly
+        // would otherwise close the breaker although the instance never responded.
         OperationCanceledException => !context.CancellationToken.IsCancellationRequested || _isOpen
             || _time.GetElapsedTime(context.Properties.GetValue(SentAt, 0)) >= Unanswered,
         _ => false,

@@ -10,7 +10,10 @@ internal sealed class ServiceDiscoveryHandler(ServiceRouter router) : Delegating
 {
     private const int MaxAttempts = 3;
 
-    /// <summary>The configured service addresses. A later handler uses them while a service has no registered instance.</summary>
+    /// <summary>
+    /// The <c>Services</c> configuration section. If a service is listed there and has no registered instance, its requests pass unchanged
+    /// to the resolver of <c>Microsoft.Extensions.ServiceDiscovery</c>.
+    /// </summary>
     public IConfiguration? ConfiguredServices { get; set; }
 
     protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)

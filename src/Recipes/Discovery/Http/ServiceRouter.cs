@@ -6,8 +6,8 @@ using Coordination.Client;
 namespace Coordination.Recipes;
 
 /// <summary>
-/// The pickers of one named <see cref="HttpClient"/>, one for each service, endpoint name and list of schemes. They outlive the handlers,
-/// which the factory replaces every few minutes.
+/// Selects service instances for the requests of one named <see cref="HttpClient"/>. It keeps one picker for each combination of service,
+/// endpoint name and schemes. The pickers outlive the HTTP handlers, which <c>IHttpClientFactory</c> replaces every few minutes.
 /// </summary>
 internal sealed class ServiceRouter(IServiceDirectory directory, ServicePickerOptions options, TimeProvider time) : IDisposable
 {
@@ -70,13 +70,12 @@ internal sealed class ServiceRouter(IServiceDirectory directory, ServicePickerOp
         NameLookup found = await lookup;
         bool hasInstance = PickerOf(found.Name, address).HasCandidates;
 
-        // The service may register later with different casing, so discard the lookup.
+        // Repeat the name lookup, because it failed or the service may since have registered under a name with different casing.
         if (found.Outage is not null || (!hasInstance && time.GetElapsedTime(found.At) >= LookupInterval))
             _names.TryUpdate(target, FindNameAsync(target), lookup);
         return hasInstance;
     }
 
-    /// <summary>Returns the picker for the instances of a service that support one of the address's schemes.</summary>
     public ServicePicker PickerOf(string service, LogicalAddress address) => _pickers.GetOrAdd(
         (service, address.Host, string.Join('+', address.Schemes)),
         _ => new(() => new(Observe(service, address), options, time, token => directory.GetServicesAsync(token).AsTask(), address.Fits))).Value;

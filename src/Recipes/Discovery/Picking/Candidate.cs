@@ -20,7 +20,10 @@ internal sealed class CandidateLoad(string id, CandidateSet set)
 
     public int Outstanding => Volatile.Read(ref _outstanding);
 
-    /// <summary>The credit that the instance has accumulated under <see cref="WeightedRule"/>.</summary>
+    /// <summary>
+    /// The instance's score under <see cref="WeightedRule"/>. Each pick adds the instance's weight to it. The highest score wins and is
+    /// then reduced by the sum of all weights.
+    /// </summary>
     public long Credit { get; set; }
 
     /// <summary>Adds 1 when a call begins, or -1 when it ends.</summary>

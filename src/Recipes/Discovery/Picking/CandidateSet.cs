@@ -46,7 +46,8 @@ internal sealed class CandidateSet(Func<ServiceInstance, bool>? accepts)
     }
 
     /// <summary>
-    /// Records that a candidate is down until a timestamp. After the latest one, picks skip the check for down instances.
+    /// Records that a candidate is excluded until the given timestamp. Once all recorded timestamps have passed, <c>Available</c> returns
+    /// every candidate without checking each one.
     /// </summary>
     public void NoteDown(long until)
     {

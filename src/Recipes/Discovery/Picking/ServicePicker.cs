@@ -50,7 +50,7 @@ internal sealed class ServicePicker : IServicePicker
         }
     }
 
-    /// <summary>Gets a value that indicates whether an instance can be picked without waiting.</summary>
+    /// <summary>Whether an instance can be picked without waiting.</summary>
     public bool HasCandidates
     {
         get
@@ -124,7 +124,8 @@ internal sealed class ServicePicker : IServicePicker
         return _candidates.Count == 0 ? null : _rule.Choose(_candidates.Available(_time.GetTimestamp()), key);
     }
 
-    // Pick is synchronous, so detect in the background whether an outage is delaying the first instance list.
+    // Pick is synchronous and cannot wait for a server. Probe in the background, so that Pick can throw instead of returning null when an
+    // outage keeps the first instance list from loading.
     private async Task DetectInitialOutageAsync(Task loaded)
     {
         await CallerContext.Leave();

@@ -88,8 +88,6 @@ public sealed class ServicePickerOptions
     /// </summary>
     public bool UseServiceNameAsHost { get; set; }
 
-    /// <summary>Validates the options and returns them.</summary>
-    /// <exception cref="ArgumentOutOfRangeException">The bound is not above 1, or the down time is negative.</exception>
     internal static ServicePickerOptions Checked(ServicePickerOptions options) =>
         options.Violation() is { } violation ? throw new ArgumentOutOfRangeException(nameof(options), violation) : options;
 

@@ -2,9 +2,7 @@ using System.Text.Json;
 
 namespace Coordination.Recipes;
 
-/// <summary>
-/// Reads the status that Spring Cloud stores in an instance's payload metadata. Operators use it to take an instance out of service.
-/// </summary>
+/// <summary>Reads the Spring Cloud status in an instance's payload, which operators set to take the instance out of service.</summary>
 internal static class ServiceStatus
 {
     /// <summary>Returns whether Spring Cloud clients would call the instance: its status is missing or <c>UP</c>.</summary>
