@@ -34,7 +34,8 @@ internal sealed class JobLease(RecipeContext context, ZnodePath path, LockOption
                 ZnodeStat? own = await context.Client.ExistsAsync(hold.HolderPath!.Value, cancellationToken);
                 ZnodeStat? last = await context.Client.ExistsAsync(path, cancellationToken);
 
-                // The session ended, and the lock with it. That does not mean that another process is running the job, so try again.
+                // A znode is missing, so the session ended and the lock was lost. Another process is not necessarily running the job, so
+                // retry.
                 if (own is not { } now || last is not { } run)
                     continue;
 
@@ -113,7 +114,7 @@ internal sealed class JobLease(RecipeContext context, ZnodePath path, LockOption
 
         public ValueTask DisposeAsync() => hold.DisposeAsync();
 
-        /// <returns>False if the lease was lost.</returns>
+        /// <summary>Records the completion in the job's znode. Returns false if the lease was lost.</summary>
         private async Task<bool> TryRecordAsync(byte[] mark, CancellationToken cancellationToken)
         {
             try

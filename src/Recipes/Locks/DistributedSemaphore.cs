@@ -4,9 +4,9 @@ using Coordination.Protocol;
 namespace Coordination.Recipes;
 
 /// <summary>
-/// Waiters queue at an ordinary lock, the entry lock, so that only one at a time has a waiting lease. The layout is that of Curator's
-/// InterProcessSemaphoreV2: <c>&lt;path&gt;/locks/_c_&lt;uuid&gt;-lock-&lt;seq&gt;</c> and
-/// <c>&lt;path&gt;/leases/_c_&lt;uuid&gt;-lease-&lt;seq&gt;</c>.
+/// A semaphore in the layout of Curator's InterProcessSemaphoreV2. A caller first acquires an ordinary lock, the entry lock
+/// (<c>&lt;path&gt;/locks/_c_&lt;uuid&gt;-lock-&lt;seq&gt;</c>). It then creates a lease znode
+/// (<c>&lt;path&gt;/leases/_c_&lt;uuid&gt;-lease-&lt;seq&gt;</c>) and waits until that lease is granted.
 /// </summary>
 /// <remarks>
 /// Curator grants a lease if the total number of lease znodes is within the limit. This class grants a lease if its position in the queue
@@ -15,7 +15,8 @@ namespace Coordination.Recipes;
 /// holds the entry lock until it has them all. Only one waiter at a time has a partial set, so waiters cannot deadlock. Curator releases
 /// the entry lock after each lease, so two Curator callers can deadlock.</para> <para>If enough leases are free for a waiter and all those
 /// ahead of it, the waiter makes a zero-timeout attempt and keeps its queue position in case that fails. Only the entry lock's holder may
-/// wait with a lease: Curator counts waiting leases, so a Curator waiter and a later waiting lease would wait for each other.</para>
+/// keep an ungranted lease znode while it waits. Curator counts ungranted znodes too, so a Curator waiter and the owner of a later
+/// ungranted znode would wait for each other.</para>
 /// </remarks>
 internal sealed class DistributedSemaphore : IDistributedSemaphore
 {
@@ -84,7 +85,7 @@ internal sealed class DistributedSemaphore : IDistributedSemaphore
         IReadOnlyList<ContenderView> leases = await _leases.Queue.Inspector.InspectAsync(cancellationToken);
         IReadOnlyList<ContenderView> entryLock = await EntryLock(1).Inspector.InspectAsync(cancellationToken);
 
-        // A caller that holds the entry lock and has a waiting lease counts as one contender, not two.
+        // The entry lock's holder appears in both lists while its lease znode waits to be granted. Report that caller only once.
         bool ready = leases.Any(static lease => !lease.Holds);
         IEnumerable<ContenderView> waiting =
             entryLock.Skip(ready ? 1 : 0).Select(static view => view with { Holds = false, Mode = LockMode.Shared });
@@ -176,7 +177,7 @@ internal sealed class DistributedSemaphore : IDistributedSemaphore
         }
         catch (Exception) when (leases is not null)
         {
-            // The caller has its leases, and its znode at the entry lock is being deleted.
+            // TryEarlyAsync acquired the leases and canceled this wait. The caller's znode at the entry lock is being deleted.
         }
 
         if (leases is null)
@@ -188,7 +189,7 @@ internal sealed class DistributedSemaphore : IDistributedSemaphore
         {
             try
             {
-                // Let a started attempt finish even if the wait ends. Otherwise, the caller would create the same leases a second time.
+                // The attempt does not use waitEnded. If reaching the entry lock canceled it, the caller would create its leases twice.
                 while (leases is null && await LeaseAdmission.WaitAsync(_context.Client, _path, MaxCount, waiter.Path.Name, waitEnded))
                 {
                     leases = await WaitLimit.RunAsync(

@@ -15,13 +15,15 @@ internal abstract class HoldHandle(Hold hold, Type type) : IAsyncDisposable, IDi
 
     public TimeSpan SafeFor => Checked.SafeFor;
 
-    /// <summary>Whether ownership is lost or past its deadline. After a process pause, the lost token can lag behind this.</summary>
+    /// <summary>
+    /// Whether ownership has ended or the session deadline has passed. After a process pause, this can be true before
+    /// <c>HandleLostToken</c> is canceled.
+    /// </summary>
     public bool IsLost => hold.SafeFor <= TimeSpan.Zero;
 
     /// <inheritdoc cref="Hold.WasFoundDeleted"/>
     public bool WasFoundDeleted => hold.WasFoundDeleted;
 
-    /// <summary>The underlying <see cref="Hold"/>. Throws if the handle is disposed.</summary>
     protected Hold Checked
     {
         get

@@ -20,7 +20,7 @@ internal abstract class JointHolds : IAsyncDisposable, IDisposable
         _following = [.. holds.Select(hold => hold.Loss.Link(_lost))];
     }
 
-    /// <summary>The lost token. Its source is never disposed, so it stays usable after the handle is disposed.</summary>
+    /// <summary>Canceled when any of the locks or leases is lost. The token stays usable after the handle is disposed.</summary>
     public CancellationToken HandleLostToken { get; }
 
     public TimeSpan SafeFor => Kept.Min(static hold => (TimeSpan?)hold.SafeFor) ?? TimeSpan.Zero;
@@ -35,7 +35,7 @@ internal abstract class JointHolds : IAsyncDisposable, IDisposable
         if (holds.Length == 0 || !Array.TrueForAll(holds, static hold => hold.IsHeld))
             return false;
 
-        // A transaction's check cannot identify a znode whose name can be reused, so confirm each lock separately.
+        // A transaction checks only paths, and a name without a UUID may now belong to another holder. Confirm each lock separately.
         if (Array.Exists(holds, static hold => hold.HolderPath is null))
             return await AllExistAsync(holds, cancellationToken);
 
@@ -78,7 +78,7 @@ internal abstract class JointHolds : IAsyncDisposable, IDisposable
     }
 }
 
-/// <summary>The public handle of a composite lock. It has one entry for each name, so a lock can appear twice.</summary>
+/// <summary>The public handle of a composite lock. A lock that the caller named twice appears twice in <c>Holds</c>.</summary>
 internal sealed class CompositeLockHandle(RecipeContext context, Hold[] holds) : JointHolds(context, holds), IDistributedCompositeLockHandle
 {
     public IReadOnlyList<IFenced> Holds { get; } = holds;

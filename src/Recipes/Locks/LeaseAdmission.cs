@@ -8,12 +8,12 @@ using Coordination.Protocol;
 namespace Coordination.Recipes;
 
 /// <summary>
-/// Notifies a client's waiters at a semaphore's entry lock when enough leases are free for them and for every waiter ahead of them. All of
-/// these waiters share one watch and the same reads.
+/// Lets a client's semaphore waiters skip the entry lock, the mutex at which callers queue for leases. A waiter is admitted when enough
+/// leases are free for it and for every waiter ahead of it. The client's waiters share one watch and the same reads.
 /// </summary>
 /// <remarks>
-/// This class only decides when a waiter tries to acquire without the entry lock. The position of a lease decides whether it is held, and
-/// the entry lock guarantees progress, so a stale or failed read here costs only time.
+/// Admission only lets a waiter try. The position of its lease znode still decides whether it gets the lease, and a waiter that is never
+/// admitted still reaches the entry lock. A stale or failed read here therefore costs only time.
 /// </remarks>
 internal sealed class LeaseAdmission
 {
@@ -29,7 +29,7 @@ internal sealed class LeaseAdmission
     private readonly int _maxCount;
     private readonly Channel<bool> _signal = SignalChannel.Create();
 
-    // The lock that guards the waiters. The object is this client's entry in OfClients.
+    // Guards _waiters. It is the same dictionary from OfClients that WaitAsync locks.
     private readonly object _gate;
     private readonly Dictionary<string, TaskCompletionSource> _waiters = new(StringComparer.Ordinal);
 
@@ -72,7 +72,7 @@ internal sealed class LeaseAdmission
                 admission._signal.Writer.Complete();
         }
 
-        // Signal only after a cancellation. An admitted waiter is about to create a lease, which triggers the watch anyway.
+        // A canceled waiter may unblock the others, so check again. An admitted waiter's new lease triggers that check through the watch.
         if (cancellationToken.IsCancellationRequested)
             admission.Signal();
         return !cancellationToken.IsCancellationRequested;
@@ -122,7 +122,10 @@ internal sealed class LeaseAdmission
         }
     }
 
-    /// <summary>Watches a waiter's znode or the leases. One free lease is ignored, because the entry lock's holder will take it.</summary>
+    /// <summary>
+    /// Watches the leases or an earlier waiter's znode. Admission checks pause while that znode exists, or while at most one lease is free,
+    /// because the entry lock's holder will take that lease.
+    /// </summary>
     private IDisposable Watch(ZnodePath path) => path == _leases
         ? _client.ObserveChildren(path).Subscribe(view => Observed(view.Current?.Names.Count >= _maxCount - 1), _ => _isBlocked = false)
         : _client.Observe(path).Subscribe(view => Observed(view.Current is not null), _ => _isBlocked = false);
@@ -141,7 +144,10 @@ internal sealed class LeaseAdmission
         }
     }
 
-    /// <summary>Lists a short queue again. For a long queue, it reads only the first znodes, to keep the total cost linear.</summary>
+    /// <summary>
+    /// Updates the cached children of the entry lock. A short queue is listed again. In a long queue, only the first znodes are checked for
+    /// deletion, because a full listing after every release would have quadratic cost.
+    /// </summary>
     private async Task RefreshQueueAsync()
     {
         if (FirstWaiter() is not { } first || (first + (long)_maxCount) * NamesPerRead > _queue.Count)

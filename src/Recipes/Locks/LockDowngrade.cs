@@ -92,7 +92,7 @@ internal sealed class LockDowngrade(RecipeContext context, ContenderQueue reader
             if (outcome.Error != ErrorCode.BadVersion)
                 return outcome;
 
-            // If the writer's znode is gone, the next attempt reports that.
+            // The writer's data has changed, so retry with the new data. If its znode is gone, the retry fails with NoNode.
             if (await context.Client.TryGetAsync(writer, cancellationToken) is { } present)
                 (data, version) = (present.Data, present.Stat.Version);
         }

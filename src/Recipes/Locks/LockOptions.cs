@@ -24,7 +24,9 @@ public sealed class LockOptions
     /// </summary>
     public ContenderNaming Naming { get; set; }
 
-    /// <summary>Whether the lock belongs to another recipe. Such a lock has few parent znodes, so the server cleans them up.</summary>
+    /// <summary>
+    /// Whether the lock is part of another recipe. Such locks have few parents, so the client leaves their deletion to the server.
+    /// </summary>
     private bool IsPart { get; init; }
 
     /// <summary>

@@ -45,7 +45,6 @@ public sealed record LockContender(ZnodePath Path, string Identity, long Session
     /// </summary>
     public string? Application { get; init; }
 
-    /// <summary>Describes the contenders of a lock from their znodes, which are in queue order.</summary>
     internal static IReadOnlyList<LockContender> Describe(IEnumerable<ContenderView> views) => [.. views.Select(static (view, position) =>
     {
         (string identity, string? traceParent) = ContenderIdentity.Read(view.Text, out string? application);

@@ -10,7 +10,6 @@ internal static class LockTimeout
             throw new ArgumentOutOfRangeException(nameof(timeout), timeout, TimeoutText.Invalid);
     }
 
-    /// <summary>Returns the remaining part of a timeout, or zero if it has elapsed.</summary>
     public static TimeSpan Left(TimeSpan timeout, TimeSpan elapsed) =>
         timeout == Timeout.InfiniteTimeSpan ? timeout : timeout > elapsed ? timeout - elapsed : TimeSpan.Zero;
 
@@ -23,7 +22,6 @@ internal static class LockTimeout
         return await attempt(wait) ?? throw Passed(what, wait);
     }
 
-    /// <summary>Validates an optional timeout. Null means infinite.</summary>
     public static TimeSpan Of(TimeSpan? timeout)
     {
         TimeSpan wait = timeout ?? Timeout.InfiniteTimeSpan;

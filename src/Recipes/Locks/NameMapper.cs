@@ -4,8 +4,8 @@ using Microsoft.Extensions.Logging;
 namespace Coordination.Recipes;
 
 /// <summary>
-/// Maps lock names to paths, and warns once about a name with an extra slash. The slash must not be ignored, because earlier versions of
-/// this library would then lock a different path for the same name.
+/// Maps lock names to paths, and warns once about a name with a leading, trailing or doubled slash. Such a name is not normalized, because
+/// it would then map to a different lock than in earlier versions of this library.
 /// </summary>
 internal sealed class NameMapper(ILogger logger)
 {

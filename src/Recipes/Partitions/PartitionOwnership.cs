@@ -26,7 +26,7 @@ internal sealed class PartitionOwnership(ZnodePath members, string self, string[
         return true;
     }
 
-    // Keep the current assignment while the connection is suspended, because the view may be stale. The partition locks keep that safe.
+    // Keep the current assignment while disconnected. Even if it is stale, each partition's lock prevents two concurrent owners.
     protected override ImmutableHashSet<string>? Build(Freshness freshness) =>
         freshness == Freshness.Suspended ? null : _ids.Contains(self) ? _won.ToImmutable() : [];
 

@@ -108,10 +108,10 @@ internal sealed class Partitioner : IPartitioner
         }
     }
 
-    /// <returns>
-    /// The lock handle, or null if the client is disposed. Disposal is detected here because the application's work can also throw
-    /// <c>ObjectDisposedException</c>.
-    /// </returns>
+    /// <summary>
+    /// Acquires a partition's lock, or returns null if the client is disposed. The caller cannot simply catch
+    /// <c>ObjectDisposedException</c>, because the application's delegate can throw it too.
+    /// </summary>
     private static async Task<LockHandle?> TryAcquireAsync(DistributedLock guard, CancellationToken cancellationToken)
     {
         using IDisposable quiet = CoordinationDiagnostics.SuppressRootSpans();

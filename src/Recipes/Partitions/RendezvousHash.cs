@@ -16,11 +16,12 @@ internal static class RendezvousHash
         .DefaultIfEmpty()
         .Aggregate(static (best, next) => Outranks(next, best) ? next : best).Member;
 
-    /// <summary>Compares two members by weight, and by ID if their weights are equal.</summary>
     public static bool Outranks((ulong Weight, string Member) x, (ulong Weight, string Member) y) =>
         x.Weight != y.Weight ? x.Weight > y.Weight : string.CompareOrdinal(x.Member, y.Member) > 0;
 
-    /// <summary>Hashes a member and a partition. The separator U+0000 cannot occur in the name of a znode.</summary>
+    /// <summary>
+    /// Hashes a member ID and a partition name, joined by U+0000. The ID is a znode name, so it cannot contain that character.
+    /// </summary>
     public static ulong Weight(string member, string partition)
     {
         int longest = Encoding.UTF8.GetMaxByteCount(member.Length + 1 + partition.Length);

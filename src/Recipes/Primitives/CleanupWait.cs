@@ -25,7 +25,8 @@ internal sealed class CleanupWait(ICoordinationClient client, TimeProvider time)
         Task wait = ObserveAsync(cleanup, giveUp);
         await Task.WhenAny(wait, _stopping.Task);
 
-        // If an earlier cleanup is overdue, do not wait: responses arrive in order, so this cleanup cannot complete before it.
+        // During shutdown, skip the wait if an earlier cleanup timed out and is still pending. Responses arrive in order, so this cleanup
+        // cannot complete first.
         if (wait.IsCompleted || !_overdue.IsCompleted)
             return;
 

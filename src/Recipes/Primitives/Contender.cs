@@ -10,7 +10,7 @@ namespace Coordination.Recipes;
 /// <param name="Data">The znode's data, which identifies its owner.</param>
 internal sealed record Contender(ZnodePath Path, int Sequence, long Czxid, long Owner, ReadOnlyMemory<byte> Data)
 {
-    /// <summary>The contender's entry in its client's local queue, or null if it does not use one.</summary>
+    /// <summary>The contender's entry in the client's in-memory list of waiters for this path, or null if it is not in that list.</summary>
     public LocalWaiter? Waiter { get; init; }
 }
 
@@ -29,7 +29,6 @@ internal readonly record struct QueueView(ContenderPlace Place, string? First, l
 /// </summary>
 internal sealed record ContenderView(ZnodePath Path, string Text, ZnodeStat Stat, LockMode Mode, bool Holds);
 
-/// <summary>The outcome of a contender's wait.</summary>
 internal enum WaitOutcome
 {
     /// <summary>The contender is no longer blocked, and its znode belongs to the current session.</summary>

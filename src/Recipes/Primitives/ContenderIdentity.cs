@@ -16,7 +16,9 @@ internal sealed class ContenderIdentity(string text, bool traced = true)
 
     private readonly byte[] _plain = Encoding.UTF8.GetBytes(text);
 
-    /// <summary>Returns the znode data, with the span's trace context. It is never null, because Java clients fail on null data.</summary>
+    /// <summary>
+    /// Returns the identity as znode data, with the trace context if traced. Never null, because Java clients fail on null data.
+    /// </summary>
     public ReadOnlyMemory<byte> Data(Activity? activity) =>
         traced && activity is { IdFormat: ActivityIdFormat.W3C, Recorded: true, Id: { } id }
             ? Encoding.UTF8.GetBytes($"{text} {id}")
@@ -33,7 +35,6 @@ internal sealed class ContenderIdentity(string text, bool traced = true)
     /// <summary>Parses a contender's data into the owner's identity and the <c>traceparent</c>, if there is one.</summary>
     public static (string Identity, string? TraceParent) Read(string text) => Read(text, out _);
 
-    /// <summary>Parses a contender's data, including the name of the owner's application.</summary>
     public static (string Identity, string? TraceParent) Read(string text, out string? application)
     {
         (string owner, string? traceParent) = SplitTrace(text);
@@ -44,7 +45,9 @@ internal sealed class ContenderIdentity(string text, bool traced = true)
         return (isNamed ? owner[..space] : owner, traceParent);
     }
 
-    /// <summary>Whether an identity has the default format, which is the only format that an application name can follow.</summary>
+    /// <summary>
+    /// Whether an identity has the default <c>host/pid</c> format. An application name is appended only to such identities.
+    /// </summary>
     private static bool EndsWithProcessId(ReadOnlySpan<char> identity)
     {
         int last = identity.LastIndexOfAnyExceptInRange('0', '9');

@@ -11,7 +11,9 @@ internal static class ContenderName
     /// <summary>Sequence numbers above this cause a warning, because the server's counter has fewer than ten million values left.</summary>
     public const int SequenceWarning = int.MaxValue - 10_000_000;
 
-    /// <summary>Whether a name starts with Curator's <c>_c_</c>, which an application is unlikely to choose for a nested lock.</summary>
+    /// <summary>
+    /// Whether a name starts with Curator's <c>_c_</c> prefix. Such a child is assumed to be a contender, not another lock's path.
+    /// </summary>
     public static bool IsProtected(string name) => name.StartsWith("_c_", StringComparison.Ordinal);
 
     /// <summary>

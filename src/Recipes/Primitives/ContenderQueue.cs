@@ -12,7 +12,6 @@ internal sealed class ContenderQueue(RecipeContext context, ZnodePath path, Queu
 {
     private static readonly DeleteOptions Guaranteed = new() { Guaranteed = true };
 
-    /// <summary>Creates a queue whose contenders are of the first kind in the rules.</summary>
     public ContenderQueue(RecipeContext context, ZnodePath path, QueueRules rules)
         : this(context, path, rules, rules.Kinds[0])
     {
@@ -84,7 +83,7 @@ internal sealed class ContenderQueue(RecipeContext context, ZnodePath path, Queu
         }
         catch (ZnodeExistsException)
         {
-            // The name contains a UUID, so it cannot collide. From a Coordination server, this error means an exhausted sequence counter.
+            // A name with a UUID cannot really collide. A Coordination server returns NodeExists when the sequence counter is exhausted.
             throw new SequenceExhaustedException(Path);
         }
         finally
@@ -146,7 +145,7 @@ internal sealed class ContenderQueue(RecipeContext context, ZnodePath path, Queu
     /// <returns>True if the znode is known to have been deleted by another client or with its session.</returns>
     public Task<bool> LeaveAsync(Contender contender)
     {
-        // Send the delete before waking the next local waiter. Its reads are then ordered after the delete, without awaiting the reply.
+        // Send the delete before waking this client's next waiter. A session's requests run in order, so that waiter will see the delete.
         Task<bool> deleting = DeleteAsync(contender);
         contender.Waiter?.Leave();
         return deleting;
@@ -163,8 +162,8 @@ internal sealed class ContenderQueue(RecipeContext context, ZnodePath path, Queu
     }
 
     /// <summary>
-    /// Whether an existing znode at the contender's path is really this contender. That is certain if the name has a UUID. Otherwise, the
-    /// czxid must match.
+    /// Checks that the contender's path has not been reused by another znode, by comparing the czxid. A name with a UUID cannot be reused,
+    /// so for such a name this returns true without a read.
     /// </summary>
     public async ValueTask<bool> StillExistsAsync(Contender contender, CancellationToken cancellationToken) =>
         !HasUnprefixedNames || (await context.Client.ExistsAsync(contender.Path, cancellationToken))?.Czxid == contender.Czxid;
@@ -206,8 +205,12 @@ internal sealed class ContenderQueue(RecipeContext context, ZnodePath path, Queu
             .ConfigureAwait(ConfigureAwaitOptions.ContinueOnCapturedContext | ConfigureAwaitOptions.ForceYielding);
     }
 
-    /// <summary>Checks that the blockers are real contenders, and waits for one to leave unless the timeout has elapsed.</summary>
-    /// <returns>Whether the contender is still blocked after the timeout, and its new position if the server sent the queue.</returns>
+    /// <summary>
+    /// Checks that the znodes ahead are real contenders, and waits for one of them to leave unless the timeout has elapsed.
+    /// </summary>
+    /// <returns>
+    /// Whether the contender is still blocked after the timeout, and its new position if the watch event listed the queue.
+    /// </returns>
     private async ValueTask<(bool TimedOut, QueueView? Next)> WaitForBlockerAsync(
         Contender contender, QueueView queueView, ContenderReader reader, WaitLimit limit, Acquisition acquisition,
         CancellationToken cancellationToken)
@@ -220,7 +223,7 @@ internal sealed class ContenderQueue(RecipeContext context, ZnodePath path, Queu
         if (!hasElapsed && contender.Waiter?.Predecessor is null)
             await limit.WaitAsync(wait.RunAsync, cancellationToken);
 
-        // If a supposed blocker was a nested lock, there may be thousands more, so identify them all with one listing.
+        // If the znode ahead was the path of another lock nested under this one, there may be thousands more. Identify them all at once.
         bool isBlocked = await check;
         if (!isBlocked && reader.FoundNested)
             await reader.ListAsync(cancellationToken);

@@ -5,8 +5,9 @@ using Coordination.Protocol;
 namespace Coordination.Recipes;
 
 /// <summary>
-/// Distinguishes contenders from the znodes of nested locks. The lock <c>file/block-0000000000</c> is a child of the lock <c>file</c> and
-/// is named like a contender, but it is not ephemeral. Create a new reader for each call.
+/// Distinguishes contenders (a lock's holders and waiters) from nested locks, whose paths are under the lock's path. For example, the lock
+/// <c>file/block-0000000000</c> is named like a contender of the lock <c>file</c>, but it is not ephemeral. An instance remembers the
+/// nested locks that it finds, so create a new one for each operation.
 /// </summary>
 internal sealed class ContenderReader(ICoordinationClient client, ZnodePath path, QueueRules rules)
 {
@@ -17,7 +18,6 @@ internal sealed class ContenderReader(ICoordinationClient client, ZnodePath path
 
     private HashSet<string>? _nested;
 
-    /// <summary>Whether a check has found a nested lock.</summary>
     public bool FoundNested => _nested is not null;
 
     /// <summary>Parses the children, without those that are known to be nested locks.</summary>
@@ -49,8 +49,8 @@ internal sealed class ContenderReader(ICoordinationClient client, ZnodePath path
     }
 
     /// <summary>
-    /// Whether a child with a contender's name is a contender: it is ephemeral, or it is kazoo's optional persistent contender, which never
-    /// has children.
+    /// Whether a child that is named like a contender really is one. It must be ephemeral, or else have a kazoo name and never have had
+    /// children, because kazoo can optionally use persistent znodes as contenders.
     /// </summary>
     public bool IsContender(string name, in ZnodeStat stat) => stat.EphemeralOwner != 0 || (stat.Cversion == 0 && IsKazooName(name));
 

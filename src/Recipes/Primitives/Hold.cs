@@ -4,9 +4,8 @@ using Coordination.Protocol;
 namespace Coordination.Recipes;
 
 /// <summary>
-/// Ownership of a lock or leadership by a contender at the front of its queue. It keeps a session hold
-/// (<see cref="ICoordinationClient.HoldSession"/>) until the contender's znode is deleted, because the session deadline is reliable only
-/// during such a hold.
+/// Ownership of a lock, lease or leadership. It keeps the result of <see cref="ICoordinationClient.HoldSession"/> until the holder's znode
+/// is deleted. Only while that result is kept can the client rely on its estimate of the earliest time that the session can expire.
 /// </summary>
 internal sealed class Hold : IFenced, IAsyncDisposable
 {
@@ -14,9 +13,9 @@ internal sealed class Hold : IFenced, IAsyncDisposable
     private const int Lost = 1;
     private const int Released = 2;
 
-    // The delay before the holder watches its own znode. Most locks are released sooner, which saves a request, a response and an event. A
-    // shorter delay would cost CPU: when the earliest timer is due, the runtime wakes the thread pool even if that timer was disposed, and
-    // the pool spins for half a millisecond.
+    // The delay before the holder watches its own znode. Most locks are released sooner and never need the watch. A shorter delay would
+    // cost CPU: when the earliest timer is due, the runtime wakes the thread pool even if that timer was disposed, and the pool spins for
+    // half a millisecond.
     private static readonly TimeSpan WatchDelay = TimeSpan.FromMilliseconds(200);
 
     private readonly RecipeContext _context;
@@ -134,7 +133,7 @@ internal sealed class Hold : IFenced, IAsyncDisposable
 
     public ValueTask DisposeAsync() => new(ReleaseAsync());
 
-    /// <summary>Whether the contender's znode exists, or null if the quorum check is inconclusive.</summary>
+    /// <summary>Asks a quorum whether the holder's znode exists. Returns null if the check fails with an error other than NoNode.</summary>
     private async Task<bool?> StillExistsAsync(CancellationToken cancellationToken)
     {
         try
@@ -149,7 +148,7 @@ internal sealed class Hold : IFenced, IAsyncDisposable
             // Servers with a full disk reject the transaction. A sync also consults a quorum and needs no disk space.
             await _context.Client.SyncAsync(Contender.Path, cancellationToken);
 
-            // A downgraded reader keeps the writer's czxid, so a znode with a UUID in its name is identified by name alone.
+            // Compare the czxid only for names without a UUID. After a downgrade, Contender.Czxid is the writer's and would not match.
             return await _context.Client.ExistsAsync(Contender.Path, cancellationToken) is { } stat
                 && (!_queue.HasUnprefixedNames || stat.Czxid == Contender.Czxid);
         }
@@ -184,7 +183,7 @@ internal sealed class Hold : IFenced, IAsyncDisposable
 
     private void Start(HoldPolicy policy)
     {
-        // The client's own thread cancels the lost token directly, so a busy thread pool delays only this callback's bookkeeping.
+        // A busy thread pool can delay this callback, but not HandleLostToken, which the client's own thread cancels directly.
         _onSessionLost = _session.Lost.UnsafeRegister(static hold => ((Hold)hold!).Lose(HoldLoss.Session), this);
         if (policy == HoldPolicy.Standard)
             _onSuspended = _context.Client.SessionChanges.Subscribe(OnSessionChange);

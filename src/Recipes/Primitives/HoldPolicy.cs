@@ -13,7 +13,6 @@ public enum HoldPolicy
     Standard,
 }
 
-/// <summary>Why ownership of a lock or leadership was lost.</summary>
 internal enum HoldLoss
 {
     /// <summary>The session ended or is presumed lost.</summary>

@@ -41,7 +41,7 @@ internal sealed class HoldRequest(RecipeContext context, ContenderQueue queue, s
     public async Task<Hold?> RunAsync(
         Acquisition acquisition, WaitLimit limit, IProgress<int>? position, bool hasQueued, CancellationToken cancellationToken)
     {
-        // Only reserve the session. A waiter does not own the lock yet, so it needs no quorum heartbeats.
+        // A reservation, unlike HoldSession, sends no heartbeats that a quorum must confirm. A waiter owns nothing yet, so it needs none.
         using ISessionReservation reservation = context.Client.ReserveSession();
         int failures = 0;
         while (true)
@@ -76,13 +76,13 @@ internal sealed class HoldRequest(RecipeContext context, ContenderQueue queue, s
                     : WaitWithSideWorkAsync(arrival, limit, acquisition, position, cancellationToken));
                 while (outcome == WaitOutcome.First && (sessionHold = reservation.TryHold()) is null)
                 {
-                    // An outage can delay the quorum's confirmation of the session, so check afterward that the contender's znode still
-                    // exists.
+                    // A quorum must confirm that the session is alive before the lock is granted. That can take long during an outage, so
+                    // check afterward that the contender's znode still exists.
                     await ConfirmAsync(reservation, limit, cancellationToken);
                     outcome = await Queue.WaitUntilFirstAsync(new(contender, View: null), limit, acquisition, cancellationToken);
                 }
 
-                // TryBegin checks the session ID after TryHold, which proves that the quorum confirmed the contender's own session.
+                // The quorum may have confirmed a newer session. TryBegin returns null unless the current session owns the contender.
                 if (sessionHold is not null)
                     hold = Hold.TryBegin(context, Queue, contender, policy, recipe, sessionHold);
                 if (hold is not null || outcome == WaitOutcome.Behind)

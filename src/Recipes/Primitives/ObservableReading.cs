@@ -25,8 +25,8 @@ internal static class ObservableReading
     }
 
     /// <summary>
-    /// Reads an observable with <c>await foreach</c>. At most one value is buffered: if the loop falls behind, <c>merge</c> combines the
-    /// buffered value with the newer one.
+    /// Reads an observable with <c>await foreach</c>. At most one value is buffered: if the consumer falls behind, <c>merge</c> combines
+    /// the buffered value with the newer one.
     /// </summary>
     public static async IAsyncEnumerable<T> ReadLatestAsync<T>(
         this IObservable<T> source, Func<T, T, T> merge, [EnumeratorCancellation] CancellationToken cancellationToken)
@@ -44,7 +44,9 @@ internal static class ObservableReading
         }
     }
 
-    /// <summary>Returns the freshness of two merged views. <c>Resynced</c> overrides <c>Live</c>, so that no resync is hidden.</summary>
+    /// <summary>
+    /// Returns the newer freshness, except that <c>Live</c> does not replace <c>Resynced</c>, so a slow consumer sees the resync.
+    /// </summary>
     public static Freshness Merge(Freshness waiting, Freshness newer) =>
         waiting == Freshness.Resynced && newer == Freshness.Live ? Freshness.Resynced : newer;
 

@@ -6,8 +6,9 @@ using Coordination.Protocol;
 namespace Coordination.Recipes;
 
 /// <summary>
-/// Tracks a client's unfinished deletes of contenders without a UUID, which take several round trips. A new attempt must wait for them.
-/// Otherwise it would queue after the client's old znode, and attempts with a zero timeout could keep failing on a free lock.
+/// Tracks a client's unfinished deletes of lock znodes whose names have no UUID. Such a delete takes several round trips, and a new
+/// acquisition must wait for it. Otherwise, the new znode would queue after the old one, and zero-timeout attempts could keep failing on a
+/// free lock.
 /// </summary>
 internal static class PendingRemovals
 {

@@ -35,7 +35,6 @@ internal sealed class PooledStream<T>(IObservable<T> source, Func<T, T, T> merge
         }
         catch (OperationCanceledException) when (ended.IsCancellationRequested)
         {
-            // Unsubscribed.
             return;
         }
         catch (Exception e) when (!isTelling)

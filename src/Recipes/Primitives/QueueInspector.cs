@@ -35,7 +35,8 @@ internal sealed class QueueInspector(ICoordinationClient client, ZnodePath path,
         if (rules.Kinds.Count == 1)
             return asked;
 
-        // A downgrading writer no longer watches its znode, so also notify the reader with the same sequence number.
+        // A writer may have just downgraded to a reader and stopped watching its old znode. Its new znode has the same sequence number, so
+        // list the queue again and send the request to that znode too.
         IEnumerable<QueueEntry> readers = reader.Read(await client.NamesAsync(path, cancellationToken)).InOrder()
             .Except(holders)
             .Where(entry => holders.Exists(holder => holder.Sequence == entry.Sequence));

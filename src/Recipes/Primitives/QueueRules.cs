@@ -19,7 +19,7 @@ internal sealed record QueueRules(IReadOnlyList<ContenderKind> Kinds, int Places
     /// <summary>Curator's <c>LeaderLatch</c>.</summary>
     public static readonly QueueRules Latch = new([new("latch-", LockMode.Exclusive, "latch-")]);
 
-    // Cache the rules, because a client's local queues are keyed by path and ContenderKind instance.
+    // Create each set of rules once. LocalQueues uses ContenderKind in its keys, and separately created kinds do not compare equal.
     private static readonly QueueRules[] Mutexes = [.. Enum.GetValues<ContenderNaming>().Select(NewMutex)];
     private static readonly QueueRules[] ReaderWriters = [.. Enum.GetValues<ContenderNaming>().Select(NewReaderWriter)];
     private static readonly ContenderKind Lease = new("lease-", LockMode.Shared, "lease-");

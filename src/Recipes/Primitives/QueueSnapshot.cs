@@ -1,6 +1,5 @@
 namespace Coordination.Recipes;
 
-/// <summary>A contender's parsed name.</summary>
 internal readonly record struct QueueEntry(string Name, int Sequence, ContenderKind Kind);
 
 /// <summary>A contender's position in its queue.</summary>
@@ -57,7 +56,8 @@ internal sealed class QueueSnapshot
     }
 
     /// <summary>
-    /// Finds a contender's position. A contender with the same sequence number (a downgraded writer) does not count as ahead.
+    /// Finds a contender's position. A znode with the same sequence number does not count as ahead: a writer that downgrades to a reader
+    /// briefly has two such znodes.
     /// </summary>
     public ContenderPlace Find(string name, int sequence, ContenderKind kind)
     {

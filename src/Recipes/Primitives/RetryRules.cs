@@ -5,7 +5,6 @@ namespace Coordination.Recipes;
 
 internal static class RetryRules
 {
-    /// <summary>The delay before a retry after a transient failure.</summary>
     public static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(100);
 
     /// <summary>The delay before a retry while the servers reject writes.</summary>
@@ -20,8 +19,8 @@ internal static class RetryRules
             or CoordinationException { Code: ErrorCode.SessionMoved or ErrorCode.OperationTimeout or ErrorCode.ThrottledOp };
 
     /// <summary>
-    /// Whether the servers rejected a write because of a full disk or a lost quorum. The write had no effect. The condition can last, so
-    /// cleanup continues in the background.
+    /// Whether the servers rejected a write because of a full disk or a lost quorum. The write had no effect. This can last a long time, so
+    /// a rejected cleanup is retried in the background instead of blocking its caller.
     /// </summary>
     public static bool IsWriteRejection(Exception failure) => failure is CoordinationException { Code: ErrorCode.NotReadOnly };
 }

@@ -78,8 +78,8 @@ internal sealed class UnprefixedContenders(RecipeContext context)
         PendingRemovals.NoteAsync(context.Client, path.Parent, PersistAsync(() => DeleteOnceAsync(path, czxid)));
 
     /// <summary>
-    /// Skips the next sequence number. A nested lock can have the name that the server would assign next, and a failed create does not
-    /// advance the counter.
+    /// Advances the parent's sequence counter by creating and deleting a placeholder. Without this, a create would keep failing if a child,
+    /// such as another lock's path, already has the next name, because a failed create does not advance the counter.
     /// </summary>
     /// <returns>False if the counter is exhausted.</returns>
     private async Task<bool> TrySkipNumberAsync(ZnodePath parent, CancellationToken cancellationToken)
@@ -128,7 +128,7 @@ internal sealed class UnprefixedContenders(RecipeContext context)
     }
 
     /// <summary>
-    /// Retries a step until it succeeds. If the servers reject writes, the caller stops waiting and the retries continue.
+    /// Retries a step until it succeeds. If the servers reject writes, the task fails and the retries continue in the background.
     /// </summary>
     private async Task PersistAsync(Func<Task> step, TimeSpan delay = default)
     {

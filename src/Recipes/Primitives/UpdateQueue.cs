@@ -59,7 +59,9 @@ internal sealed class UpdateQueue
         }
     }
 
-    /// <summary>Returns the cached result of the previous update, or else reads the znode. A second call always reads.</summary>
+    /// <summary>
+    /// Returns the znode as the previous update wrote it, or else reads it. The cached znode is used once, so a retry reads.
+    /// </summary>
     public ValueTask<Znode?> ReadAsync(CancellationToken cancellationToken)
     {
         Znode? written = _skippedReads < MaxSkippedReads ? _written : null;
@@ -76,7 +78,7 @@ internal sealed class UpdateQueue
         await _gate.WaitAsync(cancellationToken);
         try
         {
-            // Fail the callers that queued during an outage together. Otherwise each would wait for the operation timeout in turn.
+            // If an update could not reach a server, fail all callers that were queued behind it. Otherwise each would time out in turn.
             if (_outage is { } outage && arrival <= outage.Arrivals)
                 throw new ConnectionUnavailableException(outage.Error.Message, _path, outage.Error);
 

@@ -4,16 +4,16 @@ using Coordination.Protocol;
 namespace Coordination.Recipes;
 
 /// <summary>
-/// The timeout of one call. It interrupts waits for other clients, but not requests. When it has elapsed, the recipe checks the server once
-/// more, and reports a timeout only if another client still blocks the caller. If no server responds within the larger of the timeout and
-/// the operation timeout, the call fails with <see cref="ConnectionUnavailableException"/>.
+/// The timeout of one recipe call. It interrupts waits for other clients, but not requests to the server. After the timeout, the recipe
+/// checks the server once more, and reports a timeout only if another client still blocks the caller. If no server responds within this
+/// timeout or the client's <c>OperationTimeout</c>, whichever is longer, the call throws <see cref="ConnectionUnavailableException"/>.
 /// </summary>
 internal sealed class WaitLimit : IDisposable
 {
     /// <summary>The minimum time that a connected server has to answer the final check after the timeout.</summary>
     private static readonly TimeSpan LastCheck = TimeSpan.FromSeconds(1);
 
-    /// <summary>Timers accept at most 49 days, so a longer timeout is measured in steps.</summary>
+    /// <summary>The longest timer interval. Timers accept at most 49 days, so a longer timeout is measured in several steps.</summary>
     private static readonly TimeSpan LongestStep = TimeSpan.FromDays(30);
 
     private static readonly WaitLimit Unlimited = new();
@@ -48,7 +48,6 @@ internal sealed class WaitLimit : IDisposable
     /// <summary>Whether the timeout has elapsed, so that the caller must not wait for another client again.</summary>
     public bool HasElapsed => _elapsed is { IsCancellationRequested: true };
 
-    /// <summary>Canceled when the timeout elapses.</summary>
     public CancellationToken Elapsed => _elapsed?.Token ?? CancellationToken.None;
 
     // Fall back to the default, because a mocked client returns zero.
@@ -121,7 +120,7 @@ internal sealed class WaitLimit : IDisposable
     /// </summary>
     public bool Retries(Exception failure) => RetryRules.IsTransient(failure) && !(HasElapsed && failure is ConnectionUnavailableException);
 
-    /// <summary>Pauses before a retry, and keeps the failure as the cause in case the call runs out of time.</summary>
+    /// <summary>Pauses before a retry. If the call later runs out of time, the failure is reported as the inner exception.</summary>
     public async Task PauseAsync(Exception failure, TimeProvider time, CancellationToken cancellationToken)
     {
         if (_timer is not null)
@@ -134,7 +133,8 @@ internal sealed class WaitLimit : IDisposable
     }
 
     /// <summary>
-    /// Records that one of several locks or leases was acquired. After the timeout, this extends the deadline for the next one.
+    /// Records that one of several locks or leases was acquired. If the timeout has already elapsed, the server gets another
+    /// <c>OperationTimeout</c> to answer the requests for the next one.
     /// </summary>
     public void Progressed()
     {

@@ -33,7 +33,7 @@ internal static class ZnodeDeletion
         Task deleted = context.WaitUntilLostAsync(path, stop.Token);
         try
         {
-            // This read comes after the first read of WaitUntilLostAsync, so that task detects any later deletion.
+            // WaitUntilLostAsync read the path before this request. If the target still exists now, that task is watching the right znode.
             if (await context.Client.ExistsAsync(path, cancellationToken) is { } stat && isTarget(stat))
                 await deleted;
         }

@@ -33,8 +33,8 @@ internal sealed class DistributedQueue(RecipeContext context, ZnodePath path, Qu
             }
             catch (ZnodeNotFoundException)
             {
-                // The queue's path is persistent, not a container, because Curator's consumers create it only at startup and need it to
-                // stay.
+                // Create the queue's path as a persistent znode. Curator's consumers create it only at startup, so it must not be a
+                // container, which the server deletes when it is empty.
                 await EnsureAsync(cancellationToken);
             }
         }

@@ -5,8 +5,8 @@ using Coordination.Protocol;
 namespace Coordination.Recipes;
 
 /// <summary>
-/// The ephemeral znode that locks a queue item. The next consumer reuses its name, so the lock cannot fence writes. The client deletes it
-/// only in the session that created it; otherwise, the server deletes it when that session ends.
+/// The ephemeral znode that locks a queue item. The next consumer's lock has the same name, so the znode's existence does not prove
+/// ownership. The client therefore deletes it only in the session that created it. If that session ends, the server deletes it.
 /// </summary>
 internal sealed class ItemLock : IAsyncDisposable
 {
@@ -31,7 +31,6 @@ internal sealed class ItemLock : IAsyncDisposable
 
     public ZnodePath Path { get; }
 
-    /// <summary>Canceled when the lock's session is lost.</summary>
     public CancellationToken LostToken => Loss.Token;
 
     /// <summary>Cancels <see cref="LostToken"/> and the sources that are linked to it.</summary>
@@ -128,7 +127,8 @@ internal sealed class ItemLock : IAsyncDisposable
     }
 
     /// <summary>
-    /// Deletes the znode that a create with an unknown outcome may have left. The caller stops waiting if the servers reject writes.
+    /// Deletes the lock znode if it still contains this consumer's marker. Used when a create or delete failed or has an unknown outcome.
+    /// If the servers reject writes, the task completes and the retries continue in the background.
     /// </summary>
     private static async Task RemoveAsync(RecipeContext context, ZnodePath path, byte[] mark, TimeSpan delay = default)
     {

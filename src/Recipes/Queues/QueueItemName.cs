@@ -15,7 +15,7 @@ internal static class QueueItemName
     private const char Fence = '|';
 
     /// <summary>Returns the name of a new item, without the sequence number.</summary>
-    /// <exception cref="ArgumentException">The place is missing or belongs to another kind of queue.</exception>
+    /// <exception cref="ArgumentException">The priority, due time or ID is missing or does not match the kind of queue.</exception>
     public static string Of(QueueKind kind, QueuePlace place) => (kind, place) switch
     {
         (QueueKind.Fifo, (null, null, null)) => Prefix,
@@ -28,7 +28,6 @@ internal static class QueueItemName
             + "only Id for an Identified queue, and nothing for other kinds.", nameof(place)),
     };
 
-    /// <summary>Removes the sequence number from an item's name, so that the item can be requeued.</summary>
     public static string WithoutSequence(string name) => name[..^SequenceDigits];
 
     /// <summary>Sorts the items of a queue into delivery order.</summary>

@@ -44,7 +44,7 @@ internal sealed class QueueReader : IDisposable
             }
             catch (Exception e) when (RetryRules.IsTransient(e) || RetryRules.IsWriteRejection(e))
             {
-                // The failed item was already removed from the cached list. Force a new listing, because no watch event may trigger one.
+                // An item that could not be locked has left the cached list, and no watch event may follow. Force a new listing to find it.
                 _known.Clear();
                 _context.Logger.WaitInterrupted(_path, e);
                 await Task.Delay(RetryRules.IsWriteRejection(e) ? RetryRules.WriteRejectionDelay : RetryRules.RetryDelay, _context.Time, cancellationToken);
@@ -65,7 +65,7 @@ internal sealed class QueueReader : IDisposable
 
     private async Task ListAsync(CancellationToken cancellationToken)
     {
-        // Clear the cached items whenever the change signal is consumed, so that the reader lists the queue again before it waits.
+        // Consume the change signal and clear the cache together. If the listing below fails, the empty cache forces another one.
         _changes.Reader.TryRead(out bool _);
         _known.Clear();
 

@@ -109,8 +109,8 @@ internal sealed class DistributedCounter(RecipeContext context, ZnodePath path, 
             Basis?.Stat.Czxid == earlier.Basis?.Stat.Czxid && Basis?.Stat.Version == earlier.Basis?.Stat.Version;
 
         /// <summary>
-        /// Whether the earlier attempt may have succeeded, judging by the znode just read. It cannot have if the znode's version is exactly
-        /// one higher but its value is different, because another client then wrote that version.
+        /// Whether the earlier write may have succeeded, judging by the znode just read. It certainly failed if the znode has the version
+        /// that the write would have produced but a different value, because another client then wrote that version.
         /// </summary>
         public bool MayShow(Addition earlier) => Before == earlier.After || Basis is null
             || Basis.Stat.Version != (earlier.Basis is { } basis ? unchecked(basis.Stat.Version + 1) : 0)

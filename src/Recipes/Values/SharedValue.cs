@@ -148,7 +148,7 @@ internal sealed class SharedValue<T> : ISharedValue<T>
         : new(_format.Read(znode, _seed), znode.Stat.Version, znode.Stat.Mzxid, freshness);
 
     /// <summary>
-    /// Converts a view for subscribers. Returns null if the data is unreadable, so that bad data does not end the stream.
+    /// Deserializes a watch result. Returns null if the data is unreadable, so that bad data does not end the subscribers' stream.
     /// </summary>
     private Versioned<T>? Read(ZnodeView view)
     {
@@ -164,8 +164,9 @@ internal sealed class SharedValue<T> : ISharedValue<T>
     }
 
     /// <summary>
-    /// Updates the current value. A view that is older than this instance's own write is ignored, because the next view shows that write.
-    /// The first view after a resync always applies, because servers restored from a backup can have lower zxids.
+    /// Updates the cached value from a watch result. A result that is older than this instance's own write is ignored, because the next
+    /// result shows that write. The first result after a resync is always used, because servers restored from a backup can have lower
+    /// zxids.
     /// </summary>
     private void Follow(ZnodeView view)
     {
@@ -174,7 +175,8 @@ internal sealed class SharedValue<T> : ISharedValue<T>
         {
             bool afterGap = _followed == 0 || view.Freshness == Freshness.Resynced;
 
-            // If the first view after a resync is unreadable, the old value may be stale. It must not be used to reject a compare-and-set.
+            // _followed is the watched znode's czxid, or 0 if the cached value is too uncertain for TrySetAsync to fail without asking the
+            // server. That is the case if the first result after a resync is unreadable.
             _followed = read is null && afterGap ? 0 : view.Current?.Stat.Czxid ?? 0;
             if (read is null || (read.IsWritten && !afterGap && read.Revision < _current.Revision))
                 _current = _current with { Freshness = view.Freshness };
@@ -184,7 +186,8 @@ internal sealed class SharedValue<T> : ISharedValue<T>
     }
 
     /// <summary>
-    /// Marks the value as stale after the watch fails. Until the watch resumes, the value is not used to reject a compare-and-set.
+    /// Marks the cached value as stale after the watch fails. Until the watch resumes, every compare-and-set is sent to the server instead
+    /// of being checked against the cached value first.
     /// </summary>
     private void Suspend(Exception error)
     {
@@ -203,8 +206,8 @@ internal sealed class SharedValue<T> : ISharedValue<T>
     }
 
     /// <summary>
-    /// Applies this instance's own write to the current value immediately, but only if the watch has already seen this znode. The watch
-    /// could miss both the creation and the deletion of an unseen znode, and the written value would then never be replaced.
+    /// Stores this instance's own write in <c>Current</c> immediately, but only if the watch has already reported this znode. Otherwise,
+    /// the znode could be created and deleted before the watch sees it, and <c>Current</c> would keep the written value forever.
     /// </summary>
     private Versioned<T> Written(T value, ZnodeStat stat)
     {

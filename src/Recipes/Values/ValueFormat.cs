@@ -55,7 +55,7 @@ internal sealed class JsonFormat<T>(JsonTypeInfo<T> type) : ValueFormat<T>
 }
 
 /// <summary>
-/// Four bytes, big endian: Curator's <c>SharedCount</c> and <c>DistributedAtomicInteger</c>, kazoo's <c>Counter</c> with
+/// A 4-byte big-endian integer, as in Curator's <c>SharedCount</c> and <c>DistributedAtomicInteger</c>, and in kazoo's <c>Counter</c> with
 /// <c>support_curator</c>.
 /// </summary>
 internal sealed class Int32Format : ValueFormat<int>

@@ -24,10 +24,12 @@ internal sealed class LossSignal
         _withSession = session.CancelWhenLost(_source);
     }
 
-    /// <summary>Canceled when the session is lost before <see cref="Detach"/>, or by <see cref="Cancel"/>.</summary>
+    /// <summary>Canceled by <see cref="Cancel"/>, or when the session is lost unless <see cref="Detach"/> was called first.</summary>
     public CancellationToken Token => _source.Token;
 
-    /// <summary>Cancels a source together with <see cref="Token"/>. Dispose the result before you dispose the source.</summary>
+    /// <summary>
+    /// Arranges for a source to be canceled when <see cref="Token"/> is. Dispose the result before you dispose the source.
+    /// </summary>
     public IDisposable Link(CancellationTokenSource source)
     {
         lock (_gate)

@@ -14,7 +14,10 @@ internal sealed class BlockerWait(
     /// <summary>The queue's children just after the blocker left, if the server included them in the watch event.</summary>
     public ZnodeChildren? Queue { get; private set; }
 
-    /// <summary>Waits until the nearest blocker, or any lease of a semaphore, is deleted. Only one contender waits for a lease.</summary>
+    /// <summary>
+    /// Waits until the nearest blocking znode is deleted. For a semaphore, any change to the leases ends the wait. That wakes only one
+    /// waiter, because the others are queued at the semaphore's entry lock.
+    /// </summary>
     public async Task RunAsync(CancellationToken cancellationToken)
     {
         // The preceding reads may have been retried in a newer session, which does not own the contender.
@@ -31,7 +34,7 @@ internal sealed class BlockerWait(
                 return;
             }
 
-            // Set the watch without waiting for the check. This saves a round trip, and the blocker is rarely a nested lock.
+            // Set the watch before the check has shown that the blocker is a real contender. It usually is, and this saves a round trip.
             Task<ZnodeChildren?> deleted = client.WaitUntilDeletedWithSiblingsAsync(path / queueView.Place.Nearest!, either.Token).AsTask();
             await ((Task)check).ConfigureAwait(RetryRules.NoThrow);
             if (check.IsCompletedSuccessfully && (await check || !reader.FoundNested))

@@ -21,7 +21,9 @@ internal sealed class LocalQueue(LocalQueues owner, ZnodePath path, ContenderKin
 
     public ContenderKind Kind => kind;
 
-    /// <summary>The number of callers, including those whose create is in flight. <see cref="LocalQueues"/> changes it.</summary>
+    /// <summary>
+    /// The number of callers in this queue, including those still creating their znode. Set by <see cref="LocalQueues"/>.
+    /// </summary>
     public int Users { get => _users; set => _users = value; }
 
     /// <summary>Whether several callers use the queue, in which case a listing of the znodes is cached for the others.</summary>
@@ -72,7 +74,10 @@ internal sealed class LocalQueue(LocalQueues owner, ZnodePath path, ContenderKin
             return node.Previous?.Value.Contender;
     }
 
-    /// <summary>Returns the task of the listing in flight, or a completed task if there is none or the waiter does not need it.</summary>
+    /// <summary>
+    /// Returns a task that completes when a pending getChildren request ends, so that the waiter can share its result. The task is already
+    /// complete if no request is pending or the cached listing was requested after the waiter joined.
+    /// </summary>
     public Task PendingListingFor(LocalWaiter waiter)
     {
         lock (_gate)
@@ -83,7 +88,9 @@ internal sealed class LocalQueue(LocalQueues owner, ZnodePath path, ContenderKin
         }
     }
 
-    /// <summary>Returns the blockers of a waiter in the shared listing, or null if the waiter needs a new listing.</summary>
+    /// <summary>
+    /// Returns the indexes of the znodes that block a waiter in the cached listing, or null if it must list the queue again.
+    /// </summary>
     public (SharedListing Listing, List<int> Blockers)? BlockersOf(LocalWaiter waiter)
     {
         lock (_gate)

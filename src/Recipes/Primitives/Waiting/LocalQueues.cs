@@ -25,7 +25,6 @@ internal sealed class LocalQueues
         }
     }
 
-    /// <summary>Removes a caller, and removes the queue if that was its last caller.</summary>
     public void Exit(LocalQueue queue)
     {
         lock (_gate)

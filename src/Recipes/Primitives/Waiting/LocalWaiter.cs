@@ -1,12 +1,13 @@
 namespace Coordination.Recipes;
 
 /// <summary>
-/// A contender's entry in a <see cref="LocalQueue"/>. The entry blocks later contenders of the same kind until the contender leaves. A
-/// reader's entry blocks them only until no writer is ahead of it.
+/// A contender's entry in a <see cref="LocalQueue"/>. The client's later contenders of the same kind wait in memory until the entry is
+/// removed. That normally happens when the contender's znode is deleted, but a reader's entry is removed as soon as no writer is ahead.
 /// </summary>
 internal sealed class LocalWaiter
 {
-    // Up to this many readers list the queue with their create, so a free read lock takes one round trip. Further readers share a listing.
+    // Up to this many of a client's readers list the lock's children in the same round trip as their create, so that a free read lock takes
+    // one round trip. Additional readers share one listing.
     private const int MaxReadersListing = 64;
 
     private readonly LinkedListNode<LocalWaiter> _node;
@@ -23,12 +24,14 @@ internal sealed class LocalWaiter
 
     public LocalQueue Queue { get; }
 
-    /// <summary>Whether to list the queue in the round trip of the create.</summary>
+    /// <summary>Whether to list the lock's children in the same round trip that creates the contender's znode.</summary>
     public bool ListsOnEntry { get; }
 
     public Contender? Contender { get; private set; }
 
-    /// <summary>The time at which the response to the create arrived, on the queue's logical clock.</summary>
+    /// <summary>
+    /// The value of the queue's logical clock when the znode's create returned. Listings with a higher stamp include the znode.
+    /// </summary>
     public long JoinedAt { get; private set; }
 
     /// <summary>Whether the holder has attempted a downgrade, in which case a reader's znode may have the same sequence number.</summary>
@@ -60,7 +63,9 @@ internal sealed class LocalWaiter
         onCanceled.Unregister();
     }
 
-    /// <summary>Records that no blocker is ahead.</summary>
+    /// <summary>
+    /// Records that nothing blocks this contender. A reader also leaves the local queue, so that the next reader can proceed.
+    /// </summary>
     public void ReachedFront()
     {
         Queue.First = Contender!.Path.Name;

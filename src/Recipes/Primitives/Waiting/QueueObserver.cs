@@ -4,12 +4,12 @@ using Coordination.Protocol;
 namespace Coordination.Recipes;
 
 /// <summary>
-/// Finds a contender's position. A short queue is listed each time. For a long queue, a client's waiters share one listing, and each reads
-/// only the znodes that the listing shows ahead of it. That keeps the total cost linear.
+/// Finds a contender's position in a lock's queue. A short queue is listed each time. For a long queue, a client's waiters share one
+/// listing, and each checks only whether the znodes ahead of it still exist. That keeps the total cost linear in the number of waiters.
 /// </summary>
 /// <remarks>
-/// A contender is first only if the server's responses prove it: a listing made after its create shows no blocker, or each blocker in such
-/// a listing was found absent and its own znode was then found present.
+/// A contender is reported as first in only two cases. Either a listing made after its znode was created shows no znode that blocks it, or
+/// every blocking znode in such a listing was found deleted and the contender's own znode was then found to exist.
 /// </remarks>
 internal sealed class QueueObserver(RecipeContext context, ZnodePath path, QueueRules rules, ContenderKind kind)
 {
@@ -19,7 +19,7 @@ internal sealed class QueueObserver(RecipeContext context, ZnodePath path, Queue
     {
         cancellationToken.ThrowIfCancellationRequested();
 
-        // Return early if the session is lost. Its waiters leave one at a time, so one that waited for a connection would block the rest.
+        // Return early if the session is lost. A client's waiters wake one at a time, so waiting for a connection would delay the rest.
         SessionInfo session = context.Client.Session;
         if (session.Id != contender.Owner || session.Lost.IsCancellationRequested)
             return new(default, First: null, ChangedBy: 0, Unverified: []);
@@ -34,7 +34,7 @@ internal sealed class QueueObserver(RecipeContext context, ZnodePath path, Queue
                 return new(new(IsPresent: true, Ahead: 1, ahead.Path.Name), waiter.Queue.First, ChangedBy: 0, Unverified: []);
             }
 
-            // Many waiters can time out at once, so let them share the first waiter's listing.
+            // Many waiters can time out at once. Wait for a listing that is already in flight, so that they do not each request one.
             while (waiter.Queue.PendingListingFor(waiter) is { IsCompleted: false } pending)
                 await pending.WaitAsync(cancellationToken);
             if (waiter.Queue.BlockersOf(waiter) is var (listing, blockers)
@@ -75,7 +75,8 @@ internal sealed class QueueObserver(RecipeContext context, ZnodePath path, Queue
                 local.Share(SharedListing.TryCreate(queue, kind, rules.DowngradeBlocks(kind), stamp));
         }
 
-        // Find the blockers that may be nested locks: the nearest one for a lock, or those without the _c_ prefix for a semaphore.
+        // A child that seems to block this contender may be the path of another lock, so the caller must verify it. For a lock, only the
+        // nearest blocker needs that. For a semaphore, every child without Curator's _c_ prefix does.
         ContenderPlace place = queue.Find(contender.Path.Name, contender.Sequence, kind);
         string[] unverified = [];
         if (place.Ahead >= rules.Places)

@@ -1,8 +1,9 @@
 namespace Coordination.Recipes;
 
 /// <summary>
-/// The blockers of one kind of waiter in one listing, in queue order, minus those found deleted since. No new blocker can appear ahead of a
-/// waiter, except a reader that results from a writer's downgrade. The lock of <see cref="LocalQueue"/> guards this object.
+/// A cached list of the znodes that can block one kind of waiter, in queue order, minus those found deleted since. The list stays usable
+/// because new znodes always queue after existing waiters. The exception is the reader's znode that a writer creates when it downgrades.
+/// The lock of <see cref="LocalQueue"/> guards this object.
 /// </summary>
 internal sealed class SharedListing
 {
@@ -40,7 +41,7 @@ internal sealed class SharedListing
         return new(blockers, queue.Entries.Count + (queue.Foreign?.Count ?? 0), stamp);
     }
 
-    /// <summary>Returns the name of a blocker. This needs no lock.</summary>
+    /// <summary>Returns the name of a blocker. Names never change, so the caller does not need to hold the queue's lock.</summary>
     public string NameAt(int index) => _blockers[index].Name;
 
     /// <summary>Returns the blockers ahead of a sequence number, nearest first, or null if a new listing is cheaper than reading them.</summary>
