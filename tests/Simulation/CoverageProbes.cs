@@ -1,6 +1,9 @@
 namespace Coordination.Simulation;
 
-/// <summary>The names of the coverage probes, grouped by how often runs hit them. A probe without hits marks untested code.</summary>
+/// <summary>
+/// The names of the coverage probes, grouped by how often runs hit them. A probe counts how often a named situation occurs, so a probe
+/// without hits marks untested code.
+/// </summary>
 internal static class CoverageProbes
 {
     /// <summary>Probes that every batch of 100 runs must hit. If one is not hit, the simulator has lost coverage.</summary>

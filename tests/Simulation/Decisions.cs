@@ -11,8 +11,8 @@ internal readonly record struct Decision(int Actor, int Number, string Kind)
 }
 
 /// <summary>
-/// Records the random faults and requests of a run. Omitting one from a rerun does not change the random choices of the others, so the
-/// shrinker can minimize a failing run.
+/// Records the random faults and requests of a run. Omitting one from a rerun does not change the random choices of the others, so
+/// <c>Shrinker</c> can minimize a failing run by omitting them.
 /// </summary>
 /// <param name="kept">The only decisions to execute; null for all.</param>
 internal sealed class Decisions(IReadOnlySet<Decision>? kept)

@@ -6,8 +6,8 @@ namespace Coordination.Simulation;
 
 /// <summary>
 /// Injects faults that lose durable data, such as a restart with an empty disk or an old backup. No ensemble survives arbitrary data loss,
-/// so a fault affects one server at a time, and only if the other servers do not need its data. They must form a quorum under one leader,
-/// and have all committed entries as well as the affected server's entries and accepted epoch.
+/// so a fault affects one server at a time, and only if the other servers do not need its data. That is the case if they form a quorum
+/// under one leader, have every committed entry and every entry of the affected server, and have reached its accepted epoch.
 /// </summary>
 internal sealed class DiskLosses(SimulatedCluster cluster)
 {
@@ -35,7 +35,6 @@ internal sealed class DiskLosses(SimulatedCluster cluster)
         return true;
     }
 
-    /// <summary>Stops a machine and gives it an empty disk.</summary>
     public void Wipe(SimulatedServer server)
     {
         Stop(server);

@@ -19,9 +19,9 @@ internal sealed class FinalChecks(SimulatedCluster cluster)
         long slowness = cluster.Plan.Slowness;
         Until((tick * 60) + slowness, "L1", "a leader is elected and all members serve", () => IsWhole());
 
-        // A follower detects a silent leader after syncLimit, and the leader detects the loss one tick later. A synchronizing follower
-        // needs initLimit, and an election may wait another initLimit for a member with a longer log. A reconfiguration adds time, because
-        // the candidates can change with each five-second election round.
+        // The longest acceptable outage. A follower detects a silent leader after syncLimit, and the leader detects its lost quorum one
+        // tick later. A synchronizing follower needs initLimit, and an election may wait another initLimit for a member with a longer log.
+        // A reconfiguration adds time, because the candidates can change with each five-second election round.
         long limit = (tick * (cluster.Plan.SyncLimit + 1 + (2 * RunPlan.InitLimit))) + slowness + (cluster.Plan.Reconfigures ? 10_000_000 : 0);
         if (cluster.Rules.Recovery.Outage > limit)
             throw new ViolationException("L1", $"the first commit came {cluster.Rules.Recovery.Outage / 1000} ms after healing; the limit is {limit / 1000} ms");

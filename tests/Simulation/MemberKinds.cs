@@ -18,7 +18,6 @@ internal sealed record MemberKinds
     /// <summary>A bit mask, by server id, of the servers that have only the features of release 0.1.0.</summary>
     public int Released { get; init; }
 
-    /// <summary>Whether every server runs the current version.</summary>
     public bool AreAllCurrent => (Apache | Released) == 0;
 
     /// <summary>Whether a server runs the current version, rather than Apache ZooKeeper or release 0.1.0.</summary>

@@ -33,7 +33,6 @@ internal sealed class RandomSource(ulong seed)
 
     public T Of<T>(params ReadOnlySpan<T> choices) => choices[Below(choices.Length)];
 
-    /// <summary>Creates an independent random source.</summary>
     public RandomSource Fork() => new(Next());
 
     public Random ToRandom() => new((int)(Next() >> 33));

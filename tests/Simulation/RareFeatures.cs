@@ -5,7 +5,8 @@ internal sealed record RareFeatures
 {
     public static readonly RareFeatures None = new();
 
-    // This mask for the seed disables all rare features in the first ten runs, which are the runs that find most planted defects.
+    // XORed with the run's seed. The value is chosen so that the first ten seeds enable no rare feature, because those seeds find most of
+    // the defects that are planted to test the simulator.
     private const ulong Purpose = 0xDF4F;
 
     /// <summary>Whether clients put quotas on subtrees, and servers enforce them.</summary>
@@ -17,7 +18,9 @@ internal sealed record RareFeatures
     /// <summary>The number of election messages per thousand that arrive twice.</summary>
     public int DuplicateVotes { get; init; }
 
-    /// <summary>The maximum total size of a session's ephemeral paths, all of which its close transaction must list.</summary>
+    /// <summary>
+    /// The maximum total size of a session's ephemeral paths. It is limited because the transaction that closes the session lists them all.
+    /// </summary>
     public int MaxEphemeralBytes { get; init; } = 0xfffff;
 
     /// <summary>Whether the scenario corrupts trees on purpose. If it does not, a wrong digest fails the run immediately.</summary>

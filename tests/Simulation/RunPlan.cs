@@ -56,10 +56,8 @@ internal sealed record RunPlan
     /// <summary>The number of transactions between snapshots.</summary>
     public required int SnapCount { get; init; }
 
-    /// <summary>The number of snapshots to retain.</summary>
     public required int SnapRetain { get; init; }
 
-    /// <summary>The preallocation size of log files.</summary>
     public required int PreAllocKiB { get; init; }
 
     /// <summary>The ratio of log size to snapshot size above which a learner gets a snapshot instead of the log.</summary>
@@ -98,16 +96,18 @@ internal sealed record RunPlan
     /// <summary>The mean time between rounds of faults, in microseconds.</summary>
     public required int FaultInterval { get; init; }
 
-    /// <summary>The episodes that the run plays before its random faults.</summary>
+    /// <summary>The scripted fault sequences that the run plays before its random faults.</summary>
     public Episode[] Episodes { get; init; } = [];
 
     /// <summary>The microseconds that are added to each liveness timeout to allow for slow disks and links.</summary>
     public long Slowness => (SyncLatency * 500L) + (LinkLatency * 500L) + 10_000_000;
 
-    /// <summary>The test's option overrides if a test sends the requests instead of simulated clients; otherwise null.</summary>
+    /// <summary>The server options of a run in which a test sends the requests itself; null if simulated clients send them.</summary>
     public RunScript? Script { get; init; }
 
-    /// <summary>The faults and requests that the shrinker has kept; null to execute all of them.</summary>
+    /// <summary>
+    /// The only faults and requests to execute while <c>Shrinker</c> minimizes a failing run; null to execute all of them.
+    /// </summary>
     public IReadOnlySet<Decision>? Kept { get; init; }
 
     /// <summary>A small, fast plan without random faults, for scenarios.</summary>
@@ -206,7 +206,8 @@ internal sealed record RunPlan
         int servers = plan.Voters + plan.Observers + plan.Spares;
         plan = plan with { Kinds = MemberKinds.Draw(random, plan.Voters, servers, mayWeigh: !plan.Reconfigures) };
 
-        // Inject no disk loss with reconfiguration: a backup has an outdated member list, and removed members may need the lost data.
+        // Runs with reconfiguration lose no disks: a restored backup would have an outdated member list, and removed members may need the
+        // lost data.
         if (random.NextBool(300) && !plan.Reconfigures)
             plan = plan with { Faults = plan.Faults with { LoseDisk = random.Between(1, 30), SetBackDisk = random.Between(0, 30) } };
         if (random.NextBool(250))
@@ -253,7 +254,6 @@ internal sealed record FaultRates
     /// <summary>A connection between servers breaks.</summary>
     public int Break { get; init; }
 
-    /// <summary>A server pauses.</summary>
     public int Pause { get; init; }
 
     /// <summary>A server's next fsync fails.</summary>

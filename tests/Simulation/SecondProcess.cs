@@ -28,7 +28,6 @@ internal static class SecondProcess
         return [.. kept.Select(static run => run.Value).Where(run => !there.Contains(run))];
     }
 
-    /// <summary>The entry point of the second process.</summary>
     public static int Run(string seeds)
     {
         ulong[] all = Array.ConvertAll(seeds.Split(','), static seed => ulong.Parse(seed, CultureInfo.InvariantCulture));

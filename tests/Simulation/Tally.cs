@@ -33,7 +33,8 @@ internal sealed class Tally
     public Probes Probes { get; } = new();
 
     /// <summary>
-    /// Summarizes how long recovery took after the faults ended. The unit is ticks, because tick-based timeouts dominate.
+    /// A summary of how long recovery took after the faults ended. The unit is ticks, because most of that time is spent in timeouts that
+    /// are measured in ticks.
     /// </summary>
     public string Recovery
     {
@@ -51,7 +52,6 @@ internal sealed class Tally
         }
     }
 
-    /// <summary>The violation of each failed seed.</summary>
     public SortedDictionary<ulong, string> Failures { get; } = [];
 
     /// <summary>The outcomes of the sampled and the failed runs, which a second process must reproduce.</summary>

@@ -32,7 +32,7 @@ internal sealed record WorkloadRates
     {
         int[] weights = new int[OperationKinds.Count];
 
-        // The operation kinds after Move get their weights elsewhere.
+        // Skip ChangeQuota, the only kind after Move. RunPlan sets its weight in runs with quotas.
         for (int i = 0; i <= (int)OperationKind.Move; i++)
             weights[i] = random.NextBool(700) ? random.Between(1, 20) : 0;
         weights[(int)OperationKind.Create] = random.Between(5, 30);

@@ -13,7 +13,9 @@ public sealed class DividedNetwork : IAsyncDisposable
     private const string Ip = Peers.IpTool;
     private const string Bridge = Peers.BridgeTool;
 
-    /// <summary>A MAC address that no host has. The bridge floods frames sent to it, and every host ignores them.</summary>
+    /// <summary>
+    /// A MAC address that no host has. Mapping a host's IP address to it drops the packets for that host, because every host ignores them.
+    /// </summary>
     private const string UnusedMacAddress = "02:00:00:00:00:01";
 
     /// <summary>

@@ -6,7 +6,9 @@ namespace Coordination.Testing;
 /// <summary>One connection through a <see cref="FaultProxy"/>, with a loop that forwards frames in each direction.</summary>
 internal sealed class FaultLink(FaultProxy proxy, int number, Socket client)
 {
-    /// <summary>A larger length prefix indicates a four-letter command or garbage, which is forwarded unchanged.</summary>
+    /// <summary>
+    /// The maximum frame length. A larger length prefix indicates a four-letter command or garbage, which is forwarded unchanged.
+    /// </summary>
     private const int MaxFrame = 64 * 1024 * 1024;
 
     private readonly CancellationTokenSource _cut = CancellationTokenSource.CreateLinkedTokenSource(proxy.Stopping);
@@ -83,7 +85,7 @@ internal sealed class FaultLink(FaultProxy proxy, int number, Socket client)
         {
             await CarryAsync(from, to, direction, gate);
 
-            // During a black hole, withhold the end of the stream as well as the data.
+            // While the proxy is holding back data, hold back the end of the stream too.
             await gate.PassAsync(_cut.Token);
             to.Shutdown(SocketShutdown.Send);
         }
@@ -170,7 +172,7 @@ internal sealed class FaultLink(FaultProxy proxy, int number, Socket client)
         }
         catch (OperationCanceledException)
         {
-            // The link was cut during a black hole.
+            // The link was cut while the proxy was holding back data.
         }
     }
 

@@ -56,7 +56,9 @@ public sealed class MemberProcess : IAsyncDisposable
 
     public bool IsPaused { get; private set; }
 
-    /// <summary>Completes when the member is running and not paused. A stop or pause replaces it with a pending task.</summary>
+    /// <summary>
+    /// A task that completes when the member is running and not paused. After a stop or pause, this property returns a new task.
+    /// </summary>
     public Task Running => Volatile.Read(ref _running).Task;
 
     public RunningProcess Process => _process ?? throw new InvalidOperationException($"Server {Id} is not running.");

@@ -11,7 +11,10 @@ public sealed class ObservedTimeProvider : FakeTimeProvider
 {
     private readonly ConcurrentDictionary<ObservedTimer, DateTimeOffset> _deadlines = new();
 
-    /// <summary>Waits until at least <paramref name="timers"/> timers are first due exactly <paramref name="dueTime"/> from now.</summary>
+    /// <summary>
+    /// Waits until at least <paramref name="timers"/> timers are set to fire exactly <paramref name="dueTime"/> from now. A periodic timer
+    /// counts only for its first firing.
+    /// </summary>
     public Task WaitForTimerAsync(TimeSpan dueTime, int timers = 1) => Eventually.HoldsAsync(
         () => _deadlines.Values.Count(deadline => deadline == GetUtcNow() + dueTime) >= timers, () => $"no timer is due in {dueTime}.");
 

@@ -118,7 +118,7 @@ public sealed class RawClient : IDisposable
         }
     }
 
-    /// <summary>Sends one request without waiting; returns its xid.</summary>
+    /// <summary>Sends one request without waiting for the reply, and returns its xid.</summary>
     public async Task<int> SendAsync<TRequest>(OpCode operation, TRequest request)
         where TRequest : IJuteRecord<TRequest>
     {

@@ -9,7 +9,9 @@ public static class ReleasedFiles
     public static IReadOnlyList<string> Versions =>
         [.. new DirectoryInfo(Root).EnumerateDirectories().Select(static release => release.Name).Order(StringComparer.Ordinal)];
 
-    /// <summary>The version whose files the tests should write, from <c>FREEZE_RELEASE</c>. It is null in an ordinary test run.</summary>
+    /// <summary>
+    /// The version from <c>FREEZE_RELEASE</c>, for which the tests write new files to tests/Releases. It is null in an ordinary test run.
+    /// </summary>
     public static string? VersionToFreeze => Environment.GetEnvironmentVariable("FREEZE_RELEASE") is { Length: > 0 } release ? release : null;
 
     /// <summary>Returns the given release and all later ones.</summary>

@@ -5,7 +5,7 @@ public static class ServerProgram
 {
     private const int AddressInUse = 5;
 
-    /// <summary>Without this jar, Apache's AdminServer does not start.</summary>
+    /// <summary>The servlet API jar, which Apache's AdminServer needs in order to start.</summary>
     private const string ServletApi = "/usr/share/java/servlet-api.jar";
 
     /// <summary>

@@ -36,7 +36,7 @@ public sealed class SlowSubscriberTests : IDisposable
     }
 
     [Fact]
-    public async Task A_persistent_node_and_a_registration_are_restored_while_a_subscriber_is_blocked()
+    public async Task A_blocked_status_observer_does_not_stop_persistent_node_and_service_znodes_being_recreated_after_expiry()
     {
         await using var fixture = new FakeFixture();
         FakeClient client = fixture.NewClient();

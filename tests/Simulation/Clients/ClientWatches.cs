@@ -29,10 +29,9 @@ internal sealed class ClientWatch(string path, WatchKind kind, long since)
 
     public WatchKind Kind { get; } = kind;
 
-    /// <summary>The zxid up to which all events have been delivered.</summary>
+    /// <summary>The zxid up to which the client has received all events of this watch.</summary>
     public long Since { get; set; } = since;
 
-    /// <summary>Whether this is a one-time watch.</summary>
     public bool IsOnce => Kind < WatchKind.Persistent;
 
     /// <summary>The changes to the watched path that trigger the watch.</summary>
@@ -74,7 +73,8 @@ internal sealed class ClientWatches(SimulatedCluster cluster, int number, long t
         if (!exists && request.Code != OpCode.Exists)
             return;
 
-        // An earlier one-time watch on this path may have fired without an event, because the ACL denied the client read access.
+        // An earlier one-time watch on this path may have fired without an event, because the ACL denied the client read access. Remove
+        // such a watch first, so that the new one is not taken for a duplicate.
         RemoveHiddenTriggers(zxid);
         WatchKind kind = request.Code == OpCode.GetChildren2 ? WatchKind.Children : exists ? WatchKind.Data : WatchKind.Absence;
         bool isSame(ClientWatch watch) => watch.Path == request.Path && watch.IsOnce && (watch.Kind == WatchKind.Children) == (kind == WatchKind.Children);

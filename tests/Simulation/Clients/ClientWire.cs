@@ -4,7 +4,6 @@ using Coordination.Simulation.Ensemble;
 
 namespace Coordination.Simulation.Clients;
 
-/// <summary>A connection between a client and a server.</summary>
 internal sealed class ClientWire(SimulatedClient client, SimulatedServer server, ClientLink link)
 {
     public SimulatedClient Client { get; } = client;
@@ -20,7 +19,7 @@ internal sealed class ClientWire(SimulatedClient client, SimulatedServer server,
     /// <summary>Bytes in flight to the client; null marks the end of the stream.</summary>
     public Queue<byte[]?> ToClient { get; } = new();
 
-    /// <summary>Frames sent while the connection was half-open. They may arrive late.</summary>
+    /// <summary>Frames that the client sent while the connection was half-open. They may reach the server when the network heals.</summary>
     public Queue<byte[]?> Late { get; } = new();
 
     /// <summary>Frames that have arrived but that the server has not read; null marks the end of the stream.</summary>

@@ -67,7 +67,6 @@ internal sealed class Request
     /// <summary>The operations of a multi.</summary>
     public MultiOperation[]? Parts { get; init; }
 
-    /// <summary>The requested reconfiguration.</summary>
     public MemberChange? Change { get; init; }
 
     public long SentAt { get; init; }
@@ -75,7 +74,9 @@ internal sealed class Request
     /// <summary>The highest zxid that any client had seen when this request was sent.</summary>
     public long After { get; init; }
 
-    /// <summary>The minimum zxid that the response must have, because a sync preceded this request on the connection.</summary>
+    /// <summary>
+    /// The minimum zxid that the response must have, because a <c>sync</c> request preceded this request on the connection.
+    /// </summary>
     public long MustSee { get; set; }
 
     public bool IsWrite => Code is OpCode.Create or OpCode.Create2 or OpCode.CreateContainer or OpCode.CreateTtl or OpCode.SetData or OpCode.Delete
@@ -96,5 +97,4 @@ internal sealed class Request
     public override string ToString() => $"{Code} {Path} {Mode} v{Version}{(Change is null ? "" : $" {Change}")} of 0x{Session:x} number {Xid}";
 }
 
-/// <summary>The result of a write.</summary>
 internal readonly record struct Outcome(ErrorCode Error, string? Path = null, ZnodeStat Stat = default);

@@ -38,7 +38,8 @@ internal sealed class SimulatedClient
     // The last connection on which a reconnect handshake got no response.
     private ClientWire? _unanswered;
 
-    // Whether the session may be attached to another server, now or later, because an unanswered handshake can arrive late.
+    // Whether the session may have moved to another server, or may still do so, because a reconnect handshake that got no response can
+    // still reach its server.
     private bool _mayBeElsewhere;
 
     /// <summary>The replica on which this session was last a local session; null if it never was one.</summary>
@@ -148,7 +149,10 @@ internal sealed class SimulatedClient
             wire.IsDead = true;
     }
 
-    /// <summary>Delivers the frames that a half-open connection held, even if the client has reconnected. Responses are lost.</summary>
+    /// <summary>
+    /// Delivers to the server the frames that were sent on a half-open connection, even if the client has since reconnected. The server's
+    /// responses are lost.
+    /// </summary>
     public void SendLate(ClientWire wire)
     {
         while (wire.Late.TryDequeue(out byte[]? frame))
@@ -353,9 +357,9 @@ internal sealed class SimulatedClient
     }
 
     /// <summary>
-    /// Checks that a server disconnects a client as "session moved" only if the session may really have moved. A wrong disconnect could
-    /// repeat forever. The check is skipped in runs with observer masters, which provide several routes to the leader, and in runs with
-    /// local sessions or Apache servers, which follow other rules.
+    /// Checks that a server disconnects a client as "session moved" only if the session may really have moved. Otherwise, the client could
+    /// be disconnected after every reconnect. The check is skipped if observers replicate from followers, because requests then have
+    /// several routes to the leader. It is also skipped with local sessions or Apache servers, which follow other rules.
     /// </summary>
     public void CheckMovedDisconnect(ClientWire wire)
     {
@@ -388,8 +392,8 @@ internal sealed class SimulatedClient
     }
 
     /// <summary>
-    /// Whether the client has lost its local session by switching servers or through a server restart. An upgrade to a global session
-    /// counts only once the client has seen its zxid, because until then the new server may not have applied it.
+    /// Whether the client may have lost its local session by switching servers or through a server restart. A session that was upgraded to
+    /// a global one can also be lost until the client has seen the upgrade's zxid, because the new server may not have applied the upgrade.
     /// </summary>
     private bool HasLeftItsServer(ModelSession known) =>
         _localTo is { } home && known.OpenedBy > _seen && !ReferenceEquals(_cluster.Server(_server).Replica, home);
@@ -796,8 +800,9 @@ internal sealed class SimulatedClient
     }
 
     /// <summary>
-    /// Creates, changes, deletes or reads the quota of a top-level subtree. One multi creates or deletes both the limits znode and the
-    /// usage znode. A usage znode without limits could differ between servers, because only a server that loads a snapshot recalculates it.
+    /// Creates, changes, deletes or reads the quota of a top-level subtree. Its <c>zookeeper_limits</c> and <c>zookeeper_stats</c> znodes
+    /// are always created or deleted together, in one multi. A <c>zookeeper_stats</c> znode on its own could differ between servers,
+    /// because only a server that loads a snapshot recalculates it.
     /// </summary>
     private void ChangeQuota()
     {
@@ -880,8 +885,8 @@ internal sealed class SimulatedClient
         if (!_sent.TryDequeue(out Request? request) || request.Xid != header.Xid)
             throw new ViolationException("N3", $"client {Number} received xid {header.Xid}, but expected a reply to {request}");
 
-        // A disk-full rejection does not count as progress, because writes must succeed once space is free. A memory-limit rejection does
-        // count, because the tree may stay full.
+        // A write rejected because a disk is full does not count as progress, because writes must succeed once space is free. A write
+        // rejected because of the memory limit does count, because the tree may stay at that limit for the rest of the run.
         if (header.Error != ErrorCode.NotReadOnly || (request.Zxid != 0 && _cluster.Plan.Memory is not null))
             Progress++;
         if (header.Zxid < request.MustSee || header.Zxid < _mustSee)

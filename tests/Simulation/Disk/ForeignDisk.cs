@@ -11,7 +11,8 @@ internal static class ForeignDisk
     private const int HighestEpoch = 40;
 
     /// <summary>
-    /// Returns a disk whose epoch usually exceeds <paramref name="epoch"/>. Some disks lack an ensemble identity, as in 0.1.0.
+    /// Returns a disk whose epoch usually exceeds <paramref name="epoch"/>. Some disks lack the ID that identifies their ensemble, as if
+    /// release 0.1.0 had written them.
     /// </summary>
     public static DiskCopy Create(RandomSource random, int epoch)
     {

@@ -31,7 +31,7 @@ internal sealed class SimulatedFile
 
     public PagedBytes Durable => _durable;
 
-    /// <summary>Whether a crash may lose data. Unsynced truncations do not count.</summary>
+    /// <summary>Whether a power loss could lose written data. An unsynced truncation alone does not make this true.</summary>
     public bool HasPending => _dirty.Count > 0 || _durable.Length < _content.Length;
 
     public void Write(ReadOnlySpan<byte> bytes, int offset)
@@ -63,7 +63,7 @@ internal sealed class SimulatedFile
 
     public void MakeDurable()
     {
-        // A truncation followed by an extension zeroes durable data without marking its sectors dirty.
+        // Apply the shortest length first: a truncation followed by an extension zeroes data without marking its sectors dirty.
         int shortest = _durable.Length;
         foreach (int size in _sizes)
             shortest = Math.Min(shortest, size);

@@ -22,7 +22,6 @@ internal sealed class DiskJob
     /// <summary>The tree that was rebuilt after a truncation.</summary>
     public RecoveredState? Rebuilt { get; set; }
 
-    /// <summary>Whether the truncation succeeded.</summary>
     public bool IsDone { get; set; }
 }
 
@@ -63,7 +62,9 @@ internal sealed class DiskQueue(SimulatedServer server, SimulatedCluster cluster
 
     public bool IsIdle => !_isRunning && _waiting.Count == 0;
 
-    /// <summary>Whether the disk is idle and all completed jobs are reported, so that the server's loop may fsync inline.</summary>
+    /// <summary>
+    /// Whether the disk is idle and all completed jobs have been reported. Only then may the server's event loop call fsync itself.
+    /// </summary>
     public bool IsQuiet => IsIdle && _completed.Count == 0;
 
     public void Submit(DiskJob job)
@@ -147,7 +148,7 @@ internal sealed class DiskQueue(SimulatedServer server, SimulatedCluster cluster
         if (!IsPowerLossScheduled)
             return;
 
-        // The power-loss event names no server, because a paused server's events are deferred.
+        // Schedule the power loss without naming the server in the event. Otherwise, it would be deferred while the server is paused.
         IsPowerLossScheduled = false;
         int incarnation = server.Incarnation;
         Action stop = () =>

@@ -66,7 +66,6 @@ internal sealed class Network
         }
     }
 
-    /// <summary>Returns a random latency for one packet.</summary>
     public long Latency()
     {
         int typical = _cluster.Plan.LinkLatency;
@@ -84,12 +83,12 @@ internal sealed class Network
 
         _cuts[from, to] = true;
 
-        // The election connection breaks if the partition lasts.
+        // If the partition has not healed after a delay, both servers learn that their election connection is down.
         NoticeLater(from, to);
         NoticeLater(to, from);
     }
 
-    /// <summary>Ends all partitions, and delivers the client frames that half-open connections have held.</summary>
+    /// <summary>Ends all partitions, and delivers the frames that clients have sent on half-open connections.</summary>
     public void Heal()
     {
         _heals++;
@@ -257,7 +256,7 @@ internal sealed class Network
         frame.EndFrame(mark);
         ElectionPair pair = _pairs[from.Sid, to];
 
-        // A partition in either direction prevents connecting. Like the real transport, keep the last message until connected.
+        // If the election connection is down, keep the last message and send it after reconnecting, as the real transport does.
         byte[] message = frame.WrittenSpan.ToArray();
         pair.Unsent = pair.IsReachable ? null : message;
         if (!pair.IsReachable)
@@ -275,7 +274,8 @@ internal sealed class Network
     /// <summary>Delivers the notifications that are due, unless a partition blocks them.</summary>
     public void Arrive(ElectionPair pair)
     {
-        // Deliver all due messages, not one per event, because the events of a server that was killed while paused fire very late.
+        // Deliver all due messages, not one per arrival event. If the receiver was killed while paused, its arrival events stay deferred
+        // until the pause would have ended, and newer messages must not wait for them.
         while (pair.InFlight.TryPeek(out Notice next) && next.ArrivesAt <= _cluster.Now)
         {
             pair.InFlight.Dequeue();

@@ -71,7 +71,6 @@ internal sealed class SimulatedCluster
 
     public long Steps { get; private set; }
 
-    /// <summary>The number of entries committed so far.</summary>
     public long Commits { get; set; }
 
     /// <summary>A hash of all events so far, for checking that a run is deterministic.</summary>
@@ -144,7 +143,6 @@ internal sealed class SimulatedCluster
     public string Describe() => string.Join("\n  ", Servers.Select(static server => server.ToString()))
         + "\n  " + string.Join("\n  ", Network.Wires);
 
-    /// <summary>Adds a value to the run's hash.</summary>
     public void Mix(ulong value) => _hash = (System.Numerics.BitOperations.RotateLeft(_hash, 23) ^ value) * 0x9E3779B97F4A7C15;
 
     private void Happen(in SimulatedEvent what)

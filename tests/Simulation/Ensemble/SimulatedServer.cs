@@ -20,7 +20,7 @@ namespace Coordination.Simulation.Ensemble;
 /// <param name="Survival">The probability that each unsynced change survives.</param>
 internal readonly record struct PowerLoss(int? Operations, double Survival);
 
-/// <summary>A durable copy of a disk, with the matching shadow log.</summary>
+/// <summary>A durable copy of a disk, with the invariant checks' own record of the log entries on it.</summary>
 internal sealed record DiskCopy(SimulatedDisk Disk, ShadowLog Shadow);
 
 /// <summary>
@@ -33,7 +33,10 @@ internal sealed class SimulatedServer : IMemberState
     private const string Log = "/log";
     private static readonly Server.Operations.AccessRules Operator = new() { SuperDigest = DigestIdentity.Create(Clients.SimulatedClient.Operator) };
 
-    /// <summary>The microseconds for which an inline fsync can block the server's loop before another thread takes over the loop.</summary>
+    /// <summary>
+    /// The maximum time, in microseconds, for which the server's event loop is blocked when it calls fsync itself. In the real server,
+    /// another thread then takes over the event loop.
+    /// </summary>
     private const long LongestInPlace = 2 * LogPipeline.WatchdogInterval * 1000;
 
     public const string LogFiles = Log + "/version-2";
@@ -139,7 +142,7 @@ internal sealed class SimulatedServer : IMemberState
         SnapRetainCount = _cluster.Plan.SnapRetain,
         SnapshotSizeFactor = _cluster.Plan.SnapshotSizeFactor,
 
-        // Keep only a few logs for lagging members, so that runs reach the limit.
+        // Keep the limit on log bytes retained for lagging members small, so that runs reach it.
         MaxLaggingLogBytes = _cluster.Plan.SnapshotSizeFactor > 1 ? 1 << 16 : 0,
         TrustsEmpty = !Condition.IsWiped,
         RepairsDamage = IsCurrent,
@@ -185,7 +188,7 @@ internal sealed class SimulatedServer : IMemberState
         OnStopped();
         Disk.ProcessEnded();
 
-        // After a failed fsync, the page cache still shows the dropped data, so the machine must reboot.
+        // After a failed fsync, the page cache still shows data that will never reach the disk. Simulate a reboot to discard that data.
         if (hasFailed)
             Disk = Disk.AfterCrash(_random.ToRandom(), 0);
     }
@@ -253,7 +256,8 @@ internal sealed class SimulatedServer : IMemberState
         CarryOut(replica);
         _isInIteration = false;
 
-        // Process waiting responses later, unless a test has set a response budget and processes them itself.
+        // Schedule another iteration for the responses that are still waiting, unless a test has set ResponseBudget and processes them
+        // itself.
         if (replica.HasWaitingResponses && !_isResponseDue && replica.ResponseBudget is null)
         {
             _isResponseDue = true;
@@ -529,7 +533,7 @@ internal sealed class SimulatedServer : IMemberState
         _cluster.Faults.Stop(this, isPower: true);
     }
 
-    /// <summary>Whether the loop may fsync inline: no other input is waiting, and the disk is usually fast.</summary>
+    /// <summary>Whether the event loop may call fsync itself: no other input is waiting, and the disk is idle and usually fast.</summary>
     private bool MaySyncInPlace => _cluster.Plan.SyncInPlace && Waiting == 0 && _diskJobs.IsQuiet
         && _cluster.Plan.SyncLatency * TimeSpan.TicksPerMicrosecond <= LogPipeline.SlowForInPlace;
 
@@ -564,7 +568,7 @@ internal sealed class SimulatedServer : IMemberState
             PauseForInlineSync();
     }
 
-    /// <summary>Pauses the server during an inline fsync, for at most <see cref="LongestInPlace"/>.</summary>
+    /// <summary>Pauses the server while its event loop is blocked in fsync, for at most <see cref="LongestInPlace"/>.</summary>
     private void PauseForInlineSync()
     {
         long limit = _cluster.Now + LongestInPlace;
@@ -717,7 +721,6 @@ internal sealed class SimulatedServer : IMemberState
     /// <summary>Whether a snapshot is partly received.</summary>
     public bool IsTakingSnapshot => _received is { Reception.HasAll: false };
 
-    /// <summary>Accepts a learner's connection.</summary>
     public void Accept(PeerEnd end)
     {
         end.IsOpen = true;
@@ -748,7 +751,6 @@ internal sealed class SimulatedServer : IMemberState
         End();
     }
 
-    /// <summary>Reports a lost connection to the replica.</summary>
     public void Lose(PeerEnd end)
     {
         if (end.HasEnded)
@@ -790,7 +792,6 @@ internal sealed class SimulatedServer : IMemberState
             rest = rest[packet.Length..];
         }
 
-        // Move the unprocessed bytes to the start of the buffer.
         byte[] kept = rest.ToArray();
         end.Received.Clear();
         kept.CopyTo(end.Received.GetSpan(Math.Max(1, kept.Length)));
@@ -971,7 +972,7 @@ internal sealed class SimulatedServer : IMemberState
         Condition.Quarantined.Clear();
     }
 
-    /// <summary>Accepts the loss of the stopped server's data, as an operator would.</summary>
+    /// <summary>Creates the <c>accept-data-loss</c> file on the stopped server, as an operator would.</summary>
     public void AcceptDataLoss() => Disk.Put($"{Data}/{Salvage.PermissionName}", []);
 
     private void Exchange(string probe, DiskCopy copy, DiskCondition condition)
@@ -984,7 +985,8 @@ internal sealed class SimulatedServer : IMemberState
 
     private void StartWithoutFiles(string reason, bool hasAcceptedLoss)
     {
-        // Accepting the data loss discarded the foreign history, but the old files must still be moved to quarantine.
+        // The operator has accepted data loss, so the server has discarded the history that conflicted with its ensemble's. Its old files
+        // must still be moved to the quarantine folder.
         if (hasAcceptedLoss && Condition.IsForeign)
             (Shadow, Condition) = (new ShadowLog(), new DiskCondition { IsSuspect = true });
         _cluster.Rules.StartedWithoutFiles(this, reason);
@@ -998,7 +1000,10 @@ internal sealed class SimulatedServer : IMemberState
         _cluster.Probes.Hit("vote-regained");
     }
 
-    /// <summary>Writes the commit record shortly after it changes, as the real server does on a timer thread.</summary>
+    /// <summary>
+    /// Writes the commit record (the file with the ensemble ID and a committed zxid) shortly after its content changes, as the real
+    /// server does on a timer thread.
+    /// </summary>
     private void RecordCommits(CommitRecord record)
     {
         if (!IsCurrent || record == _record)
@@ -1019,7 +1024,8 @@ internal sealed class SimulatedServer : IMemberState
         }
         catch (DiskSyncException failed)
         {
-            // The real server would continue. Stop instead: only one fsync failure is injected, so the log would never see an error.
+            // The real server would ignore this failure and stop when an fsync of its log fails too. The simulator injects only one fsync
+            // failure, so stop the server here.
             DiskFailed(failed);
         }
         catch (DiskException)
@@ -1082,7 +1088,9 @@ internal sealed class SimulatedServer : IMemberState
             : QuorumConfiguration.Parse(entries.Where(static entry => QuorumConfiguration.IsKey(entry.Key)));
     }
 
-    /// <summary>Writes a non-member's configuration as the manual instructs: the current members plus the server itself.</summary>
+    /// <summary>
+    /// Writes the member list that the documentation prescribes for a joining server: the current members plus the server itself.
+    /// </summary>
     private QuorumConfiguration WriteMembers()
     {
         MemberList present = _cluster.Rules.Members.Present;

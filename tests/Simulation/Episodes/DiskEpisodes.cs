@@ -6,7 +6,9 @@ namespace Coordination.Simulation.Episodes;
 /// <summary>Episodes in which one member starts with bad data.</summary>
 internal static class DiskEpisodes
 {
-    /// <summary>Fails if the foreign data replaces this ensemble's data, is deleted, or prevents a quorum from electing a leader.</summary>
+    /// <summary>
+    /// Fails if the other ensemble's data replaces this ensemble's data, is deleted, or prevents a quorum from electing a leader.
+    /// </summary>
     public static readonly Episode Foreign = new("A member starts on the disk of another ensemble, and elections follow", StartOnForeignDisk)
     {
         Fits = static plan => plan.Kinds.AreAllCurrent,

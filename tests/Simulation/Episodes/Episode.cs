@@ -4,7 +4,7 @@ namespace Coordination.Simulation.Episodes;
 
 /// <summary>
 /// A sequence of faults, each injected after the previous one has taken effect. Independent random faults rarely produce such a sequence.
-/// Unlike a scenario, an episode needs no special plan, so a random run can play episodes before its random faults.
+/// Unlike a <c>Scenario</c>, an episode needs no special run parameters, so a random run can play episodes before its random faults.
 /// </summary>
 /// <param name="Name">A one-sentence description.</param>
 /// <param name="Execute">The script. Every member is serving when it starts.</param>
@@ -20,7 +20,7 @@ internal sealed record Episode(string Name, Action<ScenarioContext, RandomSource
         NetworkEpisodes.BlockedPort,
         DiskEpisodes.Foreign,
 
-        // This episode runs last, because the member may detect the damage at any later restart and then lose its vote.
+        // Run the damaged-file episode last: the member may detect the damage at any later restart, and then cannot vote in other episodes.
         DiskEpisodes.Damaged,
     ];
 

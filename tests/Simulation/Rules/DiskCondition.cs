@@ -15,7 +15,7 @@ internal sealed class DiskCondition
     /// <summary>The tree was changed in memory, without a transaction.</summary>
     public bool HasDiverged { get; set; }
 
-    /// <summary>The member has asked to quarantine its files, so they may be marked as unusable when it restarts.</summary>
+    /// <summary>The member has asked its storage to mark its files as unusable, so it may ignore them when it restarts.</summary>
     public bool IsSuspect { get; set; }
 
     /// <summary>The member has marked its files as unusable, and has not installed a snapshot since.</summary>

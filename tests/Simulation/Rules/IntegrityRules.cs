@@ -36,7 +36,10 @@ internal sealed class IntegrityRules(SimulatedCluster cluster)
         server.Shadow.SetAside();
     }
 
-    /// <summary>Checks a member that has recovered from its files, which completes any interrupted snapshot installation.</summary>
+    /// <summary>
+    /// Checks a member that has started from its own files. Files that were marked as unusable may be used only if the start completed an
+    /// interrupted snapshot installation, or if an operator has accepted data loss.
+    /// </summary>
     public void StartedWithFiles(SimulatedServer server, bool hasAcceptedLoss)
     {
         if (server.Condition.IsSetAside && server.Shadow.Installing is null && !hasAcceptedLoss)
@@ -78,7 +81,8 @@ internal sealed class IntegrityRules(SimulatedCluster cluster)
         condition.IsSuspect |= outbox.Disk.Exists(static command => command.Kind == DiskCommandKind.Suspect);
     }
 
-    // Ignore epoch mismatches: a leader that was just deposed and a member of the next epoch report each other as foreign.
+    // Whether a server has rejected another because of its history. Epoch mismatches are excluded, because a leader that was just deposed
+    // and a member of the next epoch can report each other as foreign even though both are healthy.
     private static bool IsRejection(PeerTrace trace) => trace.Kind == PeerTraceKind.LeaderRefused
         || (trace.Kind == PeerTraceKind.ForeignMember && !trace.Detail.Contains("epoch", StringComparison.Ordinal));
 

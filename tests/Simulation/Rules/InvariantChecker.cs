@@ -29,7 +29,6 @@ internal sealed class InvariantChecker(SimulatedCluster cluster)
 
     public IntegrityRules Integrity { get; } = new(cluster);
 
-    /// <summary>The number of established leaders so far.</summary>
     public int Leaders => _leaders.Count;
 
     public void Recovered(SimulatedServer server, ShadowLog.Recovered found, RecoveredState state, bool hasAcceptedLoss)
@@ -153,9 +152,9 @@ internal sealed class InvariantChecker(SimulatedCluster cluster)
     }
 
     /// <summary>
-    /// Checks a newly established leader, whose history is now committed. If that history contains a reconfiguration, the leader may
-    /// transfer leadership in the same iteration, so the other checks never see it lead. They must still learn of the commit, because later
-    /// quorums no longer need the old members.
+    /// Checks a newly established leader, and records its history as committed. This cannot wait until the leader serves: if its history
+    /// contains a reconfiguration, it may transfer leadership in the same event loop iteration. The checks must still know that the
+    /// reconfiguration is committed, because later quorums no longer need the old members.
     /// </summary>
     public void Established(SimulatedServer server)
     {

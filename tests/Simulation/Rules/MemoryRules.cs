@@ -12,7 +12,8 @@ internal sealed class MemoryRules(SimulatedCluster cluster, MemoryBudget budget)
 {
     private const int IdentityBytes = 41;
 
-    // The tolerance for ACL memory. The model ignores ACLs, but the leader counts a new ACL once per write in flight.
+    // The bytes by which the leader's memory estimate may exceed the model's. The model ignores ACLs, but the leader counts a new ACL once
+    // per write in flight.
     private const int AclBytes = 2500;
 
     // The size of the tree before the first transaction, including the member list.

@@ -90,8 +90,9 @@ internal sealed class Model(SimulatedCluster cluster)
             return;
         }
 
-        // Under an Apache leader, an observer master returns BadArguments for late writes of a moved session. This can even affect a write
-        // sent to the client's current server, because a late handshake may have moved the session back to a previous server.
+        // Under an Apache leader, a follower that serves observers returns BadArguments for late writes of a session that has moved. This
+        // can even affect a write sent to the client's current server, because a late handshake may have moved the session back to a
+        // previous server.
         if (transaction.Record is ErrorTransaction { Code: ErrorCode.BadArguments } && cluster.Plan.ObserverMasters && cluster.Plan.Kinds.Apache != 0)
         {
             Refuse(request, ErrorCode.BadArguments);
@@ -264,7 +265,6 @@ internal sealed class Model(SimulatedCluster cluster)
     private static MultiOperation ToPart(Request request) =>
         new(request.Code, request.Path, request.Data, Acl.Open, request.Mode, request.Version);
 
-    /// <summary>Compares the leader's transaction with the model's result.</summary>
     private static void Compare(Request request, TransactionRecord record)
     {
         ErrorCode actualCode = record switch

@@ -42,7 +42,9 @@ internal sealed record ModelNode
     /// <summary>How many times the transaction that produced this state changed the znode.</summary>
     public int Times { get; init; } = 1;
 
-    /// <summary>Whether the znode's ACL denies reads. Deleting the znode does not change this flag.</summary>
+    /// <summary>
+    /// Whether the znode's ACL denies reads. For a deleted znode, this describes the ACL that it had when it was deleted.
+    /// </summary>
     public bool IsHidden { get; init; }
 
     /// <summary>Whether watchers are notified of <see cref="Change"/>.</summary>

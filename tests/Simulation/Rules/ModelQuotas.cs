@@ -21,10 +21,8 @@ internal sealed class ModelQuotas(ModelTree tree, Probes probes)
     private long _from;
     private int _refused;
 
-    /// <summary>The path of the znode that holds a subtree's quota limits.</summary>
     public static string LimitsOf(string subtree) => $"{Root}{subtree}/zookeeper_limits";
 
-    /// <summary>The path of the znode that holds a subtree's quota usage.</summary>
     public static string UsageOf(string subtree) => Root + subtree + UsageName;
 
     /// <summary>Formats the data of a quota limits znode.</summary>

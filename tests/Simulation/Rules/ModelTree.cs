@@ -54,7 +54,6 @@ internal sealed class ModelTree
             yield return _changes[at];
     }
 
-    /// <summary>Begins a transaction.</summary>
     public void Begin() => _undo.Clear();
 
     /// <summary>Reverts the changes since <see cref="Begin"/>.</summary>

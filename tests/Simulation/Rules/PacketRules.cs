@@ -15,8 +15,8 @@ internal sealed class PacketRules(SimulatedCluster cluster)
     public void ForgetPromises(long sid) => _promises.RemoveWhere(promise => promise.Sid == sid);
 
     /// <summary>
-    /// Checks that a server's vote for itself matches its disk. Each vote is checked only the first time that it is sent, because other
-    /// servers echo it, and the server may adopt the echo after its log was truncated.
+    /// Checks that a server's vote for itself matches its disk. Only the first sending of a vote is checked: other servers repeat the vote,
+    /// so the server may receive it back and adopt it again after its log was truncated.
     /// </summary>
     public void VoteSent(SimulatedServer server, in ElectionNotification vote)
     {
@@ -34,7 +34,6 @@ internal sealed class PacketRules(SimulatedCluster cluster)
     /// <summary>The last zxid that a server must report. After data loss, it is <see cref="Vote.Untrusted"/> rather than zero.</summary>
     private static Zxid ReportableZxid(SimulatedServer server) => server.HasLostData ? Vote.Untrusted : server.Shadow.Durable;
 
-    /// <summary>Adds a received packet to the trace.</summary>
     public void PacketReceived(SimulatedServer server, in QuorumPacketView packet)
     {
         if (packet.Type != QuorumPacketType.Ping)

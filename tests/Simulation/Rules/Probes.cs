@@ -2,7 +2,6 @@ using System.Runtime.InteropServices;
 
 namespace Coordination.Simulation.Rules;
 
-/// <summary>Counts the hits of coverage probes.</summary>
 internal sealed class Probes
 {
     private readonly Dictionary<string, long> _hits = new(StringComparer.Ordinal);

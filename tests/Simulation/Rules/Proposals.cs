@@ -13,7 +13,6 @@ internal sealed class Proposals
 
     private readonly Dictionary<long, (ulong Hash, byte[]? Bytes)> _known = [];
 
-    /// <summary>The highest proposed zxid.</summary>
     public Zxid Last { get; private set; }
 
     /// <summary>Records an entry that was on a disk before the run.</summary>

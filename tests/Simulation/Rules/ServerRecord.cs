@@ -11,19 +11,17 @@ internal sealed class ServerRecord
     /// <summary>The durable current epoch at the last check.</summary>
     public int CurrentEpoch { get; set; }
 
-    /// <summary>The last epoch that the server promised.</summary>
+    /// <summary>The last epoch that the server has acknowledged to a leader with ACKEPOCH.</summary>
     public int Promised { get; set; }
 
     /// <summary>The number of committed entries in the server's tree; -1 until the server serves clients from that tree.</summary>
     public int Applied { get; set; } = -1;
 
-    /// <summary>The last epoch that the server led.</summary>
     public int LedEpoch { get; set; }
 
     /// <summary>When the server became leader, in microseconds.</summary>
     public long LeadsSince { get; set; }
 
-    /// <summary>The last epoch in which the server proposed an entry.</summary>
     public int ProposedEpoch { get; set; }
 
     /// <summary>The last zxid in the server's tree at the start of the current iteration.</summary>

@@ -17,8 +17,8 @@ internal sealed class SessionRules(SimulatedCluster cluster)
     public bool IsClosing(long session) => _isClosing.Contains(session);
 
     /// <summary>
-    /// Records a proposal as session activity. Uses the time at which the client sent the request, because the request may have waited at
-    /// the leader for a long time.
+    /// Records a proposal as activity of its session. The activity dates from when the client sent the request, not from the proposal,
+    /// because the request may have waited at the leader for a long time.
     /// </summary>
     public void Proposed(SimulatedServer leader, Zxid zxid, (long Session, int Xid) request, bool isClose)
     {
@@ -36,7 +36,7 @@ internal sealed class SessionRules(SimulatedCluster cluster)
         }
     }
 
-    /// <summary>Checks that a session expires only after a full timeout of inactivity under one leader, allowing for drift.</summary>
+    /// <summary>Checks that a session expires only after a full timeout of inactivity under one leader, allowing for clock drift.</summary>
     public void Expired(Zxid zxid, long session, ModelSession known)
     {
         long silence = _silences[zxid.Value] / 1000 * (1000 + cluster.Plan.Drift) / 1000;

@@ -61,7 +61,6 @@ internal sealed class ShadowLog
 
     public void Add(ShadowEntry entry) => _entries.Add(entry);
 
-    /// <summary>Marks all entries up to a zxid as durable.</summary>
     public void Persist(Zxid zxid) => DurableCount = Math.Max(DurableCount, CountUpTo(zxid));
 
     /// <summary>The number of entries up to and including a zxid.</summary>
@@ -147,7 +146,8 @@ internal sealed class ShadowLog
     /// <returns>A description of the violation, or null.</returns>
     public string? Resolve(Recovered found)
     {
-        // An installed snapshot replaces the log even if the log had later entries, which the leader had not committed.
+        // The server finished installing a snapshot before it stopped. That snapshot replaces the whole log, including any later entries,
+        // which the leader had not committed.
         if (Installing is { } installed && found.Snapshot == installed && found.Entries.Count == 0
             && (installed < Durable || !(installed == Base || Knows(installed))))
         {

@@ -3,7 +3,6 @@ using Coordination.Simulation.Ensemble;
 
 namespace Coordination.Simulation.Scenarios;
 
-/// <summary>Scenarios about elections and epochs.</summary>
 internal static class EpochScenarios
 {
     /// <summary>Fails if a member never rejoins, or follows an epoch lower than the one that it has promised.</summary>

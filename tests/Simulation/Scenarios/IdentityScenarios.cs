@@ -8,7 +8,8 @@ namespace Coordination.Simulation.Scenarios;
 internal static class IdentityScenarios
 {
     /// <summary>
-    /// Fails if members adopt an uncommitted ensemble identity, which would make them reject the first leader as foreign.
+    /// Fails if members adopt an ensemble ID before it is committed. Members would then have different IDs, and would treat the first
+    /// leader as a member of another ensemble.
     /// </summary>
     public static readonly Scenario UncommittedIdentity = new("The first leader's ensemble identity is never committed", static context =>
     {
@@ -36,8 +37,9 @@ internal static class IdentityScenarios
     };
 
     /// <summary>
-    /// Fails if members confuse two different epochs that have the same number. A second run with the same seed shares the first epoch, but
-    /// starts the second epoch at a different time. It commits fewer entries, so its zxids look like a prefix of the first run's.
+    /// Fails if a member joins although its history differs from the ensemble's within an epoch of the same number. The member's disk comes
+    /// from a second run with the same seed, which shares the first epoch but starts the second epoch at a different time. That run commits
+    /// fewer entries, so its zxids look like a prefix of the ensemble's.
     /// </summary>
     public static readonly Scenario ReusedEpoch = new("A restored majority uses an epoch number again", static context =>
     {

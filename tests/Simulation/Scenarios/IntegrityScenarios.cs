@@ -8,7 +8,9 @@ namespace Coordination.Simulation.Scenarios;
 /// <summary>Scenarios in which a member's data is lost, damaged, diverged or from another ensemble.</summary>
 internal static class IntegrityScenarios
 {
-    /// <summary>Fails if a leader with a live quorum steps down because a member starts on an old volume with a higher epoch.</summary>
+    /// <summary>
+    /// Fails if a leader with a live quorum steps down because a member starts on another ensemble's disk with a higher epoch.
+    /// </summary>
     public static readonly Scenario LeftoverVolume = new("A leftover volume does not disturb the leader", static context =>
     {
         context.Begin(2, 3);

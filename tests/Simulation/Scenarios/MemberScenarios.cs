@@ -6,7 +6,6 @@ using Coordination.Simulation.Rules;
 
 namespace Coordination.Simulation.Scenarios;
 
-/// <summary>Scenarios about reconfiguration.</summary>
 internal static class MemberScenarios
 {
     /// <summary>Fails if a removed leader keeps leading, or if no other member takes over.</summary>
@@ -174,8 +173,8 @@ internal static class MemberScenarios
     };
 
     /// <summary>
-    /// Fails if only voters of the old configuration may lead. The new voters never follow the remaining old voter, because its log is
-    /// shorter.
+    /// Fails if only voters of the old configuration may lead during a reconfiguration. No leader could be elected then, because the only
+    /// old voter has a shorter log than the new voters, so they never follow it.
     /// </summary>
     public static readonly Scenario NewVotersHaveMore = new("The new voters have longer logs than the last old voter", static context =>
     {
@@ -239,8 +238,8 @@ internal static class MemberScenarios
     };
 
     /// <summary>
-    /// Fails if the next leader treats a committed reconfiguration as pending. The reconfiguration removes the previous leader, which
-    /// committed it in the same step in which it became established.
+    /// Fails if a leader treats a committed reconfiguration as still pending. Its predecessor committed that reconfiguration on becoming
+    /// leader, was removed by it, and therefore transferred leadership at once.
     /// </summary>
     public static readonly Scenario EstablishedToLeave = new("A new leader commits its own removal and transfers leadership at once", static context =>
     {

@@ -5,7 +5,7 @@ namespace Coordination.Simulation.Scenarios;
 /// <summary>The steps of the procedures in docs/server/repair.md, for an ensemble of three.</summary>
 internal sealed class Operator(ScenarioContext context)
 {
-    /// <summary>The number of orders in which three members can start. Consecutive seeds cover them all.</summary>
+    /// <summary>The number of permutations in which three members can start. Consecutive seeds cover them all.</summary>
     public const int StartOrderCount = 6;
 
     private static readonly long[][] StartOrders = [[1, 2, 3], [1, 3, 2], [2, 1, 3], [2, 3, 1], [3, 1, 2], [3, 2, 1]];

@@ -143,7 +143,9 @@ internal static class ProcedureScenarios
         CoverageProbes = ["HistoryElsewhere"],
     };
 
-    /// <summary>Fails if a member with foreign data serves reads from it, even after a restart while partitioned.</summary>
+    /// <summary>
+    /// Fails if a member whose data conflicts with the ensemble's serves read-only clients, even after it restarts while partitioned.
+    /// </summary>
     public static readonly Scenario KeptOut = new("An operator leaves an excluded member running with read-only mode on", static context =>
     {
         if (context.Cluster.Plan.Seed % 2 == 0)

@@ -67,7 +67,6 @@ internal sealed class ScenarioContext(SimulatedCluster cluster)
             throw new ViolationException("L5", $"timed out waiting until {what}\n  {Cluster.Describe()}");
     }
 
-    /// <summary>Requires that every running server serves under one leader.</summary>
     public void RequireAllToServe() => Require("every running member serves", AllServe);
 
     /// <summary>Requires that a new leader is established, and returns in the same step.</summary>
@@ -89,7 +88,6 @@ internal sealed class ScenarioContext(SimulatedCluster cluster)
         return quorum.IsHeldBy(others);
     }
 
-    /// <summary>Waits until every running server serves under one leader.</summary>
     public void UntilAllServe() => Until("every running member serves", AllServe);
 
     /// <summary>Waits until <paramref name="count"/> more entries are committed.</summary>
@@ -121,7 +119,6 @@ internal sealed class ScenarioContext(SimulatedCluster cluster)
         RequireAllToServe();
     }
 
-    /// <summary>Copies a server's disk as soon as it is idle.</summary>
     public DiskCopy CopyDisk(long sid)
     {
         Until("the server's disk is idle", () => !Server(sid).IsDiskBusy);

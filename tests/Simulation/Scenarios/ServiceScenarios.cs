@@ -68,7 +68,7 @@ internal static class ServiceScenarios
         context.Begin();
         context.Until("all clients have sessions", () => Array.TrueForAll(context.Cluster.Clients, static client => client.Session != 0));
 
-        // Sessions with shorter timeouts may expire if a leadership transfer falls back to an election.
+        // Check only sessions with long timeouts, because the others may expire if a leadership transfer falls back to an election.
         int min = context.Cluster.Plan.Tick * 8;
         Model model = context.Cluster.Model;
         long[] sessions = [.. context.Cluster.Clients.Select(static client => client.Session).Where(id => model.Session(id)!.Timeout >= min)];
@@ -191,7 +191,10 @@ internal static class ServiceScenarios
         CoverageProbes = ["session-upgraded", "session-expired"],
     };
 
-    /// <summary>Fails if the leader proposes a request after the upgrade of its local session used the epoch's last zxid.</summary>
+    /// <summary>
+    /// Fails if the leader exceeds the zxid counter limit. A request that upgrades a local session needs two zxids, and the upgrade may
+    /// take the last one of the epoch.
+    /// </summary>
     public static readonly Scenario LastNumber = new("Local sessions are upgraded at the last zxid of an epoch", static context =>
     {
         context.Cast(0, 8, 0, OperationKind.CreateEphemeral, OperationKind.CloseSession, OperationKind.SetData);

@@ -5,12 +5,15 @@ using Coordination.Simulation.Standalone;
 namespace Coordination.Simulation.Scenarios;
 
 /// <summary>
-/// Scenarios for code that runs only in a standalone server. They use only the simulated cluster's clock and event queue, and its ensemble
-/// does not start until they have finished.
+/// Scenarios for code that runs only in a standalone server. They use only the clock and event queue of the simulated cluster. The
+/// cluster's ensemble starts only at the end of the scenario.
 /// </summary>
 internal static class StandaloneScenarios
 {
-    /// <summary>Fails if the commit delay reorders the log, exceeds its maximum or loses a write.</summary>
+    /// <summary>
+    /// Fails if <c>CommitDelay</c>, which holds back a lock waiter's create so that it can share an fsync with the next write, reorders the
+    /// log, waits too long or loses a write.
+    /// </summary>
     public static readonly Scenario BusyLock = new("A standalone server delays the creates of a busy lock, and stops during a delay", static context =>
     {
         RandomSource random = new(context.Cluster.Plan.Seed);

@@ -74,7 +74,8 @@ internal sealed class LockClient
             Hold();
     });
 
-    // Usually release the lock soon enough to share an fsync with a delayed create. Sometimes hold it beyond the commit delay.
+    // Usually release the lock quickly, so that the delete shares an fsync with the waiter's create that CommitDelay is holding back.
+    // Sometimes keep the lock until that delay has expired.
     private void Hold() => _server.Later(_random.NextBool(900) ? _random.Below(300) : _random.Below(20_000), () =>
         Send(OpCode.Delete, new DeleteRequest(Path, -1), () =>
         {

@@ -113,7 +113,9 @@ public sealed class UnreadOutputTests
         Assert.Equal(0, server.Traffic.UnreadBytes);
     }
 
-    /// <summary>The client's pings are not processed while it has unread responses.</summary>
+    /// <summary>
+    /// The server does not process a client's pings while that client has unread responses, so reading them must keep the session alive.
+    /// </summary>
     [Fact]
     public void Session_stays_alive_while_its_client_reads_responses()
     {

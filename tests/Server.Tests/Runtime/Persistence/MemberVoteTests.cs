@@ -46,7 +46,7 @@ public sealed class MemberVoteTests
     /// Release 0.1.1 does not record that it refused a leader, so only the gaps in the commit record can reveal a forked history.
     /// </summary>
     [Fact]
-    public void Accepting_data_loss_keeps_the_history_of_a_member_that_recorded_no_leader_refusal()
+    public void Accepting_data_loss_keeps_a_members_history_if_it_has_no_record_of_refusing_to_follow_a_leader()
     {
         SimulatedDisk disk = Member(HistoryTraits.None);
         disk.Put(Permission, []);

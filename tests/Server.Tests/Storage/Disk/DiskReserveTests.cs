@@ -40,7 +40,7 @@ public sealed class DiskReserveTests
     }
 
     [Fact]
-    public void New_sessions_and_snapshots_that_free_space_may_use_three_quarters_of_the_disk_reserve()
+    public void Three_quarters_of_the_disk_reserve_are_available_to_new_sessions_and_to_snapshots_that_reduce_disk_usage()
     {
         DiskReserve reserve = Reserve(100 * Mebi);
         foreach ((long free, bool isShort, bool sessions) in ((long, bool, bool)[])

@@ -32,7 +32,7 @@ public sealed class SectionHistoryTests
     }
 
     [Fact]
-    public void A_critical_section_ends_when_its_process_dies_but_not_when_its_lost_token_fires()
+    public void A_critical_section_ends_when_its_process_dies_but_not_when_the_holder_is_told_it_lost_the_lock()
     {
         Add(WorkerEventKind.Enter, 1, "a", token: 5, process: 1);
         Add(WorkerEventKind.Gone, 2, "", token: 0, process: 1);
