@@ -7,11 +7,10 @@ using Coordination.Server.Tree;
 namespace Coordination.Cli.Backups;
 
 /// <summary>Describes a verified backup without its tree, so that comparing two backups loads only one tree at a time.</summary>
-/// <param name="Ensemble">The ensemble's identity. It is empty for a standalone server and for Apache ZooKeeper.</param>
-/// <param name="Since">The creation time of the oldest top-level znode. It distinguishes ensembles that have no identity.</param>
+/// <param name="Ensemble">The ensemble's unique ID. It is empty for a standalone server and for Apache ZooKeeper.</param>
+/// <param name="Since">The creation time of the oldest top-level znode. It distinguishes ensembles that have no ID.</param>
 internal sealed record BackupSummary(Zxid Zxid, int Znodes, Guid Ensemble, long Since)
 {
-    /// <summary>Loads and verifies a backup file.</summary>
     public static BackupSummary Read(string path)
     {
         RecoveredState state = BackupFile.Load(PhysicalDisk.Instance, path).State;

@@ -2,7 +2,7 @@ using Coordination.Server.Runtime.Backup;
 
 namespace Coordination.Cli.Backups;
 
-/// <summary>Runs the server's synchronous file code for a command.</summary>
+/// <summary>Runs the server's synchronous storage code, such as loading a snapshot, on behalf of an asynchronous command.</summary>
 internal static class Blocking
 {
     /// <summary>Runs work on its own thread while progress is shown, and maps the server code's errors to exit codes.</summary>

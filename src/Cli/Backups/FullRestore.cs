@@ -5,19 +5,22 @@ using Coordination.Server.Storage;
 
 namespace Coordination.Cli.Backups;
 
-/// <summary>Builds the data directories of a new ensemble. All receive the same snapshot, so they share one identity and epoch.</summary>
+/// <summary>
+/// Builds the data directories of a new ensemble. Every directory receives the same snapshot, so all members start with the same ensemble
+/// ID and epoch.
+/// </summary>
 internal sealed class FullRestore(Invocation call, RestoreSource source, IReadOnlyList<StorageOptions> targets)
 {
     /// <summary>
-    /// How long after a restore further members can be set up from its snapshot. Later, the snapshot is treated as an ordinary backup,
-    /// because the ensemble has probably issued newer fencing tokens, and an empty target directory has no record of them.
+    /// How long <c>--join</c> accepts the snapshot that a restore wrote. After that, the restored ensemble has probably issued newer
+    /// fencing tokens, which members set up from that snapshot could repeat. The snapshot is then treated as an ordinary backup.
     /// </summary>
     private const long JoinMilliseconds = 24 * 60 * 60 * 1000;
 
     /// <summary>Whether a target directory may already contain data, which is then moved aside.</summary>
     public bool Overwrite { get; init; }
 
-    /// <summary>Whether to look for a running server of the old ensemble.</summary>
+    /// <summary>Whether to refuse the restore if a server of the old ensemble is found to be running.</summary>
     public bool ChecksOldEnsemble { get; init; }
 
     /// <summary>The value that all fencing tokens issued after the restore must exceed.</summary>

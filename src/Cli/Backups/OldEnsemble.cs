@@ -65,7 +65,7 @@ internal static class OldEnsemble
 
     public static async Task<bool> AcceptsAsync(DnsEndPoint address, CancellationToken cancellationToken)
     {
-        // A member may list itself with a wildcard address, which says nothing about its host.
+        // A member list may contain a wildcard address such as 0.0.0.0. That address does not identify a host, so do not probe it.
         if (IPAddress.TryParse(address.Host, out IPAddress? literal) && (literal.Equals(IPAddress.Any) || literal.Equals(IPAddress.IPv6Any)))
             return false;
 

@@ -45,7 +45,7 @@ internal sealed record RestoreSource(string Path, StorageOptions? Storage)
 
     public static bool HasLog(StorageOptions storage) => Directory.EnumerateFiles(storage.LogFiles, "log.*").Any();
 
-    /// <summary>Describes a server's directories. Each may be named with or without <c>version-2</c>.</summary>
+    /// <summary>Creates storage options from a dataDir and a dataLogDir. Either path may end with the <c>version-2</c> subfolder.</summary>
     public static StorageOptions StorageOf(string dataDirectory, string? logDirectory)
     {
         StorageOptions storage = new() { DataDirectory = Root(dataDirectory), DataLogDirectory = logDirectory is null ? null : Root(logDirectory) };

@@ -21,7 +21,10 @@ internal sealed class SubtreePlan(ICoordinationClient client, DataTree tree, boo
     /// <summary>The ACLs to set. They are set last, because a restored ACL could deny the remaining writes.</summary>
     public List<(ZnodePath Path, Acl[] Acl)> Acls { get; } = [];
 
-    /// <summary>The sequence counters to raise above the numbers of restored znodes, including znodes from an interrupted run.</summary>
+    /// <summary>
+    /// The parents' sequence counters, which must be raised so that new sequential znodes do not collide with restored ones. This also
+    /// covers znodes that an earlier, interrupted restore created.
+    /// </summary>
     public SequenceCounters Counters { get; } = new(maxSteps: 10_000_000);
 
     /// <summary>Existing znodes that differ from the backup and will be overwritten.</summary>
@@ -139,8 +142,8 @@ internal sealed class SubtreePlan(ICoordinationClient client, DataTree tree, boo
     }
 
     /// <summary>
-    /// Records the sequence number in a znode's name. A number that exceeds the parent's backed-up counter is ignored, because it must be
-    /// part of an ordinary name, such as a timestamp.
+    /// Records the sequence number at the end of a znode's name, so that the parent's counter is raised above it. If the parent's counter
+    /// in the backup had not reached that number, the digits are ignored: they are part of an ordinary name, such as a timestamp.
     /// </summary>
     private void AddNumber(PastZnode past, ZnodePath path)
     {

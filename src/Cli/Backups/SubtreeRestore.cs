@@ -44,7 +44,7 @@ internal sealed class SubtreeRestore(Invocation call, PastState past, bool overw
             }
             catch (CoordinationException e) when (attempt < Attempts && e is ZnodeExistsException or ZnodeNotFoundException or OutcomeUnknownException)
             {
-                // Another client has changed the subtree since the comparison, or the connection was lost.
+                // Another client has changed the subtree since the comparison, or the connection was lost. Compare again and retry.
             }
             catch (CoordinationException e)
             {
@@ -79,7 +79,7 @@ internal sealed class SubtreeRestore(Invocation call, PastState past, bool overw
     private async Task<SubtreePlan> PlanAsync(
         CoordinationClient client, PastZnode top, ZnodePath from, ZnodePath into, CancellationToken cancellationToken)
     {
-        // Sync before comparing, because the connected server may not yet have applied the subtree's deletion.
+        // Sync before comparing. A lagging server could still show deleted znodes, and the restore would then skip them.
         using ProgressLine progress = call.Output.Progress("Comparing");
         await client.SyncAsync(into, cancellationToken);
         SubtreePlan plan = new(client, past.State.Tree, overwrite);

@@ -59,7 +59,7 @@ internal sealed class ContextListCommand : CliCommand
     }
 }
 
-/// <summary>Chooses the context that commands use by default.</summary>
+/// <summary>Selects the context (a saved set of connection settings) that commands use by default.</summary>
 internal sealed class ContextUseCommand : CliCommand
 {
     private readonly Argument<string?> _name =
@@ -94,7 +94,6 @@ internal sealed class ContextUseCommand : CliCommand
     }
 }
 
-/// <summary>Prints a context without its secrets.</summary>
 internal sealed class ContextShowCommand : CliCommand
 {
     private const string Mask = "(hidden)";

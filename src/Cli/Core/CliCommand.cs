@@ -24,7 +24,7 @@ internal abstract class CliCommand : Command
     /// <summary>The command lines that the help shows.</summary>
     public IReadOnlyList<string> Examples { get; }
 
-    /// <summary>Further paragraphs for the command's own help.</summary>
+    /// <summary>Extra text that the command's help shows before the examples.</summary>
     public virtual string? Remarks => null;
 
     /// <summary>Whether the command uses a connection. If not, the connection options are hidden and refused.</summary>

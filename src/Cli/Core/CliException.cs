@@ -27,7 +27,6 @@ internal sealed class CliException(int exitCode, string message, Exception? inne
         _ => ExitCodes.Unexpected,
     };
 
-    /// <summary>Returns the exit code for a server's error.</summary>
     public static int CodeOf(ErrorCode error) => error switch
     {
         ErrorCode.NoNode => ExitCodes.NotFound,

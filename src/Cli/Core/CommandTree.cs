@@ -28,7 +28,7 @@ internal sealed class CommandTree
         Root.Add(_json);
         Root.Add(_version);
 
-        // The default aliases include /h and /?, which are valid znode paths.
+        // Name the help aliases explicitly. The default ones include /h and /?, which a user may mean as znode paths.
         Root.Add(new HelpOption("--help", "-h") { Description = "Show help and examples." });
     }
 

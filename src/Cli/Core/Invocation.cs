@@ -7,7 +7,7 @@ namespace Coordination.Cli;
 /// <summary>One run of a command: its arguments, streams, environment and connection. Commands never use <see cref="Console"/>.</summary>
 internal sealed class Invocation(ParseResult parsed, Terminal terminal, Output output, Connection connection)
 {
-    /// <summary>The depth is limited because creating a path's parents takes time and memory quadratic in its depth.</summary>
+    /// <summary>The most levels that a path may have. Creating a path's parents takes time and memory quadratic in its depth.</summary>
     private const int MaxPathDepth = 1000;
 
     public ParseResult Parsed => parsed;

@@ -30,7 +30,7 @@ internal sealed class ProcessTerminal : Terminal, IDisposable
             variables[(string)variable.Key] = (string?)variable.Value ?? "";
         Variables = variables;
 
-        // Without a UTF-8 locale, .NET would decode typed characters as something else.
+        // Force UTF-8 input. Unless the locale is UTF-8, .NET would decode typed characters with a different encoding.
         if (IsInputTerminal && !OperatingSystem.IsWindows() && Console.InputEncoding.CodePage != Encoding.UTF8.CodePage)
             Console.InputEncoding = new UTF8Encoding(encoderShouldEmitUTF8Identifier: false);
 
@@ -48,7 +48,7 @@ internal sealed class ProcessTerminal : Terminal, IDisposable
 
     public override int Width => (IsOutputTerminal || IsErrorTerminal) && Console.WindowWidth is > 0 and var width ? width : 80;
 
-    // The console stream ignores EPIPE, so a command that streams would never notice that its reader is gone.
+    // Detects a closed pipe with poll(). The console stream ignores EPIPE, so a streaming command would otherwise never stop.
     public override bool IsOutputClosed
     {
         get

@@ -32,7 +32,7 @@ internal class Terminal
     /// <summary>Whether standard output is a pipe that its reader has closed.</summary>
     public virtual bool IsOutputClosed => false;
 
-    /// <summary>Whether a key is waiting, as it is while text is pasted.</summary>
+    /// <summary>Whether a key can be read without blocking, for example while the user pastes text.</summary>
     public virtual bool IsKeyAvailable => false;
 
     /// <summary>Whether SIGTERM has arrived. Unlike Ctrl+C, it also ends the shell.</summary>

@@ -14,7 +14,7 @@ internal static class Typos
     public static IEnumerable<Option> OptionsOf(Command command) => command.Options.Concat(
         command.Parents.OfType<Command>().SelectMany(OptionsOf).Where(static option => option.Recursive));
 
-    // The parser skips an unknown word, so it would report 'confg get' as the 'get' command with an extra argument.
+    // Finds a mistyped command name. The parser skips unknown words, so it would report 'confg get' as 'get' with an extra argument.
     private static string? UnknownCommand(Command group, ParseResult parsed)
     {
         Token? previous = null;

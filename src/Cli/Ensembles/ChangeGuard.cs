@@ -29,7 +29,8 @@ internal static class ChangeGuard
         if (changed is null && before.Length == after.Length)
             return null;
 
-        // If the tool seems to be connected through a tunnel to one follower, it cannot probe the others, so assume that they run.
+        // If only one server is reachable and no election port answers, the tool is probably connected through a tunnel. Unless the leader
+        // reports which followers are in sync, the other voters cannot be checked, so assume that they are running.
         bool isTunnel = status.Leader?.Diagnostics.ContainsKey("in_sync") != true
             && status.Servers.Count(static server => server.Role != ServerRole.Unreachable) == 1
             && !await AnyAcceptsAsync(before, cancellationToken);
@@ -37,7 +38,7 @@ internal static class ChangeGuard
         HashSet<long> running = [.. before.Where((_, i) => responses[i]).Select(static voter => voter.Id)];
         int spareBefore = running.Count - Majority(before);
 
-        // Skip a voter whose host is unchanged, because it opens its new ports only after the change.
+        // Probe a voter that is new or moves to another host. Skip one that only changes ports: it opens them after the change.
         if (changed is not null
             && (!current.IsParticipant(changed.Id) || current.Find(changed.Id)!.Addresses[0].Host != changed.Addresses[0].Host))
         {
@@ -106,7 +107,8 @@ internal static class ChangeGuard
     }
 
     /// <summary>
-    /// Whether the leader or the voter itself reports the voter as running. Without either report, probes its election port.
+    /// Whether a member is running, according to the leader's list of in-sync followers or the member's own status. If neither is
+    /// available, the result is whether the member's election port accepts a connection.
     /// </summary>
     private static async Task<bool> IsRunningAsync(QuorumMember member, EnsembleStatus status, CancellationToken cancellationToken)
     {

@@ -3,7 +3,6 @@ using Coordination.Client;
 
 namespace Coordination.Cli.Ensembles;
 
-/// <summary>Checks an ensemble for common faults and risks, and gives advice for each.</summary>
 internal sealed class DoctorCommand : CliCommand
 {
     private readonly Option<bool> _strict = new("--strict") { Description = "Also fail on warnings." };

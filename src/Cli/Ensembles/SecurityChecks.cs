@@ -103,7 +103,8 @@ internal static class SecurityChecks
         });
         try
         {
-            // Probe with a status request, which fails at once. A session would retry a rejected TLS handshake until its timeout.
+            // First check with a status request, which fails at once if the server requires a client certificate. Opening a session would
+            // retry the rejected TLS handshake until the timeout.
             if (own.Tls.Enabled
                 && !(await anonymous.GetEnsembleStatusAsync(new() { Timeout = own.ConnectTimeout }, cancellationToken)).HasQuorum)
                 return false;

@@ -76,7 +76,7 @@ internal static class ServerChecks
         if (Metric(server, "disk_free_bytes") is { } free && Metric(server, "disk_total_bytes") is { } total
             && free < Math.Min(total / 6, 10 * GiB))
         {
-            // By default, the server rejects writes once free space falls to half of the error threshold below.
+            // Report an error before writes fail: by default, the server rejects writes at half of the error threshold used here.
             yield return new(free < Math.Min(total / 10, 2 * GiB) ? Severity.Error : Severity.Warning, "disk",
                 $"{server.Address} has {Formats.Bytes(free)} of {Formats.Bytes(total)} of disk space left.",
                 "Free or add space, or lower coordination.retainHistoryInMinutes. A nearly full disk stops writes.");

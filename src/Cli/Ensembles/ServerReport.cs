@@ -3,7 +3,10 @@ using Coordination.Client;
 
 namespace Coordination.Cli.Ensembles;
 
-/// <summary>Converts a server's <c>diag</c> reply to findings. The server supplies the texts, so new faults need no code here.</summary>
+/// <summary>
+/// Converts a server's reply to the four-letter command <c>diag</c> into findings for <c>doctor</c>. The server supplies the messages, so a
+/// new kind of fault needs no code here.
+/// </summary>
 internal static class ServerReport
 {
     public static IEnumerable<Finding> Findings(EnsembleServer server)

@@ -25,7 +25,8 @@ internal static class SplitCheck
         if (serving.Length < 2)
             return null;
 
-        // If several servers claim to lead, open a session with each: a deposed leader may still report its role, but grants no session.
+        // If several servers claim to lead, verify each server by opening a session. A deposed leader may still report itself as the
+        // leader, but it cannot create a session, so it drops out of the comparison.
         bool hasCompetingLeaders = serving.Count(static server => server.Role == ServerRole.Leader) > 1;
         View?[] views = await Task.WhenAll(serving.Select(async server =>
             (hasCompetingLeaders ? null : Reported(server)) ?? await ReadAsync(call, server, cancellationToken)));
@@ -55,7 +56,8 @@ internal static class SplitCheck
         if (one.Identity is not null && other.Identity is not null && one.Identity != other.Identity)
             return $"their identities are {one.Identity} and {other.Identity}";
 
-        // One shared address is enough, because member lists differ during a reconfiguration. A wildcard address matches any host.
+        // Treat two member lists as one ensemble if they share any address, because the lists can differ during a reconfiguration. A
+        // wildcard address matches any host.
         static bool AreSame(HostPort left, HostPort right) => left.Port == right.Port
             && (left.IsWildcard || right.IsWildcard || string.Equals(left.Host, right.Host, StringComparison.OrdinalIgnoreCase));
         return one.Members.Length > 0 && other.Members.Length > 0 && !one.Members.Any(left => other.Members.Any(right => AreSame(left, right)))
@@ -87,7 +89,10 @@ internal static class SplitCheck
         ],
         ServerId: null);
 
-    /// <summary>Reads the identity and the member list in a session with this server alone, which Apache's servers allow too.</summary>
+    /// <summary>
+    /// Opens a session with one server, and reads its ensemble ID and member list from znodes. Unlike the <c>diag</c> command, this also
+    /// works with Apache ZooKeeper. Returns null if the read fails.
+    /// </summary>
     private static async Task<View?> ReadAsync(Invocation call, EnsembleServer server, CancellationToken cancellationToken)
     {
         CoordinationOptions options = await call.Connection.CreateOptionsAsync(cancellationToken);

@@ -4,7 +4,6 @@ using Coordination.Protocol;
 
 namespace Coordination.Cli.Ensembles;
 
-/// <summary>Shows every server's role, zxid, lag and latency in one table.</summary>
 internal sealed class StatusCommand()
     : CliCommand("status", "Show the role, zxid, lag and latency of every server.", "coordination status --server zk1:2181,zk2:2181,zk3:2181")
 {

@@ -9,7 +9,7 @@ internal static class UsageChecks
 {
     private const int Shown = 5;
 
-    /// <summary>The memory that a server counts for a znode besides its name and value.</summary>
+    /// <summary>The bytes of memory that a server counts for each znode, in addition to the znode's name and value.</summary>
     private const int ZnodeOverhead = 150;
 
     /// <summary>The servers that are known to run without <c>enforceQuota</c>, or null if there are none.</summary>

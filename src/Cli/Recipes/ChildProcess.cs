@@ -18,10 +18,16 @@ internal sealed class ChildProcess : IDisposable
     private readonly Process _process;
     private readonly PosixSignalRegistration? _reaper;
 
-    /// <summary>Processes left running by earlier commands of the interactive shell. Null if the tool is not a child subreaper.</summary>
+    /// <summary>
+    /// Processes that earlier commands of the interactive shell left running, which must not be stopped with this command. Null unless the
+    /// tool is a Linux child subreaper, that is, a process that adopts its orphaned descendants.
+    /// </summary>
     private readonly HashSet<(int Id, string Started)>? _unrelated;
 
-    /// <summary>The descendants seen so far. Unless the tool is a subreaper, a descendant cannot be found after its parent exits.</summary>
+    /// <summary>
+    /// The command's descendants seen so far. They are remembered because, unless the tool adopts orphans, a process can no longer be
+    /// traced to the command after its parent exits.
+    /// </summary>
     private readonly HashSet<(int Id, string Started)> _known = [];
     private readonly Lock _gate = new();
 
@@ -105,7 +111,10 @@ internal sealed class ChildProcess : IDisposable
             Posix.Reap(entry.Id);
     }
 
-    /// <summary>Rechecks an empty result, because one read of the process table can miss a child whose parent forks and exits.</summary>
+    /// <summary>
+    /// Returns the IDs of the command and its descendants that are still running. An empty result is checked a second time, because one
+    /// read of the process table can miss a child whose parent forks and exits during the read.
+    /// </summary>
     private List<int> FindRunning() => ReadRunning() is [_, ..] running ? running : ReadRunning();
 
     private List<int> ReadRunning()

@@ -4,7 +4,8 @@ using Coordination.Recipes;
 namespace Coordination.Cli.Recipes;
 
 /// <summary>
-/// Formats the holders and waiters of locks and elections. A contender whose znode cannot be read has only a queue position.
+/// Formats the holders and waiters of locks and elections. If the user may not read a holder's or waiter's znode, details such as its
+/// identity and fencing token are left out.
 /// </summary>
 internal static class ContenderFormat
 {

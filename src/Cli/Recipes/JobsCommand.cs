@@ -93,7 +93,6 @@ internal sealed class JobsCommand : CliCommand
     }
 }
 
-/// <summary>Triggers, pauses or resumes a job.</summary>
 internal sealed class JobChangeCommand : CliCommand
 {
     private readonly Argument<string> _name = new("name") { Description = "The name of the job." };

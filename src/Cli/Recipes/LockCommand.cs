@@ -6,18 +6,17 @@ using Coordination.Recipes;
 
 namespace Coordination.Cli.Recipes;
 
-/// <summary>Acquires a lock and runs an external command while holding it.</summary>
 internal sealed class LockCommand : CliCommand
 {
     public const string TokenVariable = "COORDINATION_FENCING_TOKEN";
 
     /// <summary>
-    /// The command gets an eighth of the session timeout to stop after the lock is lost. That is half of the minimum notice, because the
-    /// client reports the loss at least a quarter of the timeout before the session can expire.
+    /// The session timeout divided by this number is how long the command may take to stop after the lock is lost. The client reports the
+    /// loss at least a quarter of the timeout before the session can expire, so an eighth leaves a safety margin.
     /// </summary>
     private const int GraceDivisor = 8;
 
-    /// <summary>The timeout is capped because .NET timers do not accept much longer ones.</summary>
+    /// <summary>The longest finite timeout. .NET timers do not accept much longer ones.</summary>
     private static readonly TimeSpan LongestTimeout = TimeSpan.FromDays(24);
 
     private readonly Argument<string> _name = new("name") { Description = "The lock, as applications pass it to CreateLock." };
@@ -71,7 +70,7 @@ internal sealed class LockCommand : CliCommand
             IDistributedLock mutex = client.CreateLock(target.Path, new() { Identity = call.Get(_identity), Naming = call.Get(_naming) });
             await using IDistributedLockHandle handle = await AcquireAsync(call, mutex, target, signals.Interrupted);
 
-            // Schedulers such as cron report any output of a job, so only a terminal gets this note.
+            // Print this note only to a terminal, because schedulers such as cron send a report whenever a job writes any output.
             if (call.Terminal.IsErrorTerminal)
                 call.Output.Note($"Acquired the lock {target}.");
 
@@ -88,7 +87,10 @@ internal sealed class LockCommand : CliCommand
         }
     }
 
-    /// <summary>Waits for the command, stopping it on a signal or a lost lock. Keep the lock until this method returns.</summary>
+    /// <summary>
+    /// Waits for the command to exit, and stops it if the lock is lost. After a signal, also stops any processes that the command left
+    /// running. The caller must not release the lock until this method returns.
+    /// </summary>
     private static async Task<int> SuperviseAsync(
         Invocation call, LockTarget target, ChildProcess child, IDistributedLockHandle handle, SignalRelay signals, TimeSpan grace)
     {

@@ -31,7 +31,8 @@ internal sealed class LockTarget
         string chroot = servers.IndexOf('/', StringComparison.Ordinal) is >= 0 and int slash ? servers[slash..].TrimEnd().TrimEnd('/') : "";
         if (isPath)
         {
-            // Use the first path segment as the base path, because clients delete all other empty parents of a lock.
+            // CheckBasePathAsync needs a parent that normally exists. Use the top-level one, because clients delete a lock's deeper parents
+            // when they become empty.
             ZnodePath path = call.ResolvePath(name);
             return new(name, chroot, path, path.Value.IndexOf('/', 1) is > 0 and int end ? path.Value[..end] : "/");
         }
@@ -67,7 +68,10 @@ internal sealed class LockTarget
 
     public override string ToString() => _name == $"{_chroot}{Path}" ? $"'{_name}'" : $"'{_name}' at {_chroot}{Path}";
 
-    /// <summary>Searches the first two levels of the tree, and stops after a fixed number of znodes.</summary>
+    /// <summary>
+    /// Looks for the application's likely chroot: a znode in the top two levels that has the locks' base path under it. Checks a limited
+    /// number of znodes, and returns null if none matches.
+    /// </summary>
     private async Task<ZnodePath?> FindChrootAsync(ICoordinationClient client, CancellationToken cancellationToken)
     {
         ZnodePath[] level = [new("/")];

@@ -29,8 +29,8 @@ internal static class Posix
     public static bool TryAdoptOrphans() => OperatingSystem.IsLinux() && Prctl(SetChildSubreaper, 1, 0, 0, 0) == 0;
 
     /// <summary>
-    /// Installs an empty SIGPIPE handler. The runtime ignores SIGPIPE, and a child process would inherit that setting and keep writing to a
-    /// closed pipe. An empty handler has the same effect in this process, but is reset to the default in a child.
+    /// Makes child processes start with the default SIGPIPE behavior. The .NET runtime ignores SIGPIPE, and a child would inherit that
+    /// setting and keep writing to a closed pipe. This method installs a no-op handler instead, which exec resets to the default.
     /// </summary>
     public static void RestoreBrokenPipeForChildren()
     {

@@ -36,7 +36,7 @@ internal static class ProcessTable
 
             try
             {
-                // The program name comes first, in parentheses, and may contain any character.
+                // Parse the fields after the last ')'. The program name before them is in parentheses and may contain any character.
                 string stat = File.ReadAllText(Path.Combine(folder, "stat"));
                 if (stat[(stat.LastIndexOf(')') + 1)..].Split(' ', StringSplitOptions.RemoveEmptyEntries) is { Length: > StartTimeField } fields)
                     table.Add(new(id, int.Parse(fields[1], CultureInfo.InvariantCulture), fields[StartTimeField], fields[0] is "Z" or "X"));

@@ -2,7 +2,10 @@ using System.Diagnostics;
 
 namespace Coordination.Cli.Recipes;
 
-/// <summary>Passes arguments to a program unchanged. Windows runs a batch file through cmd.exe, which has its own syntax.</summary>
+/// <summary>
+/// Builds a command line that delivers arguments to a program unchanged. Batch files on Windows need special quoting, because cmd.exe
+/// parses their arguments.
+/// </summary>
 internal static class ProgramArguments
 {
     /// <summary>Returns how to start the program, or throws if an argument cannot reach it unchanged.</summary>

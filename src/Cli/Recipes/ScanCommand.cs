@@ -19,7 +19,7 @@ internal abstract class ScanCommand : CliCommand
     protected ScanCommand(string name, string description, params string[] examples)
         : base(name, description, examples) => Add(_path);
 
-    /// <summary>What the command lists, in the plural.</summary>
+    /// <summary>The words that complete the message for an empty result, "No ... under PATH", such as <c>elections</c>.</summary>
     protected abstract string Subject { get; }
 
     protected virtual bool NeedsServices => false;
@@ -55,7 +55,10 @@ internal abstract class ScanCommand : CliCommand
 
     protected abstract Listing List(RecipeReport report);
 
-    /// <summary>A hint for a user who passes a lock's name instead of its path, and might conclude that the lock is free.</summary>
+    /// <summary>
+    /// Returns a hint if the argument looks like a name instead of a znode path. Without the hint, a user who passed a lock's name could
+    /// conclude from the empty result that the lock is free.
+    /// </summary>
     private string NameHint(string? given) =>
         given is [not ('/' or '.'), ..] ? $" The argument is a znode path. For a name, try /{Name}/{given}." : "";
 

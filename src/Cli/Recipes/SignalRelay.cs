@@ -33,7 +33,7 @@ internal sealed class SignalRelay : IDisposable
     /// <summary>Canceled by the first signal.</summary>
     public CancellationToken Interrupted => _interrupted.Token;
 
-    /// <summary>The exit code that a shell reports for the latest signal.</summary>
+    /// <summary>The exit code for the most recent signal, by shell convention: 128 plus the signal number.</summary>
     public int ExitCode { get; private set; }
 
     /// <summary>Starts the command, unless a signal has already arrived. The relay owns and disposes the returned process.</summary>

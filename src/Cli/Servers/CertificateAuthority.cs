@@ -29,7 +29,6 @@ internal sealed class CertificateAuthority : IDisposable
         _root = request.CreateSelfSigned(_start, _start.AddYears(10));
     }
 
-    /// <summary>When the issued certificates expire.</summary>
     public DateTimeOffset CertificateExpiry => _start.AddDays(CertificateDays);
 
     /// <summary>The root certificate, for trust stores.</summary>

@@ -3,7 +3,6 @@ using System.Globalization;
 
 namespace Coordination.Cli.Servers;
 
-/// <summary>Creates the files and certificates of a secure three-member ensemble.</summary>
 internal sealed class InitCommand : CliCommand
 {
     private readonly Argument<string> _directory = new("directory")

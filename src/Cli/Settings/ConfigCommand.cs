@@ -81,7 +81,7 @@ internal abstract class ConfigCommand : CliCommand
         }
         catch (InvalidOperationException e) when (e is not ObjectDisposedException)
         {
-            // The requested root is a znode that is reserved for status reports or history.
+            // --root names a znode that is reserved for the configuration's history or for the applications' status reports.
             throw CliException.Usage(e.Message, e);
         }
     }

@@ -4,7 +4,6 @@ using Coordination.Recipes;
 
 namespace Coordination.Cli.Settings;
 
-/// <summary>Compares the configuration with a JSON file or with a revision.</summary>
 internal sealed class ConfigDiffCommand : ConfigCommand
 {
     private readonly Argument<string> _file = new("file")

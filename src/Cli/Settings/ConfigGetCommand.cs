@@ -5,7 +5,6 @@ using Microsoft.Extensions.Configuration;
 
 namespace Coordination.Cli.Settings;
 
-/// <summary>Prints configuration values as an application sees them.</summary>
 internal sealed class ConfigGetCommand : ConfigCommand
 {
     private readonly Argument<string?> _key = new("key")

@@ -3,7 +3,6 @@ using Coordination.Recipes;
 
 namespace Coordination.Cli.Settings;
 
-/// <summary>Lists or purges the revisions of a configuration.</summary>
 internal sealed class ConfigHistoryCommand : ConfigCommand
 {
     private readonly Option<bool> _purge = new("--purge")
@@ -35,7 +34,7 @@ internal sealed class ConfigHistoryCommand : ConfigCommand
             return ExitCodes.Success;
         }
 
-        // Read the configuration only to print its warnings, such as the warning about a duplicate history.
+        // The result is not needed. Reading the configuration prints its warnings, if it has any.
         await store.ReadStoredAsync(cancellationToken);
         IReadOnlyList<ConfigurationRevision> revisions = await writer.GetHistoryAsync(cancellationToken);
         if (call.Json)

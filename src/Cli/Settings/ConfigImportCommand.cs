@@ -4,7 +4,6 @@ using Coordination.Recipes;
 
 namespace Coordination.Cli.Settings;
 
-/// <summary>Applies a JSON file to the configuration.</summary>
 internal sealed class ConfigImportCommand : ConfigWriteCommand
 {
     private readonly Argument<string> _file = new("file") { Description = "A file such as appsettings.json, or - for standard input." };

@@ -3,7 +3,6 @@ using Coordination.Recipes;
 
 namespace Coordination.Cli.Settings;
 
-/// <summary>Removes a configuration key or section.</summary>
 internal sealed class ConfigRemoveCommand : ConfigWriteCommand
 {
     private readonly Argument<string> _key = new("key") { Description = "The key or section." };

@@ -3,7 +3,6 @@ using Coordination.Recipes;
 
 namespace Coordination.Cli.Settings;
 
-/// <summary>Returns the configuration to an earlier revision.</summary>
 internal sealed class ConfigRollbackCommand : ConfigWriteCommand
 {
     private readonly Argument<long> _revision = new("revision") { Description = "A number from 'config history'." };

@@ -70,7 +70,7 @@ internal sealed class ConfigSetCommand : ConfigWriteCommand
         }
         catch (InvalidDataException)
         {
-            // Validate here, so that the error includes the tool's advice.
+            // If the stored configuration is invalid, throw the tool's own error instead, which explains how to repair it.
             SettingStore.RequireValid((await store.ReadStoredAsync(cancellationToken)).Snapshot);
             throw;
         }

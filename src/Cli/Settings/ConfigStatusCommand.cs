@@ -12,7 +12,8 @@ internal sealed class ConfigStatusCommand() : ConfigCommand(
     {
         SettingStore store = await OpenAsync(call, cancellationToken);
 
-        // The Spring Cloud layout is never detected automatically, so here the user has selected it on the command line.
+        // The Spring Cloud layout is never detected automatically. If it is in use, the user selected it on the command line, so list only
+        // the instances that read the selected configuration.
         IReadOnlyList<ConfigurationInstance> instances = store.Source.Layout == ConfigurationLayout.SpringCloud
             ? await (await ConfigurationRollout.BeginAsync(store.Client, store.Source, timeProvider: null, cancellationToken))
                 .WaitAsync(TimeSpan.Zero, cancellationToken)

@@ -8,7 +8,6 @@ using Coordination.Recipes.Inspection;
 
 namespace Coordination.Cli.Settings;
 
-/// <summary>Prints the configuration and then each change to it.</summary>
 internal sealed class ConfigWatchCommand : ConfigCommand
 {
     private readonly Argument<string?> _key = new("key")

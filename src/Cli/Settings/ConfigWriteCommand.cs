@@ -4,7 +4,10 @@ using Coordination.Recipes;
 
 namespace Coordination.Cli.Settings;
 
-/// <summary>The base class of the <c>config</c> commands that make a change. It reports the revision and the rollout.</summary>
+/// <summary>
+/// The base class of the <c>config</c> commands that make a change. It reports the new revision number and, with <c>--wait</c>, whether the
+/// running applications applied the change.
+/// </summary>
 internal abstract class ConfigWriteCommand : ConfigCommand
 {
     private readonly Option<string> _message = new("--message", "-m") { Description = "A message for the history.", HelpName = "text" };
@@ -84,7 +87,7 @@ internal abstract class ConfigWriteCommand : ConfigCommand
         {
             using ProgressLine progress = call.Output.Progress("Waiting for the instances");
 
-            // A timer cannot wait for more than 49 days.
+            // A .NET timer cannot wait for more than 49 days, so treat a very long timeout as infinite.
             return await rollout.WaitAsync(timeout.Days > 40 ? Timeout.InfiniteTimeSpan : timeout, cancellationToken);
         }
         catch (Exception e) when (e is CoordinationException or TimeoutException or InvalidDataException)

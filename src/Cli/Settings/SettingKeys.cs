@@ -16,7 +16,6 @@ internal static class SettingKeys
     public static void Report(Output output, IReadOnlyList<ConfigurationKeyChange> changes) => output.Result(
         changes.Select(static change => new { change.Change, change.Key }), changes.Select(static change => change.ToString()));
 
-    /// <summary>Formats a change as lines of a diff.</summary>
     public static IEnumerable<string> ToDiff(ConfigurationKeyChange change)
     {
         if (change.Change != ConfigurationChangeKind.Added)

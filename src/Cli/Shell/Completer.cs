@@ -10,7 +10,6 @@ internal sealed record Completion(string Text, IReadOnlyList<string> Choices);
 /// <summary>Completes commands, options and znode paths.</summary>
 internal sealed class Completer(Invocation call, CoordinationClient client, CommandTree tree)
 {
-    /// <summary>Completes the last word of the text.</summary>
     public async Task<Completion> CompleteAsync(string text, CancellationToken cancellationToken)
     {
         List<ShellWord> words = ShellWords.Split(text);

@@ -67,7 +67,7 @@ internal sealed class CompletionCommand : CliCommand
         }
         else
         {
-            // Bash on Windows does not accept CRLF.
+            // Always write LF line endings, because Bash does not accept CRLF, even on Windows.
             call.Output.Bytes(Encoding.UTF8.GetBytes(script.ReplaceLineEndings("\n") + "\n"));
         }
 

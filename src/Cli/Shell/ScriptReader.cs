@@ -10,7 +10,6 @@ internal sealed class ScriptReader(TextReader reader)
     // Whether the last line ended with CR. The next call then skips a leading LF, because looking ahead would block on a pipe.
     private bool _followsReturn;
 
-    /// <summary>Returns the next line, or null at the end of the input.</summary>
     public string? ReadLine()
     {
         var line = new StringBuilder();

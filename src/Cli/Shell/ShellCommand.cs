@@ -87,7 +87,8 @@ internal sealed class ShellCommand : CliCommand
         return result;
     }
 
-    // A signal that arrives while waiting for input must close the session, so that its ephemeral znodes are deleted at once.
+    // Reads the next line, and turns a signal during the wait into an exception. The tool then closes its session before it exits, so the
+    // session's ephemeral znodes are deleted at once.
     private static async Task<string?> ReadLineAsync(Invocation call, ScriptReader reader, CancellationToken cancellationToken)
     {
         using var interrupted = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);

@@ -32,7 +32,6 @@ internal sealed class AclShowCommand : CliCommand
     }
 }
 
-/// <summary>Replaces the ACL of a znode or a subtree.</summary>
 internal sealed class AclSetCommand : CliCommand
 {
     private readonly Argument<string> _path = ZnodeOptions.Path();

@@ -103,7 +103,7 @@ internal static class AdminHttp
             ? X509Certificate2.CreateFromEncryptedPemFile(file, password, tls.KeyFile)
             : X509Certificate2.CreateFromPemFile(file, tls.KeyFile);
 
-        // TLS on Windows rejects a key that exists only in memory.
+        // Export to PKCS#12 and load again, because TLS on Windows rejects a private key that exists only in memory.
         return SslStreamCertificateContext.Create(
             X509CertificateLoader.LoadPkcs12(pem.Export(X509ContentType.Pkcs12), null), chain, offline: true);
     }

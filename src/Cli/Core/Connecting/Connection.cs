@@ -14,7 +14,7 @@ internal sealed class Connection(ConnectionRequest request, Terminal terminal, O
     private ConnectionContext? _withSecrets;
     private CoordinationClient? _client;
 
-    /// <summary>The settings on the command line alone.</summary>
+    /// <summary>The settings that were given on the command line, before the environment and the saved context are merged in.</summary>
     public ConnectionRequest Request => request;
 
     /// <summary>Returns the combined settings, without reading secret files or prompting.</summary>
@@ -27,7 +27,7 @@ internal sealed class Connection(ConnectionRequest request, Terminal terminal, O
         ConnectionContext environment = ConnectionOptions.FromEnvironment(terminal);
         if (request.Context is { } chosen)
         {
-            // With --context, take only missing passwords from the environment, whose other variables may point to another ensemble.
+            // With --context, use the environment only for missing passwords. Its other variables may describe a different ensemble.
             var secrets = new ConnectionContext
             {
                 Password = environment.Password,
@@ -38,7 +38,7 @@ internal sealed class Connection(ConnectionRequest request, Terminal terminal, O
             return _settings = request.Flags.Over(await store.ReadAsync(chosen, cancellationToken)).Over(secrets);
         }
 
-        // Ignore the current context if a server was specified, so that the context's credentials are not sent to that server.
+        // If a server was specified, ignore the default context, so that the context's credentials are not sent to that server.
         ConnectionContext given = request.Flags.Over(environment);
         string? name = terminal.Variable("COORDINATION_CONTEXT")?.Trim() ?? (given.Server is null ? store.Current : null);
         return _settings = name is null ? given : given.Over(await store.ReadAsync(name, cancellationToken));
@@ -56,7 +56,8 @@ internal sealed class Connection(ConnectionRequest request, Terminal terminal, O
             CoordinationOptions options = await CreateOptionsAsync(cancellationToken);
             configure?.Invoke(options);
 
-            // ConnectTimeout applies to each server, so divide it among them. Otherwise one unresponsive server would use up all the time.
+            // The SDK allows each server the whole ConnectTimeout, so one unresponsive server could use up the user's time limit. Split the
+            // limit into several shorter attempts instead.
             int servers = options.ConnectionString.Split('/')[0].Split(',', StringSplitOptions.RemoveEmptyEntries).Length;
             _attempts = Math.Max(1, Math.Min(servers, (int)(options.ConnectTimeout / MinimumAttempt)));
             options.ConnectTimeout /= _attempts;
@@ -144,7 +145,10 @@ internal sealed class Connection(ConnectionRequest request, Terminal terminal, O
 
     public ValueTask DisposeAsync() => _client?.DisposeAsync() ?? ValueTask.CompletedTask;
 
-    /// <summary>After the first failed connection attempt, checks the TLS options, and stops connecting if they match no server.</summary>
+    /// <summary>
+    /// Waits for the first failed connection attempt, and then describes a TLS mismatch or returns null. If the TLS options are wrong for
+    /// every server, cancels <c>stop</c> to end further attempts.
+    /// </summary>
     private async Task<string?> DiagnoseAsync(CoordinationClient client, CancellationTokenSource stop)
     {
         while (!HasFailedAttempt(client))

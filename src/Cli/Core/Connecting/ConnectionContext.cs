@@ -7,7 +7,6 @@ namespace Coordination.Cli;
 /// <summary>The settings of a connection, from a context file, the environment or the command line. Null means not set.</summary>
 internal sealed record ConnectionContext
 {
-    /// <summary>The connection string.</summary>
     public string? Server { get; init; }
 
     /// <summary>The AdminServer URLs, separated by commas, such as <c>https://zk1:8080,https://zk2:8080</c>.</summary>
@@ -29,7 +28,7 @@ internal sealed record ConnectionContext
 
     public string? TlsServerName { get; init; }
 
-    /// <summary><c>digest</c> (the default), <c>sasl</c> or <c>kerberos</c>.</summary>
+    /// <summary>The authentication method: <c>digest</c> (the default), <c>sasl</c> or <c>kerberos</c>.</summary>
     public string? Auth { get; init; }
 
     public string? User { get; init; }
@@ -57,7 +56,7 @@ internal sealed record ConnectionContext
     public string ToServerPath(ZnodePath path) =>
         Server?.IndexOf('/') is >= 0 and int slash ? Server[slash..].TrimEnd().TrimEnd('/') + path.Value : path.Value;
 
-    /// <summary>Whether the path is the servers' own <c>/zookeeper</c> or under it.</summary>
+    /// <summary>Whether the path, after the chroot is applied, is the reserved <c>/zookeeper</c> znode or one of its descendants.</summary>
     public bool IsSystemPath(ZnodePath path) => (ToServerPath(path) + "/").StartsWith("/zookeeper/", StringComparison.Ordinal);
 
     /// <summary>Fills unset properties from <paramref name="other"/>, except for a password that belongs to a different user.</summary>

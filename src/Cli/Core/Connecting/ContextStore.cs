@@ -1,6 +1,8 @@
 namespace Coordination.Cli;
 
-/// <summary>Stores the user's named contexts, one per file. A separate file contains the name of the current context.</summary>
+/// <summary>
+/// Stores the user's contexts (named sets of connection settings), one per file. A separate file names the default context.
+/// </summary>
 internal sealed class ContextStore(Terminal terminal)
 {
     /// <summary>The tool's directory for contexts and shell history, or null if no home directory is set.</summary>

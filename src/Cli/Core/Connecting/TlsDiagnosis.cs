@@ -6,8 +6,9 @@ using System.Security.Cryptography.X509Certificates;
 namespace Coordination.Cli;
 
 /// <summary>
-/// Detects a mismatch between the TLS options and a server, which the client sees only as a closed connection. The probe sends the
-/// four-letter command <c>ruok</c> with and without TLS. It sends no credentials or certificate, so it need not trust the server.
+/// Detects a mismatch between the TLS options and a server. The client sees such a mismatch only as a closed connection, so this class
+/// probes the server with the four-letter command <c>ruok</c>, with and without TLS. The probe sends no credentials or client certificate,
+/// so it can safely accept any server certificate.
 /// </summary>
 internal static class TlsDiagnosis
 {

@@ -52,7 +52,7 @@ internal static class InputFile
     {
         using var stream = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete);
 
-        // A device file reports a length of zero even if it has data.
+        // A device file reports a length of zero even if it has data, so treat zero as an unknown length.
         long expected = stream.CanSeek && stream.Length > 0 ? Math.Min(stream.Length, SmallLimit) : SmallLimit;
         byte[] bytes = GC.AllocateUninitializedArray<byte>((int)expected + 1);
         int count = stream.ReadAtLeast(bytes, bytes.Length, throwOnEndOfStream: false);

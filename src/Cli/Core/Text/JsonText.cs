@@ -112,7 +112,8 @@ internal static class JsonText
         }
     }
 
-    // Native AOT trims the properties of other assemblies' types and would write them as {}. Throw in every build to catch that.
+    // Native AOT may trim the properties of a type from another assembly, and the value would then be written as {}. Reject such types in
+    // every build, so that ordinary tests catch the mistake.
     [DynamicDependency(DynamicallyAccessedMemberTypes.PublicProperties, typeof(ConfigurationKeyChange))]
     [UnconditionalSuppressMessage("Trimming", "IL2070", Justification = "The project file keeps all of this assembly's types.")]
     private static Member[] MembersOf(Type type) => type.Assembly != typeof(JsonText).Assembly && type != typeof(ConfigurationKeyChange)

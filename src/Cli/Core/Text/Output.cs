@@ -25,7 +25,7 @@ internal sealed class Output(Terminal terminal, bool isJson)
             Write(string.Join(Environment.NewLine, chunk.Select(SafeText.Line)) + Environment.NewLine);
     }
 
-    /// <summary>Writes the object with <c>--json</c>, and the lines otherwise.</summary>
+    /// <summary>Writes a command's result: the object as JSON if the user passed <c>--json</c>, and the text lines otherwise.</summary>
     public void Result(object json, params IEnumerable<string> lines)
     {
         if (isJson)
@@ -139,7 +139,7 @@ internal sealed class Output(Terminal terminal, bool isJson)
 
     private static string Serialize(object? value, bool isIndented = false)
     {
-        // The JSON encoder escapes control characters, but not Unicode's bidirectional formatting characters.
+        // The JSON encoder leaves Unicode's bidirectional formatting characters unescaped. Escape them here, as they can reorder text.
         string json = JsonText.Format(value, isIndented);
         if (json.AsSpan().ContainsAnyInRange('\u2028', '\u2069'))
             json = string.Concat(json.Select(static c => c > '\xff' && SafeText.IsUnsafe(c) ? $@"\u{(int)c:x4}" : c.ToString()));

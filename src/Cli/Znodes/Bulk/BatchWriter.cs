@@ -22,7 +22,10 @@ internal sealed class BatchWriter(ICoordinationClient client, ProgressLine? prog
     private const int MaxWrites = 500;
     private const int MaxBytes = 128 * 1024;
 
-    /// <summary>Returns true to skip a rejected write. Any other rejected write throws <see cref="CoordinationException"/>.</summary>
+    /// <summary>
+    /// Decides whether to skip a write that the server rejected. If it is null or returns false, the rejection is thrown as a
+    /// <see cref="CoordinationException"/>.
+    /// </summary>
     public Func<BatchedWrite, ErrorCode, bool>? CanSkip { get; init; }
 
     /// <summary>The number of writes that are known to have been applied. It remains valid after a failure.</summary>

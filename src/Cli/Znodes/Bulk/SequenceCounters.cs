@@ -56,7 +56,10 @@ internal sealed class SequenceCounters(long maxSteps)
     /// <summary>The znodes under which <see cref="RaiseAsync"/> creates and deletes a child.</summary>
     public HashSet<ZnodePath> Parents() => [.. _behind.Select(static counter => counter.Parent)];
 
-    /// <summary>Reports which counters will be raised, and warns about those that are skipped on request or for the step limit.</summary>
+    /// <summary>
+    /// Prints which counters will be raised. Drops, with a warning, the counters that would exceed the limit on the total increase, or all
+    /// counters if <c>skips</c> is true.
+    /// </summary>
     public void Confirm(Invocation call, bool skips)
     {
         _behind.Sort(static (a, b) => a.Steps.CompareTo(b.Steps));
@@ -99,8 +102,9 @@ internal sealed class SequenceCounters(long maxSteps)
     }
 
     /// <summary>
-    /// Returns a parent's sequence counter, which counts only creations. It is derived from cversion, which counts creations and deletions
-    /// and can overflow.
+    /// Returns a parent's sequence counter, which is the number of children ever created, or null if the parent does not exist. Cversion is
+    /// creations plus deletions and NumChildren is creations minus deletions, so the counter is half their sum. The sum is treated as
+    /// unsigned because it can overflow.
     /// </summary>
     private static async Task<long?> CounterOfAsync(ICoordinationClient client, ZnodePath parent, CancellationToken cancellationToken) =>
         await client.ExistsAsync(parent, cancellationToken) is { } stat ? unchecked((uint)(stat.Cversion + stat.NumChildren)) / 2 : null;
