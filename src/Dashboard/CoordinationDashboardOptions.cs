@@ -23,7 +23,8 @@ public sealed class CoordinationDashboardOptions
     /// Gets or sets a login token that viewers need in every environment, in addition to any <see cref="ReadPolicy"/>. It is never logged.
     /// </summary>
     /// <remarks>
-    /// Set it if several instances serve one address. It must have at least 16 characters from the Base64 or Base64url alphabet.
+    /// Set it if several application instances serve one address, because each would otherwise generate its own token. It must have at
+    /// least 16 characters from the Base64 or Base64url alphabet.
     /// </remarks>
     public string? LoginToken { get; set; }
 
@@ -57,8 +58,8 @@ public sealed class CoordinationDashboardOptions
 
     /// <summary>Gets the paths at and under which a lock is shown as an election. The list initially contains <c>/leaders</c>.</summary>
     /// <remarks>
-    /// Curator's <c>LeaderSelector</c> and kazoo's <c>Election</c> create the same znodes as a lock. A leader latch is recognized at any
-    /// path.
+    /// Curator's <c>LeaderSelector</c> and kazoo's <c>Election</c> create the same znodes as a lock, so only the path tells them apart from
+    /// locks. A leader latch is recognized at any path.
     /// </remarks>
     public IList<string> ElectionPaths { get; } = ["/leaders"];
 

@@ -9,7 +9,6 @@ using Microsoft.Extensions.Options;
 
 namespace Coordination.Dashboard;
 
-/// <summary>The state that all viewers of one dashboard share.</summary>
 internal sealed class DashboardBackend
 {
     private const int MaxViews = 64;
@@ -69,8 +68,8 @@ internal sealed class DashboardBackend
         if (!_views.TryGetValue(request.View, out var view))
             throw new RequestRejectedException(StatusCodes.Status404NotFound, "The dashboard has no such view.");
 
-        // Cache the expensive views for longer: "ensemble" connects to every server, "history" reads the whole configuration to detect
-        // unrecorded writes, and "jobs" reads every job.
+        // Cache the expensive views for longer: "ensemble" connects to every server, "jobs" reads every job, and "history" reads the whole
+        // configuration to detect writes that are missing from the history.
         var reuseFor = TimeSpan.FromMilliseconds(request.View is "ensemble" or "history" or "jobs" ? 800 : 80);
         return _reads.GetOrAdd(request, idle => new(_work, token => view(request, token), reuseFor, idle)).GetAsync();
     }

@@ -78,7 +78,7 @@ public enum ErrorCode
     /// <summary>The session moved to another server. Never sent: the server closes the connection instead.</summary>
     SessionMoved = -118,
 
-    /// <summary>The write was rejected because the server is read-only or its free disk space is below the reserve.</summary>
+    /// <summary>The write was rejected because the server is read-only or is low on disk space.</summary>
     NotReadOnly = -119,
 
     /// <summary>A local session cannot create an ephemeral znode.</summary>

@@ -1,8 +1,8 @@
 namespace Coordination.Protocol;
 
 /// <summary>
-/// Represents an in-process server that a client can connect to. The embedded server registers it, and a client without a connection string
-/// resolves it, so neither package has to reference the other.
+/// Represents an in-process server that a client can connect to. The embedded server registers this interface for dependency injection, and
+/// a client without a connection string resolves it, so neither package has to reference the other.
 /// </summary>
 public interface ICoordinationEndpoint
 {
@@ -22,8 +22,8 @@ public interface ICoordinationEndpoint
     }
 
     /// <summary>
-    /// Registers a client before it connects. A server that stops with its process disposes the registered clients first, so that their
-    /// sessions close gracefully. Other implementations can ignore the call.
+    /// Registers a client before it connects. When the server stops because the process is exiting, it disposes the registered clients
+    /// first, so that their sessions close gracefully. Other implementations can ignore the call.
     /// </summary>
     /// <param name="client">The client. Other code can also dispose it, earlier or concurrently.</param>
     void Attach(IAsyncDisposable client)

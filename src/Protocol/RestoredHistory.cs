@@ -1,6 +1,8 @@
 namespace Coordination.Protocol;
 
-/// <summary>The markers that a restore leaves in the data. The server writes them, and the client recognizes them.</summary>
+/// <summary>
+/// The values that mark data as restored from a backup. The server writes them, and the client uses them to detect a restore.
+/// </summary>
 internal static class RestoredHistory
 {
     /// <summary>The lowest epoch after a restore. It is far higher than any epoch that elections alone would reach.</summary>

@@ -6,7 +6,6 @@ using Coordination.Protocol;
 
 namespace Coordination.Cli.Znodes;
 
-/// <summary>Searches a subtree by name and value.</summary>
 internal sealed class FindCommand : CliCommand
 {
     private readonly Argument<string?> _path = ZnodeOptions.OptionalPath();

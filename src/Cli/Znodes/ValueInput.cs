@@ -38,7 +38,7 @@ internal sealed class ValueInput
         if (file == "-" && call.InShell)
             throw CliException.Usage("The shell reads its commands from standard input. Give the value as an argument or with --file.");
 
-        // Encoded input can be four times the size of the value. The client checks the final size.
+        // With --text or --base64, the input can be four times as large as the decoded value. The client checks the decoded size later.
         bool isEncoded = call.Get(_text) || call.Get(_base64);
         long limit = (await call.Connection.GetSettingsAsync(cancellationToken)).RequestLimit * (isEncoded ? 4L : 1);
         byte[] bytes = await InputFile.ReadAsync(call.Terminal, file, (int)Math.Min(limit, InputFile.DefaultLimit), cancellationToken);

@@ -5,7 +5,6 @@ using Coordination.Protocol;
 
 namespace Coordination.Cli.Znodes;
 
-/// <summary>Prints changes as they happen.</summary>
 internal sealed class WatchCommand : CliCommand
 {
     private readonly Argument<string> _path = ZnodeOptions.Path();

@@ -2,7 +2,6 @@ using System.CommandLine;
 
 namespace Coordination.Cli.Znodes;
 
-/// <summary>Creates the arguments and options that several znode commands share.</summary>
 internal static class ZnodeOptions
 {
     public static Argument<string> Path() => new("path") { Description = "The znode." };
@@ -15,7 +14,6 @@ internal static class ZnodeOptions
     public static Option<bool> Flag(string name, string description, params string[] aliases) =>
         new(name, aliases) { Description = description, Arity = ArgumentArity.Zero };
 
-    /// <summary>Creates an option for a whole number of at least <paramref name="minimum"/>.</summary>
     public static Option<int?> Number(string name, string description, int minimum, params string[] aliases) => new(name, aliases)
     {
         Description = description,
@@ -33,7 +31,6 @@ internal static class ZnodeOptions
 
     public static Option<int?> IfVersion() => Number("--if-version", "Fail unless the znode has this version.", 0);
 
-    /// <summary>Throws if more than one of the options is given.</summary>
     public static void RejectCombination(Invocation call, params Option[] options)
     {
         if (options.Where(option => call.Parsed.GetResult(option) is { Implicit: false }).ToArray() is [var first, var second, ..])

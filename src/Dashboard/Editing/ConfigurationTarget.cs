@@ -5,10 +5,12 @@ using Coordination.Recipes;
 
 namespace Coordination.Dashboard;
 
-/// <summary>The configuration that a page shows or an edit changes, with its writer.</summary>
+/// <summary>The application configuration (a subtree of znodes) that a dashboard page shows or edits.</summary>
 internal sealed class ConfigurationTarget(ICoordinationClient client, CoordinationConfigurationSource source, string user)
 {
-    /// <summary>How long a save waits for application instances to report. Later reports appear on the configuration page.</summary>
+    /// <summary>
+    /// How long a save waits for application instances to confirm it. Later confirmations appear on the configuration page.
+    /// </summary>
     private static readonly TimeSpan RolloutWait = TimeSpan.FromSeconds(3);
 
     public ConfigurationWriter Writer { get; } = new(client, source) { Author = user };
@@ -21,7 +23,6 @@ internal sealed class ConfigurationTarget(ICoordinationClient client, Coordinati
     public static async Task<ConfigurationTarget?> FindAsync(ICoordinationClient client, ZnodePath path, string user, CancellationToken cancellationToken) =>
         await ConfigurationLocator.FindSourceAsync(client, path, cancellationToken) is { } source ? new(client, source, user) : null;
 
-    /// <summary>Opens the configuration whose root is the given path.</summary>
     public static async Task<ConfigurationTarget> AtAsync(ICoordinationClient client, ZnodePath root, string user, CancellationToken cancellationToken) =>
         IsReserved(root)
             ? throw new RequestRejectedException(status: 400, $"{root} holds instance reports or history, and no configuration.")

@@ -5,7 +5,6 @@ using Microsoft.Extensions.Logging;
 
 namespace Coordination.Dashboard;
 
-/// <summary>Triggers, pauses and resumes the scheduled jobs that the dashboard lists.</summary>
 internal sealed class JobEditor(ScheduledJobManager jobs, ILogger logger, Action invalidate)
 {
     public Task<JsonObject> TriggerAsync(ZnodeChange change, CancellationToken cancellationToken) =>

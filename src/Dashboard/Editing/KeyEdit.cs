@@ -5,7 +5,7 @@ using Microsoft.AspNetCore.Http;
 
 namespace Coordination.Dashboard;
 
-/// <summary>The plan for a new key, or for a key that has no znode of its own.</summary>
+/// <summary>A planned write of one configuration key that is either new or stored with other keys in an <c>:extra-keys</c> znode.</summary>
 internal sealed record KeyEdit(ConfigurationTarget Target, string Key, ConfigurationPlan Plan)
 {
     /// <summary>The znode that will store the key.</summary>
@@ -14,7 +14,10 @@ internal sealed record KeyEdit(ConfigurationTarget Target, string Key, Configura
     /// <summary>The text that this znode will have: the value, or a JSON document that contains it.</summary>
     public string Text => StoredValue.From(Plan.After.Znodes.First(znode => znode.Path == Path).Data).Text ?? "";
 
-    /// <summary>Plans a key's edit. The change's path is the page's path for a new key, or else the <c>:extra-keys</c> znode.</summary>
+    /// <summary>
+    /// Plans the write. For a new key, <c>change.Path</c> is the path that the configuration page shows. For an existing key, it is the
+    /// <c>:extra-keys</c> znode that stores the key.
+    /// </summary>
     public static async Task<KeyEdit> PlanAsync(ICoordinationClient client, ZnodeChange change, string text, CancellationToken cancellationToken)
     {
         (ConfigurationTarget target, string key) = change.Version is null || change.Path.IsRoot
@@ -39,7 +42,10 @@ internal sealed record KeyEdit(ConfigurationTarget Target, string Key, Configura
             ? known
             : await ConfigurationTarget.AtAsync(client, change.Path.Parent, change.User, cancellationToken);
 
-    /// <summary>Resolves a new key, which the viewer types relative to the page's path. That path can be above or under the root.</summary>
+    /// <summary>
+    /// Finds the configuration that a new key belongs to, and the key's name relative to that configuration's root. The viewer types the
+    /// key relative to the path that the page shows, which can be above or under that root.
+    /// </summary>
     private static async Task<(ConfigurationTarget Target, string Key)> LocateNewAsync(
         ICoordinationClient client, ZnodeChange change, CancellationToken cancellationToken)
     {

@@ -21,8 +21,8 @@ internal sealed class ReleaseRequests(ZnodeReader reader, Func<LockDescription, 
     private const string Signal = "__REVOKE__";
 
     /// <summary>
-    /// Whether a holder supports release requests. Semaphore holders and kazoo clients do not. A holder that reports an application name
-    /// uses this library, so it supports them even with kazoo's znode naming.
+    /// Whether a lock holder supports release requests. Semaphore holders and kazoo clients do not. Only this library reports an
+    /// application name, so a holder that has one supports the requests even if its znode is named in kazoo's style.
     /// </summary>
     public static bool CanRequestRelease(LockDescription queue, LockContender contender) =>
         contender is { IsHolder: true, FencingToken: not 0 } && (queue.Kind is RecipeKind.Mutex or RecipeKind.ReaderWriterLock)
@@ -33,7 +33,7 @@ internal sealed class ReleaseRequests(ZnodeReader reader, Func<LockDescription, 
 
     public static string IdentityOf(LockContender contender) => IsReleaseRequested(contender) ? contender.Identity[Signal.Length..].TrimStart() : contender.Identity;
 
-    /// <summary>Sends the request to the holder whose znode is the change's path and whose fencing token is its <c>Created</c>.</summary>
+    /// <summary>Sends the request to the holder with the znode <c>change.Path</c> and the fencing token <c>change.Created</c>.</summary>
     public async Task<JsonObject> SendAsync(ZnodeChange change, CancellationToken cancellationToken)
     {
         Znode? znode = change.Path.IsRoot ? null : await reader.Client.TryGetAsync(change.Path, cancellationToken);

@@ -17,7 +17,7 @@ internal sealed record StoredValue(string? Text, Encoding? Marked, bool IsCompre
     private const int MaxDumpBytes = 4096;
     private const int BytesPerLine = 16;
 
-    /// <summary>UTF-32 must be tested before UTF-16, because its byte-order mark starts with that of UTF-16.</summary>
+    /// <summary>The encodings to detect. UTF-32 is tested first, because its little-endian byte-order mark starts with UTF-16's.</summary>
     private static readonly Encoding[] MarkedEncodings =
     [
         new UTF8Encoding(encoderShouldEmitUTF8Identifier: true, throwOnInvalidBytes: true),
@@ -27,7 +27,7 @@ internal sealed record StoredValue(string? Text, Encoding? Marked, bool IsCompre
         new UnicodeEncoding(bigEndian: true, byteOrderMark: true, throwOnInvalidBytes: true),
     ];
 
-    /// <summary>Control characters that mark data as binary even if it is valid UTF-8, as a big-endian counter can be.</summary>
+    /// <summary>Control characters that identify binary data, such as a big-endian counter, that happens to be valid UTF-8.</summary>
     private static readonly SearchValues<char> BinaryCharacters =
         SearchValues.Create([.. Enumerable.Range(0, ' ').Select(static code => (char)code).Except("\t\n\r\f\e")]);
 

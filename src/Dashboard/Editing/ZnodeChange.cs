@@ -24,7 +24,10 @@ internal sealed record ZnodeChange(ZnodePath Path, string? Text, int? Version, s
     /// <summary>The viewer's description of the change, which is stored in the configuration history.</summary>
     public string? Message { get; init; }
 
-    /// <summary>The revision to roll back to. <see cref="Created"/> is then the zxid of the configuration that the viewer saw.</summary>
+    /// <summary>
+    /// The revision to roll back to, or null. In a rollback, <see cref="Created"/> holds the zxid of the configuration that the viewer saw,
+    /// so that the rollback is rejected if the configuration has changed since.
+    /// </summary>
     public long? Revision { get; init; }
 
     /// <summary>Whether the viewer agreed to roll back even though some writes since that revision are missing from the history.</summary>

@@ -187,7 +187,10 @@ internal sealed class ZnodeEditor(
         return scope.Unrecorded();
     }
 
-    /// <summary>Reads the configuration that contains a znode. Call it before comparing the znode with what the viewer saw.</summary>
+    /// <summary>
+    /// Reads the configuration that contains a znode. Call this method before the final check that the znode is unchanged, so that the
+    /// result cannot include a change that the viewer has not seen.
+    /// </summary>
     private async Task<Scope> ReadScopeAsync(ZnodeChange change, CancellationToken cancellationToken)
     {
         ZnodePath root = change.Page ?? configurationPath;
@@ -215,7 +218,9 @@ internal sealed class ZnodeEditor(
             : throw new VersionMismatchException(change.Path);
     }
 
-    /// <summary>The configuration of a znode, or why it cannot be read. Neither is set for a znode that is not configuration.</summary>
+    /// <summary>
+    /// The configuration that contains a znode, or why it cannot be read. Both are null if the znode is in no configuration.
+    /// </summary>
     private sealed record Scope(ConfigurationTarget? Target = null, StoredConfiguration? Stored = null, string? Problem = null, ZnodePath Root = default)
     {
         public JsonObject Unrecorded() => Problem is null ? [] : new()

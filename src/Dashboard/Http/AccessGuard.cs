@@ -17,7 +17,8 @@ internal sealed class AccessGuard(CoordinationDashboardOptions options, LoginTok
     private readonly RequestOrigin _origin = new(options.AllowedHosts);
 
     /// <param name="isFile">
-    /// Whether a static file is requested. These need no token, because the script that sends it is one of them.
+    /// Whether a static file is requested. Static files need no login token, because the browser must first load the script that sends the
+    /// token.
     /// </param>
     /// <returns>False if an authentication challenge was sent instead.</returns>
     /// <exception cref="RequestRejectedException">The viewer may not read.</exception>

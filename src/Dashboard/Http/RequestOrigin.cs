@@ -5,7 +5,10 @@ namespace Coordination.Dashboard;
 
 internal sealed class RequestOrigin(IEnumerable<string> allowedHosts)
 {
-    /// <summary>The forwarded-headers middleware renames the headers that it applies to <c>X-Original-*</c>.</summary>
+    /// <summary>
+    /// Prefixes of the header names that reveal a proxy. <c>X-Original-</c> is included because ASP.NET Core's forwarded-headers middleware
+    /// replaces the <c>X-Forwarded-*</c> headers that it applies with <c>X-Original-*</c> headers.
+    /// </summary>
     private static readonly string[] ProxyHeaders =
         ["Forwarded", "X-Forwarded-", "X-Original-", "X-Real-IP", "X-Client-IP", "True-Client-IP", "CF-Connecting-IP", "X-Envoy-", "Via"];
 
@@ -23,16 +26,16 @@ internal sealed class RequestOrigin(IEnumerable<string> allowedHosts)
             Array.Exists(ProxyHeaders, header => name.StartsWith(header, StringComparison.OrdinalIgnoreCase)));
 
     /// <summary>
-    /// Checks the Host header on loopback connections to prevent DNS rebinding. A malicious site's scripts can add forwarding headers, so
-    /// those do not exempt a request, and the original host that the forwarded-headers middleware replaced is checked too.
+    /// Checks the Host header on loopback connections, to prevent DNS rebinding. A malicious site's script can add forwarding headers, so
+    /// requests that have them are checked too. If the forwarded-headers middleware replaced the host, the original host must also pass.
     /// </summary>
     public bool HasExpectedHost(HttpContext context) =>
         !IsLoopback(context.Connection.LocalIpAddress)
         || (IsExpected(context.Request.Host) && context.Request.Headers["X-Original-Host"].All(host => IsExpected(new(host))));
 
     /// <summary>
-    /// Detects a cross-site request without relying on the CORS preflight, which the application's policy may allow. Browsers send
-    /// <c>Sec-Fetch-Site</c> only to HTTPS and loopback addresses.
+    /// Detects a cross-site request. The CORS preflight is not enough, because the application's CORS policy may allow other sites.
+    /// Browsers send <c>Sec-Fetch-Site</c> only to HTTPS and loopback addresses, so the <c>Origin</c> header is the fallback.
     /// </summary>
     public bool IsCrossSite(HttpRequest request)
     {

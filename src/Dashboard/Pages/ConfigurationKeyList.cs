@@ -4,7 +4,7 @@ using Coordination.Protocol;
 
 namespace Coordination.Dashboard;
 
-/// <summary>Describes one page of configuration keys.</summary>
+/// <summary>Builds the JSON for one page of configuration keys, with a preview of each value that is safe to show.</summary>
 internal sealed class ConfigurationKeyList(ZnodeReader reader)
 {
     private const int MaxPreviewBytes = 16 * 1024;

@@ -7,7 +7,7 @@ using Microsoft.AspNetCore.Http;
 
 namespace Coordination.Dashboard;
 
-/// <summary>The revisions of a configuration, and what a rollback to one of them changes.</summary>
+/// <summary>Builds the views that list a configuration's revisions and preview a rollback to one of them.</summary>
 internal sealed class HistoryViews(ICoordinationClient client, ZnodePath configurationPath)
 {
     private const int MaxChanges = 500;

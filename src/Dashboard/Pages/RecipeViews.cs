@@ -41,7 +41,7 @@ internal sealed class RecipeViews(RecipeScans scans)
         };
     }
 
-    /// <summary>The sort is stable, so locks that compare equal stay in path order.</summary>
+    /// <summary>Sorts locks in the requested order. Locks that compare equal stay in path order.</summary>
     private static IEnumerable<LockDescription> Sort(IEnumerable<LockDescription> queues, string order) => order switch
     {
         "waiters" => queues.OrderByDescending(static queue => queue.Waiters.Count()),

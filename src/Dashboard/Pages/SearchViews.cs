@@ -12,7 +12,7 @@ internal sealed class SearchViews(ZnodeReader reader, BackgroundWork work, Znode
     private const int MaxResults = 1000;
     private const int MaxSections = 30;
 
-    /// <summary>A configuration source does not load more znodes than this.</summary>
+    /// <summary>The most keys to list. It equals the most znodes that a configuration source loads.</summary>
     private const int MaxKeys = 50_000;
 
     private static readonly TimeSpan StillViewed = TimeSpan.FromSeconds(2);

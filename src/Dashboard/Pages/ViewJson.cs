@@ -8,7 +8,7 @@ internal static class ViewJson
 
     public static JsonArray List(IEnumerable<JsonNode> items) => new(items.ToArray<JsonNode?>());
 
-    /// <summary>64-bit numbers are sent as text, because JavaScript rounds them.</summary>
+    /// <summary>Formats a 64-bit number as hexadecimal text, because JavaScript would round a JSON number that large.</summary>
     public static string Hex(long value) => $"0x{value:x}";
 
     public static string Clip(string text) =>

@@ -11,7 +11,7 @@ namespace Coordination.Dashboard;
 /// <param name="Filter">Text that the listed names must contain.</param>
 /// <param name="Page">The page of the list, starting at 1.</param>
 /// <param name="Search">The search to run.</param>
-/// <param name="Item">The revision or the extra key to show, or null.</param>
+/// <param name="Item">The revision, the job, or the key within an <c>:extra-keys</c> znode to show, or null.</param>
 internal sealed record ViewRequest(string View, ZnodePath? Path, string Filter, int Page, SearchTerms Search, string? Item)
 {
     public const int PageSize = 50;
@@ -55,7 +55,7 @@ internal sealed record ViewRequest(string View, ZnodePath? Path, string Filter, 
 }
 
 /// <param name="InValues">Whether to search values as well as names.</param>
-/// <param name="Run">Distinguishes a repeated search from an earlier one for the same text.</param>
+/// <param name="Run">A value that differs for each search, so that repeating a search does not return cached results.</param>
 internal sealed record SearchTerms(string Text, bool InValues, string Run);
 
 internal sealed record ListPage<T>(T[] Items, int Number, int Total)

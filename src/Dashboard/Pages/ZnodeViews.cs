@@ -114,7 +114,7 @@ internal sealed class ZnodeViews(ZnodeReader reader, BackgroundWork work)
         }
     }
 
-    /// <summary>Caches a znode's sorted child names. If they keep changing, rereading them takes at most a tenth of the time.</summary>
+    /// <summary>Caches a znode's sorted child names. Even an outdated list is reused for ten times as long as it took to read.</summary>
     private sealed class ChildList(ZnodeReader reader, ZnodePath path)
     {
         private readonly Lock _gate = new();

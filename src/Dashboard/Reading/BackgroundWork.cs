@@ -10,7 +10,10 @@ internal sealed class BackgroundWork(ILogger logger, TimeSpan idleTimeout, Cance
 
     public CancellationToken Stopping => stopping;
 
-    /// <summary>Starts work without the request's user, logging scope and trace. A scan would otherwise add a span for every znode.</summary>
+    /// <summary>
+    /// Starts work on the thread pool without the HTTP request's user, logging scope and trace. Otherwise, a scan would add a span to that
+    /// request's trace for every znode that it reads.
+    /// </summary>
     public static Task Start(Func<Task> work)
     {
         using (ExecutionContext.SuppressFlow())

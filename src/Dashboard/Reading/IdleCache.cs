@@ -2,7 +2,10 @@ using System.Diagnostics;
 
 namespace Coordination.Dashboard;
 
-/// <summary>Shares items between viewers. An item that is no longer requested is removed, and its token is canceled.</summary>
+/// <summary>
+/// Shares scans and reads between viewers. An item that is not requested for the idle timeout is removed, and the cancellation token that
+/// it was created with is canceled.
+/// </summary>
 internal sealed class IdleCache<T>(BackgroundWork work, int capacity)
     where T : class
 {

@@ -41,7 +41,8 @@ internal sealed class RecipeIndex<T>(Func<RecipeReport, IEnumerable<T>> select, 
         if (znode is null)
             return;
 
-        // An already indexed recipe may exceed the memory limit by 25%, because a queue with missing znodes would show the wrong holder.
+        // Keep adding znodes to a recipe that is already indexed until the index is 25% over its memory limit, because a lock with missing
+        // znodes would show the wrong holder.
         if (group is null ? IsFull : _bytes > maxBytes + (maxBytes / 4))
         {
             IsTruncated = true;
@@ -74,7 +75,10 @@ internal sealed class RecipeIndex<T>(Func<RecipeReport, IEnumerable<T>> select, 
 
     private static long SizeOf(Znode znode) => BytesPerZnode + (2L * znode.Path.Value.Length) + (3L * znode.Data.Length);
 
-    /// <summary>Returns the key that groups one recipe's znodes. A semaphore's znodes have two parents but must share one key.</summary>
+    /// <summary>
+    /// Returns the key that all znodes of one recipe share, which is normally their parent's path. A semaphore keeps its znodes under two
+    /// parents, such as <c>leases</c> and <c>locks</c>, and both map to the semaphore's own path.
+    /// </summary>
     private static string GroupOf(ZnodePath path) =>
         GroupUnder(path.IsRoot || path.Value.EndsWith(KazooWaitersSuffix, StringComparison.Ordinal) ? path : path.Parent);
 

@@ -6,7 +6,9 @@ using Coordination.Recipes.Inspection;
 namespace Coordination.Dashboard;
 
 /// <summary>Fills a recipe index by walking a subtree, and keeps it current by reading only the znodes that change.</summary>
-/// <param name="isCandidate">Decides whether to read a znode. Its argument has no data, and a default stat if the stat is unknown.</param>
+/// <param name="isCandidate">
+/// Decides whether to read a znode's data. The znode passed to it has no data yet, and may have an all-zero stat.
+/// </param>
 /// <param name="maxDataBytes">The size of the largest value to read.</param>
 internal sealed class RecipeScan<T>(ZnodeReader reader, ZnodePath root, RecipeIndex<T> index, Func<Znode, bool> isCandidate, int maxDataBytes)
     : Scan<T>
@@ -16,7 +18,8 @@ internal sealed class RecipeScan<T>(ZnodeReader reader, ZnodePath root, RecipeIn
     private static readonly TimeSpan UpdateInterval = TimeSpan.FromMilliseconds(200);
 
     /// <summary>
-    /// Changed znodes in recipes that the walk has not reached yet. Indexing one early could make a waiter look like the holder.
+    /// Changed znodes that are not indexed until the walk ends, because the walk had not reached their recipe. Indexing a lock waiter's
+    /// znode without its siblings would make that waiter look like the holder.
     /// </summary>
     private readonly HashSet<ZnodePath> _postponed = [];
 
@@ -37,7 +40,7 @@ internal sealed class RecipeScan<T>(ZnodeReader reader, ZnodePath root, RecipeIn
                 // No delay is needed here, because PassAsync returns only when the next pass is due.
             }
 
-            // The tracker has missed changes.
+            // The tracker has missed changes, so the index may be outdated. Walk the tree again with a new tracker.
             MarkIncomplete();
             await Task.Delay(UpdateInterval, cancellationToken);
         }

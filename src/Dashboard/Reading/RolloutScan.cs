@@ -7,7 +7,7 @@ using Coordination.Recipes;
 
 namespace Coordination.Dashboard;
 
-/// <summary>The rollout status of one configuration root.</summary>
+/// <summary>Which application instances have applied the current values of one configuration root.</summary>
 /// <param name="Problem">Why the instances are not known, or null.</param>
 internal sealed record RootStatus(ZnodePath Root, IReadOnlyList<ConfigurationInstance> Instances, string? Problem = null)
 {
@@ -49,8 +49,8 @@ internal sealed record RootStatus(ZnodePath Root, IReadOnlyList<ConfigurationIns
 }
 
 /// <summary>
-/// Tracks the rollout status of the configuration roots at, above and under a path. Each pass reads every root's whole subtree, so passes
-/// are less frequent for large configurations.
+/// Tracks which application instances have applied each configuration whose root is at, above or under a path. Each pass reads every root's
+/// whole subtree, so passes are less frequent for large configurations.
 /// </summary>
 internal sealed class RolloutScan(ICoordinationClient client, ZnodePath path) : Scan<RootStatus>
 {

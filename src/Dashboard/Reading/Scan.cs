@@ -2,7 +2,6 @@ using System.Collections.Immutable;
 
 namespace Coordination.Dashboard;
 
-/// <summary>What a scan has found so far.</summary>
 internal sealed record ScanState<T>(ImmutableSortedSet<T> Items, int Visited, int Skipped, bool IsComplete, bool IsTruncated);
 
 /// <summary>Work that runs in the background while a view needs it, and publishes its results as they arrive.</summary>
@@ -15,7 +14,9 @@ internal abstract class Scan<T>
     private volatile ScanState<T>? _state;
     private volatile string? _failure;
 
-    /// <summary>Whether viewers have seen a complete result that is still valid. A repeated pass then shows no progress.</summary>
+    /// <summary>
+    /// Whether the published result is complete and still valid. While it is, later passes do not show their progress to viewers.
+    /// </summary>
     protected bool IsComplete => _state is { IsComplete: true };
 
     /// <summary>Returns the current state, after a brief wait so that a small tree's result is in the first response.</summary>

@@ -22,7 +22,7 @@ internal sealed class TreeWalk(ZnodeReader reader, ZnodePath root, int limit = i
     /// <summary>Whether the walk ended because the next parent's children would have exceeded the limit of visited znodes.</summary>
     public bool IsTruncated { get; private set; }
 
-    /// <summary>The parent whose children may continue in the next batch.</summary>
+    /// <summary>The parent of the last znode in the current batch. More of its children may follow in the next batch.</summary>
     public ZnodePath? Unfinished { get; private set; }
 
     /// <summary>Returns the znodes in batches, without their data.</summary>

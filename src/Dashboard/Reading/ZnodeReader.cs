@@ -23,7 +23,10 @@ internal sealed class ZnodeReader(ICoordinationClient client, int maxReplySize)
 
     public ICoordinationClient Client => client;
 
-    /// <summary>Whether access to the znode's stat was denied. The stat is then all zeros, as it is for some built-in znodes.</summary>
+    /// <summary>
+    /// Whether access to the znode's stat was denied, which this class represents as an all-zero stat. The root and two built-in znodes are
+    /// excluded, because their real stat can be all zeros.
+    /// </summary>
     public static bool IsDenied(Znode znode) => znode.Stat == default && znode.Path.Value is not ("/" or "/zookeeper/quota" or "/zookeeper/config");
 
     /// <summary>Reads the metadata of up to <see cref="BatchSize"/> znodes. Those that do not exist are left out.</summary>
@@ -65,7 +68,10 @@ internal sealed class ZnodeReader(ICoordinationClient client, int maxReplySize)
         }
     }
 
-    /// <summary>Whether listing is safe. An oversized reply would close the connection and suspend the application's locks.</summary>
+    /// <summary>
+    /// Whether a znode's child list is likely to fit in one reply. An oversized reply would close the connection, which the application
+    /// shares, and so suspend the application's locks.
+    /// </summary>
     public bool CanList(ZnodePath path, int children) =>
         children <= maxReplySize / TypicalNameBytes && !(_suspects.TryGetValue(path, out long until) && Environment.TickCount64 < until);
 

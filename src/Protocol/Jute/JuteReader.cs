@@ -39,7 +39,8 @@ public ref struct JuteReader
     public readonly int Remaining => _bytes.Length - _position;
 
     /// <summary>
-    /// Gets a value indicating whether the input had a Boolean byte other than 0 or 1, which is read as true but never written.
+    /// Gets a value indicating whether a Boolean field had a byte other than 0 or 1. Such a byte is read as true, so writing the record
+    /// again would not reproduce the input.
     /// </summary>
     public bool SawOddBoolean { get; private set; }
 

@@ -88,7 +88,7 @@ public readonly record struct ElectionNotification(
 
         long epoch = reader.ReadInt64();
 
-        // Ignore the version in a 40-byte message: ZooKeeper 3.4 sends 40 bytes whether or not the last four contain a version.
+        // ZooKeeper 3.4 sends 40 bytes, and the last four are not always a version. Treat such a message as version 0.
         if (message.Length is LengthWithoutVersion or LengthWithoutUsedVersion)
             return new(state, leader, zxid, round, epoch, 0, null);
 

@@ -86,7 +86,9 @@ public readonly record struct EpochPromise(int CurrentEpoch) : IJuteRecord<Epoch
     /// <summary>The serialized size, in bytes.</summary>
     public const int Size = 4;
 
-    /// <summary>Indicates that the learner has already accepted the epoch. The leader must not count this acknowledgment.</summary>
+    /// <summary>
+    /// Indicates that the learner had already accepted the proposed epoch. The leader must not count this reply toward its quorum.
+    /// </summary>
     public static readonly EpochPromise MadeBefore = new(-1);
 
     /// <inheritdoc/>

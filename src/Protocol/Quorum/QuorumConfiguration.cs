@@ -21,7 +21,7 @@ public sealed class QuorumConfiguration
 
     /// <summary>Initializes a configuration that uses majority quorums.</summary>
     /// <param name="members">The members, each with a unique ID.</param>
-    /// <param name="version">The zxid of the transaction that created the configuration, or 0 if it was never established.</param>
+    /// <param name="version">The zxid of the transaction that created the configuration, or 0 if it has no version yet.</param>
     public QuorumConfiguration(IEnumerable<QuorumMember> members, long version)
         : this(new(members.ToDictionary(member => member.Id)), [], [], version)
     {
@@ -37,7 +37,7 @@ public sealed class QuorumConfiguration
         Version = version;
     }
 
-    /// <summary>Gets the zxid of the transaction that created the configuration, or 0 if it was never established.</summary>
+    /// <summary>Gets the zxid of the transaction that created the configuration, or 0 if no leader has assigned it a version yet.</summary>
     public long Version { get; }
 
     /// <summary>Gets all members, in ascending order of ID.</summary>
@@ -137,8 +137,8 @@ public sealed class QuorumConfiguration
         if (!IsHierarchical)
             yield break;
 
-        // Like Apache ZooKeeper, write the weight of every participant, even the default, and of any other server that has one. Apache
-        // servers fail to parse a group whose member has no weight.
+        // Like Apache ZooKeeper, write every participant's weight, even if it is the default of 1, and the weight of any other server that
+        // has one. Apache servers fail to parse a group in which a member has no weight.
         foreach ((long id, long weight) in _weights)
             yield return string.Create(CultureInfo.InvariantCulture, $"weight.{id}={weight}");
     }

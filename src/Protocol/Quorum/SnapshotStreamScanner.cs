@@ -7,9 +7,9 @@ namespace Coordination.Protocol;
 /// arrives in pieces.
 /// </summary>
 /// <remarks>
-/// The scanner does not buffer data. The learner writes the body to a snapshot file, between the header and the first checksum, and loads
-/// the file once the signature has arrived. Receiving a snapshot of any size therefore needs no extra memory, and a partial snapshot is
-/// never applied.
+/// The scanner does not buffer data. The learner writes the snapshot's body straight to a snapshot file, between the file's header and its
+/// first checksum. It loads the file only after the signature that ends the stream has arrived. Receiving a snapshot of any size therefore
+/// needs no extra memory, and a partial snapshot is never applied.
 /// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class SnapshotStreamScanner
@@ -59,7 +59,8 @@ public sealed class SnapshotStreamScanner
     private static ReadOnlySpan<byte> Signature => "BenWasHere"u8;
 
     /// <summary>
-    /// Writes the signature that follows the body. The body is that of a snapshot file, up to and including the terminating path <c>/</c>.
+    /// Writes the signature (<c>BenWasHere</c>) that ends a snapshot sent to a learner. Call this method after writing the snapshot's body,
+    /// which has the same format as in a snapshot file and ends with the path <c>/</c>.
     /// </summary>
     /// <param name="writer">The writer to append to.</param>
     public static void WriteSignature(ref JuteWriter writer) => writer.WriteBuffer(Signature);
@@ -180,7 +181,9 @@ public sealed class SnapshotStreamScanner
         Skip(length == 1 ? 0 : Length(length), length == 1 ? Part.PathByte : Part.Data);
     }
 
-    /// <summary>Processes a one-byte path. The path "/" ends the list of znodes, because the root is written with an empty path.</summary>
+    /// <summary>
+    /// Processes a one-byte path. The path "/" marks the end of the znodes. It cannot mean the root, whose path is written as "".
+    /// </summary>
     private void TakePath(byte value)
     {
         _part = value == (byte)'/' ? Part.SignatureLength : Part.Data;

@@ -32,7 +32,6 @@ internal readonly record struct DigestProofs(string Initiator, string Acceptor)
         return new DigestProofs(Hash(prefix + Hash("AUTHENTICATE:" + digestUri)), Hash(prefix + Hash(":" + digestUri)));
     }
 
-    /// <summary>Compares two digests in constant time.</summary>
     public static bool AreEqual(string expected, string received) =>
         CryptographicOperations.FixedTimeEquals(Encoding.Latin1.GetBytes(expected), Encoding.Latin1.GetBytes(received));
 

@@ -20,7 +20,7 @@ internal sealed record WalkOptions
     public Func<ZnodePath, bool>? Skip { get; init; }
 }
 
-/// <summary>A znode found by a walk, whose root has depth 0. <see cref="Data"/> and <see cref="Acl"/> are empty unless requested.</summary>
+/// <summary>A znode found by a walk. The walk's root has depth 0. The data and ACL are empty unless the options request them.</summary>
 internal sealed record WalkedZnode(ZnodePath Path, int Depth, ZnodeStat Stat, ReadOnlyMemory<byte> Data, IReadOnlyList<Acl> Acl)
 {
     /// <summary>Whether the client may read the znode. If not, its stat, value and children are unknown.</summary>

@@ -4,7 +4,6 @@ using Coordination.Protocol;
 
 namespace Coordination.Cli.Znodes;
 
-/// <summary>Writes a subtree as JSON.</summary>
 internal sealed class ExportCommand : CliCommand
 {
     private readonly Argument<string?> _path = ZnodeOptions.OptionalPath();

@@ -30,7 +30,6 @@ internal sealed record ExportFile(ZnodePath Root, IReadOnlyList<ExportedZnode> Z
         yield return "}";
     }
 
-    /// <summary>Reads and validates a whole export.</summary>
     public static ExportFile Parse(string text, string name, bool withAcl)
     {
         using JsonDocument document = InputFile.ParseJson(text, name);
@@ -65,7 +64,6 @@ internal sealed record ExportFile(ZnodePath Root, IReadOnlyList<ExportedZnode> Z
         return new(root, [.. znodes.Values]);
     }
 
-    /// <summary>Returns the znodes as they would be under another root.</summary>
     public ExportFile MoveTo(ZnodePath root) => new(
         root,
         [.. Znodes.Select(z => z with { Path = z.Path == Root ? root : root.Child(z.Path.Value[(Root.IsRoot ? 0 : Root.Value.Length)..]) })]);

@@ -3,7 +3,6 @@ using Coordination.Client;
 
 namespace Coordination.Cli.Znodes;
 
-/// <summary>Creates the znodes of an export.</summary>
 internal sealed class ImportCommand : CliCommand
 {
     private readonly Argument<string> _file = new("file") { Description = "A file that 'export' wrote, or - for standard input." };

@@ -7,11 +7,12 @@ namespace Coordination.Cli.Znodes;
 /// <summary>The difference between an export and the server, found before anything is written.</summary>
 internal sealed class ImportPlan
 {
-    // The size of a setData request without its path and value, and the extra bytes that a create request needs for a typical ACL.
+    // SetOverhead is the size of a setData request without its path and value. CreateAllowance is how many more bytes a create request
+    // needs, for a typical ACL.
     private const int SetOverhead = 20;
     private const int CreateAllowance = 1024;
 
-    /// <summary>The base limit for the total length of all parent paths. The full limit grows with the size of the export.</summary>
+    /// <summary>The total length allowed for all parent paths, plus an amount that grows with the size of the export.</summary>
     private const int ParentAllowance = 4 * 1024 * 1024;
 
     private readonly HashSet<ZnodePath> _parents = [];
@@ -27,7 +28,8 @@ internal sealed class ImportPlan
     public List<(ExportedZnode Znode, int Version)> Different { get; } = [];
 
     /// <summary>
-    /// The sequence counters to raise above the imported names. The step limit is low, because a name may merely look sequential.
+    /// The parents' sequence counters that must be raised, so that new sequential znodes get higher numbers than the imported ones. The
+    /// limit on raising them is low, because a name that ends in digits may not be a sequential name at all.
     /// </summary>
     public SequenceCounters Counters { get; } = new(maxSteps: 1_000_000);
 
@@ -71,7 +73,7 @@ internal sealed class ImportPlan
         plan._raised = plan.Counters.Parents();
         return plan;
 
-        // Check only that a parent exists if the export does not list it, because its data may be unreadable.
+        // A parent that the export does not list only has to exist, so it is not an error if its ACL denies the read.
         async Task<(ZnodePath, Znode?)> ReadAsync(ZnodePath path)
         {
             try
@@ -111,8 +113,9 @@ internal sealed class ImportPlan
         acl.Any(entry => entry.Scheme == "world" && entry.Permissions.HasFlag(permission));
 
     /// <summary>
-    /// Guesses a sequence number from a znode's name, because exports contain no counters. A large number must be exactly ten digits with a
-    /// leading zero, which excludes timestamps and long IDs. A small number is always accepted, because a wrong guess costs little.
+    /// Guesses a sequence number from a znode's name, because an export does not record sequence counters. A number under 100,000 is always
+    /// accepted, because raising a counter that far by mistake costs little. A larger number must have exactly ten digits and a leading
+    /// zero, which excludes timestamps and long IDs.
     /// </summary>
     private static int? SequenceNumberOf(string name) => SequenceCounters.NumberOf(name) switch
     {
@@ -123,12 +126,14 @@ internal sealed class ImportPlan
 
     private Permissions NeededOn(ExportedZnode parent) => _raised.Contains(parent.Path) ? Permissions.Create | Permissions.Delete : Permissions.Create;
 
-    // For an unauthenticated client, the extra entry applies to everyone, so add it only if everyone may already read the znode.
+    // Whether a parent needs a temporary ACL entry that lets the import create its children. If the client is not authenticated, that entry
+    // would apply to everyone, so it is added only if everyone may already read the znode.
     private bool NeedsWiderAcl(ExportedZnode znode) =>
         znode.Acl is { } acl && _parents.Contains(znode.Path) && !GrantsEveryone(acl, NeededOn(znode))
         && (HasIdentity || GrantsEveryone(acl, Permissions.Read));
 
-    // Limits the total length of the parent paths. Only an edited export, which omits parents, can exceed the limit.
+    // Validates the znodes and collects their ancestors. The total length of the ancestors' paths is limited. Only an export that was
+    // edited to omit parents can exceed that limit.
     private void FindParents(IReadOnlyList<ExportedZnode> znodes)
     {
         long allowance = ParentAllowance + (4 * znodes.Sum(static znode => (long)znode.Path.Value.Length));

@@ -5,7 +5,6 @@ using Coordination.Protocol;
 
 namespace Coordination.Cli.Znodes;
 
-/// <summary>Shows how large a subtree and its parts are.</summary>
 internal sealed class DiskUsageCommand : CliCommand
 {
     private readonly Argument<string?> _path = ZnodeOptions.OptionalPath();

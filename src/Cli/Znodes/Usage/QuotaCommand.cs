@@ -59,7 +59,6 @@ internal abstract class QuotaCommand : CliCommand
         [limit.Used is { } used ? format(used) : "-", limit.Limit is { } max ? format(max) + (limit.IsHard ? "" : " (soft)") : "-"];
 }
 
-/// <summary>Shows quotas and their usage.</summary>
 internal sealed class QuotaListCommand() : QuotaCommand(
     "list", "Show the quotas on, above and under a path, with their usage.", needsPath: false, "coordination quota list")
 {

@@ -7,7 +7,6 @@ using Coordination.Server.Operations;
 
 namespace Coordination.Cli.Znodes;
 
-/// <summary>Creates a quota, or changes its limits.</summary>
 internal sealed class QuotaSetCommand : QuotaCommand
 {
     private readonly Option<int?> _count = ZnodeOptions.Number("--count", "The most znodes, including the root of the subtree.", 1);

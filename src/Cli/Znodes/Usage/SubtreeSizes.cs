@@ -33,7 +33,7 @@ internal sealed record SubtreeSizes(IReadOnlyList<SubtreeSize> Subtrees, IReadOn
                 break;
         }
 
-        // The walk returns parents first, so in reverse each size is complete before it is added to its parent's.
+        // The walk returns parents first. Looping in reverse therefore completes each subtree's size before adding it to the parent's size.
         for (int i = sizes.Count - 1; i > 0; i--)
         {
             SubtreeSize size = sizes.GetAt(i).Value;
