@@ -124,6 +124,7 @@ public sealed class ServerTlsOptions
     /// </summary>
     public Action<SslServerAuthenticationOptions>? ConfigureHandshake { get; set; }
 
+    /// <summary>Whether clients can connect with TLS, on <see cref="Port"/> or on the client port.</summary>
     public bool IsOn => Port is not null || OnClientPort;
 
     /// <summary>Apache's <c>ssl.hostnameVerification</c>. If false, <see cref="VerifyClientAddress"/> has no effect.</summary>
