@@ -151,8 +151,8 @@ internal sealed class JobRunner
         return await _lock.TryAcquireAsync(TimeSpan.Zero, stopping);
     }
 
-    /// <summary>Brings the record up to date under the lock.</summary>
-    /// <returns>The attempt that was recorded for this instance to run, or null.</returns>
+    /// <summary>Advances the job's stored schedule to the current time and claims an attempt if one is due. Requires the job's lock.</summary>
+    /// <returns>The attempt that this instance must now run, or null if there is none.</returns>
     private async Task<ScheduledJobRun?> AdvanceAsync(IDistributedLockHandle handle, CancellationToken stopping)
     {
         using IDisposable quiet = CoordinationDiagnostics.SuppressRootSpans();

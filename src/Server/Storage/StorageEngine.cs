@@ -247,8 +247,8 @@ internal sealed class StorageEngine : ILogStore, IDisposable
 
     /// <summary>
     /// The zxid after which the log files are known to have no gap. Older files may have undetectable gaps between epochs, left by Apache
-    /// or by a purge. List the files first and then read this value: a purge raises it before deleting any file, so that order never hides
-    /// a gap.
+    /// or by a purge. Read this value after listing the files. A purge raises it before deleting any file, so the value then covers every
+    /// gap that a concurrent purge left in the list.
     /// </summary>
     public Zxid Trusted => new(Volatile.Read(ref _trusted));
 

@@ -57,7 +57,10 @@ internal sealed class PeerIO(PeerIODependencies parts)
         }
     }
 
-    /// <summary>Returns the disk operations to run between this iteration's log entries. The list is valid until the next call.</summary>
+    /// <summary>
+    /// Converts this loop iteration's disk commands to log commands. Each keeps its position among the log entries to be written. The list
+    /// is valid until the next call.
+    /// </summary>
     public List<LogCommand> CommandsFor(List<DiskCommand> disk)
     {
         _logCommands.Clear();
