@@ -19,6 +19,6 @@ public sealed class SubscriptionTests
     [InlineData("_ = client.Observe(\"/a\").Subscribe(static _ => { });")]
     [InlineData("client.Observe(\"/a\").Subscribe(static _ => { }, CancellationToken.None);")]
     [InlineData("Observable.Return(1).Subscribe(static _ => { });")]
-    public async Task A_stored_discarded_cancelable_or_unrelated_subscription_is_not_reported(string body) =>
+    public async Task Subscribe_is_not_reported_if_its_result_is_stored_or_discarded_or_it_is_cancelable_or_on_an_unrelated_stream(string body) =>
         Assert.Empty(await Snippet.ReportsAsync(body));
 }

@@ -46,7 +46,9 @@ internal static class ApiListing
         && (type.TypeKind != TypeKind.Enum || member is IFieldSymbol { IsConst: true })
         && IsAccessible(member, type);
 
-    /// <summary>A protected member counts as public API only if callers can derive from its type.</summary>
+    /// <summary>
+    /// Whether code outside the assembly can use a member. A protected member counts only if callers can derive from its type.
+    /// </summary>
     private static bool IsAccessible(ISymbol? member, INamedTypeSymbol type) =>
         member is not null && ApiDump.IsVisible(member) && (IsPublic(member) || IsInheritable(type));
 
@@ -103,7 +105,10 @@ internal static class ApiListing
             : methods.DistinctBy(Signature).Where(static method => method.IsAbstract);
     }
 
-    /// <summary>Formats an abstract method's name, qualified with its interface as in an explicit implementation.</summary>
+    /// <summary>
+    /// Returns the name of a method that derived types must implement. An interface method is prefixed with its interface, as in an
+    /// explicit implementation.
+    /// </summary>
     private static string Obligation(IMethodSymbol method) =>
         method.ContainingType.TypeKind == TypeKind.Interface ? $"{Name(method.ContainingType)}.{Signature(method)}" : Signature(method);
 

@@ -8,7 +8,9 @@ public sealed class LogEventsTests
 {
     private const string Page = "docs/reference/log-events.md";
 
-    /// <summary>Each project has a section in the log event reference and logs under <c>Coordination.{project}</c>.</summary>
+    /// <summary>
+    /// The projects that write log events. Each has a section in the log event reference and logs under <c>Coordination.{project}</c>.
+    /// </summary>
     private static readonly string[] Projects = ["Caching", "Client", "Dashboard", "DataProtection", "Recipes", "Server", "ServiceDiscovery"];
 
     [Fact]

@@ -28,7 +28,9 @@ internal static partial class ReleasedNames
         return names.Distinct().Order(StringComparer.Ordinal);
     }
 
-    /// <summary>Includes retired settings, because the server still accepts them and logs that they have no effect.</summary>
+    /// <summary>
+    /// Lists the server's settings, including retired ones: the server still accepts those and logs that they have no effect.
+    /// </summary>
     private static IEnumerable<string> Settings() =>
         from key in ServerSettings.Supported.SelectMany(static setting => setting.Names).Concat(
             IgnoredSettings.Table.Select(static setting => setting.Pattern)
@@ -50,7 +52,9 @@ internal static partial class ReleasedNames
         where field.IsLiteral
         select $"{kind} {field.GetRawConstantValue()} {field.Name}";
 
-    /// <summary>Omits the environment variables of connection options, because their names derive from the option names.</summary>
+    /// <summary>
+    /// Lists the CLI's environment variables, except those for connection options, whose names derive from the option names.
+    /// </summary>
     private static IEnumerable<string> ToolVariables() =>
         from text in Literals("src/Cli")
         where text.StartsWith("COORDINATION_", StringComparison.Ordinal) && text[^1] != '_' && !text.Contains(' ', StringComparison.Ordinal)
@@ -99,7 +103,10 @@ internal static partial class ReleasedNames
         where token.Value is string text && text.StartsWith("coordination.", StringComparison.Ordinal)
         select $"metric or tag {token.Value}";
 
-    /// <summary>An event is named after its method unless the attribute sets <see cref="LoggerMessageAttribute.EventName"/>.</summary>
+    /// <summary>
+    /// Lists an assembly's log events. An event is named after its method unless the attribute sets
+    /// <see cref="LoggerMessageAttribute.EventName"/>.
+    /// </summary>
     private static IEnumerable<string> LogEvents(string assembly) =>
         from type in Assembly.Load(assembly).GetTypes()
         from method in type.GetMethods(

@@ -49,7 +49,8 @@ internal static class SettingsDocument
             $"| {string.Join(", ", group.Select(static setting => $"`{setting.Pattern}`"))} | {group.Key} |"));
 
     /// <summary>
-    /// Formats a setting's default. Also lists the defaults without a configuration file and for an embedded server, if they differ.
+    /// Formats a setting's default. If the default differs for a server without a configuration file or for an embedded server, adds those
+    /// values too.
     /// </summary>
     private static string DefaultOf(ServerSetting setting)
     {

@@ -13,7 +13,7 @@ public sealed partial class TierTests
 
     /// <summary>The full suite runs the projects that match <c>tests/Slow/*/*.Tests.csproj</c>.</summary>
     [Fact]
-    public void Every_test_is_in_the_fast_suite_or_in_a_part_of_the_full_suite()
+    public void Every_test_is_run_by_the_fast_suite_or_by_the_full_suite()
     {
         string[] tested =
         [

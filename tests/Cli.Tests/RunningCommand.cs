@@ -5,7 +5,8 @@ using Coordination.Testing;
 namespace Coordination.Cli.Tests;
 
 /// <summary>
-/// A running CLI command. It runs in process, except that commands without a terminal use <see cref="ToolProgram.Published"/> if it is set.
+/// A running CLI command. It normally runs in the test process. If <see cref="ToolProgram.Published"/> is set and the command needs no
+/// terminal, that executable runs it instead.
 /// </summary>
 internal sealed class RunningCommand : IAsyncDisposable
 {

@@ -16,7 +16,7 @@ public sealed class AccessTests
     private static readonly object NewZnode = new { path = "/new", text = "value" };
 
     [Fact]
-    public async Task By_default_the_dashboard_accepts_only_loopback_requests_that_bypass_proxies()
+    public async Task By_default_the_dashboard_accepts_only_loopback_requests_that_did_not_come_through_a_proxy()
     {
         await using Site site = await Site.StartAsync();
 

@@ -10,7 +10,7 @@ public sealed class CommandTreeTests
 
     [Theory]
     [MemberData(nameof(Commands))]
-    public async Task Every_command_has_help_examples_that_parse_and_accept_the_json_option(string name)
+    public async Task Every_command_has_examples_in_its_help_and_each_example_parses_with_the_json_option_added(string name)
     {
         await using var tool = new TestTool();
         var tree = new CommandTree();

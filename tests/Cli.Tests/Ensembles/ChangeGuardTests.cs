@@ -14,11 +14,11 @@ public sealed class ChangeGuardTests
     [InlineData(4, 5)]
     [InlineData(5, 4)]
     [InlineData(4, 3)]
-    public async Task A_membership_change_through_a_follower_is_allowed_with_a_warning(int before, int after) =>
+    public async Task A_membership_change_is_allowed_with_a_warning_if_the_tool_can_reach_only_a_follower(int before, int after) =>
         Assert.Contains("did not check", await CheckAsync(before, after, Follower), StringComparison.Ordinal);
 
     [Fact]
-    public async Task Shrinking_to_two_voters_is_rejected_even_through_a_follower()
+    public async Task Shrinking_to_two_voters_is_rejected_even_if_the_tool_can_reach_only_a_follower()
     {
         CliException rejection = await Assert.ThrowsAsync<CliException>(static () => CheckAsync(3, 2, Follower));
 
@@ -41,7 +41,10 @@ public sealed class ChangeGuardTests
         new EnsembleStatus { Servers = [reached, new EnsembleServer { Address = "zk2:2181", Id = 2, Role = ServerRole.Unreachable }] },
         TestContext.Current.CancellationToken);
 
-    /// <summary>The tool never connects to a wildcard address, so these election ports are unreachable without any network access.</summary>
+    /// <summary>
+    /// Creates a configuration whose voters have wildcard addresses. The tool never connects to such an address, so it treats their
+    /// election ports as unreachable without using the network.
+    /// </summary>
     private static QuorumConfiguration Voters(int count) =>
         new(Enumerable.Range(1, count).Select(static id => QuorumMember.Parse(id, $"0.0.0.0:288{id}:388{id}")), version: 1);
 }

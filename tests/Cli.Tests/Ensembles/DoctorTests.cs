@@ -36,7 +36,7 @@ public sealed class DoctorTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task Doctor_reports_an_AdminServer_without_named_users_as_an_error(bool isNamed)
+    public async Task Doctor_reports_an_error_if_the_AdminServer_is_enabled_with_an_empty_list_of_admin_users(bool isNamed)
     {
         await using TestTool tool = await TestTool.StartAsync(
             new() { Configure = options => (options.Admin.Port, options.Admin.Users) = (0, isNamed ? ["super"] : []) });
@@ -64,7 +64,7 @@ public sealed class DoctorTests
     [Theory]
     [InlineData("zk1:2181", "settings Warning, settings Warning")]
     [InlineData("127.0.0.1:2181", "")]
-    public void Doctor_warns_of_no_session_secret_or_member_authentication_except_on_loopback(string address, string expected)
+    public void Doctor_warns_if_a_non_loopback_server_lacks_a_session_secret_or_authentication_between_members(string address, string expected)
     {
         Dictionary<string, string> settings = new() { ["setting.sessionSecret"] = "no", ["setting.memberAuthentication"] = "no" };
 

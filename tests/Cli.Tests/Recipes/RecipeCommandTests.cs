@@ -92,7 +92,7 @@ public sealed class RecipeCommandTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Mutex_under_the_leaders_path_is_listed_as_an_election()
+    public async Task The_leaders_command_lists_a_lock_as_an_election_if_it_is_under_the_znode_named_leaders()
     {
         await using IDistributedLockHandle elected =
             await _tool.Client.CreateLock("/leaders/forecast", new() { Identity = "python", Naming = ContenderNaming.Kazoo }).AcquireAsync();

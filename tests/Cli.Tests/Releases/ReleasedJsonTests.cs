@@ -9,14 +9,16 @@ using Coordination.Testing;
 namespace Coordination.Cli.Tests.Releases;
 
 /// <summary>
-/// Runs every command with <c>--json</c>, and compares the names and types of the fields with those of each release. The frozen listings
-/// depend on these command lines, so add to them instead of changing them.
+/// Runs every command with <c>--json</c>, and compares the names and types of the fields with those of each release. Each release's list of
+/// fields was recorded with the command lines in this class, so add new command lines instead of changing existing ones.
 /// </summary>
 public sealed class ReleasedJsonTests : IAsyncDisposable
 {
     private const string Listing = "tool/json-fields.txt";
 
-    /// <summary>Scripts branch on the values of these JSON fields, so the test compares their values as well as their types.</summary>
+    /// <summary>
+    /// The JSON fields whose values scripts branch on. For these fields the test compares the values as well as the types.
+    /// </summary>
     private static readonly string[] Enumerations = ["change", "event", "kind", "mode", "naming", "role", "type"];
 
     private readonly TestTool _tool = new();

@@ -31,7 +31,7 @@ public sealed class InitTests
     }
 
     [Fact]
-    public async Task Init_with_host_names_writes_a_certificate_per_member_and_file_paths_for_those_hosts()
+    public async Task Init_with_the_hosts_option_writes_each_hosts_certificate_and_a_config_with_the_paths_used_on_that_host()
     {
         await using var tool = new TestTool();
 

@@ -33,7 +33,7 @@ public sealed class ConfigCommandTests : IAsyncLifetime
     [InlineData(ConfigurationLayout.KeyPerZnode)]
     [InlineData(ConfigurationLayout.JsonDocument)]
     [InlineData(ConfigurationLayout.SpringCloud)]
-    public async Task An_application_and_config_get_both_see_the_same_keys_as_the_JSON_file_provider(ConfigurationLayout layout)
+    public async Task After_a_JSON_import_an_application_and_the_config_get_command_see_the_same_keys_as_AddJsonStream(ConfigurationLayout layout)
     {
         string[] options = ["--root", "/apps/orders", "--layout", layout.ToString()];
         await ConfigAsync(["set", "Prices:Vat", "7", .. options]);

@@ -54,7 +54,7 @@ public sealed class ConfigHistoryTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task History_entry_and_rolled_back_key_keep_the_keys_original_ACL()
+    public async Task A_deleted_keys_ACL_protects_its_value_in_the_history_and_is_restored_by_a_rollback()
     {
         Acl[] acl = [new(Permissions.All, "ip", "127.0.0.1")];
         await ConfigAsync("set", "Db:Host", "db");
@@ -102,7 +102,7 @@ public sealed class ConfigHistoryTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task With_no_running_application_config_set_prints_a_notice_or_fails_if_told_to_wait()
+    public async Task If_no_application_is_running_the_config_set_command_prints_a_notice_or_fails_with_the_wait_option()
     {
         (await ConfigAsync("set", "A", "1")).Expect(ExitCodes.Success, "No running instance reports for /config");
         (await RunAsync("set", "A", "2", "--wait", "10s")).Expect(ExitCodes.Timeout, "no instance has confirmed");
@@ -150,7 +150,7 @@ public sealed class ConfigHistoryTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Duplicate_history_written_under_a_chroot_causes_a_warning_until_it_is_purged()
+    public async Task Config_commands_warn_if_the_same_keys_have_a_second_history_written_via_a_chroot_until_it_is_purged()
     {
         await ConfigAsync("set", "A", "hunter2", "--root", "/shop/config");
         await ConfigAsync("set", "A", "2", "--root", "/shop/config");

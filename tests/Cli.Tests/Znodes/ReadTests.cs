@@ -14,7 +14,7 @@ public sealed class ReadTests
     }
 
     [Fact]
-    public async Task Get_writes_exact_bytes_into_a_pipe_and_no_escapes_on_a_terminal()
+    public async Task The_get_command_writes_raw_bytes_to_a_pipe_but_escapes_control_characters_on_a_terminal()
     {
         await using TestTool tool = await TestTool.StartAsync();
         byte[] value = "\u001b[2J[bold]\u009b\r"u8.ToArray();

@@ -37,7 +37,7 @@ public abstract class ChrootContract(CoordinationServerFixture server) : IAsyncL
     }
 
     [Fact]
-    public async Task Value_and_its_missing_parents_are_created_in_one_transaction()
+    public async Task CreateOrSet_creates_a_znode_and_its_missing_parents_in_one_transaction()
     {
         ZnodeStat created = await Inside.CreateOrSetAsync("/a/b/c", "1", Cancellation);
         ZnodeStat deeper = await Inside.CreateOrSetAsync("/a/b/d/e", "1", Cancellation);

@@ -88,7 +88,7 @@ public abstract class FaultContract(CoordinationServerFixture server) : IAsyncLi
     }
 
     [Fact]
-    public async Task A_protected_create_finds_its_znode_after_a_lost_response()
+    public async Task A_create_with_SurviveLostReply_finds_its_znode_after_a_lost_response()
     {
         ZnodePath parent = NewPath();
         await _client.CreateAsync(parent, cancellationToken: Cancellation);
@@ -102,7 +102,7 @@ public abstract class FaultContract(CoordinationServerFixture server) : IAsyncLi
     }
 
     [Fact]
-    public async Task A_cancelled_protected_create_leaves_no_znode()
+    public async Task A_cancelled_create_with_SurviveLostReply_leaves_no_znode()
     {
         ZnodePath parent = NewPath();
         await _client.CreateAsync(parent, cancellationToken: Cancellation);
@@ -212,7 +212,7 @@ public abstract class FaultContract(CoordinationServerFixture server) : IAsyncLi
     }
 
     [Fact]
-    public async Task A_held_session_is_declared_lost_before_its_ephemeral_znode_is_deleted()
+    public async Task With_HoldSession_the_client_declares_its_session_lost_before_the_server_deletes_its_ephemeral_znode()
     {
         ZnodePath path = NewPath();
         await using CoordinationClient client = await ConnectAsync(Short, _clock);
@@ -242,7 +242,7 @@ public abstract class FaultContract(CoordinationServerFixture server) : IAsyncLi
     }
 
     [Fact]
-    public async Task A_session_presumed_lost_is_closed_and_not_resumed()
+    public async Task Once_the_client_has_declared_its_session_lost_it_closes_the_session_instead_of_continuing_to_use_it()
     {
         ZnodePath path = NewPath();
         await using CoordinationClient client = await ConnectAsync(Short, _clock);
@@ -263,7 +263,7 @@ public abstract class FaultContract(CoordinationServerFixture server) : IAsyncLi
     }
 
     [Fact]
-    public async Task Heartbeats_extend_the_deadline_of_an_idle_held_session()
+    public async Task With_HoldSession_heartbeats_keep_an_idle_session_from_being_declared_lost()
     {
         const int Probes = 5;
         await using CoordinationClient client = await ConnectAsync(TimeSpan.FromSeconds(6), _clock);
@@ -289,7 +289,7 @@ public abstract class FaultContract(CoordinationServerFixture server) : IAsyncLi
 
         await enough.Task.WaitAsync(Hang.Limit, Cancellation);
 
-        // Heartbeats are sent five times per session timeout. The client's deadline is at 75% of the timeout.
+        // The client sends five heartbeats per session timeout. Without them, it would declare the session lost after 75% of the timeout.
         Assert.False(lost.IsCancellationRequested);
         Assert.True(time.GetElapsedTime(start) > atFirst, "The first deadline has not passed yet.");
         Assert.InRange(client.Session.SafeFor, TimeSpan.FromMilliseconds(1), client.Session.Timeout * 0.75);
@@ -353,7 +353,8 @@ public abstract class FaultContract(CoordinationServerFixture server) : IAsyncLi
 
     private static ZnodePath NewPath() => "/" + Guid.NewGuid().ToString("N");
 
-    // A handshake has no opcode. At this offset it has the high half of a zxid, which is zero and matches no request type.
+    // A handshake frame has no opcode, but is safe to read here: this offset holds the high half of a zxid, which is zero in these tests
+    // and so matches no request type.
     private static OpCode OpCodeOf(in ProxiedFrame frame) => (OpCode)BinaryPrimitives.ReadInt32BigEndian(frame.Body.Span[4..]);
 
     private void CutAtRequest(OpCode type)

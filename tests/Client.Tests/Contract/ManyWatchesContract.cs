@@ -104,7 +104,9 @@ public abstract class ManyWatchesContract(CoordinationServerFixture server)
 
         public bool WasMissed => Views.Any(static view => view is { Freshness: Freshness.Resynced, Version: 1 });
 
-        /// <summary>Whether each version was delivered exactly once, and the outage produced exactly one Resynced view.</summary>
+        /// <summary>
+        /// Whether the subscriber received each znode version exactly once, and exactly one <c>Resynced</c> notification after the outage.
+        /// </summary>
         public bool IsWithoutRepetition =>
             Views.Where(static view => view.Freshness == Freshness.Live).GroupBy(static view => view.Version).All(static group => group.Count() == 1)
             && Views.Count(static view => view.Freshness == Freshness.Resynced) == 1;

@@ -4,7 +4,6 @@ using Coordination.Protocol;
 
 namespace Coordination.Client.Tests;
 
-/// <summary>The behavior of every operation, tested against every kind of server.</summary>
 public abstract class OperationContract(CoordinationServerFixture server)
 {
     [Fact]
@@ -70,7 +69,7 @@ public abstract class OperationContract(CoordinationServerFixture server)
     }
 
     [Fact]
-    public async Task A_protected_create_uses_Curators_name_prefix()
+    public async Task A_create_with_SurviveLostReply_uses_the_same_name_prefix_as_Curators_protected_mode()
     {
         await using CoordinationClient client = server.Connect();
         ZnodePath root = "/" + Guid.NewGuid().ToString("N");
@@ -153,7 +152,8 @@ public abstract class OperationContract(CoordinationServerFixture server)
     [Fact]
     public async Task Thousands_of_requests_in_flight_are_answered_in_order()
     {
-        // Use a long session timeout: the deadline counts from each request's send time, so the whole burst must finish within it.
+        // Use a long session timeout. A response extends the session only from the time its request was sent, and all requests are sent at
+        // once, so all must be answered within one timeout.
         await using CoordinationClient client = server.Connect(TimeSpan.FromSeconds(60));
         ZnodePath path = "/" + Guid.NewGuid().ToString("N");
         await client.CreateAsync(path, cancellationToken: Cancellation);
@@ -165,7 +165,7 @@ public abstract class OperationContract(CoordinationServerFixture server)
     }
 
     [Fact]
-    public async Task An_ACL_list_that_throws_fails_only_its_own_call()
+    public async Task An_exception_from_the_callers_ACL_collection_fails_that_call_but_leaves_the_client_usable()
     {
         await using CoordinationClient client = server.Connect();
         ZnodePath path = "/" + Guid.NewGuid().ToString("N");

@@ -130,7 +130,7 @@ public abstract class QueryContract(CoordinationServerFixture server)
     }
 
     [Fact]
-    public async Task A_held_session_cannot_be_detached()
+    public async Task DetachAsync_fails_while_HoldSession_is_in_effect()
     {
         ObservedTimeProvider? clock = server.NewClock();
         await using CoordinationClient client = server.Connect(clock: clock);
@@ -147,9 +147,12 @@ public abstract class QueryContract(CoordinationServerFixture server)
         Assert.Equal(session.Id, (await client.DetachAsync())!.Id);
     }
 
-    /// <summary>A released lock keeps its session hold until a thread pool callback runs, shortly after its znode is deleted.</summary>
+    /// <summary>
+    /// A lock calls <c>HoldSession</c>, which prevents a detach. When the lock is released, a thread pool callback disposes that handle
+    /// only shortly after the lock's znode is deleted.
+    /// </summary>
     [Fact]
-    public async Task Detaching_waits_for_a_session_hold_that_is_being_released()
+    public async Task DetachAsync_waits_for_a_HoldSession_handle_that_is_about_to_be_disposed()
     {
         await using CoordinationClient client = server.Connect();
         SessionInfo session = await client.ConnectAsync(Cancellation);

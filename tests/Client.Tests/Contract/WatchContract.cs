@@ -4,7 +4,6 @@ using Coordination.Testing;
 
 namespace Coordination.Client.Tests;
 
-/// <summary>The behavior of watch streams, tested against every kind of server.</summary>
 public abstract class WatchContract(CoordinationServerFixture server)
 {
     [Fact]

@@ -89,7 +89,7 @@ public sealed class DependencyInjectionTests(EmbeddedServerFixture server) : ICl
     }
 
     [Fact]
-    public async Task A_keyed_client_connects_once_the_endpoint_with_the_same_key_is_ready()
+    public async Task A_keyed_client_connects_once_the_ICoordinationEndpoint_registered_with_the_same_key_is_ready()
     {
         var endpoint = new Endpoint(server.ConnectionString);
         var services = new ServiceCollection();
@@ -107,7 +107,7 @@ public sealed class DependencyInjectionTests(EmbeddedServerFixture server) : ICl
     }
 
     [Fact]
-    public async Task The_host_can_wait_for_the_connection_and_then_reports_healthy()
+    public async Task With_WaitForConnectionAtStart_the_client_is_connected_and_healthy_once_the_host_has_started()
     {
         HostApplicationBuilder builder = Host.CreateApplicationBuilder();
         builder.Services.AddCoordination(options =>

@@ -77,7 +77,7 @@ public sealed class HealthCheckTests
     }
 
     [Fact]
-    public async Task Concurrent_checks_share_one_quorum_request_and_skip_it_after_a_recent_confirmation()
+    public async Task Concurrent_health_checks_share_one_request_and_send_none_if_the_server_recently_proved_it_has_a_quorum()
     {
         CancellationToken stop = TestContext.Current.CancellationToken;
         var clock = new ObservedTimeProvider();

@@ -52,7 +52,7 @@ public sealed class BackgroundTelemetryTests : IClassFixture<EmbeddedServerFixtu
     }
 
     [Fact]
-    public async Task Background_work_joins_a_running_trace()
+    public async Task The_span_of_WaitUntilDeleted_is_a_child_of_the_callers_current_activity()
     {
         await using CoordinationClient client = _server.Connect();
         using Activity request = new Activity("request").Start();

@@ -74,7 +74,7 @@ public sealed class ClientGaugeTests : IDisposable
         Task<ZnodeStat> writing;
         using (client.HoldSession())
         {
-            // A held session sends a quorum heartbeat as soon as it is resumed.
+            // Because of HoldSession, the client sends a heartbeat that needs a quorum as soon as it reconnects.
             Task connecting = client.ConnectAsync(Cancellation).AsTask();
             (await server.AcceptSessionAsync()).Dispose();
             await connecting;

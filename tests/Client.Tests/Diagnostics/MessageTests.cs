@@ -9,7 +9,7 @@ public sealed class MessageTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Create_without_a_parent_names_the_parent_and_CreateParents(bool surviveLostReply)
+    public async Task The_error_for_a_create_with_a_missing_parent_names_the_parent_and_suggests_CreateParents(bool surviveLostReply)
     {
         await using var server = new ScriptedServer();
         await using CoordinationClient client = TestClient.Create(server.ConnectionString);
@@ -25,7 +25,7 @@ public sealed class MessageTests
     }
 
     [Fact]
-    public async Task Create_whose_parent_keeps_disappearing_does_not_suggest_the_option_that_is_already_set()
+    public async Task The_error_for_a_parent_that_keeps_being_deleted_does_not_suggest_CreateParents_if_it_is_already_set()
     {
         const int Rounds = 16;
         await using var server = new ScriptedServer();

@@ -3,10 +3,9 @@ using Microsoft.Extensions.Logging.Testing;
 
 namespace Coordination.Client.Tests;
 
-/// <summary>The client writes its log on the thread pool, so a test has to wait for a line.</summary>
+/// <summary>Waits for log messages. The client writes its log on the thread pool, so a message can appear after the call returns.</summary>
 internal static class LogWaiting
 {
-    /// <summary>Waits for a log message that contains the text, and returns that message.</summary>
     public static async Task<string> WaitForAsync(this FakeLogger logger, string text)
     {
         await Eventually.HoldsAsync(() => Find() is not null, () => string.Join('\n', logger.Collector.GetSnapshot()));

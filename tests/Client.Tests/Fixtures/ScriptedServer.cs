@@ -30,7 +30,6 @@ internal sealed class ScriptedServer : IAsyncDisposable
         return peer;
     }
 
-    /// <summary>Accepts a connection and grants a session.</summary>
     public async Task<Peer> AcceptSessionAsync(long id = 77, int timeout = 60_000)
     {
         Peer peer = await AcceptAsync();
@@ -47,7 +46,6 @@ internal sealed class ScriptedServer : IAsyncDisposable
         return ValueTask.CompletedTask;
     }
 
-    /// <summary>The server's side of one client connection.</summary>
     internal sealed class Peer(Socket socket) : IDisposable
     {
         public ConnectRequest Handshake { get; set; }
@@ -86,7 +84,6 @@ internal sealed class ScriptedServer : IAsyncDisposable
             }
         }
 
-        /// <summary>Reads the next request, asserts its type and returns its xid.</summary>
         public async Task<int> ExpectAsync(OpCode expected)
         {
             (RequestHeader header, _) = await ReadRequestAsync().WaitAsync(Hang.Limit);

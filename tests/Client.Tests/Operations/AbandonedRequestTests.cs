@@ -4,9 +4,12 @@ namespace Coordination.Client.Tests;
 
 public sealed class AbandonedRequestTests
 {
-    /// <summary>The client can lose its session and connect a new one before the thread pool runs the cancellation callbacks.</summary>
+    /// <summary>
+    /// The request cannot rely on its cancellation callback: before the thread pool runs it, the client could lose its session and send the
+    /// request in a new one.
+    /// </summary>
     [Fact]
-    public async Task A_cancelled_request_is_abandoned_before_its_token_callbacks_run()
+    public async Task A_request_counts_as_abandoned_as_soon_as_its_token_is_cancelled_even_before_the_callbacks_run()
     {
         using var cancel = new CancellationTokenSource();
         using var poolIsBusy = new ManualResetEventSlim();

@@ -40,7 +40,7 @@ public sealed class RefusedWriteTests
     [Theory]
     [InlineData(9, 77, false)]
     [InlineData(4, 0, true)]
-    public async Task Retrying_a_rejected_guaranteed_delete_keeps_a_znode_created_after_the_rejection(
+    public async Task The_retry_of_a_rejected_guaranteed_delete_does_not_delete_a_znode_created_after_the_rejection(
         long created, long owner, bool isDeleted)
     {
         await using var server = new ScriptedServer();
@@ -113,7 +113,7 @@ public sealed class RefusedWriteTests
         await _clock.WaitForTimerAsync(client.Session.Timeout);
         for (int i = 0; i < 4; i++)
         {
-            // Any response keeps the session alive.
+            // Send a request after each step, so that the session stays alive. Even an error response is enough.
             _clock.Advance(client.Session.Timeout / 4);
             await Assert.ThrowsAsync<CoordinationException>(async () => await client.ExistsAsync("/x", Cancellation));
         }

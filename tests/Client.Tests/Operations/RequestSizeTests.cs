@@ -10,7 +10,7 @@ public sealed class RequestSizeTests
     private const int Around = 8 + 8 + 2 + 4;
 
     [Fact]
-    public async Task An_oversized_request_fails_alone_and_a_request_at_the_size_limit_is_sent()
+    public async Task An_oversized_request_fails_without_affecting_other_calls_and_a_request_at_the_size_limit_is_sent()
     {
         await using var server = new ScriptedServer();
         await using CoordinationClient client = TestClient.Create(server.ConnectionString);

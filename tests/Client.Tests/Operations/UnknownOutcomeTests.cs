@@ -25,7 +25,7 @@ public sealed class UnknownOutcomeTests
     /// The write is safe to resend, but without a connection the client cannot learn whether the first attempt was applied.
     /// </summary>
     [Fact]
-    public async Task A_sent_version_checked_write_that_cannot_reconnect_has_an_unknown_outcome()
+    public async Task A_version_checked_write_has_an_unknown_outcome_if_the_client_cannot_reconnect_after_sending_it()
     {
         await using var server = new ScriptedServer();
         await using CoordinationClient client = TestClient.Create(
@@ -44,10 +44,11 @@ public sealed class UnknownOutcomeTests
     }
 
     /// <summary>
-    /// Callers retry often during an outage. Searching for each attempt's znode would flood the servers when they recover.
+    /// Callers retry often during an outage. If each failed attempt scheduled a search for a znode that it might have created, the searches
+    /// would flood the servers when they recover.
     /// </summary>
     [Fact]
-    public async Task An_unsent_create_does_not_trigger_a_search_for_its_znode()
+    public async Task A_create_with_SurviveLostReply_that_was_never_sent_schedules_no_background_cleanup_of_its_znode()
     {
         await using CoordinationClient client = TestClient.Create(
             "127.0.0.1:1", static o => o.OperationTimeout = TimeSpan.FromMilliseconds(200), _clock);
@@ -77,7 +78,7 @@ public sealed class UnknownOutcomeTests
 
     /// <summary>The reconfiguration that is already in progress may be this call's own first attempt.</summary>
     [Fact]
-    public async Task A_reconfiguration_whose_retry_finds_one_in_progress_has_an_unknown_outcome()
+    public async Task A_reconfig_has_an_unknown_outcome_if_its_retry_is_rejected_because_a_reconfig_is_in_progress()
     {
         await using var server = new ScriptedServer();
         await using CoordinationClient client = TestClient.Create(server.ConnectionString);

@@ -3,8 +3,9 @@ using Coordination.Protocol;
 namespace Coordination.Client.Tests;
 
 /// <summary>
-/// Tests the client's session deadline in virtual time. Under any network fault, the client must declare a held session lost before the
-/// ensemble can expire it. A paused client must do so at its first check after it resumes.
+/// Tests the client's session deadline in virtual time. While <c>HoldSession</c> is in effect (as it is for a lock owner), the client must
+/// declare its session lost before the ensemble can expire the session, under any network fault. If the client process was paused, it must
+/// do so as soon as it runs again.
 /// </summary>
 public sealed class BlackHoleTests
 {
@@ -25,7 +26,7 @@ public sealed class BlackHoleTests
     }
 
     [Fact]
-    public void In_a_thousand_random_schedules_a_held_session_is_presumed_lost_before_it_can_expire()
+    public void With_HoldSession_the_client_declares_its_session_lost_before_it_can_expire_in_1000_random_fault_scenarios()
     {
         int late = 0;
         for (int seed = 0; seed < 1000; seed++)
@@ -40,7 +41,7 @@ public sealed class BlackHoleTests
     }
 
     [Fact]
-    public void A_held_session_is_never_lost_on_a_healthy_network()
+    public void With_HoldSession_a_session_is_never_declared_lost_on_a_healthy_network()
     {
         for (int seed = 0; seed < 20; seed++)
             Assert.Equal(TimeSpan.MaxValue, Run(new Random(seed), hostile: false).LostAt);

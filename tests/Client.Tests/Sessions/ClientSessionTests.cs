@@ -2,7 +2,10 @@ using Coordination.Protocol;
 
 namespace Coordination.Client.Tests;
 
-/// <summary>Tests the session state machine in isolation, with explicit timestamps.</summary>
+/// <summary>
+/// Tests the session state machine in isolation, with explicit timestamps. The session deadline is the time at which the client declares
+/// its session lost: a safety margin before the ensemble could expire it.
+/// </summary>
 public sealed class ClientSessionTests
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(8);
@@ -52,7 +55,7 @@ public sealed class ClientSessionTests
     [InlineData(OpCode.SetData, ErrorCode.BadVersion)]
     [InlineData(OpCode.Create2, ErrorCode.NodeExists)]
     [InlineData(OpCode.Delete, ErrorCode.NoNode)]
-    public void A_quorum_confirmed_response_renews_the_deadline_from_the_time_its_request_was_sent(OpCode type, ErrorCode error)
+    public void A_response_that_needed_a_quorum_renews_the_session_deadline_from_the_time_its_request_was_sent(OpCode type, ErrorCode error)
     {
         Connect(At(0), At(0));
 
@@ -89,7 +92,7 @@ public sealed class ClientSessionTests
     }
 
     [Fact]
-    public void Resuming_a_held_session_does_not_extend_its_deadline()
+    public void With_HoldSession_a_reconnect_alone_does_not_extend_the_session_deadline()
     {
         Connect(At(0), At(0));
         _session.Hold(true, At(0));
@@ -115,7 +118,10 @@ public sealed class ClientSessionTests
         Assert.Equal(At(0) + TimeSpan.FromSeconds(3), SafeUntil);
     }
 
-    /// <summary>A renegotiated timeout is not in the transaction log, so a restarted server or new leader uses the original one.</summary>
+    /// <summary>
+    /// A timeout negotiated on a reconnect is not written to the transaction log. A restarted server or a new leader uses the original
+    /// timeout, so the client cannot rely on the longer one.
+    /// </summary>
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
@@ -137,7 +143,7 @@ public sealed class ClientSessionTests
     }
 
     [Fact]
-    public void A_held_session_sends_a_quorum_heartbeat_at_least_every_quarter_of_the_timeout()
+    public void With_HoldSession_a_heartbeat_that_needs_a_quorum_is_sent_at_least_four_times_per_session_timeout()
     {
         Connect(At(-5), At(-5));
         _session.Hold(true, At(0));
@@ -154,7 +160,7 @@ public sealed class ClientSessionTests
 
     /// <summary>A server with a full disk responds to heartbeats but rejects writes.</summary>
     [Fact]
-    public void Rejected_writes_do_not_postpone_the_heartbeat_of_a_held_session()
+    public void With_HoldSession_rejected_writes_do_not_postpone_the_next_heartbeat()
     {
         Connect(At(0), At(0));
         _session.Hold(true, At(0));
@@ -179,7 +185,7 @@ public sealed class ClientSessionTests
     /// If the rejected write counted as a heartbeat, the client would declare the session lost before sending the next one.
     /// </summary>
     [Fact]
-    public void A_rejected_write_after_a_reconnect_does_not_replace_the_heartbeat_of_a_held_session()
+    public void With_HoldSession_a_rejected_write_after_a_reconnect_does_not_count_as_a_heartbeat()
     {
         Connect(At(0), At(0));
         _session.Hold(true, At(0));
@@ -194,7 +200,7 @@ public sealed class ClientSessionTests
     }
 
     [Fact]
-    public void Holding_a_session_sends_an_immediate_quorum_heartbeat_unless_it_was_recently_confirmed()
+    public void HoldSession_triggers_an_immediate_heartbeat_unless_a_quorum_has_recently_confirmed_the_session()
     {
         Connect(At(0), At(0));
         _session.Hold(true, At(1));
@@ -209,7 +215,7 @@ public sealed class ClientSessionTests
     }
 
     [Fact]
-    public void A_session_that_is_not_held_is_kept_alive_by_pings()
+    public void Without_HoldSession_pings_are_enough_to_keep_a_session_alive()
     {
         Connect(At(0), At(0));
 
@@ -222,7 +228,7 @@ public sealed class ClientSessionTests
     }
 
     [Fact]
-    public void An_idle_session_that_becomes_held_must_be_confirmed_by_the_quorum_within_a_grace_period()
+    public void After_HoldSession_on_an_idle_session_a_quorum_must_confirm_the_session_within_a_grace_period()
     {
         Connect(At(0), At(0));
         for (int at = 0; at <= 100; at += 2)
@@ -238,7 +244,7 @@ public sealed class ClientSessionTests
     }
 
     [Fact]
-    public void A_session_presumed_lost_is_resumed_only_to_close_it()
+    public void The_client_reconnects_to_a_session_that_it_has_declared_lost_only_to_close_that_session()
     {
         Connect(At(0), At(0));
         Respond(OpCode.SetData, ErrorCode.Ok, zxid: 42, sentAt: At(0));
@@ -261,7 +267,7 @@ public sealed class ClientSessionTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void A_lost_held_session_is_closed_only_after_the_safety_margin(bool held)
+    public void With_HoldSession_the_client_waits_for_the_safety_margin_before_it_closes_a_session_it_declared_lost(bool held)
     {
         Connect(At(0), At(0));
         _session.Hold(held, At(0));
@@ -276,7 +282,7 @@ public sealed class ClientSessionTests
     }
 
     [Fact]
-    public void After_a_session_timeout_of_rejected_handshakes_the_client_alternates_its_last_zxid_with_zero()
+    public void If_handshakes_are_rejected_for_a_whole_session_timeout_the_client_alternately_sends_zxid_0_and_its_last_zxid()
     {
         Connect(At(0), At(0));
         Respond(OpCode.SetData, ErrorCode.Ok, zxid: 42, sentAt: At(0));
@@ -335,7 +341,7 @@ public sealed class ClientSessionTests
     [InlineData(true, true)]
     [InlineData(true, false)]
     [InlineData(false, true)]
-    public void The_client_skips_closing_a_lost_session_only_with_AllowReadOnly_and_rejected_handshakes(bool allowReadOnly, bool refused)
+    public void The_client_skips_closing_a_lost_session_only_if_AllowReadOnly_is_set_and_servers_reject_its_handshakes(bool allowReadOnly, bool refused)
     {
         ClientSession session = new(Timeout, TimeSpan.FromSeconds(1), allowReadOnly);
         session.BeginHandshake(At(0));
@@ -356,7 +362,7 @@ public sealed class ClientSessionTests
 
     /// <summary>A read-only server has no quorum to confirm a heartbeat, and read-only sessions need no quorum to stay alive.</summary>
     [Fact]
-    public void A_held_read_only_session_is_kept_alive_by_any_response()
+    public void Any_response_keeps_a_read_only_session_alive_even_with_HoldSession()
     {
         ClientSession session = new(Timeout, TimeSpan.FromSeconds(1), allowReadOnly: true);
         session.BeginHandshake(At(0));

@@ -7,7 +7,7 @@ namespace Coordination.Client.Tests;
 public sealed class DetachTests
 {
     [Fact]
-    public async Task Detaching_fails_if_a_session_hold_is_taken_while_the_detach_is_queued()
+    public async Task DetachAsync_fails_if_HoldSession_is_called_while_the_detach_is_queued()
     {
         await using var server = new ScriptedServer();
         await using CoordinationClient client = TestClient.Create(server.ConnectionString);

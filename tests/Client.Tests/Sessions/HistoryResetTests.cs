@@ -45,7 +45,7 @@ public sealed class HistoryResetTests
     }
 
     [Fact]
-    public async Task A_call_rejected_by_a_server_with_older_data_names_the_likely_cause()
+    public async Task The_error_names_the_likely_cause_if_a_server_has_older_data_than_the_client_has_seen()
     {
         CancellationToken stop = TestContext.Current.CancellationToken;
         await using EmbeddedServer server = await StartServerAsync(stop);
@@ -63,7 +63,7 @@ public sealed class HistoryResetTests
     }
 
     [Fact]
-    public void A_server_that_was_only_unreachable_is_not_treated_as_reset()
+    public void A_server_that_was_only_unreachable_is_not_mistaken_for_one_whose_data_was_replaced()
     {
         SeenHistory seen = new(TimeSpan.FromSeconds(10));
         seen.OnResponse(42);
@@ -80,13 +80,14 @@ public sealed class HistoryResetTests
     }
 
     /// <summary>
-    /// A reset reuses zxids, so a recreated znode or a new write can have a zxid no higher than the one that the client saw.
+    /// A server whose data was replaced issues the same zxids again, so a recreated znode or a new write can have a zxid no higher than the
+    /// one that the client last saw for that znode.
     /// </summary>
     [Theory]
     [InlineData(5, 200, true)]
     [InlineData(4, 200, true)]
     [InlineData(5, 100, false)]
-    public void After_a_data_reset_a_tree_watch_reports_changes_even_if_their_zxid_is_not_newer(
+    public void After_the_servers_data_is_replaced_a_tree_watch_reports_changes_even_if_their_zxid_has_not_increased(
         long created, long createdAt, bool isAnother)
     {
         TreeCopy copy = new();
@@ -107,7 +108,7 @@ public sealed class HistoryResetTests
 
     /// <summary>The server's clock is frozen, so repeating the steps produces an identical stat for different data.</summary>
     [Fact]
-    public async Task After_a_data_reset_a_tree_watch_detects_changed_data_even_if_the_stat_is_identical()
+    public async Task After_the_servers_data_is_replaced_a_tree_watch_detects_a_changed_value_even_if_the_stat_is_identical()
     {
         CancellationToken stop = TestContext.Current.CancellationToken;
         await using EmbeddedServer server = await StartServerAsync(stop);
@@ -141,7 +142,10 @@ public sealed class HistoryResetTests
         }
     }
 
-    /// <summary>A data reset reports all its changes at once, so they overflow the subscriber's buffer and are merged.</summary>
+    /// <summary>
+    /// After the server's data is replaced, the tree watch reports all differences at once. They overflow the subscriber's buffer and are
+    /// merged, and the merge must not hide that the znode was recreated.
+    /// </summary>
     [Fact]
     public void A_slow_tree_subscriber_sees_a_znode_with_a_reused_zxid_as_recreated()
     {
@@ -174,10 +178,11 @@ public sealed class HistoryResetTests
     }
 
     /// <summary>
-    /// The znode's czxid is lower than the client's last zxid, but after a reset that no longer proves it is the same znode.
+    /// A czxid lower than the client's last seen zxid normally proves that the znode existed before the delete was requested. That no
+    /// longer holds once the server's data has been replaced.
     /// </summary>
     [Fact]
-    public async Task After_a_data_reset_a_guaranteed_delete_keeps_a_different_znode_at_the_same_path()
+    public async Task After_the_servers_data_is_replaced_a_guaranteed_delete_does_not_delete_a_different_znode_at_the_same_path()
     {
         CancellationToken stop = TestContext.Current.CancellationToken;
         await using var server = new ScriptedServer();
@@ -194,7 +199,7 @@ public sealed class HistoryResetTests
 
     /// <summary>The session survives the reset, because it is in the backup and its timeout is longer than the reconnect takes.</summary>
     [Fact]
-    public async Task A_guaranteed_delete_still_deletes_its_sessions_ephemeral_after_a_data_reset()
+    public async Task A_guaranteed_delete_still_deletes_its_sessions_ephemeral_znode_after_the_servers_data_is_replaced()
     {
         CancellationToken stop = TestContext.Current.CancellationToken;
         await using var server = new ScriptedServer();
@@ -214,7 +219,7 @@ public sealed class HistoryResetTests
 
     /// <summary>A lock is released while the disks are full, and the operators then restore a backup that contains the session.</summary>
     [Fact]
-    public async Task A_previously_rejected_guaranteed_delete_is_retried_after_a_data_reset()
+    public async Task A_previously_rejected_guaranteed_delete_is_retried_after_the_servers_data_is_replaced()
     {
         CancellationToken stop = TestContext.Current.CancellationToken;
         await using var server = new ScriptedServer();
@@ -233,7 +238,7 @@ public sealed class HistoryResetTests
 
     private static Znode CreatedAt(long ctime) => new("/x", default, StatOf(5) with { Ctime = ctime });
 
-    // Avoids an ephemeral port, which the OS could assign to another test while the server is down.
+    // Do not use an OS-assigned port, which the OS could give to another test while the server is down.
     private ValueTask<EmbeddedServer> StartServerAsync(CancellationToken cancellationToken) =>
         EmbeddedServer.StartAsync(new() { Port = LoopbackPort.Free(), TimeProvider = _serverClock }, cancellationToken);
 

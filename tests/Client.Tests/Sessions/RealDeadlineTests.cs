@@ -21,7 +21,7 @@ public sealed class RealDeadlineTests
     }
 
     [Fact]
-    public async Task After_system_sleep_a_held_session_is_declared_lost_without_waiting_for_a_heartbeat()
+    public async Task With_HoldSession_the_session_is_declared_lost_after_system_sleep_without_waiting_for_the_next_heartbeat()
     {
         CancellationToken cancellation = TestContext.Current.CancellationToken;
         var clock = new ObservedTimeProvider();

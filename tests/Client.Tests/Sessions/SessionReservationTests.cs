@@ -8,7 +8,8 @@ public sealed class SessionReservationTests
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(20);
 
     /// <summary>
-    /// If the process pauses, the I/O thread can process a session hold long after the caller checked that it was confirmed.
+    /// If the process pauses, the I/O thread may start to hold the session long after the caller checked that a quorum had confirmed it. A
+    /// recent ping reply must not make that expired confirmation look valid.
     /// </summary>
     [Fact]
     public void Ping_replies_do_not_extend_the_deadline_of_a_session_that_requires_quorum_confirmation()
@@ -27,7 +28,7 @@ public sealed class SessionReservationTests
     }
 
     [Fact]
-    public async Task If_the_server_rejects_the_quorum_check_TryHold_fails_but_quorum_heartbeats_start()
+    public async Task If_the_server_rejects_a_reservations_quorum_check_TryHold_returns_null_and_the_client_keeps_checking()
     {
         ObservedTimeProvider clock = new();
         await using var server = new ScriptedServer();
@@ -46,7 +47,7 @@ public sealed class SessionReservationTests
         Assert.Equal(ErrorCode.NotReadOnly, (await Assert.ThrowsAsync<CoordinationException>(() => confirming)).Code);
         Assert.Null(reservation.TryHold());
 
-        // The client now sends a quorum heartbeat, which shows that it treats the session as held.
+        // The client now sends a heartbeat that needs a quorum (a multi) instead of a ping, as it does after HoldSession.
         await RespondAsync(OpCode.Multi, ErrorCode.NotReadOnly);
 
         async Task RespondAsync(OpCode expected, ErrorCode error)

@@ -47,7 +47,7 @@ public sealed class WatchRegistryTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void An_unused_watch_is_not_removed_once_its_path_has_a_recursive_watch(bool ofChildren)
+    public void A_one_shot_watch_without_listeners_is_left_on_the_server_if_its_path_has_a_recursive_watch(bool ofChildren)
     {
         WatchKind kind = ofChildren ? WatchKind.Children : WatchKind.Data;
         var znode = new Listener();

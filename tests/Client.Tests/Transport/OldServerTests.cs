@@ -55,7 +55,7 @@ public sealed class OldServerTests
         Assert.Contains(server.ConnectionString, await logger.WaitForAsync("Upgrade it to ZooKeeper 3.5"), StringComparison.Ordinal);
     }
 
-    /// <summary>Newer servers also reject a time to live unless extended types are enabled.</summary>
+    /// <summary>Even a server that supports TTL znodes rejects them unless <c>extendedTypesEnabled</c> is set.</summary>
     [Theory]
     [InlineData(false)]
     [InlineData(true)]

@@ -52,7 +52,7 @@ public sealed class ScriptedServerTests
     }
 
     [Fact]
-    public async Task A_rejected_session_is_lost_and_the_next_handshake_keeps_the_last_zxid()
+    public async Task If_the_server_refuses_to_resume_a_session_the_client_opens_a_new_one_and_still_sends_its_last_zxid()
     {
         await using var server = new ScriptedServer();
         await using CoordinationClient client = TestClient.Create(server.ConnectionString);
@@ -89,7 +89,7 @@ public sealed class ScriptedServerTests
         client.Dispose();
         while ((await peer.ReadRequestAsync()).Header.Type != OpCode.CloseSession)
         {
-            // Skips a heartbeat.
+            // Ignore any heartbeat that precedes the close request.
         }
 
         Assert.True(session.Lost.IsCancellationRequested);
@@ -97,7 +97,7 @@ public sealed class ScriptedServerTests
 
     /// <summary>A server without a quorum accepts only new sessions, and only read-only ones.</summary>
     [Fact]
-    public async Task A_client_that_allows_read_only_connects_although_its_old_session_cannot_be_closed()
+    public async Task With_AllowReadOnly_the_client_connects_to_a_read_only_server_even_if_it_cannot_close_its_lost_session()
     {
         await using var server = new ScriptedServer();
         await using CoordinationClient client = TestClient.Create(server.ConnectionString, static o => o.AllowReadOnly = true, _clock);
@@ -112,10 +112,11 @@ public sealed class ScriptedServerTests
     }
 
     /// <summary>
-    /// Servers also reject clients during an election. The old session's ephemeral znodes must be deleted before new ones are created.
+    /// Servers also reject handshakes during a brief election, so the lost session may still exist. The client must close it, which deletes
+    /// its ephemeral znodes, before a new session creates new ones.
     /// </summary>
     [Fact]
-    public async Task A_session_abandoned_for_read_only_mode_is_closed_before_a_new_writable_session_is_used()
+    public async Task A_client_that_asks_for_a_read_only_session_but_gets_a_writable_one_first_closes_its_lost_session()
     {
         await using var server = new ScriptedServer();
         await using CoordinationClient client = TestClient.Create(server.ConnectionString, static o => o.AllowReadOnly = true, _clock);
@@ -311,7 +312,7 @@ public sealed class ScriptedServerTests
     }
 
     [Fact]
-    public async Task A_tree_uses_one_watch_per_znode_on_a_server_without_recursive_watches()
+    public async Task ObserveTree_uses_one_watch_per_znode_on_a_server_without_recursive_watches()
     {
         await using var server = new ScriptedServer();
         await using CoordinationClient client = TestClient.Create(server.ConnectionString);
@@ -336,7 +337,7 @@ public sealed class ScriptedServerTests
     }
 
     [Fact]
-    public async Task On_an_old_server_a_create_names_the_required_version_and_GetMany_uses_single_reads()
+    public async Task On_an_old_server_a_failed_create_reports_the_required_server_version_and_GetMany_reads_znodes_one_by_one()
     {
         await using var server = new ScriptedServer();
         await using CoordinationClient client = TestClient.Create(server.ConnectionString);
@@ -374,7 +375,7 @@ public sealed class ScriptedServerTests
     }
 
     [Fact]
-    public async Task A_throttled_protected_create_is_retried_after_a_delay()
+    public async Task A_throttled_create_with_SurviveLostReply_is_retried_after_a_delay()
     {
         await using var server = new ScriptedServer();
         await using CoordinationClient client = TestClient.From(new() { ConnectionString = server.ConnectionString }, clock: _clock, pauses: _clock);

@@ -11,11 +11,11 @@ namespace Coordination.Client.Tests;
 public sealed class UnobservedFailureTests
 {
     [Fact]
-    public async Task Denied_reads_of_a_tree_leave_no_unobserved_exception() =>
+    public async Task Reads_that_are_denied_to_a_tree_watch_leave_no_unobserved_task_exception() =>
         Assert.DoesNotContain(await UnobservedAsync(ReadForbiddenTreeAsync), static text => text.Contains("/forbidden", StringComparison.Ordinal));
 
     [Fact]
-    public async Task Disposal_during_a_protected_create_leaves_no_unobserved_exception() =>
+    public async Task Disposal_during_a_create_with_SurviveLostReply_leaves_no_unobserved_exception() =>
         Assert.DoesNotContain(await UnobservedAsync(CloseDuringCreateAsync), static text => text.Contains(nameof(GuaranteedDeletes), StringComparison.Ordinal));
 
     private static async Task ReadForbiddenTreeAsync()

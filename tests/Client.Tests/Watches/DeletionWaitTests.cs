@@ -7,7 +7,8 @@ namespace Coordination.Client.Tests;
 public sealed class DeletionWaitTests
 {
     /// <summary>
-    /// A barrier opens and closes again just as a new waiter arrives. An earlier waiter's watch delivers the stale deletion.
+    /// A barrier's znode is deleted and recreated just as a new waiter arrives. A watch set by an earlier waiter then delivers the old
+    /// deletion, which must not release the new waiter.
     /// </summary>
     [Fact]
     public async Task WaitUntilDeleted_ignores_a_deletion_event_from_before_its_first_read()

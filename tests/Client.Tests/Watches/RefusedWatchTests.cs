@@ -11,7 +11,7 @@ public sealed class RefusedWatchTests
     private const long New = 7;
 
     [Fact]
-    public async Task A_tree_watch_is_set_again_and_resynced_if_restoring_it_is_throttled()
+    public async Task A_tree_watch_is_set_again_and_resynced_if_the_server_throttles_the_SetWatches2_after_a_reconnect()
     {
         await using var server = new ScriptedServer();
         await using CoordinationClient client = TestClient.Create(server.ConnectionString);

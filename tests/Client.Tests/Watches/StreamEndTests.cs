@@ -80,9 +80,9 @@ public sealed class StreamEndTests
         Assert.Equal(0, await listeners.Task.WaitAsync(Hang.Limit, Cancellation));
     }
 
-    /// <summary>On servers before 3.9, a recursive watch replaces the other watches on its path.</summary>
+    /// <summary>An unneeded recursive watch is harmful: on servers before 3.9, it replaces the other watches on its path.</summary>
     [Fact]
-    public async Task A_tree_without_subscribers_sets_no_watch_after_a_reconnect()
+    public async Task An_ObserveTree_subscription_disposed_while_disconnected_sets_no_watch_after_the_reconnect()
     {
         const int Trees = 8;
         await using var server = new ScriptedServer();

@@ -40,7 +40,7 @@ public sealed class ConnectionStringTests
     [InlineData("a:2181/${CHROOT}", "/${CHROOT}")]
     [InlineData("a:2181/app\u00a0", "/app\\u00A0")]
     [InlineData("a:2181/app\u200b", "/app\\u200B")]
-    public void Suspicious_chroot_is_rejected_and_the_message_shows_the_parsed_path(string text, string path)
+    public void A_chroot_that_looks_like_a_mistake_is_rejected_and_the_message_shows_the_parsed_path(string text, string path)
     {
         string message = Rejection(text);
 
@@ -85,7 +85,7 @@ public sealed class ConnectionStringTests
     }
 
     [Fact]
-    public async Task AllowUnusualChroot_uses_a_suspicious_chroot_exactly_as_written()
+    public async Task With_AllowUnusualChroot_a_chroot_that_looks_like_a_mistake_is_used_exactly_as_written()
     {
         await using EmbeddedServer server = await EmbeddedServer.StartAsync(new() { TimeProvider = new FakeTimeProvider() }, Cancellation);
         await using CoordinationClient outside = TestClient.Create(server.ConnectionString);

@@ -11,7 +11,7 @@ namespace Coordination.Client.Tests;
 public sealed class ReadWriteSearchTests
 {
     [Fact]
-    public async Task The_search_for_a_writable_server_continues_after_the_TLS_callback_throws()
+    public async Task A_read_only_client_keeps_looking_for_a_read_write_server_after_the_TLS_callback_throws()
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
         limit.CancelAfter(Hang.Limit);

@@ -24,7 +24,7 @@ public sealed class ServerChoiceTests
     }
 
     [Fact]
-    public async Task Clients_with_one_connection_string_do_not_all_begin_at_the_same_server() =>
+    public async Task Clients_with_the_same_connection_string_do_not_all_try_the_same_server_first() =>
         Assert.Equal(["localhost", "one.test", "two.test"], (await FirstChoicesAsync(prefersLocal: false, atMost: 200)).Order(StringComparer.Ordinal));
 
     [Fact]

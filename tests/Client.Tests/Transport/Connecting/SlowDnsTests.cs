@@ -35,7 +35,7 @@ public sealed class SlowDnsTests(EmbeddedServerFixture server) : IClassFixture<E
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Reconnect_uses_the_last_good_addresses_when_dns_fails_or_is_silent(bool silent)
+    public async Task The_client_reconnects_to_the_last_resolved_addresses_if_DNS_fails_or_does_not_respond(bool silent)
     {
         await using FaultProxy proxy = FaultProxy.Start(server.ConnectionString);
         using var dns = new FailingDns(silent);
@@ -50,7 +50,7 @@ public sealed class SlowDnsTests(EmbeddedServerFixture server) : IClassFixture<E
     }
 
     [Fact]
-    public async Task Search_for_a_server_with_a_quorum_uses_the_last_good_addresses()
+    public async Task Read_only_client_looks_for_a_read_write_server_at_the_last_resolved_addresses_if_DNS_fails()
     {
         await using var scripted = new ScriptedServer();
         using var dns = new FailingDns(silent: false);

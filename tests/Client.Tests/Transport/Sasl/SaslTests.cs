@@ -3,7 +3,6 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace Coordination.Client.Tests;
 
-/// <summary>Tests DIGEST-MD5 against the embedded server.</summary>
 public sealed class SaslTests(SaslTests.SecuredServer secured) : SaslContract, IClassFixture<SaslTests.SecuredServer>
 {
     protected override string Server => secured.Server.ConnectionString;

@@ -29,7 +29,7 @@ public sealed class WakeUpTests : IDisposable
     }
 
     [Fact]
-    public async Task Wake_ends_both_a_spin_wait_and_the_blocking_wait_after_it()
+    public async Task One_call_to_Wake_ends_both_a_spin_wait_and_the_blocking_wait_that_follows_it()
     {
         Task<bool> spinning = Task.Run(
             () =>

@@ -4,7 +4,6 @@ using Coordination.Testing;
 
 namespace Coordination.Client.Tests;
 
-/// <summary>A base class that provides a test certificate authority and the client's certificate files.</summary>
 public abstract class TlsClientSetup : IDisposable
 {
     protected TempDirectory Files { get; } = new();
