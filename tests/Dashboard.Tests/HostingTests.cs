@@ -115,7 +115,7 @@ public sealed class HostingTests
     }
 
     [Fact]
-    public async Task The_reported_age_of_a_view_grows_while_the_server_does_not_respond()
+    public async Task The_dashboard_reports_its_data_as_increasingly_stale_while_the_server_does_not_respond()
     {
         await using EmbeddedServer server = await EmbeddedServer.StartAsync(new() { TimeProvider = new FakeTimeProvider() });
         EmbeddedLink link = server.OpenLink();

@@ -52,7 +52,8 @@ public sealed class LockTests
 
         Assert.Equal(HttpStatusCode.OK, (await site.PostAsync("release", new { path = holder["path"], created = holder["token"] })).Status);
 
-        // The holder has not accessed ReleaseRequestedToken yet, so the release request is still in its znode.
+        // The release request is written to the holder's znode. It is still there, because the holder has not accessed
+        // ReleaseRequestedToken yet.
         await site.ViewAsync("locks?path=/locks/stock", data =>
             data["list"]!["items"]![0] is { } asked && $"{asked["application"]} {asked["identity"]} {asked["isAsked"]}" == $"{described} true");
         await Assert.ThrowsAsync<TaskCanceledException>(() => Task.Delay(Hang.Limit, handle.ReleaseRequestedToken));

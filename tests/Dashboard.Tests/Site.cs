@@ -14,7 +14,9 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace Coordination.Dashboard.Tests;
 
-/// <summary>An application with the dashboard on a loopback port, its server, and a second client that arranges data.</summary>
+/// <summary>
+/// A test web application that hosts the dashboard on a loopback port, with an embedded server and a second client that writes test data.
+/// </summary>
 internal sealed class Site : IAsyncDisposable
 {
     /// <summary>The name of a policy that every request satisfies.</summary>
@@ -144,7 +146,8 @@ internal sealed class Site : IAsyncDisposable
             await _server.DisposeAsync();
     }
 
-    // A server that the test supplies may run in real time, so its client needs the system clock to send heartbeats.
+    // If the test supplies its own server, that server may expire sessions in real time. The client then needs the system clock to send
+    // heartbeats.
     private static TimeProvider ClockFor(EmbeddedServer? server) => server is null ? TimeProvider.System : new ObservedTimeProvider();
 
     private static void UseLongTimeouts(CoordinationOptions options) =>

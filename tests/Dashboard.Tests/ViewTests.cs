@@ -51,7 +51,7 @@ public sealed class ViewTests
     }
 
     [Fact]
-    public async Task Services_list_their_instances_and_skip_broken_entries()
+    public async Task The_services_view_lists_instances_and_skips_znodes_with_invalid_data()
     {
         await using Site site = await Site.StartAsync();
         await site.CreateAsync("/services/orders/broken", "{");
@@ -119,7 +119,7 @@ public sealed class ViewTests
     }
 
     [Fact]
-    public async Task Search_finds_names_and_optionally_values()
+    public async Task The_dashboard_search_matches_znode_names_and_optionally_their_values()
     {
         await using Site site = await Site.StartAsync();
         await site.CreateAsync("/a/deep/Needle");
@@ -153,7 +153,7 @@ public sealed class ViewTests
     }
 
     [Fact]
-    public async Task Lists_show_no_secrets_and_ACLs_show_no_digests()
+    public async Task List_views_show_no_secrets_and_ACLs_show_no_password_hashes()
     {
         await using Site site = await Site.StartAsync();
         await site.CreateAsync("/config/Db/Password", "hunter2", acl: [.. Acl.Open, ForeignAcl]);

@@ -8,7 +8,9 @@ namespace Coordination.Integrations.Tests;
 /// <summary>Wraps a client so that a test can write between the requests of a multi-request read.</summary>
 internal static class InterruptedReads
 {
-    /// <summary>Runs <paramref name="write"/> before the <c>GetManyAsync</c> call with the given number.</summary>
+    /// <summary>
+    /// Wraps a client so that <paramref name="write"/> runs just before its Nth <c>GetManyAsync</c> call, where N is <c>beforeRequest</c>.
+    /// </summary>
     public static ICoordinationClient Wrap(ICoordinationClient real, int beforeRequest, Func<Task> write)
     {
         int requests = 0;

@@ -81,7 +81,7 @@ public sealed class KeyDeletionTests(ServerFixture fixture) : IClassFixture<Serv
     }
 
     [Fact]
-    public async Task A_read_that_is_not_atomic_never_returns_a_key_without_its_revocation()
+    public async Task A_revoked_key_that_is_deleted_while_the_keys_are_being_read_is_not_returned_as_valid()
     {
         await using ServiceProvider admin = Start();
         NewRevokedKey(Manager(admin));

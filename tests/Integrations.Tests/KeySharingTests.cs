@@ -41,7 +41,8 @@ public sealed class KeySharingTests(ServerFixture fixture) : IClassFixture<Serve
             Assert.All(cookies, cookie => Assert.Equal("ann", instance.GetDataProtector("cookies").Unprotect(cookie)));
         }
 
-        // Each instance starts the next one between deciding to create a key and storing it, so every instance creates its own key.
+        // Forces a race: just before an instance stores its new key, it starts the next instance. That instance finds no key and creates
+        // its own.
         void StartRacing(int count)
         {
             if (count > 0)
@@ -50,7 +51,7 @@ public sealed class KeySharingTests(ServerFixture fixture) : IClassFixture<Serve
     }
 
     [Fact]
-    public void A_running_instance_finds_a_key_that_another_instance_later_created_and_revoked()
+    public void A_key_created_and_revoked_by_another_instance_is_seen_as_revoked_without_a_restart()
     {
         ServiceProvider running = Start();
         Ring(running);

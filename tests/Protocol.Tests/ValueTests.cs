@@ -55,7 +55,7 @@ public sealed class ValueTests
     }
 
     [Fact]
-    public void Truncating_discards_an_unfinished_frame()
+    public void Truncating_a_FrameBuffer_discards_an_unfinished_frame()
     {
         using var buffer = new FrameBuffer();
         buffer.Write((ReadOnlySpan<byte>)[1, 2, 3]);

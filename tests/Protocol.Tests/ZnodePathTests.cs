@@ -68,7 +68,7 @@ public sealed class ZnodePathTests
     [InlineData("/a", "/", "a")]
     [InlineData("/a/b", "/a", "b")]
     [InlineData("/a/b/c", "/a/b", "c")]
-    public void Parent_and_name_split_a_path(string path, string parent, string name)
+    public void Parent_and_Name_return_the_parent_path_and_the_last_segment(string path, string parent, string name)
     {
         Assert.Equal(parent, new ZnodePath(path).Parent.Value);
         Assert.Equal(name, new ZnodePath(path).Name);

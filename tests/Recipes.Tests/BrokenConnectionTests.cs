@@ -24,7 +24,8 @@ public sealed class BrokenConnectionTests
         int unknown = 0;
         for (int i = 0; i < Rounds; i++)
         {
-            // Break the connection at the response to the addition's read or write. Sometimes another client writes between additions.
+            // Break the connection at the response to one of the two requests of a counter addition: the read or the write. Sometimes
+            // another client writes between additions.
             FrameVerdict verdict = random.Next(2) == 0 ? FrameVerdict.Cut : FrameVerdict.ForwardThenCut;
             _ = proxy.OnFrame(FrameDirection.ToClient, random.Next(1, 3), verdict);
             if ((await counter.AddAsync(1)).IsApplied)

@@ -5,7 +5,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>Recipes behave the same on a forwarding decorator as on the client. <see cref="WaiterContract"/> covers the heartbeats.</summary>
+/// <summary>Recipes must behave the same whether they use the client directly or through a decorator that forwards every call.</summary>
 public sealed class DecoratedClientTests
 {
     [Fact]

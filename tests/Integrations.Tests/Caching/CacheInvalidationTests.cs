@@ -108,7 +108,7 @@ public sealed class CacheInvalidationTests(ServerFixture fixture) : IClassFixtur
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_disconnected_instance_fails_RemoveAsync_and_applies_missed_removals_in_a_new_session(bool serveStale)
+    public async Task RemoveAsync_fails_while_disconnected_and_missed_cache_removals_are_applied_in_the_next_session(bool serveStale)
     {
         await using EmbeddedLink link = fixture.Server.OpenLink();
         await using CacheInstance connected = await StartAsync(Address);
@@ -160,7 +160,7 @@ public sealed class CacheInvalidationTests(ServerFixture fixture) : IClassFixtur
     }
 
     [Fact]
-    public async Task Deleting_a_bucket_znode_does_not_restore_removed_cache_entries()
+    public async Task A_removed_cache_entry_stays_removed_if_the_znode_that_recorded_its_removal_is_deleted()
     {
         await using CacheInstance instance = await StartAsync(Address);
         await instance.GetAsync("a", "old");
@@ -179,7 +179,7 @@ public sealed class CacheInvalidationTests(ServerFixture fixture) : IClassFixtur
     }
 
     [Fact]
-    public async Task Removals_keep_working_after_the_servers_data_is_erased()
+    public async Task Cache_invalidation_keeps_working_after_the_servers_data_is_erased()
     {
         var shared = new SharedCache();
         EmbeddedServerOptions options = new() { Port = LoopbackPort.Free(), TimeProvider = new FakeTimeProvider() };

@@ -90,7 +90,7 @@ public sealed class MembershipTableTests(ServerFixture fixture) : IClassFixture<
     [InlineData("null")]
     [InlineData("{}")]
     [InlineData("""{"SiloAddress":{"SiloAddress":"host"}}""")]
-    public async Task An_unreadable_row_fails_with_its_path(string json)
+    public async Task The_error_for_an_unreadable_membership_row_names_its_znode(string json)
     {
         await _client.CreateOrSetAsync("/shop/10.0.0.1:11111@1", json);
 
@@ -200,7 +200,7 @@ public sealed class MembershipTableTests(ServerFixture fixture) : IClassFixture<
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
-    public async Task A_write_during_a_read_still_yields_a_consistent_table(int beforeRequest)
+    public async Task Reading_the_membership_table_returns_a_consistent_result_despite_a_concurrent_write(int beforeRequest)
     {
         // Create so many rows that reading the table takes two requests.
         IZnodeTransaction rows = _client.BeginTransaction();
@@ -215,7 +215,7 @@ public sealed class MembershipTableTests(ServerFixture fixture) : IClassFixture<
     }
 
     [Fact]
-    public async Task Exactly_one_of_several_concurrent_writes_to_one_version_succeeds()
+    public async Task Exactly_one_of_several_concurrent_writes_based_on_the_same_table_version_succeeds()
     {
         TableVersion next = (await _table.ReadAllAsync()).Version.Next();
 

@@ -133,7 +133,8 @@ public sealed class AdapterTests : ProviderContract<CoordinationDistributedSynch
     }
 
     /// <summary>
-    /// Other DistributedLock providers also do this, but the shared contract tests omit it because it takes 30 s with Redis.
+    /// Other DistributedLock providers also release a garbage-collected handle. The test is not in the shared contract because it takes 30
+    /// s with Redis.
     /// </summary>
     [Fact]
     public async Task A_handle_that_is_garbage_collected_releases_the_lock()

@@ -58,7 +58,7 @@ public sealed class WebSetupTests(ServerFixture fixture) : IClassFixture<ServerF
     [InlineData(true)]
     public async Task The_lock_attribute_on_a_page_or_hub_method_fails_at_startup(bool isHub)
     {
-        // The controller stands in for the page model or hub, because one of its methods has the attribute.
+        // OrdersController stands in for a page model or hub. Any type will do if one of its methods has the lock attribute.
         TypeInfo handlers = typeof(OrdersController).GetTypeInfo();
         object metadata = isHub ? new HubMetadata(handlers) : new CompiledPageActionDescriptor { HandlerTypeInfo = handlers };
         await using WebApplication app = Build();

@@ -33,7 +33,7 @@ public sealed class ElectionGoldenTests
 
     [Theory]
     [MemberData(nameof(Recordings))]
-    public void A_notification_carries_a_vote_and_a_configuration(string name)
+    public void An_election_notification_carries_a_vote_and_a_quorum_configuration(string name)
     {
         foreach (RecordedItem item in Recording.Read(name).Where(item => item.What != "Greeting"))
         {

@@ -25,7 +25,7 @@ public sealed class ElectionMessageTests
     [InlineData("00000000000000060000000100000000", 6, 1, null)]
     [InlineData("00000000000000060000000200000000", 6, 2, "")]
     [InlineData("000000000000000600000002000000017a", 6, 2, "z")]
-    public void A_notifications_format_is_detected_from_its_length(string rest, long epoch, int version, string? configuration)
+    public void The_format_of_an_election_notification_is_detected_from_its_length(string rest, long epoch, int version, string? configuration)
     {
         ElectionNotification notification = ElectionNotification.Read(Convert.FromHexString(Vote + rest));
         Assert.Equal(new(PeerState.Leading, 3, Zxid.Create(5, 7), 9, epoch, version, configuration), notification);
@@ -38,11 +38,11 @@ public sealed class ElectionMessageTests
     [InlineData("000000000000000600000002ffffffff", JuteError.NullText)]
     [InlineData("000000000000000600000002fffffffe", JuteError.NegativeLength)]
     [InlineData("0000000000000006000000027fffffff", JuteError.Truncated)]
-    public void A_damaged_notification_is_an_error(string rest, JuteError expected) =>
+    public void Reading_a_corrupt_election_notification_fails(string rest, JuteError expected) =>
         Assert.Equal(expected, Assert.Throws<JuteFormatException>(() => ElectionNotification.Read(Convert.FromHexString(Vote + rest))).Error);
 
     [Fact]
-    public void A_notification_round_trips() =>
+    public void An_election_notification_round_trips() =>
         Verify(Notifications, notification => ElectionNotification.Read(Written(notification)) == notification);
 
     [Fact]
@@ -70,7 +70,7 @@ public sealed class ElectionMessageTests
     }
 
     [Fact]
-    public void A_greeting_may_hold_several_addresses_or_none()
+    public void An_election_greeting_may_contain_several_addresses_or_none()
     {
         byte[] several = Greeting(1, 5, "a:1|[0:0:0:0:0:0:0:1]:2|0.0.0.0:3"u8.ToArray());
         Assert.True(ElectionGreeting.TryRead(several, out ElectionGreeting greeting, out _));
@@ -93,7 +93,7 @@ public sealed class ElectionMessageTests
     [InlineData(-65536, -1)]
     [InlineData(-65536, 2049)]
     [InlineData(-65535, int.MaxValue)]
-    public void A_greeting_with_an_invalid_version_or_length_is_rejected_from_its_header(long version, int length)
+    public void An_election_greeting_with_an_invalid_version_or_length_is_rejected_as_soon_as_its_header_is_read(long version, int length)
     {
         byte[] bytes = new byte[20];
         BinaryPrimitives.WriteInt64BigEndian(bytes, version);
@@ -108,7 +108,7 @@ public sealed class ElectionMessageTests
     [InlineData(":1")]
     [InlineData("a:1:2")]
     [InlineData("[::1:1")]
-    public void A_greeting_without_a_proper_address_is_refused(string text) =>
+    public void An_election_greeting_without_a_valid_address_is_rejected(string text) =>
         Assert.Throws<JuteFormatException>(() => ElectionGreeting.TryRead(Greeting(0, 1, System.Text.Encoding.UTF8.GetBytes(text)), out _, out _));
 
     [Theory]
@@ -116,7 +116,7 @@ public sealed class ElectionMessageTests
     [InlineData(-1)]
     [InlineData(ElectionStream.MaxMessage + 1)]
     [InlineData(int.MaxValue)]
-    public void A_message_length_out_of_bounds_is_refused(int length)
+    public void An_election_message_with_an_out_of_range_length_is_rejected(int length)
     {
         byte[] bytes = new byte[4];
         BinaryPrimitives.WriteInt32BigEndian(bytes, length);

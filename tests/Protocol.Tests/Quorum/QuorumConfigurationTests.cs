@@ -71,7 +71,7 @@ public sealed class QuorumConfigurationTests
     }
 
     [Fact]
-    public void Comparing_members_ignores_line_order_and_version()
+    public void Comparing_the_members_of_two_configurations_ignores_line_order_and_configuration_version()
     {
         QuorumConfiguration one = QuorumConfiguration.Parse("server.1=a:1:2\nserver.2=b:1:2\nversion=10");
         QuorumConfiguration other = QuorumConfiguration.Parse("version=ff\nserver.2=b:1:2:participant\nserver.1=a:1:2");
@@ -97,7 +97,9 @@ public sealed class QuorumConfigurationTests
         Assert.Null(configuration.Find(4));
     }
 
-    /// <summary>Apache's servers fail to parse a group if one of its members has no weight line.</summary>
+    /// <summary>
+    /// The observer's weight must be written back, because Apache cannot parse a group if one of its members has no weight line.
+    /// </summary>
     [Fact]
     public void An_observer_with_a_weight_can_be_in_a_group_and_round_trips()
     {

@@ -98,7 +98,7 @@ public sealed class QuorumPacketReaderTests
     }
 
     [Fact]
-    public void Reading_a_packet_view_allocates_nothing()
+    public void Reading_a_packet_as_a_QuorumPacketView_allocates_nothing()
     {
         byte[] bytes = Codec.Encode(new QuorumPacket(QuorumPacketType.Proposal, new Zxid(7), new byte[1000], null));
         Assert.True(QuorumPacketReader.TryRead(bytes, Limit, out _));

@@ -65,7 +65,7 @@ public abstract class BarrierContract(RecipeFixture fixture) : RecipeContract(fi
 
         await Assert.ThrowsAsync<TimeoutException>(async () => await first[1].LeaveAsync(TimeSpan.Zero));
 
-        // The round continues while the third participant is inside, even though the first two have left.
+        // The barrier stays open while the third participant is inside, even though the first two have left.
         await RecipeFixture.UntilChildrenAsync(_one, Path, 2);
         IBarrierStay fourth = await barrier.EnterAsync().AsTask().WaitAsync(Hang.Limit);
         await Assert.ThrowsAsync<TimeoutException>(async () => await third.LeaveAsync(TimeSpan.Zero));
@@ -97,7 +97,7 @@ public abstract class BarrierContract(RecipeFixture fixture) : RecipeContract(fi
     }
 
     [Fact]
-    public async Task A_stale_ready_znode_is_deleted_and_admits_no_participant()
+    public async Task A_leftover_ready_znode_is_deleted_and_does_not_open_the_double_barrier()
     {
         await _two.CreateAsync(Path + "/ready", default, new() { CreateParents = true });
         await _one.SyncAsync(Path);

@@ -99,7 +99,10 @@ public sealed class DoubleBarrierFaultTests : IAsyncDisposable
         await using IBarrierStay other = await entering.WaitAsync(Hang.Limit);
     }
 
-    /// <summary>Curator and kazoo participants keep one name for all rounds, and may rejoin before the next check.</summary>
+    /// <summary>
+    /// Curator and kazoo participants use the same znode name in every round. They may delete and recreate that znode before a leaving
+    /// participant notices the deletion.
+    /// </summary>
     [Theory]
     [InlineData("!lowest")]
     [InlineData("~highest")]

@@ -59,7 +59,9 @@ public sealed class DoubleBarrierRoundTests : IAsyncDisposable
         Assert.Empty(_fixture.Tree.Children(Path));
     }
 
-    /// <summary>The second participant enters after the first has seen an empty barrier, just before the first deletes its znode.</summary>
+    /// <summary>
+    /// The first participant is leaving and has seen no other participant. The second enters just before the first deletes its znode.
+    /// </summary>
     [Fact]
     public async Task Leaving_waits_for_a_participant_that_enters_meanwhile()
     {

@@ -66,7 +66,7 @@ public abstract class CacheContract(RecipeFixture fixture) : RecipeContract(fixt
     }
 
     [Fact]
-    public async Task An_update_carries_the_old_and_the_new_znode()
+    public async Task A_caches_Updated_event_contains_the_znode_before_and_after_the_change()
     {
         await _two.CreateAsync(Root, "a"u8.ToArray());
         await _one.SyncAsync(Root);
@@ -106,7 +106,7 @@ public abstract class CacheContract(RecipeFixture fixture) : RecipeContract(fixt
     }
 
     [Fact]
-    public async Task Disposing_the_cache_or_its_client_completes_every_reader()
+    public async Task Disposing_the_cache_or_its_client_ends_every_WatchAsync_enumeration()
     {
         IZnodeCache cache = _one.CreateCache(Root);
         Task<int> reading = cache.WatchAsync().CountAsync().AsTask();

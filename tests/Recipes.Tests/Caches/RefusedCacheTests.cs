@@ -7,7 +7,7 @@ namespace Coordination.Recipes.Tests;
 public sealed class RefusedCacheTests
 {
     [Fact]
-    public async Task Denied_access_fails_subscribers_and_marks_the_last_view_as_suspended()
+    public async Task A_cache_that_is_denied_access_sends_the_error_to_its_subscribers_and_reports_its_data_as_Suspended()
     {
         await using var fixture = new FakeFixture();
         FakeClient client = fixture.NewClient();

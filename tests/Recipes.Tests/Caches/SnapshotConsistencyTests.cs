@@ -44,7 +44,7 @@ public sealed class SnapshotConsistencyTests : IDisposable
     }
 
     [Fact]
-    public void A_constructed_view_lists_children_in_order_and_excludes_the_root()
+    public void ZnodeCacheView_sorts_children_and_does_not_list_the_root_as_its_own_child()
     {
         ZnodePath[] paths = ["/b", "/", "/a/x", "/a"];
         var view = new ZnodeCacheView(ZnodePath.Root, paths.Select(static path => new Znode(path, default, default)));

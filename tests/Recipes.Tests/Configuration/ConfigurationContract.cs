@@ -272,7 +272,7 @@ public abstract class ConfigurationContract(RecipeFixture fixture) : IAsyncLifet
         await ConfirmAsync(() => _client.DeleteAsync($"{Root}/orders").AsTask());
         Assert.Equal(("2", null), (root["x"], root["y"]));
 
-        // The instance does not read this subtree, so it has nothing to confirm.
+        // The application instance does not read this subtree, so it does not have to report that it applied the change.
         await WriteAsync("stock/x", "3");
         Assert.Equal(RolloutState.Applied, Assert.Single(await ConfigurationRollout.GetInstancesAsync(_client, Root)).State);
 

@@ -53,7 +53,7 @@ public sealed class ConfigurationFailureTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Denied_read_is_reported_as_missing_permission()
+    public async Task Load_error_reports_a_missing_permission_if_reading_is_denied()
     {
         await WriteAsync("/config/vat", "19");
         FakeClient client = _fixture.NewClient();
@@ -63,7 +63,7 @@ public sealed class ConfigurationFailureTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Invalid_json_is_reported_as_invalid()
+    public async Task Load_error_names_the_znode_that_contains_invalid_JSON()
     {
         await WriteAsync("/config", "{");
         CoordinationConfigurationSource source = Source();

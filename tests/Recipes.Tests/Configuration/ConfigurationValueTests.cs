@@ -164,7 +164,7 @@ public sealed class ConfigurationValueTests : ConfigurationFixture
     }
 
     [Fact]
-    public async Task Log_names_changed_keys_without_their_values()
+    public async Task The_log_lists_the_changed_keys_but_not_their_values()
     {
         await WriteAsync("/config/Database/Main", "Host=db");
         await BuildAsync();

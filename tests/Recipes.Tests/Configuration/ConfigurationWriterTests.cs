@@ -20,7 +20,7 @@ public sealed class ConfigurationWriterTests : ConfigurationFixture
     }
 
     [Fact]
-    public async Task A_concurrent_change_to_another_key_fails_a_planned_rollback_but_not_a_planned_edit()
+    public async Task If_another_key_changes_between_planning_and_committing_a_rollback_fails_but_an_edit_succeeds()
     {
         var writer = new ConfigurationWriter(Writer, "/config");
         await writer.CommitAsync((await writer.ReadAsync()).PlanImport("""{"A": 1, "B": 1}"""));
@@ -36,7 +36,7 @@ public sealed class ConfigurationWriterTests : ConfigurationFixture
     }
 
     [Fact]
-    public async Task Rollback_cannot_undo_an_external_write_made_between_an_edits_read_and_its_commit()
+    public async Task Rollback_fails_if_a_key_was_written_outside_ConfigurationWriter_while_an_edit_was_in_progress()
     {
         var writer = new ConfigurationWriter(Writer, "/config");
         await writer.CommitAsync((await writer.ReadAsync()).PlanImport("""{"A": 1, "B": 1}"""));

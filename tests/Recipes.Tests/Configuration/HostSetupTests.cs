@@ -135,7 +135,7 @@ public sealed class HostSetupTests : ConfigurationFixture
     }
 
     [Fact]
-    public async Task Keyed_client_supplies_configuration_and_later_sources_override_it()
+    public async Task Configuration_loaded_through_a_keyed_client_is_overridden_by_sources_added_later()
     {
         await WriteAsync("/config/a", "znode");
         await WriteAsync("/config/b", "znode");

@@ -49,7 +49,7 @@ public sealed class LastKnownValuesTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Fallback_values_survive_reloads_while_the_root_is_missing()
+    public async Task Values_from_the_fallback_file_survive_reloads_while_the_configuration_root_is_missing()
     {
         ((IDisposable)await BuildAsync()).Dispose();
         await DeleteRootAsync();
@@ -102,7 +102,7 @@ public sealed class LastKnownValuesTests : IAsyncLifetime
 
         await UntilAsync(() => again["vat"] == "20", "the first load succeeds");
 
-        // The source stops watching after its first successful load, and closes its client.
+        // Without ReloadOnChange, the configuration source closes its client after the first successful load. Wait for that.
         await RecipeFixture.UntilCancelledAsync(_latest!.Session.Lost);
     }
 

@@ -44,7 +44,7 @@ public sealed class RolloutTests : HostFixture
     }
 
     [Fact]
-    public async Task Rollout_lists_only_instances_that_read_its_subtree_and_marks_other_layouts_Unknown()
+    public async Task Rollout_omits_instances_that_read_another_subtree_and_reports_Unknown_if_their_layout_differs()
     {
         await WriteAsync("/config", "{}");
         using IHost orders = BuildHost(configure: static source => (source.Layout, source.ApplicationName) = (ConfigurationLayout.SpringCloud, "orders"));
@@ -136,7 +136,7 @@ public sealed class RolloutTests : HostFixture
     }
 
     [Fact]
-    public async Task Options_invalidated_by_removing_a_section_are_reported_by_the_source_that_had_it()
+    public async Task If_removing_a_section_makes_options_invalid_the_source_that_supplied_the_section_reports_the_error()
     {
         await WriteAsync("/config/Prices/Vat", "21");
         await WriteAsync("/common/Prices/Currency", "EUR");

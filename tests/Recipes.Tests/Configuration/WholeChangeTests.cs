@@ -30,7 +30,7 @@ public sealed class WholeChangeTests : HostFixture
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Deleting_all_keys_and_then_the_root_keeps_the_complete_values_in_the_fallback_file(bool optional)
+    public async Task The_fallback_file_keeps_all_values_if_the_keys_and_then_the_root_are_deleted_one_by_one(bool optional)
     {
         await WriteKeysAsync();
         using IHost host = BuildHost(configure: source =>
@@ -189,7 +189,9 @@ public sealed class WholeChangeTests : HostFixture
 
     private async Task WriteKeysAsync() => await Task.WhenAll(Keys.Select(key => Writer.CreateOrSetAsync($"/config/{key}", "1").AsTask()));
 
-    /// <summary>Builds other sources and hides their providers, as a placeholder resolver does.</summary>
+    /// <summary>
+    /// A configuration source that wraps other sources and hides their providers, as libraries that resolve placeholders do.
+    /// </summary>
     private sealed class Wrapper(IConfigurationSource[] sources) : IConfigurationSource
     {
         public IConfigurationProvider Build(IConfigurationBuilder builder) =>

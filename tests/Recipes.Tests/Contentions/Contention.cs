@@ -3,7 +3,9 @@ using Coordination.Protocol;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>An acquired lock, lease or leadership term, with its ownership check and its lost token.</summary>
+/// <summary>
+/// An acquired lock, lease or leadership term, with a function that checks ownership and a token that is canceled if ownership is lost.
+/// </summary>
 internal sealed record Acquired(IAsyncDisposable Handle, Func<ValueTask<bool>> ConfirmAsync, CancellationToken Lost);
 
 /// <summary>Describes how to acquire a recipe under contention, so that all recipes can be tested with the same faults.</summary>

@@ -5,7 +5,8 @@ using Coordination.Testing;
 namespace Coordination.Recipes.Tests;
 
 /// <summary>
-/// Injects a fault before and after each client call of a recipe, and checks for leaked znodes, waiters and session holds.
+/// Injects a fault before and after each client call of a recipe. Then checks that the recipe finishes, leaves no ephemeral znode, and no
+/// longer marks the session as in use.
 /// </summary>
 public sealed class EveryStepTests
 {
@@ -25,7 +26,7 @@ public sealed class EveryStepTests
 
     [Theory]
     [MemberData(nameof(Recipes))]
-    public Task When_the_session_is_presumed_lost_at_any_step_its_znodes_are_deleted(string recipe) =>
+    public Task A_recipe_leaves_no_znode_if_the_client_presumes_its_session_lost_at_any_step(string recipe) =>
         AtEveryStepAsync(recipe, static (client, _, _) => client.NoticeLoss(), mayFail: e => recipe == "downgrade" && e is SessionLostException);
 
     [Theory]
@@ -84,7 +85,7 @@ public sealed class EveryStepTests
         }
         catch (Exception e) when (reached && mayFail(e))
         {
-            // This fault is allowed to reach the caller.
+            // The test allows the injected fault to cause this exception.
         }
 
         // In the semaphore case, the other client holds a lease that is released only when its session ends.

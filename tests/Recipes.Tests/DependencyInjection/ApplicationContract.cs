@@ -113,7 +113,7 @@ public abstract class ApplicationContract
             await client.DisposeAsync();
     }
 
-    /// <summary>Also checks that every stream reports each recreated znode.</summary>
+    /// <summary>Also checks that every watch stream reports a znode that was deleted and created again.</summary>
     [Fact]
     public async Task Watch_streams_converge_to_the_servers_state_after_random_writes_and_disconnects()
     {

@@ -13,7 +13,7 @@ namespace Coordination.Recipes.Tests;
 public sealed class HostingTests
 {
     [Fact]
-    public async Task A_lock_provider_is_registered_by_default_and_keeps_names_under_its_base_path()
+    public async Task A_lock_provider_is_registered_by_default_and_lock_names_cannot_escape_its_base_path()
     {
         await using EmbeddedServer server = await FrozenTime.StartServerAsync();
         await using ServiceProvider services = Services(s => s.AddCoordination(server.ConnectionString).UseTestClock().AddServiceDirectory());
@@ -75,7 +75,7 @@ public sealed class HostingTests
     }
 
     [Fact]
-    public async Task A_service_is_advertised_while_it_is_ready()
+    public async Task A_service_instance_is_registered_only_while_its_readiness_checks_are_healthy()
     {
         await using EmbeddedServer server = await FrozenTime.StartServerAsync();
         await using var observer = FrozenTime.CreateClient(server.ConnectionString);
@@ -121,7 +121,7 @@ public sealed class HostingTests
     }
 
     [Fact]
-    public async Task Elected_services_and_registrations_added_twice_run_once_per_client()
+    public async Task Calling_AddElectedService_or_AddServiceRegistration_twice_adds_only_one_service_per_client()
     {
         await using EmbeddedServer own = await FrozenTime.StartServerAsync();
         await using EmbeddedServer shared = await FrozenTime.StartServerAsync();

@@ -18,7 +18,8 @@ public sealed class BrokenLogTests
         await using ServiceProvider two = Services(server);
         await LeadAsync(one);
 
-        // The recipe logs a subscriber's exception on a thread where an unhandled logger exception would end the process.
+        // The recipe logs the subscriber's exception, and the logger then throws too. On that thread, an unhandled exception would end the
+        // process.
         using IDisposable broken = one.GetRequiredService<Idle>().Latch.Changes.Subscribe(static change =>
         {
             if (change.State == LeadershipState.Resigned)

@@ -93,7 +93,7 @@ public sealed class CircuitBreakerTests : IDisposable
         await GiveUpAsync(10, after: TimeSpan.Zero);
         Assert.Equal(0, _instances.Take(1));
 
-        // A trial request that is cancelled immediately proves nothing, so the circuit stays open.
+        // A trial request that is cancelled immediately does not show that the instance has recovered, so the instance is still skipped.
         _time.Advance(Break + TimeSpan.FromSeconds(1));
         await GiveUpAsync(2, after: TimeSpan.Zero);
         Assert.Equal(1, _instances.Take(1));

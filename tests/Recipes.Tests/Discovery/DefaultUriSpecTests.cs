@@ -1,7 +1,8 @@
 namespace Coordination.Recipes.Tests;
 
 /// <summary>
-/// For other clients, a registration without a URI template is stored with a default one. This client removes it when reading.
+/// If a service instance has no URI template, a default one is stored in its znode for other client libraries to use. This library removes
+/// the default again when it reads the instance.
 /// </summary>
 public sealed class DefaultUriSpecTests
 {

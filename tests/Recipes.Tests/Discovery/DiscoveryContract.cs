@@ -36,7 +36,7 @@ public abstract class DiscoveryContract(RecipeFixture fixture) : RecipeContract(
     }
 
     [Fact]
-    public async Task Updating_a_registration_keeps_its_znode()
+    public async Task Updating_a_service_registration_does_not_recreate_its_znode()
     {
         await using IServiceRegistration registration = _one.RegisterService(One);
         await UntilAsync(registration, RegistrationState.Registered);
@@ -51,7 +51,7 @@ public abstract class DiscoveryContract(RecipeFixture fixture) : RecipeContract(
     }
 
     [Fact]
-    public async Task Disposing_the_client_fails_instance_picks_and_registration_updates()
+    public async Task Picking_an_instance_or_updating_a_service_registration_fails_once_the_client_is_disposed()
     {
         IServiceRegistration registration = _one.RegisterService(One);
         await UntilAsync(registration, RegistrationState.Registered);
@@ -67,7 +67,7 @@ public abstract class DiscoveryContract(RecipeFixture fixture) : RecipeContract(
     }
 
     [Fact]
-    public async Task A_registration_is_restored_in_the_next_session()
+    public async Task A_service_instance_is_registered_again_in_the_next_session()
     {
         await using IServiceRegistration registration = _one.RegisterService(One);
         await UntilAsync(registration, RegistrationState.Registered);
@@ -80,7 +80,7 @@ public abstract class DiscoveryContract(RecipeFixture fixture) : RecipeContract(
     }
 
     [Fact]
-    public async Task A_deleted_or_overwritten_registration_is_restored()
+    public async Task A_service_instance_is_registered_again_if_its_znode_is_deleted_or_overwritten()
     {
         await using IServiceRegistration registration = _one.RegisterService(One);
         await UntilAsync(registration, RegistrationState.Registered);
@@ -94,7 +94,7 @@ public abstract class DiscoveryContract(RecipeFixture fixture) : RecipeContract(
     }
 
     [Fact]
-    public async Task A_registration_replaces_the_znode_of_an_expired_session()
+    public async Task A_service_instance_is_registered_after_the_old_session_that_owned_its_znode_ends()
     {
         await _two.CreateAsync(Znode, ServiceInstanceJson.Write(One), new() { Kind = CreateKind.Ephemeral, CreateParents = true });
         await using IServiceRegistration registration = _one.RegisterService(One);
@@ -106,7 +106,7 @@ public abstract class DiscoveryContract(RecipeFixture fixture) : RecipeContract(
     }
 
     [Fact]
-    public async Task A_directory_tracks_a_service_and_skips_broken_entries()
+    public async Task The_service_directory_tracks_instances_and_skips_znodes_with_invalid_data()
     {
         IServiceDirectory directory = _two.CreateServiceDirectory();
         var snapshots = new LatestSnapshot(directory.Observe("stock"));
@@ -140,9 +140,11 @@ public abstract class DiscoveryContract(RecipeFixture fixture) : RecipeContract(
         Assert.Equal(["one", "two"], picks[..2].Order());
     }
 
-    /// <summary>Curator registers <c>DYNAMIC_SEQUENTIAL</c> instances this way: only the znode's name has the sequence number.</summary>
+    /// <summary>
+    /// Curator gives <c>DYNAMIC_SEQUENTIAL</c> instances a sequence number only in the znode name, not in the id in their JSON.
+    /// </summary>
     [Fact]
-    public async Task Sequential_instances_that_share_an_id_in_their_JSON_are_treated_as_distinct()
+    public async Task Service_instances_in_sequential_znodes_are_distinct_even_if_their_JSON_has_the_same_id()
     {
         CreateOptions numbered = new() { Kind = CreateKind.EphemeralSequential, CreateParents = true };
         ServiceInstance worker = One with { Id = "w-", ServiceType = ServiceType.DynamicSequential };

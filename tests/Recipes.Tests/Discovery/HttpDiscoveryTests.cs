@@ -226,7 +226,9 @@ public sealed class HttpDiscoveryTests : IAsyncLifetime
     /// <summary>Responds with the URI that was requested.</summary>
     private sealed class Instances : HttpMessageHandler
     {
-        /// <summary>Never finishes connecting, like a powered-off machine, so that .NET raises its real timeout error.</summary>
+        /// <summary>
+        /// An HTTP invoker that never finishes connecting, as if the host were powered off, so that .NET raises its real timeout error.
+        /// </summary>
         private readonly HttpMessageInvoker _void = new(new SocketsHttpHandler
         {
             ConnectTimeout = TimeSpan.FromMilliseconds(50),

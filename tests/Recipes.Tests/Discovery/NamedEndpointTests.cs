@@ -32,7 +32,7 @@ public sealed class NamedEndpointTests
     }
 
     [Fact]
-    public void A_wildcard_in_the_Endpoints_option_uses_the_instance_address_and_is_not_the_main_port()
+    public void A_named_endpoint_with_a_wildcard_host_gets_the_instance_address_and_does_not_supply_the_instance_Port()
     {
         ServiceRegistrationOptions options = new() { Endpoints = { ["grpc"] = "http://*:5001", ["public"] = "https://shop.test" } };
 
@@ -68,13 +68,13 @@ public sealed class NamedEndpointTests
     [Theory]
     [InlineData("[1]")]
     [InlineData("""{"a":1,"b":"/path","c":null}""")]
-    public void An_endpoints_field_in_another_format_is_ignored(string endpoints) =>
+    public void The_JSON_property_named_endpoints_is_ignored_if_it_does_not_map_names_to_URLs(string endpoints) =>
         Assert.Empty(ServiceInstanceJson.Read(Encoding.UTF8.GetBytes($$"""{"name":"stock","endpoints":{{endpoints}}}""")).Endpoints);
 
     [Theory]
     [InlineData("http://_grpc.stock/a?b", "stock", "http://10.0.0.1:5001/a?b")]
     [InlineData("https+http://_grpc.stock/a", "_grpc.stock", "http://10.0.0.1/a")]
-    public void An_underscore_host_prefix_selects_a_named_endpoint_unless_the_service_name_includes_it(
+    public void A_host_prefix_with_an_underscore_selects_a_named_endpoint_unless_the_prefix_is_part_of_the_service_name(
         string url, string service, string expected)
     {
         Dictionary<string, Uri> endpoints = new() { ["grpc"] = new("http://10.0.0.1:5001") };

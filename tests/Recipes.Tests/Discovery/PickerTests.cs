@@ -31,7 +31,7 @@ public sealed class PickerTests : IDisposable
     }
 
     [Fact]
-    public void Least_outstanding_picks_the_least_busy_instance_and_rotates_among_ties()
+    public void The_least_outstanding_strategy_picks_the_least_busy_instance_and_rotates_among_ties()
     {
         using ServicePicker picker = Picker(PickStrategy.LeastOutstanding);
         Publish("a", "b", "c");
@@ -52,7 +52,7 @@ public sealed class PickerTests : IDisposable
     }
 
     [Fact]
-    public void Weighted_picks_are_exactly_proportional_and_interleaved()
+    public void A_weighted_picker_interleaves_instances_in_exact_proportion_to_their_weights()
     {
         using ServicePicker picker = Picker(PickStrategy.Weighted);
         ServicePayload heavy = ServicePayload.FromObject(new() { ["weight"] = "3" }, WeightJson.Default.DictionaryStringString, "x.Y");

@@ -86,7 +86,7 @@ public sealed class ReadinessTests
         await stopping.WaitAsync(Hang.Limit);
     }
 
-    /// <summary>The logger throws while it reports the failed health check.</summary>
+    /// <summary>The loop that polls the health checks fails here because the logger throws while it reports a failed check.</summary>
     [Fact]
     public async Task An_instance_is_deregistered_at_shutdown_even_if_its_readiness_loop_failed()
     {
