@@ -4,7 +4,6 @@ using NSubstitute;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>Users can fake every public interface, and construct every value that a fake has to return.</summary>
 public sealed class FakeableTests
 {
     private static readonly Assembly[] ProductAssemblies = [typeof(ICoordinationClient).Assembly, typeof(IDistributedLock).Assembly];

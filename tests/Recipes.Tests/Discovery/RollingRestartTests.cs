@@ -92,14 +92,16 @@ public sealed class RollingRestartTests(ITestOutputHelper output) : IAsyncLifeti
         $"{instance} has served a request");
 
     /// <summary>
-    /// Waits until no request can still be routed to a deregistered instance. In production, the drain delay covers this time.
+    /// Waits until no request can still be routed to a deregistered instance. In production, an instance instead keeps serving for a fixed
+    /// drain delay after it deregisters.
     /// </summary>
     private async Task ForgottenAsync(int port)
     {
         var directory = (RecordingDirectory)_caller.GetRequiredService<IServiceDirectory>();
         await RecipeFixture.UntilAsync(() => !directory.Lists(port), $"{port} is not listed any more");
 
-        // Waits for two calls per caller: the one in flight, and one more in case a connection was still being opened for it.
+        // Wait until each caller has finished two more calls: the one in flight, and the next one, in case a connection was still being
+        // opened.
         int[] last = [.. _turns.Select(static turn => turn + 2)];
         await RecipeFixture.UntilAsync(
             () => Task.FromResult(Enumerable.Range(0, Callers).All(caller => Volatile.Read(ref _turns[caller]) >= last[caller])),

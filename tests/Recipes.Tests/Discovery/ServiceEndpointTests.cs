@@ -9,7 +9,7 @@ public sealed class ServiceEndpointTests
     [InlineData("10.0.0.1", 80, null, "http://localhost:8081", "http://10.0.0.1:80", "https://localhost:5001")]
     [InlineData("10.0.0.1", null, 443, "http://unix:/run/kestrel.sock", "http://pipe:/kestrel", "https://10.0.0.1")]
     [InlineData("fe80::1", 80, null, "http://[fe80::1]:80")]
-    public void The_HTTP_and_HTTPS_ports_of_one_reachable_host_are_advertised(string address, int? port, int? sslPort, params string[] urls)
+    public void The_advertised_address_and_HTTP_and_HTTPS_ports_are_derived_from_the_listen_URLs(string address, int? port, int? sslPort, params string[] urls)
     {
         ServiceInstance instance = Describe(new(), urls);
 
@@ -46,7 +46,7 @@ public sealed class ServiceEndpointTests
     [InlineData("port 0", "http://example:0")]
     [InlineData("Port", "http://unix:/run/kestrel.sock")]
     [InlineData("Port")]
-    public void URLs_that_no_caller_can_use_are_rejected(string reason, params string[] urls)
+    public void Listen_URLs_that_remote_callers_cannot_use_are_rejected(string reason, params string[] urls)
     {
         var refused = Assert.Throws<InvalidOperationException>(() => Describe(new(), urls));
 

@@ -158,7 +158,8 @@ public sealed class ServiceInstanceJsonTests
         Assert.Equal("{x}", UriSpec.Parse("{[}x{]}").Build(new() { Name = "n", Id = "i" }));
 
     /// <summary>
-    /// Registering an instance of this type, for example one read from the directory, would leave a znode that is never deleted.
+    /// Registering an instance with a sequential service type would leave a znode that is never deleted. A caller could get such an
+    /// instance by reading it from the service directory.
     /// </summary>
     [Fact]
     public async Task Registering_an_instance_of_the_sequential_type_is_rejected()

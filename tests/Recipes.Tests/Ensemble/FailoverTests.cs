@@ -27,7 +27,8 @@ public sealed class FailoverTests(ITestOutputHelper output) : IAsyncLifetime
 
         await _fixture.KillLeaderAsync();
 
-        // Sync waits for the reconnect. Without it, the confirmation could be sent on the broken connection and fail.
+        // SyncAsync waits until the client has reconnected. Otherwise the request that confirms lock ownership could be sent on the broken
+        // connection and fail.
         await holder.SyncAsync(Path, Cancellation);
         Assert.True(await hold.ConfirmAsync(Cancellation));
         Assert.False(hold.HandleLostToken.IsCancellationRequested);
@@ -38,7 +39,7 @@ public sealed class FailoverTests(ITestOutputHelper output) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_leader_latch_keeps_its_leader_while_ensemble_leaders_are_killed()
+    public async Task The_holder_of_a_leader_latch_keeps_it_when_the_ensembles_leader_is_killed_repeatedly()
     {
         CoordinationClient client = await _fixture.ConnectToLeaderAsync();
         ICoordinationClient other = await _fixture.ConnectAsync();
@@ -68,7 +69,7 @@ public sealed class FailoverTests(ITestOutputHelper output) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_subscriber_whose_server_dies_receives_Suspended_then_Resynced_and_the_new_value()
+    public async Task A_znode_watch_reports_Suspended_when_its_server_dies_and_then_Resynced_with_the_new_value()
     {
         CoordinationClient client = await _fixture.ConnectToLeaderAsync();
         await client.CreateAsync(Path, "before"u8.ToArray(), cancellationToken: Cancellation);

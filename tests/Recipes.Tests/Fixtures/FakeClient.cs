@@ -27,7 +27,9 @@ internal sealed class FakeClient : ICoordinationClient
         _changes = new(new(SessionState.Connected, Session));
     }
 
-    /// <summary>Long, because recipes measure this timeout on their own clock, which is the system clock in most tests.</summary>
+    /// <summary>
+    /// The operation timeout. It is long because recipes measure it on their own clock, which is the system clock in most tests.
+    /// </summary>
     public TimeSpan OperationTimeout => Hang.Limit;
 
     /// <summary>Runs before an operation takes effect, and receives the operation's name and path.</summary>
@@ -36,7 +38,7 @@ internal sealed class FakeClient : ICoordinationClient
     /// <summary>Runs between a write's effect and its reply.</summary>
     public Func<string, ZnodePath, CancellationToken, Task>? After { get; set; }
 
-    /// <summary>Runs before a guaranteed delete. <see cref="Before"/> is not called for those deletes.</summary>
+    /// <summary>Runs before a guaranteed delete (one that is retried until it succeeds), instead of <see cref="Before"/>.</summary>
     public Func<Task>? BeforeGuaranteedDelete { get; set; }
 
     /// <summary>A deleted znode that <see cref="ExistsAsync"/> still returns, as a lagging server would.</summary>
@@ -45,13 +47,13 @@ internal sealed class FakeClient : ICoordinationClient
     /// <summary>Runs after a watch stream has delivered a view to its subscriber, and receives that view.</summary>
     public Action<object>? Shown { get; set; }
 
-    /// <summary>Guaranteed deletes stay pending until this task completes, as in an outage.</summary>
+    /// <summary>A task that simulates an outage: guaranteed (automatically retried) deletes stay pending until it completes.</summary>
     public Task Outage { get; set; } = Task.CompletedTask;
 
-    /// <summary>Imitates a full disk: a guaranteed delete throws, but keeps retrying in the background.</summary>
+    /// <summary>Whether the server's disk is full. If true, a guaranteed delete throws but keeps retrying in the background.</summary>
     public bool IsFull { get; set; }
 
-    /// <summary>Whether operations throw an access error. Streams fail at the next change.</summary>
+    /// <summary>Whether operations throw an access error. If true, open watch streams also fail at the next change.</summary>
     public bool IsDenied { get; set; }
 
     /// <summary>Weak references to every child list that this client returned, for tests of memory retention.</summary>
@@ -63,7 +65,7 @@ internal sealed class FakeClient : ICoordinationClient
     /// <summary>The freshness that <c>Observe</c> reports in its views.</summary>
     public Freshness Freshness { get; set; }
 
-    /// <summary>The number of active session holds from <see cref="HoldSession"/>.</summary>
+    /// <summary>The number of <see cref="HoldSession"/> calls whose result has not been disposed yet.</summary>
     public int Holds => Volatile.Read(ref _holds);
 
     public SessionInfo Session { get; private set; }

@@ -2,7 +2,7 @@ using Coordination.Client;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>The base class of the contract suites. It provides two clients of the same tree.</summary>
+/// <summary>The base class of test suites that run against every kind of server. It provides two clients of the same znode tree.</summary>
 public abstract class RecipeContract(RecipeFixture fixture) : IAsyncLifetime
 {
     private protected ICoordinationClient _one = null!;

@@ -3,7 +3,7 @@ using Coordination.Testing;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>The fixture of a contract suite. It creates clients of one tree and can expire their sessions.</summary>
+/// <summary>Creates clients that share one znode tree, and can expire their sessions. Each kind of server has a subclass.</summary>
 public abstract class RecipeFixture : IAsyncDisposable
 {
     /// <summary>Creates a connected client with its own session. The fixture disposes the client.</summary>

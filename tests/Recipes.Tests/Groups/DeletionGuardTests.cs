@@ -3,7 +3,7 @@ using NSubstitute;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>The deletion guard detects the deletion of a short-lived znode, which a watch stream can miss.</summary>
+/// <summary><c>DeletionGuard</c> detects the deletion of a short-lived znode, which a watch stream can miss.</summary>
 public sealed class DeletionGuardTests
 {
     [Theory]
@@ -11,7 +11,7 @@ public sealed class DeletionGuardTests
     [InlineData(typeof(SessionLostException), true)]
     [InlineData(typeof(ObjectDisposedException), false)]
     [InlineData(typeof(OperationCanceledException), false)]
-    public async Task The_deletion_guard_fires_only_on_deletion_or_session_loss(Type? end, bool notifies)
+    public async Task DeletionGuard_invokes_its_callback_only_if_the_znode_is_deleted_or_the_session_is_lost(Type? end, bool notifies)
     {
         Task waiting = end is null
             ? Task.CompletedTask

@@ -6,7 +6,6 @@ using Coordination.Testing;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>The behavior of groups and persistent nodes, tested against every kind of server.</summary>
 public abstract class GroupContract(RecipeFixture fixture) : RecipeContract(fixture)
 {
     private const string Path = "/groups/workers";
@@ -44,7 +43,7 @@ public abstract class GroupContract(RecipeFixture fixture) : RecipeContract(fixt
     }
 
     [Fact]
-    public async Task A_member_is_restored_after_session_expiry_overwrite_or_deletion()
+    public async Task A_group_member_repairs_its_znode_after_its_session_expires_or_the_znode_is_overwritten_or_deleted()
     {
         await using IPersistentNode one = _one.CreateGroup(Path).Join("one", "v1"u8.ToArray());
         await one.WaitUntilPresentAsync();
@@ -112,7 +111,7 @@ public abstract class GroupContract(RecipeFixture fixture) : RecipeContract(fixt
     }
 
     [Fact]
-    public async Task A_non_ephemeral_node_is_changed_and_deleted_only_by_its_creator()
+    public async Task A_non_ephemeral_PersistentNode_changes_and_deletes_only_a_znode_that_it_created()
     {
         IPersistentNode first = _one.KeepNode("/kept/once", "first"u8.ToArray(), new() { Ephemeral = false });
         await first.WaitUntilPresentAsync();

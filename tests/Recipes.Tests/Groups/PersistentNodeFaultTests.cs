@@ -52,7 +52,7 @@ public sealed class PersistentNodeFaultTests : IAsyncDisposable
     [InlineData("get", false)]
     [InlineData("create", false)]
     [InlineData("create", true)]
-    public async Task Disposal_at_each_step_leaves_no_znode(string at, bool afterwards)
+    public async Task Disposing_a_PersistentNode_at_any_step_leaves_no_znode(string at, bool afterwards)
     {
         FakeClient client = _fixture.NewClient();
         var reached = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -133,7 +133,10 @@ public sealed class PersistentNodeFaultTests : IAsyncDisposable
         Assert.Equal(client.Session.Id, _fixture.Tree.Find(Path)!.Stat.EphemeralOwner);
     }
 
-    /// <summary>The server closes the shared connection on each attempt at such a write (an oversized one, for example).</summary>
+    /// <summary>
+    /// Each attempt at such a write (an oversized one, for example) makes the server close the connection, which the rest of the
+    /// application also uses. Immediate retries would keep breaking that connection.
+    /// </summary>
     [Theory]
     [InlineData("create")]
     [InlineData("set")]
@@ -182,12 +185,12 @@ public sealed class PersistentNodeFaultTests : IAsyncDisposable
     }
 
     /// <summary>
-    /// The path stays reserved until the delete succeeds, because a late delete would remove a new node's znode at that path.
+    /// No new <c>PersistentNode</c> may use the path until the delete succeeds, because the delete would remove its znode.
     /// </summary>
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task A_temporarily_rejected_delete_keeps_the_path_reserved_but_does_not_block_disposal(bool ephemeral)
+    public async Task Disposal_returns_if_its_delete_is_temporarily_rejected_but_the_path_cannot_be_reused_until_it_succeeds(bool ephemeral)
     {
         FakeClient client = _fixture.NewClient();
 
@@ -207,9 +210,9 @@ public sealed class PersistentNodeFaultTests : IAsyncDisposable
         Assert.Null(_fixture.Tree.Find(Path));
     }
 
-    /// <summary>Imitates a host that disposes a registration during an outage and then registers again.</summary>
+    /// <summary>Imitates a host that deregisters a service instance during an outage and then registers it again.</summary>
     [Fact]
-    public async Task A_delayed_delete_does_not_remove_the_znode_of_a_newer_node_at_the_same_path()
+    public async Task A_delayed_delete_does_not_remove_the_znode_of_a_newer_PersistentNode_at_the_same_path()
     {
         FakeClient client = _fixture.NewClient();
         IPersistentNode first = client.KeepNode(Path, "first"u8.ToArray());

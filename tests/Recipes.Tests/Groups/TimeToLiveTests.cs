@@ -9,7 +9,7 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>A persistent node with a time to live outlives its process until that time has passed.</summary>
+/// <summary>The znode of a <c>PersistentNode</c> with a time to live (TTL) outlives its process until the TTL expires.</summary>
 public sealed class TimeToLiveTests
 {
     private const string Path = "/kept/ttl";
@@ -71,7 +71,7 @@ public sealed class TimeToLiveTests
     }
 
     [Fact]
-    public async Task Two_handles_for_one_znode_do_not_keep_overwriting_each_other()
+    public async Task Two_PersistentNodes_for_the_same_TTL_znode_do_not_keep_overwriting_each_others_data()
     {
         await using var fixture = new FakeFixture();
         await using IPersistentNode first = fixture.NewClient().KeepNode(Path, "first"u8.ToArray(), Options);

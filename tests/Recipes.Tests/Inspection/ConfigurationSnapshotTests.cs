@@ -9,7 +9,7 @@ public sealed class ConfigurationSnapshotTests : ConfigurationFixture
     private const string ExtraKeys = "/config/" + ConfigurationSnapshot.ExtraKeysName;
 
     [Fact]
-    public async Task Snapshot_lists_both_znodes_of_a_duplicate_key_and_uses_the_same_value_as_the_provider()
+    public async Task If_two_znodes_define_one_key_the_snapshot_lists_both_and_picks_the_same_value_as_the_configuration_provider()
     {
         await WriteAsync("/config/Prices/Vat", "19");
         await WriteAsync("/config/Prices/vat", "21");
@@ -42,7 +42,7 @@ public sealed class ConfigurationSnapshotTests : ConfigurationFixture
     }
 
     [Fact]
-    public async Task Keys_stored_in_the_extra_keys_znode_are_loaded_updated_and_removed()
+    public async Task Configuration_keys_stored_as_JSON_in_the_znode_named_extra_keys_are_loaded_updated_and_removed()
     {
         await WriteAsync("/config/Routes/home", "1");
         await WriteAsync(ExtraKeys, """{"Routes:/api": "2", "Proxy": null}""");

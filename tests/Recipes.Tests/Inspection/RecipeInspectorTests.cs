@@ -55,7 +55,7 @@ public sealed class RecipeInspectorTests() : RecipeContract(new EmbeddedFixture(
     }
 
     [Fact]
-    public async Task Elections_and_services_are_reported_apart_from_locks()
+    public async Task Scan_reports_elections_and_services_separately_from_locks()
     {
         await using ILeaderLatch latch = _one.CreateLeaderLatch("/leaders/billing", "node-1");
         LeaderTerm term = await latch.WaitForLeadershipAsync();

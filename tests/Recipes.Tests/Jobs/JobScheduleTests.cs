@@ -21,7 +21,7 @@ public sealed class JobScheduleTests
     [InlineData("30 2 * * *", "2027-10-30 00:00Z", "30 00:30, 31 00:30, 01 01:30")]
     [InlineData("30 * * * *", "2027-03-28 00:00Z", "28 00:30, 28 01:00, 28 01:30")]
     [InlineData("30 * * * *", "2027-10-31 00:00Z", "31 00:30, 31 01:30, 31 02:30")]
-    public void Daylight_saving_neither_drops_nor_doubles_an_occurrence(string cron, string from, string expected)
+    public void A_daylight_saving_time_change_neither_skips_nor_repeats_a_scheduled_run(string cron, string from, string expected)
     {
         JobSchedule schedule = JobSchedule.Parse(cron) with { Zone = Berlin };
         List<DateTimeOffset> times = [schedule.After(DateTimeOffset.Parse(from, CultureInfo.InvariantCulture))!.Value];

@@ -52,7 +52,7 @@ public abstract class ScheduledJobContract(RecipeFixture fixture) : RecipeContra
     }
 
     [Fact]
-    public async Task A_run_that_lost_its_session_is_fenced_and_another_instance_repeats_it()
+    public async Task A_job_run_that_lost_its_session_is_fenced_off_and_another_app_instance_repeats_the_run()
     {
         await using var app = new JobApplication();
         await app.StartAsync(_one);

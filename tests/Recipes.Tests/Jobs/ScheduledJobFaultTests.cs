@@ -25,7 +25,8 @@ public sealed class ScheduledJobFaultTests
         await app.StartAsync(client, configure: static options => options.TimeProvider = null, localClock: localClock);
         await app.UntilLoggedAsync("clock differs from the servers'");
 
-        // The job is due by the instance's clock but not by the server's, so the instance keeps taking the lock without running it.
+        // The job is due by the instance's clock but not by the server's, so the instance keeps taking the job's lock but does not run the
+        // job.
         await RecipeFixture.UntilAsync(
             async () => await client.ExistsAsync("/scheduled-jobs/report/running") is { Cversion: >= 6 }, "the lock was taken three times");
         Assert.Empty((await UntilAsync(client, static _ => true)).Runs);
@@ -171,7 +172,8 @@ public sealed class ScheduledJobFaultTests
 
         await UntilHealthAsync(host, HealthStatus.Degraded, "is not a job record of format 1");
 
-        // Wait for the log, because the health check reads the job's znode itself and can report the problem before the job runner.
+        // Wait for the log entry explicitly. The health check reads the job's znode itself, so it can report the problem before the job
+        // runner has logged it.
         await app.UntilLoggedAsync("Job report cannot run");
         Assert.Contains("delete the znode", (await new ScheduledJobManager(client).ListAsync()).Single().Problem, StringComparison.Ordinal);
         await Assert.ThrowsAsync<InvalidDataException>(() => new ScheduledJobManager(client).PauseAsync(Name));

@@ -4,7 +4,6 @@ using Coordination.Testing;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>The behavior of a leader latch, tested against every kind of server.</summary>
 public abstract class LatchContract(RecipeFixture fixture) : RecipeContract(fixture)
 {
     private const string Path = "/leaders/contract";
@@ -94,7 +93,7 @@ public abstract class LatchContract(RecipeFixture fixture) : RecipeContract(fixt
     }
 
     [Fact]
-    public async Task A_cancelled_wait_leaves_the_election()
+    public async Task Cancelling_the_wait_for_leadership_removes_the_participant_from_the_election()
     {
         await using ILeaderLatch ada = _one.CreateLeaderLatch(Path);
         await using ILeaderLatch bob = _two.CreateLeaderLatch(Path);
@@ -130,7 +129,7 @@ public abstract class LatchContract(RecipeFixture fixture) : RecipeContract(fixt
     }
 
     [Fact]
-    public async Task The_selector_layout_uses_lock_znodes_and_is_independent_of_the_latch_layout()
+    public async Task An_election_with_ElectionLayout_Selector_uses_lock_znodes_and_ignores_a_default_latch_on_the_same_path()
     {
         await using ILeaderLatch selector = _one.CreateLeaderLatch(Path, new LeaderLatchOptions { ParticipantId = "ada", Layout = ElectionLayout.Selector });
         await using ILeaderLatch latch = _two.CreateLeaderLatch(Path, "bob");

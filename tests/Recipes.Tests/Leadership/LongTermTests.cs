@@ -9,7 +9,7 @@ public sealed class LongTermTests
     private static readonly TimeSpan TooLong = TimeSpan.FromDays(50);
 
     [Fact]
-    public async Task Durations_beyond_the_timer_limit_are_rejected()
+    public async Task Leadership_durations_longer_than_a_timer_supports_are_rejected()
     {
         await using var fixture = new FakeFixture();
 

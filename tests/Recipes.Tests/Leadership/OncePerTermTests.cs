@@ -5,7 +5,6 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>Tests elected services with <see cref="ElectedServiceOptions.RunOncePerTerm"/>.</summary>
 public sealed class OncePerTermTests
 {
     [Theory]

@@ -2,7 +2,6 @@ using Coordination.Client;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>The behavior of job leases, tested against every kind of server.</summary>
 public abstract class JobLeaseContract(RecipeFixture fixture) : RecipeContract(fixture)
 {
     private const string Path = "/jobs/report";

@@ -62,7 +62,7 @@ public sealed class JobLeaseFaultTests : IAsyncDisposable
 
     /// <summary>Callers may reuse the options of their other locks, so a job lease must accept any <c>ContenderNaming</c>.</summary>
     [Fact]
-    public async Task A_run_uses_the_identity_and_hold_policy_of_its_lock_options()
+    public async Task A_job_lease_uses_the_identity_and_HoldPolicy_from_its_lock_options()
     {
         FakeClient client = _fixture.NewClient();
         var options = new LockOptions { Identity = "auditor", Policy = HoldPolicy.Standard, Naming = ContenderNaming.Medallion };

@@ -4,7 +4,6 @@ using Coordination.Testing;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>The behavior of composite locks, tested against every kind of server.</summary>
 public abstract class CompositeLockContract(RecipeFixture fixture) : RecipeContract(fixture)
 {
     private static readonly ZnodePath[] Paths = ["/locks/composite/b", "/locks/composite/a", "/locks/composite/c"];

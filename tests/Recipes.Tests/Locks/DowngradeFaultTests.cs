@@ -7,8 +7,8 @@ public sealed class DowngradeFaultTests
     private const string Path = "/locks/downgrade";
 
     /// <summary>
-    /// During a downgrade, both the reader's and the writer's znodes exist. Another client may write its release request to the writer's
-    /// znode, which the holder no longer watches.
+    /// While a write lock is downgraded to a read lock, the holder has a znode for each. Another client may ask for the lock's release by
+    /// writing to the write lock's znode, which the holder no longer watches.
     /// </summary>
     [Fact]
     public async Task A_release_request_sent_to_the_writer_znode_during_a_downgrade_reaches_the_read_handle()

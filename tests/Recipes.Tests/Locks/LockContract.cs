@@ -5,7 +5,6 @@ using Coordination.Testing;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>The behavior of a lock, tested against every kind of server.</summary>
 public abstract partial class LockContract(RecipeFixture fixture) : RecipeContract(fixture)
 {
     private const string Path = "/locks/contract";
@@ -181,7 +180,7 @@ public abstract partial class LockContract(RecipeFixture fixture) : RecipeContra
         Assert.False(committed);
         Assert.Equal("a", Encoding.UTF8.GetString((await _two.TryGetAsync("/guarded"))!.Data.Span));
 
-        // The same write commits without the guard, so the guard caused the failure.
+        // The same write commits without the lock ownership check, which proves that the check caused the failure.
         Assert.True(await CommitsAsync(_one.BeginTransaction().Set("/guarded", "b"u8.ToArray())));
         Assert.Equal("b", Encoding.UTF8.GetString((await _two.TryGetAsync("/guarded"))!.Data.Span));
     }
@@ -309,7 +308,10 @@ public abstract partial class LockContract(RecipeFixture fixture) : RecipeContra
         await RecipeFixture.UntilCancelledAsync(handle.ReleaseRequestedToken);
     }
 
-    /// <summary>A guarded transaction for a lost lock fails on the server, or throws if the client already knows of the loss.</summary>
+    /// <summary>
+    /// Returns whether the transaction commits. A transaction that checks ownership of a lost lock either fails on the server, or throws if
+    /// the client already knows of the loss.
+    /// </summary>
     private static async Task<bool> CommitsAsync(IZnodeTransaction transaction)
     {
         try

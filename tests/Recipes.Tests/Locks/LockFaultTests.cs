@@ -96,7 +96,7 @@ public sealed class LockFaultTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_lock_is_confirmed_and_its_loss_detected_while_the_servers_reject_writes()
+    public async Task Lock_ownership_can_be_confirmed_and_its_loss_detected_while_the_servers_reject_writes()
     {
         FakeClient client = _fixture.NewClient();
         await using IDistributedLockHandle handle = await client.CreateLock(Path).AcquireAsync();
@@ -232,7 +232,7 @@ public sealed class LockFaultTests : IAsyncDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_waiter_does_not_retain_the_queue_listing(bool listedByCreate)
+    public async Task A_waiter_does_not_keep_the_list_of_all_contenders_in_memory(bool listedByCreate)
     {
         (FakeClient client, FakeClient _, IDistributedLockHandle held) = await HeldAsync();
         client.ListsSiblings = listedByCreate;
@@ -261,7 +261,7 @@ public sealed class LockFaultTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_lock_holds_the_session_from_before_its_znode_is_created_until_it_is_released()
+    public async Task A_lock_calls_HoldSession_before_creating_its_znode_and_ends_that_hold_when_the_lock_is_released()
     {
         FakeClient client = _fixture.NewClient();
         int atCreate = -1;
@@ -322,7 +322,7 @@ public sealed class LockFaultTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_cancelled_token_stops_before_anything_is_sent()
+    public async Task Acquiring_with_an_already_cancelled_token_sends_no_request()
     {
         FakeClient client = _fixture.NewClient();
 

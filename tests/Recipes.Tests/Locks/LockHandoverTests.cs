@@ -3,13 +3,16 @@ using Coordination.Testing;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>A Coordination server attaches the lock queue's listing to the watch event that wakes the next waiter.</summary>
+/// <summary>
+/// A Coordination server includes the lock's children in the watch event that wakes the next waiter, so that the waiter does not have to
+/// list them.
+/// </summary>
 public sealed class LockHandoverTests
 {
     private const string Path = "/locks/queue";
 
     [Fact]
-    public async Task Next_holder_needs_no_round_trip_even_after_a_reconnect_and_in_a_chroot()
+    public async Task A_waiter_takes_over_a_released_lock_without_a_round_trip_even_after_a_reconnect_or_in_a_chroot()
     {
         await using RequestLog log = await RequestLog.StartAsync("/app");
         for (int round = 0; round < 2; round++)
@@ -82,7 +85,7 @@ public sealed class LockHandoverTests
         string own = (await log.Other.GetChildrenAsync(Path)).Names.Single(name => name != held.HolderPath!.Value.Name);
         await log.Other.DeleteAsync($"{Path}/{own}");
 
-        // The server attaches the listing to the event only if the session owns one of the children.
+        // The server includes the list of children in the watch event only if the session owns one of them.
         await log.Client.CreateAsync($"{Path}/note", default, new() { Kind = Client.CreateKind.Ephemeral });
         await held.DisposeAsync();
 

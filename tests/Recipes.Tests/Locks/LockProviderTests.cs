@@ -38,7 +38,7 @@ public sealed class LockProviderTests
     [InlineData("/orders/7", "/locks/%/orders/7")]
     [InlineData("orders/7/", "/locks/orders/7/%")]
     [InlineData("orders//7", "/locks/orders/%/7")]
-    public async Task A_lock_name_with_an_extra_slash_keeps_its_path_and_logs_one_warning(string name, string path)
+    public async Task A_lock_name_with_an_extra_slash_maps_to_a_different_path_than_without_it_and_logs_one_warning(string name, string path)
     {
         await using var fixture = new FakeFixture();
         var log = new FakeLogCollector();
@@ -65,7 +65,7 @@ public sealed class LockProviderTests
         Task lost = link.LoseNextReplyAsync();
         await using IDistributedLockHandle handle = await client.CreateLockProvider().CreateLock("orders").AcquireAsync();
 
-        // If the acquisition had not triggered the fault, this write would lose its reply and throw.
+        // Check that the acquisition consumed the injected fault. Otherwise this write would lose its reply and throw.
         await client.CreateAsync("/next");
         await lost.WaitAsync(Hang.Limit);
         Assert.Equal([handle.HolderPath!.Value.Name], await RecipeFixture.ChildrenAsync(client, "/locks/orders"));

@@ -10,8 +10,8 @@ public sealed class LostReplyTests
     private const string Path = "/locks/lost-reply";
 
     /// <summary>
-    /// Each case is the index of the lost response and a naming scheme. A Curator contender is recovered by its name, and a Medallion
-    /// contender by a marker in its data.
+    /// Each case is the index of the lost response and a znode naming scheme. After the loss, the client finds its znode by name with
+    /// Curator naming, and by a marker in the data with Medallion naming.
     /// </summary>
     public static MatrixTheoryData<int, ContenderNaming> Cases => new([1, 2, 3, 4, 5, 6], [ContenderNaming.Curator, ContenderNaming.Medallion]);
 

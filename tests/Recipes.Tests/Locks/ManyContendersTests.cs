@@ -92,7 +92,8 @@ public sealed class ManyContendersTests
         long token = handle.FencingToken;
         lock (_gate)
         {
-            // Read the flag inside the lock statement. Otherwise sessions could start expiring and admit another holder before the check.
+            // Read the flag inside the lock statement. Otherwise sessions could start to expire between the read and the overlap check, and
+            // a legitimate second holder would fail that check.
             strict = !_sessionsEnd;
             _holds++;
             Assert.True(token != _highest, "Two holders have the same fencing token.");

@@ -12,7 +12,7 @@ public abstract class MedallionContract(RecipeFixture fixture) : RecipeContract(
     private static readonly LockOptions Options = new() { Naming = ContenderNaming.Medallion, Identity = "here" };
 
     [Fact]
-    public async Task A_Medallion_process_and_a_Coordination_lock_exclude_each_other()
+    public async Task The_exclusive_lock_interoperates_with_the_Medallion_DistributedLock_library()
     {
         var old = new DistributedLockProcess(_two, Path);
         IDistributedLock local = _one.CreateLock(Path, Options);
@@ -34,7 +34,7 @@ public abstract class MedallionContract(RecipeFixture fixture) : RecipeContract(
     }
 
     [Fact]
-    public async Task Readers_and_writers_exclude_those_of_a_Medallion_process()
+    public async Task The_reader_writer_lock_interoperates_with_the_Medallion_DistributedLock_library()
     {
         var reader = new DistributedLockProcess(_two, Path, "read-", "write-");
         var writer = new DistributedLockProcess(_two, Path, "write-", "read-", "write-");

@@ -58,7 +58,7 @@ public sealed class NestedNameTests() : RecipeContract(new EmbeddedFixture())
     }
 
     [Fact]
-    public async Task Nested_lock_blocks_neither_a_reader_nor_a_lease()
+    public async Task Nested_lock_blocks_neither_a_read_lock_nor_a_semaphore_on_its_parent_path()
     {
         await using IDistributedCompositeLockHandle nested =
             await Locks(_two).CreateCompositeLock("rw/__WRIT__0000000000", "pool/leases/release-0000000000").AcquireAsync();
@@ -92,7 +92,7 @@ public sealed class NestedNameTests() : RecipeContract(new EmbeddedFixture())
     }
 
     [Fact]
-    public async Task Nested_double_barrier_is_not_counted_as_a_participant()
+    public async Task Nested_double_barrier_is_not_counted_as_a_participant_of_its_parent_barrier()
     {
         await using IBarrierStay nested = await _two.CreateDoubleBarrier($"/round/{Guid.Empty}", 1).EnterAsync();
 
@@ -105,7 +105,7 @@ public sealed class NestedNameTests() : RecipeContract(new EmbeddedFixture())
     }
 
     [Fact]
-    public async Task Nested_queue_is_not_counted_as_an_item()
+    public async Task Nested_queue_is_not_counted_as_an_item_of_its_parent_queue()
     {
         await _two.CreateQueue((ZnodePath)"/mail/queue-high-priority").PutAsync("a"u8.ToArray());
 

@@ -40,7 +40,7 @@ public sealed class OutageTests : IAsyncDisposable
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task During_an_outage_disposing_a_node_returns_after_session_loss_and_deletes_the_znode_later(bool ephemeral)
+    public async Task During_an_outage_disposing_a_PersistentNode_returns_after_session_loss_and_deletes_the_znode_later(bool ephemeral)
     {
         FakeClient client = _fixture.NewClient();
         var time = new ObservedTimeProvider();

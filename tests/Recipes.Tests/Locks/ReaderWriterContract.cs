@@ -3,7 +3,6 @@ using Coordination.Testing;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>The behavior of a reader-writer lock, tested against every kind of server.</summary>
 public abstract class ReaderWriterContract(RecipeFixture fixture) : RecipeContract(fixture)
 {
     private const string Path = "/locks/rw";

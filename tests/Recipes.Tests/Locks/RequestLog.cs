@@ -28,7 +28,7 @@ internal sealed class RequestLog : IAsyncDisposable
 
     public CoordinationClient Other { get; }
 
-    /// <summary>The requests that <see cref="Client"/> sent, excluding heartbeats and other transactions.</summary>
+    /// <summary>The types of the requests that <see cref="Client"/> sent, excluding pings and multi requests.</summary>
     public ConcurrentQueue<OpCode> Requests { get; } = new();
 
     /// <summary>The server paths of the recorded <c>exists</c> requests.</summary>

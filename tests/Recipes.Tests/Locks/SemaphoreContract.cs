@@ -3,7 +3,6 @@ using Coordination.Testing;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>The behavior of a semaphore, tested against every kind of server.</summary>
 public abstract class SemaphoreContract(RecipeFixture fixture) : RecipeContract(fixture)
 {
     private const string Path = "/locks/semaphore";
@@ -44,7 +43,7 @@ public abstract class SemaphoreContract(RecipeFixture fixture) : RecipeContract(
     }
 
     [Fact]
-    public async Task Free_leases_are_granted_while_another_client_holds_the_entry_lock()
+    public async Task Available_leases_are_granted_even_while_another_client_holds_the_semaphores_internal_lock()
     {
         await using IDistributedLockHandle slow = await _two.CreateLock($"{Path}/locks").AcquireAsync();
 
@@ -189,7 +188,7 @@ public abstract class SemaphoreContract(RecipeFixture fixture) : RecipeContract(
             IDistributedSemaphore semaphore = (number % 2 == 0 ? _one : _two).CreateSemaphore(Path, Leases);
             for (int iteration = 0; iteration < 10; iteration++)
             {
-                // Every fourth attempt uses TryAcquireAsync, which bypasses the waiters queued at the entry lock.
+                // Every fourth attempt uses TryAcquireAsync, which bypasses the waiters queued at the semaphore's internal lock.
                 await using IDistributedSemaphoreHandle? lease = iteration % 4 == 3 ? await semaphore.TryAcquireAsync() : await semaphore.AcquireAsync();
                 if (lease is null)
                     continue;

@@ -16,9 +16,9 @@ public sealed class SeveralQueuesTests : IAsyncDisposable
 
     public ValueTask DisposeAsync() => _fixture.DisposeAsync();
 
-    /// <summary>The waiter's session expires, which also releases its entry lock.</summary>
+    /// <summary>The waiter's session expires, which also releases the internal lock that orders the semaphore's waiters.</summary>
     [Fact]
-    public async Task The_first_waiter_of_a_semaphore_reacquires_the_entry_lock_after_an_outage()
+    public async Task The_first_waiter_reacquires_the_semaphores_internal_lock_after_an_outage()
     {
         FakeClient holder = _fixture.NewClient();
         FakeClient client = _fixture.NewClient();

@@ -6,7 +6,8 @@ using Coordination.Testing;
 namespace Coordination.Recipes.Tests;
 
 /// <summary>
-/// Medallion-style contenders have no unique prefix. The lock must still identify its own znode and never leave it behind.
+/// With Medallion naming, a contender's znode name has no unique prefix. The lock must still identify its own znode and never leave it
+/// behind.
 /// </summary>
 public sealed class UnprefixedContenderTests
 {
@@ -15,7 +16,7 @@ public sealed class UnprefixedContenderTests
     private static readonly LockOptions Options = new() { Naming = ContenderNaming.Medallion };
 
     [Fact]
-    public async Task Detaching_after_a_failed_TryAcquire_leaves_no_lock_znode()
+    public async Task Detaching_from_the_session_after_a_failed_TryAcquire_leaves_no_lock_znode()
     {
         await using EmbeddedServer server = await FrozenTime.StartServerAsync();
         await using var holder = FrozenTime.CreateClient(server.ConnectionString);
@@ -85,7 +86,8 @@ public sealed class UnprefixedContenderTests
 
         Assert.Single(fixture.Tree.Children(Path));
 
-        // The session must still be held. If it were detached now, the resuming process would not delete this znode.
+        // The pending delete must keep a HoldSession hold, which blocks DetachAsync. A process that resumed the detached session would not
+        // delete this znode.
         Assert.NotEqual(0, client.Holds);
         client.Before = null;
         await RecipeFixture.UntilChildrenAsync(client, Path, 0);
@@ -108,7 +110,7 @@ public sealed class UnprefixedContenderTests
 
         await Assert.ThrowsAnyAsync<CoordinationException>(async () => await client.CreateLock(Path, Options).AcquireAsync());
 
-        // A pending search would hold the session.
+        // A pending search for the znode would keep a HoldSession hold, so zero holds means that no search started.
         Assert.Equal(0, client.Holds);
     }
 

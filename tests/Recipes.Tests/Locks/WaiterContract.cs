@@ -135,7 +135,7 @@ public abstract class WaiterContract : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Detaching_fails_while_waiting_for_a_lock_and_succeeds_after_releasing_it()
+    public async Task DetachAsync_fails_while_the_client_waits_for_a_lock_and_succeeds_after_the_client_releases_the_lock()
     {
         (IDistributedLockHandle held, Task<IDistributedLockHandle> waiting) = await QueueAsync(heartbeats: 10);
 

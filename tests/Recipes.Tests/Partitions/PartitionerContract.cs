@@ -7,7 +7,6 @@ using Microsoft.Extensions.Logging.Testing;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>The behavior of partitioners, tested against every kind of server.</summary>
 public abstract class PartitionerContract(RecipeFixture fixture) : RecipeContract(fixture)
 {
     private const string Path = "/partitions";

@@ -19,7 +19,7 @@ public sealed class UnitlessDurationTests
     public void Elected_service_rejects_a_bare_number_as_a_duration(string option) => AssertRule<ElectedServiceOptions>(option);
 
     [Fact]
-    public void Picker_rejects_a_bare_number_as_a_duration() => AssertRule<ServicePickerOptions>("DownTime");
+    public void Service_instance_picker_rejects_a_duration_without_a_unit() => AssertRule<ServicePickerOptions>("DownTime");
 
     [Fact]
     public async Task Host_does_not_start_with_a_bare_number_as_a_duration()

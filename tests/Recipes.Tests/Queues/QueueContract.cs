@@ -5,7 +5,6 @@ using Coordination.Testing;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>The behavior of queues, tested against every kind of server.</summary>
 public abstract class QueueContract(RecipeFixture fixture) : RecipeContract(fixture)
 {
     private const string Path = "/queues/one";

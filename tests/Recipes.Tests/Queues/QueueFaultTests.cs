@@ -62,7 +62,7 @@ public sealed class QueueFaultTests : IAsyncLifetime
     [Theory]
     [InlineData(ErrorCode.NotReadOnly)]
     [InlineData(ErrorCode.ThrottledOp)]
-    public async Task An_item_is_delivered_after_the_server_temporarily_rejects_its_lock(ErrorCode rejection)
+    public async Task An_item_is_delivered_even_if_the_server_temporarily_rejects_the_request_to_lock_it(ErrorCode rejection)
     {
         await _queue.PutAsync("second"u8.ToArray());
         IReadOnlyList<string> names = await RecipeFixture.ChildrenAsync(_client, Path);
@@ -125,7 +125,8 @@ public sealed class QueueFaultTests : IAsyncLifetime
 
         Assert.Single(await RecipeFixture.ChildrenAsync(_client, Locks));
 
-        // The session must still be held. If it were detached now, the resuming process would not delete this lock.
+        // The pending delete must keep a HoldSession hold, which blocks DetachAsync. A process that resumed the detached session would not
+        // delete this lock.
         Assert.NotEqual(0, _client.Holds);
         _client.Before = null;
         await RecipeFixture.UntilChildrenAsync(_client, Locks, 0);
@@ -134,7 +135,7 @@ public sealed class QueueFaultTests : IAsyncLifetime
 
     /// <summary>The item is released while the consumer is still working through its previous listing.</summary>
     [Fact]
-    public async Task An_item_released_between_two_listings_is_delivered()
+    public async Task An_item_that_another_worker_releases_after_the_consumer_listed_the_queue_is_still_delivered()
     {
         FakeClient other = _fixture.NewClient();
         await _queue.PutAsync("second"u8.ToArray());
@@ -214,7 +215,7 @@ public sealed class QueueFaultTests : IAsyncLifetime
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_completion_delayed_past_session_expiry_keeps_an_item_that_another_worker_has_taken(bool requeue)
+    public async Task Completing_an_item_after_session_expiry_does_not_remove_it_if_another_worker_has_taken_it(bool requeue)
     {
         await using IAsyncEnumerator<IQueueItem> first = _queue.TakeAsync().GetAsyncEnumerator();
         await using IAsyncEnumerator<IQueueItem> second = _fixture.NewClient().CreateQueue(Path).TakeAsync().GetAsyncEnumerator();

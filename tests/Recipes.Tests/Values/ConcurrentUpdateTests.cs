@@ -28,7 +28,7 @@ public sealed class ConcurrentUpdateTests
 
         Assert.Equal(Enumerable.Range(1, 100).Select(static n => (long)n), (await Task.WhenAll(calls).WaitAsync(Hang.Limit)).Order());
 
-        // The count excludes the shared watch's reads, which are not part of an update.
+        // Subtract the reads that set a watch, because they are not part of an update.
         Assert.InRange(log.Requests.Count - log.Watches.Count, 100, 200);
     }
 

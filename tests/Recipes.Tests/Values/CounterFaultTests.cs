@@ -46,7 +46,7 @@ public sealed class CounterFaultTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task An_addition_is_retried_when_another_clients_write_proves_that_it_failed()
+    public async Task A_counter_addition_is_retried_if_another_clients_write_proves_that_the_addition_was_not_applied()
     {
         FakeClient client = _fixture.NewClient();
         IDistributedCounter counter = client.CreateCounter(Path);
@@ -85,7 +85,7 @@ public sealed class CounterFaultTests : IAsyncDisposable
 
     /// <summary>Several clients add while requests and replies are lost at random.</summary>
     [Fact]
-    public async Task The_counter_total_is_between_the_confirmed_additions_and_confirmed_plus_unknown()
+    public async Task The_counter_includes_every_confirmed_addition_and_each_addition_with_an_unknown_outcome_at_most_once()
     {
         const int each = 200;
         (int Applied, int Unknown)[] counts = await Task.WhenAll(Enumerable.Range(0, 3).Select(async seed =>

@@ -55,7 +55,9 @@ public sealed class RefusedStreamTests : IAsyncDisposable
         await UntilAsync(() => value.Current.Value == 6);
     }
 
-    /// <summary>The first view after the restore has no readable value, but it must still invalidate the cached one.</summary>
+    /// <summary>
+    /// The first watch notification after the restore has unreadable data, but it must still invalidate the cached value.
+    /// </summary>
     [Fact]
     public async Task Restoring_a_backup_invalidates_the_cached_value_even_if_the_restored_value_is_unreadable()
     {
@@ -94,7 +96,7 @@ public sealed class RefusedStreamTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_picker_keeps_its_list_while_reads_are_denied_and_then_resumes()
+    public async Task A_service_instance_picker_keeps_its_instances_while_reads_are_denied_and_then_resumes_updating()
     {
         using IServicePicker picker = new ServiceDirectory(_context, "/services").CreatePicker("s");
         Register("a");

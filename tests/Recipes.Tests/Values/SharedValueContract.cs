@@ -6,7 +6,6 @@ using Coordination.Testing;
 
 namespace Coordination.Recipes.Tests;
 
-/// <summary>The behavior of shared values and counters, tested against every kind of server.</summary>
 public abstract class SharedValueContract(RecipeFixture fixture) : RecipeContract(fixture)
 {
     private const string Path = "/values/one";
@@ -79,7 +78,7 @@ public abstract class SharedValueContract(RecipeFixture fixture) : RecipeContrac
     }
 
     [Fact]
-    public async Task The_stream_survives_session_loss_and_unreadable_data_and_completes_on_disposal()
+    public async Task A_shared_values_change_stream_survives_session_loss_and_unreadable_data_and_completes_on_disposal()
     {
         ISharedValue<int> count = _one.CreateSharedCount(Path);
         await count.SetAsync(7);

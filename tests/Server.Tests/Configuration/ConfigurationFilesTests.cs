@@ -6,7 +6,10 @@ using Coordination.Server.Replication;
 
 namespace Coordination.Server.Tests.Hosting.Ensemble;
 
-/// <summary>Tests when a starting server needs a quorum of a stored member list as well as of its configured one.</summary>
+/// <summary>
+/// A starting server may find a member list in its data that differs from the configured list. Tests when the server needs a quorum of both
+/// lists.
+/// </summary>
 public sealed class ConfigurationFilesTests
 {
     private const string Three = "server.1=a:1:2\nserver.2=b:1:2\nserver.3=c:1:2\n";
@@ -14,7 +17,8 @@ public sealed class ConfigurationFilesTests
     private const long First = 0x1_0000_0000;
 
     /// <summary>
-    /// A member list set in code may be outdated and have a smaller quorum. A list in <c>zoo.cfg</c> always wins, as in Apache.
+    /// A member list set in code may be outdated and have a smaller quorum, so the stored list must count too. A list in <c>zoo.cfg</c>
+    /// always overrides the stored list, as in Apache.
     /// </summary>
     [Fact]
     public void Member_list_stored_in_the_tree_counts_as_a_pending_reconfiguration_unless_it_is_overridden()
@@ -67,7 +71,7 @@ public sealed class ConfigurationFilesTests
 
     /// <summary>A quorum of the previous members must approve the addition, even if <c>zoo.cfg</c> already has the new list.</summary>
     [Fact]
-    public void Joining_server_treats_the_member_list_from_before_its_addition_as_the_committed_one()
+    public void Joining_server_treats_the_previous_member_list_as_committed_while_the_reconfig_that_adds_it_is_pending()
     {
         QuorumConfiguration before = QuorumConfiguration.Parse("server.2=b:1:2\nserver.3=c:1:2\n").WithVersion(First + 5);
         QuorumConfiguration next = QuorumConfiguration.Parse(Three).WithVersion(First + 7);

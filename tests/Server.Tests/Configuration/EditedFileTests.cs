@@ -66,7 +66,7 @@ public sealed class EditedFileTests : IDisposable
     [Theory]
     [InlineData("x # fast", "x # fast", "a comment")]
     [InlineData("caf\u00e9", "caf\u00c3\u00a9", "ISO 8859-1")]
-    public void DataDir_is_read_as_Apache_misreads_it_if_the_misread_directory_already_holds_data(
+    public void DataDir_with_a_comment_or_non_ASCII_text_is_parsed_as_in_Apache_if_the_resulting_directory_holds_data(
         string written, string misread, string cause)
     {
         _files.Write($"{misread}/version-2/snapshot.0", "");
@@ -76,7 +76,7 @@ public sealed class EditedFileTests : IDisposable
     }
 
     [Fact]
-    public void DataDir_warning_does_not_advise_moving_data_if_both_the_misread_and_the_intended_path_hold_data()
+    public void DataDir_warning_does_not_advise_moving_data_if_both_the_intended_path_and_the_one_Apache_parses_hold_data()
     {
         _files.Write("x # fast/version-2/snapshot.0", "");
         _files.Write("x/version-2/snapshot.9", "");
@@ -89,11 +89,11 @@ public sealed class EditedFileTests : IDisposable
     [InlineData("coordination.readers=2")]
     [InlineData("coordination.loop=owner")]
     [InlineData("coordination.inline=yes")]
-    public void Retired_setting_is_accepted_with_a_warning(string line) =>
+    public void Obsolete_setting_is_accepted_with_a_warning(string line) =>
         Assert.Contains(line.Split('=')[0], Assert.Single(_files.Read($"dataDir=/d\n{line}\n").Warnings), StringComparison.Ordinal);
 
     [Fact]
-    public void Hash_sign_starts_no_comment_in_a_password_a_certificate_subject_or_the_middle_of_a_path()
+    public void Hash_sign_is_not_treated_as_a_comment_in_a_password_a_certificate_subject_or_the_middle_of_a_path()
     {
         ServerConfiguration configuration =
             _files.Read("dataDir=/disk#1\nssl.keyStore.password=\"a #b\"\nX509AuthenticationProvider.superUser=CN=a #1\n");

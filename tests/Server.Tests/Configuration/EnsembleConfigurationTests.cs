@@ -168,7 +168,7 @@ public sealed class EnsembleConfigurationTests : IDisposable
     [InlineData("peerType=observer\n" + Three, "the member list says Participant")]
     [InlineData("server.1=a:1:2\nserver.2=b:1:2\n", "cannot tolerate a server failure")]
     [InlineData(Three + "server.4=a:1:2\n", "4 voters tolerate no more failures than 3")]
-    public void Questionable_member_list_causes_a_warning(string lines, string expected) =>
+    public void Member_list_causes_a_warning_if_it_contradicts_peerType_or_has_an_even_number_of_voters(string lines, string expected) =>
         Assert.Contains(expected, Assert.Single(Read(Limits + lines).Warnings), StringComparison.Ordinal);
 
     [Fact]

@@ -148,7 +148,7 @@ public sealed class HostedOptionsTests : IDisposable
         Assert.Contains(Resolve(options), static warning => warning.Contains("this server (server.3) was removed", StringComparison.Ordinal));
         Assert.Null(options.Ensemble.Members!.Find(3));
 
-        // An empty file resets the membership. A missing file does not.
+        // An empty member list file makes the configured members override the list stored in the tree. A missing file does not.
         File.Delete(file.Path);
         Assert.Contains(Resolve(options), static warning => warning.Contains("2 voters", StringComparison.Ordinal));
         Assert.Equal((0, false), (options.Ensemble.Members!.Version, options.Ensemble.OverridesStoredList));

@@ -53,7 +53,7 @@ public sealed class BackgroundCheckTests : IDisposable
     }
 
     [Fact]
-    public async Task Mntr_commands_that_arrive_during_a_disk_usage_scan_share_a_single_further_scan()
+    public async Task Mntr_commands_that_arrive_during_a_disk_usage_scan_trigger_only_one_more_scan_in_total()
     {
         const int Requesters = 100;
         CancellationToken cancellation = TestContext.Current.CancellationToken;

@@ -15,7 +15,7 @@ public sealed class DumpTests
     [Theory]
     [InlineData("dump", 2)]
     [InlineData("cons", 1)]
-    public void Session_listing_is_sent_over_several_loop_iterations_so_that_other_clients_are_served(string word, int linesPerSession)
+    public void A_long_session_list_is_sent_over_several_event_loop_iterations_so_that_other_clients_are_served(string word, int linesPerSession)
     {
         using TrafficDriver server = new(new TrafficLimits());
         ScriptedConnection[] clients = [.. Enumerable.Range(0, Sessions).Select(_ => server.Connect())];
@@ -73,7 +73,8 @@ public sealed class DumpTests
             requesters.Add(requester);
         }
 
-        // A connection was opened before each request, so responses that list equally many connections share one listing.
+        // The test opened one more connection before each request, so two responses have the same number of connections only if the server
+        // sent both from the same buffered listing.
         HashSet<int> lists = [];
         foreach (ScriptedConnection requester in requesters)
         {

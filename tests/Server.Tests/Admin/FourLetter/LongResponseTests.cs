@@ -18,7 +18,7 @@ public sealed class LongResponseTests : IDisposable
     [Theory]
     [InlineData("wchp", Sessions * WatchesEach * 2)]
     [InlineData("wchc", Sessions * (WatchesEach + 1))]
-    public async Task Clients_are_served_while_a_watch_listing_is_not_being_read(string word, int lines)
+    public async Task Clients_are_served_while_a_four_letter_client_does_not_consume_its_long_list_of_watches(string word, int lines)
     {
         CoordinationServerOptions options = TestServer.Options(_directory.Path);
         options.FourLetterWords = new HashSet<string> { "*" };

@@ -150,7 +150,7 @@ public sealed class AdminServerTests : IDisposable
     }
 
     [Fact]
-    public async Task A_server_with_a_full_disk_is_live_but_not_ready()
+    public async Task A_server_with_a_full_disk_passes_the_liveness_probe_but_fails_the_readiness_probe()
     {
         FailingDisk disk = new() { Available = new DiskSpace(1L << 30, 1L << 32) };
         CoordinationServerOptions options = HttpProbe.Options(_directory.Path);
