@@ -60,11 +60,11 @@ public sealed class ImageEnvironmentTests : IDisposable
         _files.AssertValues(Read("ZOO_TICK_TIME=500", "ZOO_INIT_LIMIT=8", "JVMFLAGS=-Dzookeeper.tickTime=600"), "tickTime=600|initLimit=8");
 
     [Fact]
-    public void Unrelated_ZOO_variables_do_not_change_the_listen_address_from_loopback() =>
+    public void Server_still_listens_on_loopback_if_the_only_ZOO_variables_are_not_server_settings() =>
         _files.AssertValues(_files.Read(null, "ZOO_LOG_DIR=/logs", "ZOO_PORT=tcp://10.0.0.1:2181"), "clientPortAddress=127.0.0.1");
 
     [Fact]
-    public void Error_names_every_invalid_ZOO_variable()
+    public void Configuration_error_message_lists_every_invalid_ZOO_variable()
     {
         string message = Assert.Throws<ServerConfigurationException>(() => Read(
             Servers, "ZOO_MY_ID=two", "ZOO_TICK_TIME=soon", "ZOO_ENABLE_AUTH=yes", "ZOO_CFG_EXTRA=ssl.keyStore.password=a canary")).Message;

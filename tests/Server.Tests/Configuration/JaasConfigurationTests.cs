@@ -63,7 +63,7 @@ public sealed class JaasConfigurationTests
     [InlineData(false, false, "sessionRequireClientSASLAuth requires authProvider.1")]
     [InlineData(false, true, null)]
     [InlineData(true, false, null)]
-    public void Requiring_SASL_needs_a_SASL_provider_or_users(bool enabled, bool hasUsers, string? expected)
+    public void SASL_can_be_required_only_if_a_SASL_provider_or_SASL_users_are_configured(bool enabled, bool hasUsers, string? expected)
     {
         var options = new CoordinationServerOptions();
         options.Security.RequireSasl = true;

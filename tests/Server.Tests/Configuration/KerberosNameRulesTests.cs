@@ -57,7 +57,7 @@ public sealed class KerberosNameRulesTests
     [InlineData(new byte[] { 35, 32 }, "not a keytab")]
     [InlineData(new byte[] { 5, 2, 0, 0, 0, 9, 0, 1 }, "damaged")]
     [InlineData(new byte[] { 5, 2, 0x80, 0, 0, 0 }, "damaged")]
-    public void Damaged_keytab_is_refused_with_the_cause(byte[] content, string expected)
+    public void Damaged_keytab_is_refused_with_an_error_that_gives_the_cause(byte[] content, string expected)
     {
         using ConfigurationFixture files = new();
         string path = files.Write("keytab", "", _ => content);

@@ -181,7 +181,7 @@ public sealed class ServerConfigurationTests : IDisposable
     [InlineData("ZOOKEEPER_ADMIN_PORT", "tcp://10.0.0.1:8080")]
     [InlineData("ZOOKEEPER_AUDIT_ENABLE", "false")]
     [InlineData("ZOOKEEPER_FLUSHDELAY", "0")]
-    public void Variables_set_by_container_platforms_and_variables_with_default_values_cause_no_warning(string name, string value) =>
+    public void Environment_variable_causes_no_warning_if_a_container_platform_set_it_or_it_has_the_default_value(string name, string value) =>
         Assert.Empty(Read("dataDir=/d\n", null, new Hashtable { [name] = value }).Warnings);
 
     [Theory]

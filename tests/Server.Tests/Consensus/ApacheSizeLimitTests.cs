@@ -5,7 +5,10 @@ using Coordination.Server.Tests.Consensus.Cluster;
 
 namespace Coordination.Server.Tests.Consensus;
 
-/// <summary>Apache ignores <c>jute.maxbuffer</c> in <c>zoo.cfg</c>, so a larger limit is safe only if no member runs Apache.</summary>
+/// <summary>
+/// Apache ignores <c>jute.maxbuffer</c> in <c>zoo.cfg</c>, so a write size limit that is raised there is safe only if no member runs
+/// Apache.
+/// </summary>
 public sealed class ApacheSizeLimitTests
 {
     private const int Limit = 8 << 20;

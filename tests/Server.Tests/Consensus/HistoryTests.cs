@@ -77,7 +77,7 @@ public sealed class HistoryTests
     }
 
     [Fact]
-    public void Floor_returns_the_last_entry_at_or_before_a_zxid()
+    public void History_Floor_returns_the_last_entry_at_or_before_a_zxid()
     {
         var history = new History(Z(1, 4), 1000);
         history.Append(Z(1, 5), Bytes(40));

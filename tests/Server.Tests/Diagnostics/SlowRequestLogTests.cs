@@ -49,7 +49,7 @@ public sealed class SlowRequestLogTests : IDisposable
         await CreateAsync(client, 100, [.. Enumerable.Range(0, 17).Select(static i => $"/n{i}")]);
         Assert.Equal(10, (await LinesAsync(server)).Length);
 
-        // Advance may return before the summary is logged, because the timer can fire on the loop's thread instead.
+        // Advance may return before the summary is logged, because the timer can fire on the event loop thread instead of this thread.
         _time.Advance(TimeSpan.FromSeconds(10));
         await Eventually.HoldsAsync(
             () => server.Log.Any(static line => line.Contains("SlowRequest: suppressed 7 more", StringComparison.Ordinal)),
@@ -57,7 +57,8 @@ public sealed class SlowRequestLogTests : IDisposable
     }
 
     /// <summary>
-    /// Returns the slow-request log lines. It first waits for the loop iteration to end, because logging follows the reply.
+    /// Returns the slow-request log lines. It first waits for the event loop iteration to end, because the server logs a request after it
+    /// replies.
     /// </summary>
     private static async Task<string[]> LinesAsync(TestServer server)
     {

@@ -181,7 +181,9 @@ public sealed class EmbeddedEnsembleTests(ITestOutputHelper output) : IDisposabl
         Assert.Null(await ReadAfterSyncAsync(second.Members[0], "/e"));
     }
 
-    /// <summary>Two new voters could form a quorum that lacks the writes that the single voter acknowledged.</summary>
+    /// <summary>
+    /// If a one-voter ensemble were restarted with three voters, the two new voters could form a quorum without the acknowledged writes.
+    /// </summary>
     [Fact]
     public async Task Data_directory_of_an_ensemble_with_a_different_number_of_voters_is_refused()
     {
@@ -206,7 +208,7 @@ public sealed class EmbeddedEnsembleTests(ITestOutputHelper output) : IDisposabl
     [Fact]
     public async Task Request_is_refused_if_its_transaction_would_be_too_large_for_followers_to_accept()
     {
-        // The epoch can change here only if a follower rejects a transaction and disconnects.
+        // An unchanged epoch proves that no follower rejected a transaction and disconnected, which would cause an election.
         await using EmbeddedEnsemble ensemble = await StartAsync();
         int epoch = ensemble.Leader!.Epoch;
         foreach (EmbeddedMember member in ensemble.Members)
@@ -265,7 +267,7 @@ public sealed class EmbeddedEnsembleTests(ITestOutputHelper output) : IDisposabl
         using RawClient client = await ConnectAsync(ensemble[4]);
         Assert.Equal(ErrorCode.Ok, (await client.CreateAsync("/through-the-observer", [])).Header.Error);
 
-        // Two of four members remain, but only one of three voters, so there is no quorum.
+        // After both followers are killed, the leader and the observer remain. That is only one of three voters, so there is no quorum.
         long[] voters = [.. ensemble.Members.Where(member => member.Id < 4 && member != ensemble.Leader).Select(static member => member.Id)];
         foreach (long id in voters)
             await ensemble.KillAsync(id);

@@ -84,7 +84,7 @@ public sealed class EmbeddedLinkTests
     }
 
     [Fact]
-    public async Task Request_sent_over_a_blocked_link_arrives_after_it_is_restored()
+    public async Task Request_sent_over_a_blocked_link_arrives_after_the_link_is_unblocked()
     {
         await using EmbeddedServer server = await EmbeddedServer.StartAsync(new() { TimeProvider = new FakeTimeProvider() }, Stop);
         await using EmbeddedLink link = server.OpenLink();
@@ -102,7 +102,7 @@ public sealed class EmbeddedLinkTests
     }
 
     [Fact]
-    public async Task Link_in_refuse_mode_rejects_new_connections_until_it_is_restored()
+    public async Task Link_that_is_told_to_refuse_connections_does_so_until_Restore_is_called()
     {
         await using EmbeddedServer server = await EmbeddedServer.StartAsync(new() { TimeProvider = new FakeTimeProvider() }, Stop);
         await using EmbeddedLink link = server.OpenLink();
@@ -156,7 +156,7 @@ public sealed class EmbeddedLinkTests
         await using CoordinationClient client = CoordinationClient.Create(link.ConnectionString);
         await client.CreateAsync("/a", cancellationToken: Stop);
 
-        // Use a second client for the short timeout, because the first client's writes could exceed it.
+        // Only a second client gets the short session timeout, because the first client's writes could take longer than that timeout.
         await using CoordinationClient impatient = CoordinationClient.Create(
             link.ConnectionString, static o => o.OperationTimeout = TimeSpan.FromMilliseconds(300));
         await impatient.ConnectAsync(Stop);

@@ -185,7 +185,7 @@ public sealed class EmbeddedServerTests
     }
 
     [Fact]
-    public async Task Directory_in_use_causes_an_IOException_that_names_it()
+    public async Task Starting_a_second_server_on_the_same_data_directory_throws_an_IOException_with_the_path()
     {
         using TempDirectory directory = new();
         await using EmbeddedServer first = await EmbeddedServer.StartAsync(

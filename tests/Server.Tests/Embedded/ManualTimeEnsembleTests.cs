@@ -30,7 +30,8 @@ public sealed class ManualTimeEnsembleTests(ITestOutputHelper output) : IDisposa
             (EmbeddedMember former, int epoch) = (ensemble.Leader!, ensemble.Leader!.Epoch);
             await (isKilled ? ensemble.KillAsync(former.Id).AsTask() : ensemble.StopAsync(former.Id).AsTask()).WaitAsync(Hang.Limit);
 
-            // The stopped leader may have been the new leader's only follower. Until the third member joins, handshakes are refused.
+            // The stopped leader may have been the new leader's only follower. The ensemble then refuses clients until the third member
+            // joins.
             await WaitAsync(ensemble, all => all.Leader?.Epoch is int next && next > epoch && all.Members.Count(member => member.Epoch == next) == 2);
             using RawClient writer = await ConnectAsync(ensemble.Leader!);
             RawReply created = await writer.CreateAsync($"/after-{epoch}", [1]);

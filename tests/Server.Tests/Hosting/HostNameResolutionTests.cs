@@ -78,7 +78,7 @@ public sealed class HostNameResolutionTests : IDisposable
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task Start_waits_until_the_client_host_name_resolves_or_the_start_is_canceled(bool resolves)
+    public async Task Startup_waits_until_the_host_name_of_the_client_port_resolves_or_startup_is_canceled(bool resolves)
     {
         using CancellationTokenSource cancel = CancellationTokenSource.CreateLinkedTokenSource(Cancellation);
         Task<ServerHost> start = StartAsync(2, $";localhost:{_ports[4].Port}", cancel.Token);

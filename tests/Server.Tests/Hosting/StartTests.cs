@@ -12,7 +12,7 @@ public sealed class StartTests : IDisposable
     public void Dispose() => _directory.Dispose();
 
     [Fact]
-    public async Task Canceling_the_start_stops_log_recovery_and_releases_the_data_directory()
+    public async Task Canceling_server_startup_aborts_log_recovery_and_releases_the_data_directory()
     {
         CoordinationServerOptions options = TestServer.Options(_directory.Path);
         await using (TestServer first = await TestServer.StartAsync(options))

@@ -6,7 +6,7 @@ namespace Coordination.Server.Tests.Hosting;
 public sealed class StopTimeoutTests
 {
     [Fact]
-    public async Task Client_that_does_not_read_delays_a_stop_only_until_the_close_timeout()
+    public async Task Client_that_never_consumes_its_responses_delays_server_shutdown_only_until_the_close_timeout()
     {
         using LoopDriver server = new();
         ScriptedConnection nonReader = await server.ConnectAsync();

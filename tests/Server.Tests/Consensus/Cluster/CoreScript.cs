@@ -5,8 +5,8 @@ using Coordination.Server.Consensus;
 namespace Coordination.Server.Tests.Consensus.Cluster;
 
 /// <summary>
-/// Drives one consensus core with packets written as text, such as <c>AckEpoch 0x10000001d FFFFFFFF</c> (type, zxid, hexadecimal data).
-/// Disk commands complete in the same iteration unless <see cref="HoldsDisk"/> is set.
+/// Drives one server's Zab state machine (the "core") with packets written as text, such as <c>AckEpoch 0x10000001d FFFFFFFF</c> (type,
+/// zxid, hexadecimal data). Disk commands complete in the event loop iteration that issues them, unless <see cref="HoldsDisk"/> is set.
 /// </summary>
 internal sealed class CoreScript : IPeerEvents
 {
@@ -215,14 +215,14 @@ internal sealed class ScriptLink(CoreScript script, PeerLink link)
 
     public bool IsClosed => Link.Close != LinkCloseReason.None;
 
-    /// <summary>Delivers each packet to the core in its own iteration.</summary>
+    /// <summary>Delivers each packet to the state machine in a separate event loop iteration.</summary>
     public void Receive(params string[] packets)
     {
         foreach (string packet in packets)
             ReceiveTogether(packet);
     }
 
-    /// <summary>Delivers all packets to the core in one iteration.</summary>
+    /// <summary>Delivers all packets to the state machine in one event loop iteration.</summary>
     public void ReceiveTogether(params string[] packets) => script.RunIteration(core =>
     {
         foreach (string packet in packets)
@@ -243,7 +243,7 @@ internal sealed class ScriptLink(CoreScript script, PeerLink link)
         return bytes.WrittenSpan.ToArray();
     }
 
-    /// <summary>The packets that the core has sent on this link since the last call.</summary>
+    /// <summary>Returns the packets that the server under test has sent on this link since the last call.</summary>
     public string[] TakeSent() => [.. Wire.Split(Link.Output).Select(static packet => Describe(Wire.Parse(packet)))];
 
     private static string Describe(in QuorumPacketView packet)

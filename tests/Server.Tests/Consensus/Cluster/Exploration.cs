@@ -3,13 +3,15 @@ using System.Runtime.InteropServices;
 namespace Coordination.Server.Tests.Consensus.Cluster;
 
 /// <summary>
-/// Explores a simulation's states breadth first. It cannot be copied, so each state is reached by replaying from the start.
+/// Explores a simulation's states breadth first. A simulation cannot be copied, so each state is reached by replaying its steps from the
+/// start.
 /// </summary>
 /// <param name="begin">Creates the initial state, which must be the same every time.</param>
 /// <param name="detours">How many times a path may deviate from the default order of deliveries and disk operations.</param>
 internal sealed class Exploration(Func<ExploredCore> begin, int detours)
 {
-    // Maps a state's hash to the detours that remained when it was reached. Reaching it with more detours explores it again.
+    // Maps the hash of each visited state to the number of detours (deviations from the default order) that were still allowed there. A
+    // state is explored again if it is reached with more detours left.
     private readonly Dictionary<ulong, int> _seen = [];
     private readonly List<(int Parent, int Choice, int Detours)> _steps = [(-1, -1, detours)];
     private readonly SortedSet<string> _probes = new(StringComparer.Ordinal);

@@ -35,8 +35,8 @@ internal sealed class ExploredCore
     public SimulatedEnsemble Cluster { get; }
 
     /// <summary>
-    /// The number of <see cref="Choices"/> that are packet deliveries or disk operations. Picking any of them except the first costs one
-    /// detour. Other choices cost none.
+    /// The number of <see cref="Choices"/> that are packet deliveries or disk operations. The first is the default. Picking another of them
+    /// counts against the path's limit on deviations ("detours"). Other kinds of choices do not count.
     /// </summary>
     public int Ordinary { get; private set; }
 
@@ -115,7 +115,7 @@ internal sealed class ExploredCore
     {
         foreach (long[] group in Groups)
         {
-            // An election needs a quorum in the LOOKING state. The previous leader may be unaware of it.
+            // An election needs a quorum in the LOOKING state. The previous leader may be unaware of the election.
             if (!Array.TrueForAll(group, sid => Cluster[sid].Core is { Status.State: PeerState.Looking }))
                 continue;
             foreach (long leader in group)

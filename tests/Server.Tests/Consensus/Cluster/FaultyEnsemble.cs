@@ -63,7 +63,7 @@ internal sealed class FaultyEnsemble
             Silence(sid, other.Sid);
     }
 
-    /// <summary>Drops all packets except those between the hub and another server.</summary>
+    /// <summary>Drops all packets except those that <c>hub</c> sends or receives.</summary>
     public void KeepOnlyLinksOf(long hub)
     {
         foreach (SimulatedPeer left in Cluster.Peers.Where(peer => peer.Sid != hub))
@@ -112,7 +112,7 @@ internal sealed class FaultyEnsemble
                 peer.RunIteration(core => core.LeaderUnreachable(to));
         }
 
-        // Disk operations are the choices whose delegate target is a SimulatedPeer.
+        // A choice is a disk operation if its delegate's target is a SimulatedPeer.
         List<Action> choices = Cluster.Choices().FindAll(choice => choice.Target is not SimulatedPeer peer || IsDiskDone(peer.Sid));
         if (choices.Count == 0)
         {

@@ -63,7 +63,7 @@ internal sealed class InvariantChecker(SimulatedEnsemble cluster)
             Assert.True(i < peer.Disk.Log.Count && peer.Disk.Log[i] == _committed[i], $"{peer} lacks {_committed[i]}");
     }
 
-    /// <summary>Checks that a confirmed sync covers everything that was committed before it was requested.</summary>
+    /// <summary>Checks that a client's <c>sync</c> request, when it completes, covers every entry committed before the request.</summary>
     public void SyncConfirmed(SimulatedPeer leader, Zxid committedBefore) =>
         Assert.True(leader.Core!.LastCommitted >= committedBefore, $"{leader}: a sync did not see {committedBefore}");
 

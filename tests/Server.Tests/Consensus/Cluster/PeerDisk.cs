@@ -52,7 +52,10 @@ internal sealed class PeerDisk
         return -1;
     }
 
-    /// <summary>Queues one iteration's log entries and disk commands. An install command uses <paramref name="snapshot"/>.</summary>
+    /// <summary>
+    /// Queues the log entries and disk commands of one event loop iteration. A command to install a snapshot installs
+    /// <paramref name="snapshot"/>.
+    /// </summary>
     public void Submit(ZabOutbox outbox, List<Entry>? snapshot)
     {
         int taken = 0;

@@ -77,7 +77,7 @@ internal sealed class SimulatedPeer(SimulatedEnsemble cluster, long sid) : IPeer
         IsServing = false;
     }
 
-    /// <summary>Runs one loop iteration and then performs the network and disk commands that it produced.</summary>
+    /// <summary>Runs one event loop iteration and then performs the network and disk commands that it produced.</summary>
     public void RunIteration(Action<ZabPeer> inputs)
     {
         ZabPeer core = Core!;
@@ -276,7 +276,7 @@ internal sealed class SimulatedPeer(SimulatedEnsemble cluster, long sid) : IPeer
     {
         int index = Disk.Log.FindLastIndex(entry => entry.Zxid <= zxid);
 
-        // The log files can continue from the snapshot's last entry, but not from an earlier one.
+        // The log files hold only the entries after the snapshot, so they cannot serve a learner that is behind the snapshot's last entry.
         return index < 0 || index + 1 < Disk.Fence ? null : Disk.Log[index].Zxid;
     }
 

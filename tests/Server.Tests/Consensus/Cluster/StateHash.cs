@@ -24,7 +24,7 @@ internal sealed class StateHash
         typeof(LeaderElection), typeof(Random),
     ];
 
-    // The fields that hold link IDs, election rounds and diagnostics.
+    // These fields are not hashed: they hold link IDs, election rounds and diagnostics.
     private static readonly HashSet<string> IgnoredFields =
     [
         "<Id>k__BackingField", "<Round>k__BackingField", "<Trace>k__BackingField", "<Probes>k__BackingField",

@@ -7,7 +7,7 @@ namespace Coordination.Server.Tests.Consensus.Election;
 public sealed class EstablishedTests
 {
     [Fact]
-    public void Server_joins_a_leader_confirmed_by_a_quorum_regardless_of_rounds_and_zxids()
+    public void Server_joins_an_existing_leader_that_a_quorum_reports_even_if_the_reported_rounds_and_zxids_differ()
     {
         LeaderElection election = StartedElection(1);
         election.Receive(3, NotificationOf(PeerState.Following, Vote(2, epoch: 4, counter: 7, round: 9)), 0);
@@ -86,7 +86,7 @@ public sealed class EstablishedTests
     }
 
     [Fact]
-    public void Votes_from_followers_elect_a_server_only_if_they_are_from_the_current_round()
+    public void FOLLOWING_notifications_make_their_receiver_the_leader_only_if_they_are_from_the_current_round()
     {
         LeaderElection election = StartedElection(2);
         election.Receive(1, NotificationOf(PeerState.Following, Vote(2)), 0);

@@ -68,7 +68,7 @@ public sealed class NotificationReplyTests
     }
 
     [Fact]
-    public void Establish_changes_only_the_epoch_of_the_vote_and_is_ignored_before_a_leader_is_elected()
+    public void Calling_Establish_changes_only_the_epoch_of_the_vote_and_has_no_effect_before_a_leader_is_elected()
     {
         LeaderElection election = StartedElection(1);
         election.Establish(9);

@@ -87,7 +87,7 @@ public sealed class IntegrityScriptTests
     }
 
     [Fact]
-    public void Member_without_a_commit_record_requests_a_snapshot_instead_of_truncating_its_log()
+    public void Member_that_does_not_know_its_last_committed_zxid_requests_a_snapshot_instead_of_truncating_its_log()
     {
         CoreScript script = Member(Z(1, 1000), Zxid.Zero);
         ScriptLink link = Follow(script);
@@ -98,7 +98,7 @@ public sealed class IntegrityScriptTests
     }
 
     [Fact]
-    public void Leader_that_sends_no_history_metadata_cannot_truncate_committed_transactions()
+    public void Member_refuses_to_truncate_committed_transactions_even_if_the_leader_does_not_describe_its_history()
     {
         CoreScript script = Member(Z(1, 1000), Z(1, 900));
         ScriptLink link = Follow(script);
@@ -112,7 +112,7 @@ public sealed class IntegrityScriptTests
     [Theory]
     [InlineData(0)]
     [InlineData(1)]
-    public void Leader_that_sends_no_history_metadata_cannot_overwrite_standalone_or_foreign_data(int epoch)
+    public void Leader_that_does_not_describe_its_history_cannot_overwrite_data_of_a_standalone_server_or_another_ensemble(int epoch)
     {
         CoreScript script = Member(Z(epoch, 1000), Z(epoch, 1000));
         ScriptLink link = Follow(script);
@@ -126,7 +126,7 @@ public sealed class IntegrityScriptTests
     [Theory]
     [InlineData(1, true)]
     [InlineData(0, false)]
-    public void Member_without_a_commit_record_quarantines_its_data_if_the_leader_lacks_its_last_transactions(int slots, bool joins)
+    public void Member_with_no_known_committed_zxid_quarantines_its_data_if_it_has_transactions_that_the_leader_lacks(int slots, bool joins)
     {
         CoreScript script = Member(Z(1, 1000), Zxid.Zero, slots);
         ScriptLink link = Follow(script);
@@ -201,7 +201,7 @@ public sealed class IntegrityScriptTests
         Assert.Equal(PeerState.Leading, script.Core.Status.State);
     }
 
-    /// <summary>The server's data is evident either from its commit record or only from its damaged files.</summary>
+    /// <summary>The server knows that it had data either from its stored last committed zxid or only from its damaged files.</summary>
     [Theory]
     [InlineData(1000u, false, false)]
     [InlineData(0u, true, false)]

@@ -15,7 +15,7 @@ public sealed class LossScriptTests
     private static Zxid Z(int epoch, uint counter) => Zxid.Create(epoch, counter);
 
     [Fact]
-    public void Follower_accepts_a_leader_that_truncates_committed_entries_and_resends_them()
+    public void Follower_accepts_a_leader_that_truncates_committed_entries_if_that_leader_then_resends_them()
     {
         (CoreScript script, ScriptLink link) = Serving(voters: 2);
         script.RunIteration(core => core.Lost(link.Link));
@@ -50,7 +50,10 @@ public sealed class LossScriptTests
         Assert.Equal((PeerState.Following, 2L), (script.Core.Election.State, script.Core.Election.Current.Leader));
     }
 
-    /// <summary>An observer has no vote of its own, so every lagging candidate would beat it and be reported as refused.</summary>
+    /// <summary>
+    /// An observer proposes no candidate, so every lagging candidate beats its vote. If observers checked candidates, they would report
+    /// each of those as refused.
+    /// </summary>
     [Fact]
     public void Observer_accepts_a_candidate_even_if_it_lacks_entries_that_the_observer_knows_are_committed()
     {
@@ -73,7 +76,7 @@ public sealed class LossScriptTests
     }
 
     [Fact]
-    public void Leader_that_truncates_committed_entries_is_refused_every_time()
+    public void Leader_that_would_discard_committed_entries_is_refused_every_time()
     {
         (CoreScript script, ScriptLink link) = Serving(voters: 3);
         script.RunIteration(core => core.Lost(link.Link));

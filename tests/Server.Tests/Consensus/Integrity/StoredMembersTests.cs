@@ -5,8 +5,8 @@ using Coordination.Server.Tests.Consensus.Cluster;
 namespace Coordination.Server.Tests.Consensus;
 
 /// <summary>
-/// The configured voters can differ at each start. Servers 1 to 3 form the original ensemble, and the simulation checks every commit
-/// against their quorum.
+/// Tests restarts with a changed member list. Servers 1 to 3 form the original ensemble, and the simulation checks that a quorum of those
+/// three has every committed entry.
 /// </summary>
 public sealed class StoredMembersTests
 {
@@ -76,7 +76,8 @@ public sealed class StoredMembersTests
             int listed = 3;
             for (int round = 1; round <= 60; round++)
             {
-                // Vary the list only after server 1 has stored one. Before that, a list with only server 1 looks like a first start.
+                // Vary the member list only after server 1 has stored one on disk. Until then, server 1 cannot tell a list that contains
+                // only itself from the first start of a new ensemble.
                 if (cluster[1].Disk.Committed is not null && cluster.Check.CommittedCount > 0 && cluster.Random.Next(4) == 0)
                     listed = Sizes[cluster.Random.Next(Sizes.Length)];
                 Disturb(cluster, listed);

@@ -43,7 +43,7 @@ public sealed class CommitOrderTests
     }
 
     [Fact]
-    public void Match_index_reports_no_progress_without_a_quorum()
+    public void MatchIndex_reports_no_commit_point_unless_a_quorum_has_acknowledged_an_entry()
     {
         var matches = new MatchIndex(Quorum.MajorityOf([1, 2, 3]));
         Assert.Equal(long.MinValue, matches.Reached);
@@ -57,7 +57,7 @@ public sealed class CommitOrderTests
     }
 
     [Fact]
-    public void Joint_match_index_advances_only_with_a_quorum_of_both_the_old_and_the_new_members()
+    public void Commit_point_advances_during_a_reconfiguration_only_with_a_quorum_of_both_the_old_and_the_new_members()
     {
         var membership = new Membership(new SimulatedEnsemble(3).Configuration);
         var matches = new JointMatchIndex(membership);

@@ -5,8 +5,8 @@ using Coordination.Server.Tests.Consensus.Cluster;
 namespace Coordination.Server.Tests.Consensus;
 
 /// <summary>
-/// A member with a nearly full disk reconnects if it suspects that the quorum needs it. If the quorum does not, the leader suspends it
-/// again with a <c>SuspendLearner</c> packet instead of synchronizing it.
+/// A member with a nearly full disk is suspended: it stops replicating, but reconnects if it suspects that the quorum needs it. If the
+/// quorum does not, the leader suspends it again with a <c>SuspendLearner</c> packet instead of synchronizing it.
 /// </summary>
 public sealed class FullDiskScriptTests
 {
@@ -99,7 +99,7 @@ public sealed class FullDiskScriptTests
     }
 
     [Fact]
-    public void Leader_soon_refuses_writes_if_its_quorum_depends_on_a_follower_with_a_full_disk()
+    public void Leader_refuses_writes_after_a_byte_or_time_limit_if_its_quorum_depends_on_a_follower_with_a_full_disk()
     {
         (CoreScript script, ScriptLink[] links) = StartLeader(voters: 3, static options => options with { MaxBytesOfReserve = 100 });
         script.RunIteration(core => core.Lost(links[1].Link));
@@ -128,7 +128,7 @@ public sealed class FullDiskScriptTests
     }
 
     [Fact]
-    public void Write_allowance_of_a_follower_with_a_full_disk_resets_when_it_frees_space_but_not_on_reconnect()
+    public void Limit_on_bytes_written_to_a_follower_with_a_full_disk_resets_when_space_is_freed_but_not_on_reconnect()
     {
         (CoreScript script, ScriptLink[] links) = StartLeader(voters: 3, static options => options with { MaxBytesOfReserve = 100 });
         script.RunIteration(core => core.Lost(links[1].Link));

@@ -7,7 +7,7 @@ namespace Coordination.Server.Tests.Consensus;
 public sealed class JointMatchIndexTests
 {
     [Fact]
-    public void Match_index_allocates_no_memory_for_servers_that_have_acknowledged_nothing()
+    public void Tracking_acknowledgements_allocates_no_memory_for_servers_that_have_acknowledged_nothing()
     {
         var matches = new JointMatchIndex(new Membership(new SimulatedEnsemble(3, 0).Configuration));
         matches.Set(1, 7);
@@ -21,7 +21,7 @@ public sealed class JointMatchIndexTests
         Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 10_000);
         Assert.Equal(7, matches.Reached);
 
-        // Resetting a server's match index must stay in effect after a reconfiguration.
+        // Once server 2's acknowledgements are cleared, a reconfiguration must not bring them back.
         matches.Set(2, long.MinValue);
         matches.Reconfigure(new Membership(new SimulatedEnsemble(3, 0).Configuration));
         Assert.Equal(long.MinValue, matches.Reached);

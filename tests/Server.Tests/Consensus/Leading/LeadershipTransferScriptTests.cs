@@ -5,8 +5,8 @@ using Coordination.Server.Tests.Consensus.Cluster;
 namespace Coordination.Server.Tests.Consensus;
 
 /// <summary>
-/// The leader proposes an empty probe entry, and keeps accepting writes until the successor acknowledges it. In these tests, the voter with
-/// the highest ID leads.
+/// To transfer leadership, the leader first proposes an empty entry to check that the successor responds. The leader keeps accepting writes
+/// until the successor acknowledges that entry. In these tests, the voter with the highest ID leads.
 /// </summary>
 public sealed class LeadershipTransferScriptTests
 {

@@ -5,7 +5,8 @@ namespace Coordination.Server.Tests.Consensus;
 
 public sealed class SyncPlanTests
 {
-    // The leader's history: 1.1-1.9, 2.1-2.6, 4.1-4.8. Entries after 2.4 are in memory, and entries up to 4.6 are committed.
+    // The leader's history, as epoch.counter: 1.1-1.9, 2.1-2.6, 4.1-4.8. Entries after 2.4 are in memory, and entries up to 4.6 are
+    // committed.
     private static readonly HistoryBounds Bounds = new(Base: Z("2.4"), Target: Z("4.6"), Last: Z("4.8"));
 
     private static readonly string[] Entries =

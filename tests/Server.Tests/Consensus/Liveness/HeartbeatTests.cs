@@ -4,7 +4,9 @@ using Coordination.Server.Tests.Consensus.Cluster;
 
 namespace Coordination.Server.Tests.Consensus;
 
-/// <summary>Heartbeats detect a dead member quickly, without mistaking a slow member or one without heartbeats for dead.</summary>
+/// <summary>
+/// Heartbeats detect a dead member quickly. A member that is only slow, or that sends no heartbeats, is not considered dead.
+/// </summary>
 public sealed class HeartbeatTests
 {
     public static TheoryData<int> Seeds => [1, 2, 3, 4, 5];
@@ -88,7 +90,7 @@ public sealed class HeartbeatTests
     }
 
     [Fact]
-    public void Election_notifications_alone_keep_a_silent_quorum_link_open_only_until_syncLimit()
+    public void Silent_leader_connection_is_closed_after_syncLimit_even_if_election_notifications_keep_arriving()
     {
         FaultyEnsemble cluster = new FaultyEnsemble(2, options: static o => o with { Tick = 2000, SyncLimit = 5 }).StartLedByFirst();
         cluster.Vanish(1);
@@ -161,7 +163,8 @@ public sealed class HeartbeatTests
             script.RunIteration(core => core.BytesArrived(leader.Link));
         }
 
-        // The follower sends its heartbeats on the election port, because the leader would count a ping reply toward a pending sync.
+        // The follower sends its heartbeats on the election port instead of as ping replies, because the leader would count a ping reply
+        // toward the quorum that completes a pending sync request.
         Assert.Empty(leader.TakeSent());
         Assert.Equal(10, script.Network.Count(static command => command is { Kind: NetworkCommandKind.Notify, Sid: 3 }));
         script.Advance(1499);
@@ -171,7 +174,7 @@ public sealed class HeartbeatTests
     }
 
     [Fact]
-    public void Partial_packet_keeps_a_follower_connected_but_confirms_no_sync_and_commits_nothing()
+    public void Partial_packet_keeps_a_follower_connected_but_completes_no_sync_request_and_commits_nothing()
     {
         CoreScript script = new(sid: 2, options: FaultyEnsemble.Defaults);
         script.Vote(from: 1, leader: 2);

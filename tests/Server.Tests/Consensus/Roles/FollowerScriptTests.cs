@@ -191,7 +191,10 @@ public sealed class FollowerScriptTests
         Assert.Equal(voters, script.Core.Membership.CommittedQuorum.Voters.Length);
     }
 
-    /// <summary>Otherwise the follower would require the original members' quorum for the second reconfiguration.</summary>
+    /// <summary>
+    /// If the follower did not treat the first reconfiguration as committed, it would require a quorum of the original members for the
+    /// second.
+    /// </summary>
     [Fact]
     public void Second_reconfiguration_during_synchronization_implies_that_the_first_is_committed()
     {
@@ -206,14 +209,15 @@ public sealed class FollowerScriptTests
     }
 
     /// <summary>
-    /// If the follower kept it until UPTODATE, lost the link and then became the leader, it would treat the change as logged.
+    /// The follower must not wait for UPTODATE to forget the configuration. If it lost its connection before then and became the leader, it
+    /// would wrongly assume that the configuration is in its log.
     /// </summary>
     [Theory]
     [InlineData(false, false)]
     [InlineData(false, true)]
     [InlineData(true, false)]
     [InlineData(true, true)]
-    public void Follower_discards_an_unlogged_reconfiguration_that_is_not_in_the_leaders_history(bool isInHistory, bool bySnapshot)
+    public void Follower_forgets_a_proposed_configuration_that_is_in_neither_its_log_nor_the_leaders_history(bool isInHistory, bool bySnapshot)
     {
         (CoreScript script, ScriptLink link) = ConnectedFollower(Z(1, 4), accepted: 2, current: 1, options: static options => options with { ReconfigEnabled = true });
         script.Configurations[Z(1, 5)] = Voters(3);
@@ -234,7 +238,7 @@ public sealed class FollowerScriptTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void Follower_discards_an_unlogged_reconfiguration_that_is_not_in_a_later_snapshot(bool isKnown)
+    public void Follower_forgets_a_proposed_configuration_that_is_in_neither_its_log_nor_a_later_snapshot(bool isKnown)
     {
         (CoreScript script, ScriptLink link) = ConnectedFollower(Z(1, 4), accepted: 2, current: 1, options: static options => options with { ReconfigEnabled = true });
         QuorumConfiguration change = QuorumConfiguration.Parse(Voters(3)).WithVersion(Z(1, 5).Value);
@@ -250,7 +254,7 @@ public sealed class FollowerScriptTests
     }
 
     [Fact]
-    public void Follower_disconnects_without_logging_a_proposed_configuration_that_has_too_many_voters()
+    public void Follower_disconnects_instead_of_persisting_a_proposed_configuration_that_has_too_many_voters()
     {
         (CoreScript script, ScriptLink link) = Serving(static options => options with { ReconfigEnabled = true });
         script.Configurations[Z(1, 1)] = Voters(300);
@@ -347,7 +351,7 @@ public sealed class FollowerScriptTests
     }
 
     [Fact]
-    public void Server_stops_requesting_a_snapshot_after_a_failed_truncation_once_it_has_been_elected_leader()
+    public void Server_whose_log_truncation_failed_no_longer_requests_a_snapshot_once_it_has_been_elected_leader()
     {
         (CoreScript script, ScriptLink link) = ConnectedFollower(Z(1, 5), accepted: 1, current: 1);
         link.Receive("LeaderInfo 0x200000000 00010000");

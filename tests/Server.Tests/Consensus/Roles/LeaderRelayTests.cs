@@ -79,7 +79,7 @@ public sealed class LeaderRelayTests
     }
 
     [Fact]
-    public void Requests_from_an_Apache_follower_wait_for_its_pending_sync()
+    public void Requests_from_an_Apache_follower_wait_until_its_earlier_sync_request_completes()
     {
         (CoreScript script, ScriptLink[] followers) = Established(isCoordination: false);
         script.RunIteration(core => core.ConfirmSync(followers[0].Link));
@@ -92,7 +92,9 @@ public sealed class LeaderRelayTests
             script.Reported.FindAll(static reported => reported.StartsWith("request", StringComparison.Ordinal)));
     }
 
-    /// <summary>One of the queued requests may create the session, which an earlier revalidation would report as expired.</summary>
+    /// <summary>
+    /// One of the queued requests may create the session. A revalidation that ran first would report that session as expired.
+    /// </summary>
     [Fact]
     public void Session_revalidation_does_not_overtake_queued_requests_of_an_Apache_follower()
     {
@@ -133,7 +135,7 @@ public sealed class LeaderRelayTests
     }
 
     [Fact]
-    public void Session_touches_and_revalidations_are_passed_to_the_replica()
+    public void Leader_passes_session_activity_reports_and_revalidation_requests_from_followers_to_its_state_machine()
     {
         (CoreScript script, ScriptLink[] followers) = Established();
         script.Advance(500);
@@ -145,7 +147,10 @@ public sealed class LeaderRelayTests
         Assert.Equal(["Revalidate -1 000000000000000901"], followers[0].TakeSent());
     }
 
-    /// <summary>Apache discards a response that arrives out of order, waits for it forever, and discards all later responses too.</summary>
+    /// <summary>
+    /// An Apache observer master discards a response that arrives out of order. It then waits forever for that response and discards all
+    /// later ones.
+    /// </summary>
     [Fact]
     public void Apache_observer_master_receives_revalidation_responses_in_request_order()
     {

@@ -96,7 +96,9 @@ public sealed class LeaderScriptTests
         Assert.Equal(PeerState.Looking, script.Core.Status.State);
     }
 
-    /// <summary>Otherwise the leader would propose empty entries forever, trying to get past the learner's zxid.</summary>
+    /// <summary>
+    /// If the leader accepted this learner, it would propose empty entries forever, trying to get past the learner's zxid.
+    /// </summary>
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
@@ -280,7 +282,8 @@ public sealed class LeaderScriptTests
     }
 
     /// <summary>
-    /// All followers, even a hung one, start serving at the same moment, so the start time cannot identify a healthy successor.
+    /// The leader must choose its successor by recent activity. All followers, even one that hangs later, start serving at the same moment,
+    /// so that time says nothing about their health.
     /// </summary>
     [Fact]
     public void Removed_leader_transfers_leadership_to_the_most_recently_active_follower()

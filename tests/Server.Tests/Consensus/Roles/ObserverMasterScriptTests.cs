@@ -75,7 +75,7 @@ public sealed class ObserverMasterScriptTests
     [Theory]
     [InlineData(0, 0u)]
     [InlineData(1, 5u)]
-    public void Observer_whose_last_zxid_is_the_start_of_the_current_epoch_synchronizes_before_the_first_write(int epoch, uint counter)
+    public void Observer_whose_last_zxid_is_the_start_of_the_current_epoch_can_synchronize_before_that_epoch_has_a_write(int epoch, uint counter)
     {
         (CoreScript script, ScriptLink leader) = Following(Z(epoch, counter));
         ScriptLink observer = AcceptLearner(script, accepted: epoch + 1);
@@ -111,7 +111,7 @@ public sealed class ObserverMasterScriptTests
     }
 
     [Fact]
-    public void Waiting_observers_do_not_use_the_connection_slots_of_followers()
+    public void Follower_can_connect_during_an_election_even_if_waiting_observers_have_reached_their_connection_limit()
     {
         CoreScript script = new(sid: 3, voters: 3, observers: 1, options: static options => options with { HasObserverMasters = true });
         ScriptLink[] outsiders = [.. Enumerable.Range(300, 256).Select(sid => AcceptLearner(script, sid))];
@@ -151,7 +151,8 @@ public sealed class ObserverMasterScriptTests
     }
 
     /// <summary>
-    /// The leader uses the zxid to detect late requests from a client's previous server. An Apache leader ignores the field.
+    /// A Coordination leader uses the zxid to detect a delayed request that a client sent before it moved to another server. An Apache
+    /// leader ignores the field.
     /// </summary>
     [Theory]
     [InlineData("00010001", "0x100000005")]
@@ -169,7 +170,10 @@ public sealed class ObserverMasterScriptTests
         Assert.Equal([$"Request {reported} {Write}", $"Request {reported} {Write}"], leader.TakeSent());
     }
 
-    /// <summary>A Coordination leader confirms a live session immediately, but asks a quorum before it reports an expired one.</summary>
+    /// <summary>
+    /// Responses can arrive out of order because a Coordination leader confirms a live session immediately, but asks a quorum before it
+    /// reports an expired one.
+    /// </summary>
     [Fact]
     public void Observer_master_routes_revalidation_responses_correctly_even_if_they_arrive_out_of_order()
     {
@@ -237,7 +241,7 @@ public sealed class ObserverMasterScriptTests
     }
 
     [Fact]
-    public void Observer_master_rejects_voters_higher_epochs_and_observers_over_the_limit()
+    public void Observer_master_rejects_a_learner_that_is_a_voter_or_has_a_higher_epoch_or_exceeds_MaxObservers()
     {
         (CoreScript script, _) = Following(options: static options => options with { MaxObservers = 2 });
         ScriptLink first = Served(script, sid: 3);
@@ -328,7 +332,7 @@ public sealed class ObserverMasterScriptTests
     }
 
     [Fact]
-    public void Observer_tries_each_follower_before_the_leader()
+    public void Observer_tries_each_follower_as_its_observer_master_before_it_falls_back_to_the_leader()
     {
         QuorumConfiguration configuration = new SimulatedEnsemble(4, 1).Configuration;
         var choice = new MasterChoice(own: 5);
@@ -352,7 +356,8 @@ public sealed class ObserverMasterScriptTests
             choice.Succeed();
         }
 
-        // Losing a master that worked does not count as a failed attempt. The observer skips unreachable servers.
+        // Losing an observer master after a successful connection does not count as a failed attempt. The observer skips unreachable
+        // servers.
         long? served = choice.Next(configuration, leader: 2, All);
         choice.RotateMaster();
         Assert.NotEqual(served, choice.Next(configuration, leader: 2, All));

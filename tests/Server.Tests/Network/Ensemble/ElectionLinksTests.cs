@@ -14,7 +14,7 @@ public sealed class ElectionLinksTests
     [Theory]
     [InlineData(2)]
     [InlineData(8)]
-    public void Sending_opens_one_connection_per_server(long server)
+    public void Sending_several_election_messages_to_a_server_opens_only_one_connection(long server)
     {
         _links.Send(server, Message(1));
         Assert.Equal([Do(Open, server)], Take());
@@ -60,7 +60,7 @@ public sealed class ElectionLinksTests
     }
 
     [Fact]
-    public void Incoming_connection_from_a_lower_id_is_closed_and_redialed_at_the_address_in_its_greeting()
+    public void Server_closes_a_connection_from_a_peer_with_a_lower_id_and_connects_back_to_the_address_in_the_greeting()
     {
         _links.Accepted(77, From(2, new HostPort("0.0.0.0", 3888), PeerAddress));
         ElectionLinkAction[] actions = Take();
@@ -70,7 +70,7 @@ public sealed class ElectionLinksTests
     }
 
     [Fact]
-    public void Incoming_connection_from_a_lower_id_causes_the_existing_connection_to_be_closed_and_redialed()
+    public void Server_closes_and_reopens_its_existing_connection_to_a_peer_with_a_lower_id_when_that_peer_connects_to_it()
     {
         Connect(2, 77);
         _links.Accepted(78, From(2));
@@ -194,7 +194,7 @@ public sealed class ElectionLinksTests
     }
 
     [Fact]
-    public void Lost_connection_is_redialed_at_once_to_a_lower_server_id_and_after_a_delay_to_a_higher_one()
+    public void Lost_connection_is_reopened_at_once_if_the_peer_has_a_lower_id_and_after_a_delay_if_it_has_a_higher_id()
     {
         Connect(2, 77);
         _links.Lost(2, 77);
@@ -264,7 +264,7 @@ public sealed class ElectionLinksTests
     }
 
     [Fact]
-    public void Anonymous_observers_get_distinct_ids()
+    public void Observers_that_connect_without_a_server_id_are_assigned_distinct_ids()
     {
         _links.Accepted(1, From(ElectionGreeting.AnonymousObserver, PeerAddress));
         _links.Accepted(2, From(ElectionGreeting.AnonymousObserver, PeerAddress));

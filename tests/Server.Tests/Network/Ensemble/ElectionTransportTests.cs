@@ -30,7 +30,7 @@ public sealed class ElectionTransportTests
     [Theory]
     [InlineData(1)]
     [InlineData(3)]
-    public async Task Late_server_joins_the_established_leader(long latecomer)
+    public async Task Server_that_starts_after_the_election_follows_the_established_leader(long latecomer)
     {
         await using Servers servers = await Servers.StartAsync(3, missing: latecomer);
         foreach (ElectingServer server in servers.All.Values)
@@ -166,7 +166,7 @@ public sealed class ElectionTransportTests
     }
 
     [Fact]
-    public async Task Binding_a_port_in_use_is_retried()
+    public async Task Binding_the_election_port_is_retried_if_the_port_is_in_use()
     {
         Socket holder = Listener();
         int port = PortOf(holder);
